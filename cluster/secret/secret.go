@@ -22,6 +22,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -30,10 +31,9 @@ import (
 type Key struct {
 	path string // "": the key is this process's own
 
-	mu      sync.Mutex
-	changed time.Time
-	size    int64
-	keys    []derived
+	mu    sync.Mutex
+	stamp sys.Stamp
+	keys  []derived
 }
 
 // derived has the keys that are derived from one line.
@@ -76,11 +76,11 @@ func (k *Key) read() error {
 	if k.path == "" {
 		return nil
 	}
-	st, err := os.Stat(k.path)
+	stamp, changed, err := k.stamp.Next(k.path)
 	if err != nil {
 		return diag.Errorf(diag.Config, "--cluster-key-file: %w", err).WithHint("winnow key new %s makes it; every node gets a copy", k.path)
 	}
-	if st.ModTime().Equal(k.changed) && st.Size() == k.size {
+	if !changed {
 		return nil
 	}
 	text, err := os.ReadFile(k.path)
@@ -103,7 +103,7 @@ func (k *Key) read() error {
 	if len(keys) == 0 {
 		return diag.Errorf(diag.Config, "--cluster-key-file %s has no key", k.path).WithHint("winnow key new FILE makes one")
 	}
-	k.changed, k.size, k.keys = st.ModTime(), st.Size(), keys
+	k.stamp, k.keys = stamp, keys
 	return nil
 }
 

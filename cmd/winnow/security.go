@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/login"
 	"github.com/winnowdb/winnow/connectors/endpoint"
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -213,10 +213,9 @@ type policy struct {
 	rules string // the file, or ""
 	log   *slog.Logger
 
-	mu      sync.Mutex
-	changed time.Time // of the file of rules
-	size    int64
-	now     *rights.Policy
+	mu    sync.Mutex
+	stamp sys.Stamp // of the file of rules
+	now   *rights.Policy
 }
 
 func (f *securityFlags) policy(users *login.Users, log *slog.Logger) (*policy, error) {
@@ -246,14 +245,14 @@ func readRules(file string) (*rights.Rules, error) {
 
 // read reads the rules if the file has changed. The caller holds p.mu, or is the only one that uses p.
 func (p *policy) read() error {
-	st, err := os.Stat(p.rules)
+	stamp, changed, err := p.stamp.Next(p.rules)
 	if err != nil {
 		return diag.Errorf(diag.Config, "--rules-file: %w", err)
 	}
-	if st.ModTime().Equal(p.changed) && st.Size() == p.size {
+	if !changed {
 		return nil
 	}
-	p.changed, p.size = st.ModTime(), st.Size() // one that is wrong is told of once
+	p.stamp = stamp // one that is wrong is told of once
 	rules, err := readRules(p.rules)
 	if err != nil {
 		return err

@@ -102,13 +102,11 @@ func (i *Issuer) refresh(missed bool) {
 		i.tried = now
 		set, err = i.fetch()
 	} else {
-		st, serr := os.Stat(i.Keys)
-		if serr == nil && st.ModTime().Equal(i.changed) {
+		stamp, changed, serr := i.stamp.Next(i.Keys)
+		if serr == nil && !changed {
 			return
 		}
-		if serr == nil {
-			i.changed = st.ModTime() // a wrong file is told of once
-		}
+		i.stamp = stamp // a wrong file is told of once
 		set, err = i.fromFile()
 	}
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -24,9 +25,9 @@ type Issuer struct {
 	Groups   string // the claim that has the user's groups; "": none
 	Log      *slog.Logger
 
-	asking  sync.Mutex // held while the keys are asked for; it guards tried and changed
-	tried   time.Time  // when the keys were last asked for
-	changed time.Time  // of the file
+	asking sync.Mutex // held while the keys are asked for; it guards tried and stamp
+	tried  time.Time  // when the keys were last asked for
+	stamp  sys.Stamp  // of the file
 
 	mu   sync.Mutex
 	set  []jose.JSONWebKey

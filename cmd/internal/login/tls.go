@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 	"os"
 	"sync"
-	"time"
 
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -14,9 +14,9 @@ import (
 type certificate struct {
 	cert, key string
 
-	mu      sync.Mutex
-	changed [2]time.Time
-	read    *tls.Certificate
+	mu     sync.Mutex
+	stamps [2]sys.Stamp
+	read   *tls.Certificate
 }
 
 // ServerTLS returns the configuration of a server with the certificate and key of two PEM files. If the files change, later connections get the new
@@ -55,22 +55,22 @@ func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
 type clientAuthorities struct {
 	file string
 
-	mu      sync.Mutex
-	changed time.Time
-	read    *x509.CertPool
+	mu    sync.Mutex
+	stamp sys.Stamp
+	read  *x509.CertPool
 }
 
 func (a *clientAuthorities) load() error {
-	st, err := os.Stat(a.file)
+	stamp, changed, err := a.stamp.Next(a.file)
 	if err != nil {
 		return diag.Errorf(diag.Config, "--tls-client-ca: %w", err)
 	}
-	if a.read != nil && st.ModTime().Equal(a.changed) {
+	if !changed {
 		return nil
 	}
 	pool, err := authorities("--tls-client-ca", a.file)
 	if err == nil {
-		a.read, a.changed = pool, st.ModTime()
+		a.read, a.stamp = pool, stamp
 	}
 	return err
 }
@@ -96,22 +96,22 @@ func authorities(flag, file string) (*x509.CertPool, error) {
 }
 
 func (c *certificate) load() error {
-	var changed [2]time.Time
+	stamps, either := c.stamps, false
 	for i, name := range []string{c.cert, c.key} {
-		st, err := os.Stat(name)
+		stamp, changed, err := c.stamps[i].Next(name)
 		if err != nil {
 			return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err)
 		}
-		changed[i] = st.ModTime()
+		stamps[i], either = stamp, either || changed
 	}
-	if c.read != nil && changed == c.changed {
+	if !either {
 		return nil
 	}
 	pair, err := tls.LoadX509KeyPair(c.cert, c.key)
 	if err != nil {
 		return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err).WithHint("both are PEM files; the key is that of the certificate")
 	}
-	c.read, c.changed = &pair, changed
+	c.read, c.stamps = &pair, stamps
 	return nil
 }
 

@@ -22,6 +22,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -42,14 +43,13 @@ type Users struct {
 	Log     *slog.Logger  // of what an administrator has to see; set with Learn
 	hashing chan struct{} // holds a token for each password that is hashed now
 
-	mu      sync.Mutex
-	changed time.Time // of the file that was read
-	size    int64
-	names   []string          // in the order of the file
-	hashes  map[string]string // by name
-	known   map[[32]byte]bool // logins that were right for this file, by a keyed hash: most clients send theirs with each call
-	told    map[[32]byte]bool // other logins of which Heard knows, by the same hash
-	key     [32]byte          // of these hashes
+	mu     sync.Mutex
+	stamp  sys.Stamp         // of the file that was read
+	names  []string          // in the order of the file
+	hashes map[string]string // by name
+	known  map[[32]byte]bool // logins that were right for this file, by a keyed hash: most clients send theirs with each call
+	told   map[[32]byte]bool // other logins of which Heard knows, by the same hash
+	key    [32]byte          // of these hashes
 }
 
 // refusal is the delay after a wrong login.
@@ -69,11 +69,11 @@ func Open(path string) (*Users, error) {
 
 // read loads the file if it has changed. If the file cannot be read, the users stay the same. The caller holds u.mu.
 func (u *Users) read() error {
-	st, err := os.Stat(u.path)
+	stamp, changed, err := u.stamp.Next(u.path)
 	if err != nil {
 		return diag.Errorf(diag.Config, "--users-file: %w", err).WithHint("winnow user add NAME --users-file %s makes it", u.path)
 	}
-	if st.ModTime().Equal(u.changed) && st.Size() == u.size {
+	if !changed {
 		return nil
 	}
 	names, hashes, err := parse(u.path)
@@ -83,7 +83,7 @@ func (u *Users) read() error {
 	if len(names) == 0 {
 		return diag.Errorf(diag.Config, "--users-file %s has no user", u.path).WithHint("winnow user add NAME --users-file %s adds one", u.path)
 	}
-	u.changed, u.size, u.names, u.hashes, u.known = st.ModTime(), st.Size(), names, hashes, map[[32]byte]bool{}
+	u.stamp, u.names, u.hashes, u.known = stamp, names, hashes, map[[32]byte]bool{}
 	return nil
 }
 
