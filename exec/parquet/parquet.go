@@ -7,7 +7,6 @@ package parquet
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -67,43 +66,13 @@ func Open(path string, src Source, size int64) (*File, error) {
 		return nil, err
 	}
 	f := &File{path: path, size: size}
-	if err := f.guard(func() (err error) {
-		f.meta, err = metadata.NewFileMetaData(footer, nil)
-		return err
-	}); err != nil {
+	if err := f.parseFooter(footer); err != nil {
 		return nil, err
 	}
 	if f.meta.IsSetEncryptionAlgorithm() {
 		return nil, encrypted(path)
 	}
 	return f, f.readSchema()
-}
-
-func readFooter(path string, src Source, size int64) ([]byte, error) {
-	if size < int64(len(Magic)+lengthBytes) {
-		return nil, damaged(path, "it has %d bytes, too few for a Parquet file", size)
-	}
-	tail := make([]byte, min(size, tailBytes))
-	if err := readAt(src, size-int64(len(tail)), tail); err != nil {
-		return nil, err
-	}
-	end := tail[len(tail)-lengthBytes:]
-	switch string(end[4:]) {
-	case Magic:
-	case encryptedMagic:
-		return nil, encrypted(path)
-	default:
-		return nil, damaged(path, "it does not end like a Parquet file: its end is missing, or it has another format")
-	}
-	n := int64(binary.LittleEndian.Uint32(end))
-	if n > size-int64(len(Magic)+lengthBytes) {
-		return nil, damaged(path, "its footer would be longer than the file")
-	}
-	if start := int64(len(tail)) - lengthBytes - n; start >= 0 {
-		return tail[start : start+n], nil
-	}
-	footer := make([]byte, n)
-	return footer, readAt(src, size-lengthBytes-n, footer)
 }
 
 func readAt(src Source, off int64, b []byte) error {

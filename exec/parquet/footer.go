@@ -1,0 +1,86 @@
+package parquet
+
+import (
+	"context"
+	"encoding/binary"
+
+	"github.com/apache/arrow/go/v15/parquet/metadata"
+	"github.com/apache/thrift/lib/go/thrift"
+)
+
+func readFooter(path string, src Source, size int64) ([]byte, error) {
+	if size < int64(len(Magic)+lengthBytes) {
+		return nil, damaged(path, "it has %d bytes, too few for a Parquet file", size)
+	}
+	tail := make([]byte, min(size, tailBytes))
+	if err := readAt(src, size-int64(len(tail)), tail); err != nil {
+		return nil, err
+	}
+	end := tail[len(tail)-lengthBytes:]
+	switch string(end[4:]) {
+	case Magic:
+	case encryptedMagic:
+		return nil, encrypted(path)
+	default:
+		return nil, damaged(path, "it does not end like a Parquet file: its end is missing, or it has another format")
+	}
+	n := int64(binary.LittleEndian.Uint32(end))
+	if n > size-int64(len(Magic)+lengthBytes) {
+		return nil, damaged(path, "its footer would be longer than the file")
+	}
+	if start := int64(len(tail)) - lengthBytes - n; start >= 0 {
+		return tail[start : start+n], nil
+	}
+	footer := make([]byte, n)
+	return footer, readAt(src, size-lengthBytes-n, footer)
+}
+
+// parseFooter sets the metadata of f.
+func (f *File) parseFooter(footer []byte) error {
+	parse := func() (err error) {
+		f.meta, err = metadata.NewFileMetaData(footer, nil)
+		return err
+	}
+	if f.guard(parse) == nil {
+		return nil
+	}
+	return f.guard(func() (err error) {
+		if footer, err = withoutNewTypes(footer); err != nil {
+			return err
+		}
+		return parse()
+	})
+}
+
+// withoutNewTypes returns a footer without the logical types that are newer than the library, such as geometry and variant, for which it refuses
+// the whole file. Such columns are read as they are stored. Their statistics go too, since the order of their values is not known.
+func withoutNewTypes(footer []byte) ([]byte, error) {
+	ctx, buffer := context.Background(), thrift.NewTMemoryBuffer()
+	buffer.Write(footer)
+	protocol := thrift.NewTCompactProtocolConf(buffer, nil)
+	meta := newLike(metadata.FileMetaData{}.FileMetaData)
+	if err := meta.Read(ctx, protocol); err != nil {
+		return nil, err
+	}
+	leaf := -1
+	for _, e := range meta.Schema {
+		if e.IsSetType() {
+			leaf++
+		}
+		if e.LogicalType == nil || e.LogicalType.CountSetFieldsLogicalType() > 0 {
+			continue
+		}
+		e.LogicalType = nil
+		for _, g := range meta.RowGroups {
+			if e.IsSetType() && leaf < len(g.Columns) && g.Columns[leaf].MetaData != nil {
+				g.Columns[leaf].MetaData.Statistics = nil
+			}
+		}
+	}
+	buffer.Reset()
+	err := meta.Write(ctx, protocol)
+	return buffer.Bytes(), err
+}
+
+// newLike returns a new value of a type that cannot be named, because its package is internal to the library.
+func newLike[T any](*T) *T { return new(T) }
