@@ -55,7 +55,7 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 
 // createInferred returns the parsed CREATE TABLE of an inferred table.
 func createInferred(f *sample.Table) (*ast.CreateTable, error) {
-	st, err := parseOne(dialect.Hive, strings.TrimSuffix(f.DDL(f.Name, f.Location, false), ";\n"))
+	st, err := parseOne(dialect.Hive, strings.TrimSuffix(f.DDL(ast.QuoteName(f.Name), f.Location, false), ";\n"))
 	if err != nil {
 		return nil, diag.Errorf(diag.Internal, "the table of %s: %w", f.Location, err)
 	}

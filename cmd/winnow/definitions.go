@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -45,7 +46,7 @@ func inferCommand() *cobra.Command {
 				return err
 			}
 			if name == "" {
-				name = t.Name
+				name = ast.QuoteName(t.Name)
 			}
 			_, err = fmt.Fprint(cmd.OutOrStdout(), t.DDL(name, t.Location, true))
 			return err
