@@ -27,13 +27,13 @@ func AppendTextIn(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	case *array.List, *array.Map, *array.Struct:
 		return appendJSON(dst, a, i, zone)
 	case *array.String:
-		return append(dst, padded(v, i)...)
+		return append(dst, Padded(v, i)...)
 	}
 	return appendScalar(dst, a, i, zone)
 }
 
-// padded returns value i of a, padded with blanks if it is a char.
-func padded(a *array.String, i int) string {
+// Padded returns value i of a, padded with blanks if it is a char.
+func Padded(a *array.String, i int) string {
 	v := a.Value(i)
 	if t, ok := a.DataType().(*Char); ok {
 		if missing := t.N - utf8.RuneCountInString(v); missing > 0 {
@@ -151,7 +151,7 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 		}
 		return append(dst, '}')
 	case *array.String:
-		return AppendQuoted(dst, padded(v, i))
+		return AppendQuoted(dst, Padded(v, i))
 	case *array.Decimal128:
 		switch t := v.DataType().(type) {
 		case *arrow.Decimal128Type:

@@ -36,6 +36,9 @@ func newCSVChars(p props) (csvChars, error) {
 		}
 		*prop.byte = text[0]
 	}
+	if csvSpark(p) && c.escape == c.quote && c.sep != c.quote { // quotes are doubled
+		return c, nil
+	}
 	// Hive's reader treats '"' as escape character only as "the default", which is the backslash.
 	if c.escape == '"' {
 		c.escape = '\\'
@@ -65,7 +68,7 @@ func checkCSV(s *spec) error {
 
 // csvTyped reports whether columns have their declared types: with the property 'typed'='true', which is winnow's own, and in tables
 // made in Athena's dialect. A text that does not parse is NULL.
-func csvTyped(p props) bool { return p.isTrue(typedKey) || csvEpoch(p) }
+func csvTyped(p props) bool { return p.isTrue(typedKey) || csvEpoch(p) || csvSpark(p) }
 
 // csvEpoch reports whether a date can be written as days since 1970, and a timestamp as milliseconds since 1970: in tables made in
 // Athena's dialect, or with Athena's property 'use.null.for.invalid.data'.
@@ -89,6 +92,9 @@ func csvFraming(s *spec) (textfile.Framing, error) {
 		return lineFraming(s.props)
 	}
 	c, err := newCSVChars(s.props)
+	if c.escape == c.quote {
+		c.escape = 0
+	}
 	return textfile.QuotedLines{Quote: c.quote, Escape: c.escape}, err
 }
 
@@ -98,7 +104,9 @@ type csv struct {
 	csvChars
 	texts   textvalue.Parser
 	typed   bool
-	epoch   bool // see csvEpoch
+	epoch   bool   // see csvEpoch
+	spark   bool   // see csvSpark
+	null    string // with spark: the text of NULL
 	place   []int
 	where   []colbuf.Condition
 	saved   colbuf.SavedCounts
@@ -116,7 +124,7 @@ func newCSV(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	return newCSVChunk(s, &csv{csvChars: chars, texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
-		where: colbuf.NewConditions(need.Columns, need.Where)})
+		spark: csvSpark(s.props), null: s.props[nullKey], where: colbuf.NewConditions(need.Columns, need.Where)})
 }
 
 // Decode implements Decoder. An empty record is a row of NULLs. A field with an unclosed quote and all fields after it are NULL.
@@ -132,7 +140,12 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	d.texts.Counts = &out.Counts
 	d.saved.Save(out)
 	col := 0
-	if len(rec) > 0 {
+	switch {
+	case d.spark && len(bytes.TrimLeft(rec, " \t")) == 0:
+		return
+	case d.spark:
+		col = d.sparkFields(rec, out)
+	case len(rec) > 0:
 		col = d.fields(rec, out)
 	}
 	d.countFields(col, out)
@@ -255,6 +268,8 @@ func (d *csv) value(c *colbuf.Column, b []byte) {
 	switch {
 	case !d.typed:
 		c.AppendBytes(b)
+	case d.spark && (len(b) == 0 || string(b) == d.null):
+		c.AppendNull()
 	case d.epoch && appendEpoch(c, b):
 	case c.Kind == colbuf.KindString:
 		d.texts.Append(c, b)

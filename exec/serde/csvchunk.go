@@ -69,6 +69,9 @@ func (d *csvChunk) piece(b []byte, out *colbuf.Columns) {
 
 // split finds the fields of the record from p to end and returns their number, or -1 if the record must be decoded alone.
 func (d *csvChunk) split(b []byte, p, end int) int {
+	if d.spark && (p == end || b[p] <= ' ') { // it may be blank
+		return -1
+	}
 	if p == end {
 		return 0
 	}

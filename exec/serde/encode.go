@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"io"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -93,12 +94,13 @@ func newLazyEncoder(s *spec, l *lazyOptions, sep []byte) *delimitedEncoder {
 // Encode implements Encoder.
 func (e *delimitedEncoder) Encode(w io.Writer, rec arrow.Record) error {
 	e.buf = e.buf[:0]
+	columns := rec.Columns()
 	for r := range int(rec.NumRows()) {
-		for c := range int(rec.NumCols()) {
+		for c, a := range columns {
 			if c > 0 {
 				e.buf = append(e.buf, e.sep...)
 			}
-			e.value(rec.Column(c), r, 1)
+			e.value(a, r, 1)
 		}
 		e.buf = append(e.buf, e.end...)
 		if len(e.buf) >= writeBytes {
@@ -143,15 +145,28 @@ func (e *delimitedEncoder) value(a arrow.Array, i, level int) {
 			}
 			e.value(v.Field(f), i, level+1)
 		}
-	case *array.String:
-		start := len(e.buf)
-		e.buf = appendPlain(e.buf, a, i)
-		e.escapeFrom(start)
 	default:
-		start := len(e.buf)
-		if e.buf = appendPlain(e.buf, a, i); e.inValues && slices.ContainsFunc(e.buf[start:], e.isSpecial) {
-			e.cut++
-		}
+		e.scalar(a, i)
+	}
+}
+
+// scalar appends a value that is neither NULL nor nested. The most common types take the shortest way.
+func (e *delimitedEncoder) scalar(a arrow.Array, i int) {
+	start := len(e.buf)
+	switch v := a.(type) {
+	case *array.String:
+		e.buf = append(e.buf, datatype.Padded(v, i)...)
+		e.escapeFrom(start)
+		return
+	case *array.Int32:
+		e.buf = strconv.AppendInt(e.buf, int64(v.Value(i)), 10)
+	case *array.Int64:
+		e.buf = strconv.AppendInt(e.buf, v.Value(i), 10)
+	default:
+		e.buf = appendPlain(e.buf, a, i)
+	}
+	if e.inValues && slices.ContainsFunc(e.buf[start:], e.isSpecial) {
+		e.cut++
 	}
 }
 
@@ -192,12 +207,17 @@ func (e *delimitedEncoder) escapeFrom(start int) {
 // character.
 type csvEncoder struct {
 	csvChars
-	end, buf []byte
+	beforeQuote byte // escapes a quote in a value
+	end, buf    []byte
 }
 
 func newCSVEncoder(s *spec) (Encoder, error) {
 	chars, err := newCSVChars(s.props)
-	return &csvEncoder{csvChars: chars, end: recordEnd(s.props)}, err
+	e := &csvEncoder{csvChars: chars, beforeQuote: chars.quote, end: recordEnd(s.props)}
+	if csvSpark(s.props) {
+		e.beforeQuote = chars.escape
+	}
+	return e, err
 }
 
 // Encode implements Encoder.
@@ -216,7 +236,9 @@ func (e *csvEncoder) Encode(w io.Writer, rec arrow.Record) error {
 			e.buf = append(e.buf, e.quote)
 			for _, x := range field {
 				switch x {
-				case e.quote, e.escape:
+				case e.quote:
+					e.buf = append(e.buf, e.beforeQuote)
+				case e.escape:
 					e.buf = append(e.buf, x)
 				}
 				e.buf = append(e.buf, x)

@@ -234,7 +234,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 
 // NewDecoder returns a decoder of the table's records. It is a ChunkDecoder if the format has one and the table's properties allow it.
 func (t *Table) NewDecoder(need Need) (Decoder, error) {
-	if len(need.Columns) == 0 {
+	if len(need.Columns) == 0 && !csvSpark(t.spec.props) { // there not every record is a row
 		return rowCounter{t.Framing}, nil
 	}
 	d, err := t.Format.decoder(t.spec, need)
