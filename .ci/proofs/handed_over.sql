@@ -137,3 +137,4 @@ select percentile_approx(id, 0.5D) > 0, approx_distinct(s) > 5 from edges
 select id, from_iso8601_date(t) from edges
 select id, from_iso8601_timestamp(t) from edges
 select id, bitwise_left_shift(b, 2), bitwise_right_shift(b, 1), bitwise_right_shift_arithmetic(b, 1), split_to_map('a=1', '&', '=')['a'] from edges
+select id, 2 in (i, null), 2 not in (i, b), 'a' in (s, w, null), 1.0 in (n, null) from edges

@@ -34,6 +34,10 @@ func trinoCall(c *expr.Call) how {
 		if datatype.IsFloating(c.Args[0].Type()) {
 			return trinoCompare(c.Name, mayBeNaN(c.Args[0]), mayBeNaN(c.Args[1]))
 		}
+	case "in": // looking for a constant, PrestoSQL 350 forgets the NULLs of a list that has columns too
+		if len(expr.Columns(c.Args[0])) == 0 && !datatype.IsNested(c.Args[0].Type()) {
+			return how{text: "contains(ARRAY[$2*], $1)"}
+		}
 	case "like":
 		if l, ok := c.Args[1].(*expr.Literal); ok && len(c.Args) == 2 && !expr.IsNull(l) && !strings.Contains(datatype.Text(l.Value, 0), `\`) {
 			return how{text: "$1 LIKE $2"}
