@@ -56,6 +56,7 @@ type Table struct {
 	Changed   uint64 // version of the catalog that last altered it or removed partitions
 	Damaged   error  // error of a definition that cannot be read; then only ID and names are set
 	Refused   error  // why its rows can be neither read nor written; nil: they can
+	Foreign   bool   // it is Refused only for the format of its files, so another engine can be asked for its rows
 	Catalog   string // as in its Database
 	Database  string
 	Name      string
@@ -121,6 +122,10 @@ type ViewDef struct {
 	Text     string // the query that runs; names without a database are those of Database
 	Database string
 	Dialect  string `json:",omitempty"` // of the text; "" is Hive
+
+	// Only views of other engines have these.
+	Catalog string   `json:"-"` // what Text calls the catalog of the view
+	Outputs []string `json:"-"` // for each column of the view, its name in the query; nil: columns match by position
 }
 
 // Macro is an SQL macro, as in create temporary macro f(x int) x + 1, or a user-defined function. A function is a macro that can be
@@ -140,6 +145,15 @@ func (t *Table) FullName() string { return t.Database + "." + t.Name }
 
 // DatabaseThere returns the name of the database as its own catalog has it: sales for hive.sales.
 func (t *Table) DatabaseThere() string { return strings.TrimPrefix(t.Database, t.Catalog+".") }
+
+// SparkProvider returns the data source, such as csv, of a table that Spark has made in a metastore; "" for other tables.
+func (t *Table) SparkProvider() string {
+	provider := strings.ToLower(t.Props["spark.sql.sources.provider"])
+	if t.Catalog == "" || provider == "hive" {
+		return ""
+	}
+	return provider[strings.LastIndexByte(provider, '.')+1:] // also com.databricks.spark.csv
+}
 
 // AllColumns returns the data columns and then the partition columns.
 func (t *Table) AllColumns() []Column { return append(slices.Clone(t.Columns), t.Partition...) }

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
@@ -208,11 +210,13 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 	if err != nil {
 		return nil, err
 	}
-	put, _, err := catalog.ChangePartitions(d.Table, func(values []catalog.Value) *catalog.PartitionSpec {
-		p, _ := s.Partition(ctx, d.Table, values) // the metastore checks again
-		return p
-	}, c)
+	have, err := s.current(ctx, d, c.Partitions)
 	if err != nil {
+		return nil, err
+	}
+	put, _, err := catalog.ChangePartitions(d.Table, func(values []catalog.Value) *catalog.PartitionSpec { return have[d.PartitionName(values)] }, c)
+	if err != nil {
+		s.Refresh(d.Table) // the statement may have gone by an old answer
 		return nil, err
 	}
 	defer s.table(d.Database, d.Name).partitions.change()
@@ -232,6 +236,30 @@ func (s *Source) addPartitions(ctx context.Context, c catalog.AddPartitions) (fu
 		return nil, errors.Join(err, undo(context.WithoutCancel(ctx)))
 	}
 	return undo, nil
+}
+
+// current returns those of parts that the metastore has now, by name. What is kept in memory will not do: rows that are written for a partition
+// which others have moved or dropped meanwhile would be lost.
+func (s *Source) current(ctx context.Context, d *definition, parts []catalog.PartitionSpec) (map[string]*catalog.PartitionSpec, error) {
+	have := map[string]*catalog.PartitionSpec{}
+	for page := range slices.Chunk(parts, partitionsPage) {
+		names := make([]string, len(page))
+		for i, p := range page {
+			names[i] = d.PartitionName(p.Values)
+		}
+		found, err := s.service.Partitions(ctx, d.there, names)
+		if err != nil {
+			return nil, err
+		}
+		specs, err := d.specsOf(found, s.cfg.Check)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range specs {
+			have[d.PartitionName(p.Values)] = &p
+		}
+	}
+	return have, nil
 }
 
 // dropPartitions removes partitions from the metastore. Their files stay.
@@ -266,6 +294,9 @@ func toPartition(t *hmspb.Table, p catalog.PartitionSpec) *hmspb.Partition {
 	return &hmspb.Partition{Values: textsOf(p.Values), DbName: t.DbName, TableName: t.TableName, Sd: &sd, Parameters: map[string]string{}}
 }
 
+// jsonSerDe is the class for JSON that most engines know.
+const jsonSerDe = "org.apache.hive.hcatalog.data.JsonSerDe"
+
 // mixedCase are the SerDe properties that Hive reads only as they are written here.
 var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grokCustomPatterns"}
 
@@ -273,6 +304,13 @@ var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grok
 func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	if !strings.Contains(t.Format.SerDe, ".") {
 		return nil, diag.Errorf(diag.Unsupported, "no other engine knows the format %q", t.Format.SerDe).WithHint("name a SerDe class of Hive, or keep the table in a database of winnow")
+	}
+	if _, pattern := connectors.Glob(t.Location); pattern != nil {
+		return nil, diag.Errorf(diag.Unsupported, "a location in %s is a folder, not a pattern of names", Catalog).WithHint("keep the table in a database of winnow")
+	}
+	class := t.Format.SerDe
+	if class == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
+		class = jsonSerDe
 	}
 	db, _ := within(t.Database)
 	location := toLocation(t.Location)
@@ -283,18 +321,25 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 		}
 		props[k] = v
 	}
+	if items := cmp.Or(props["collection.delim"], props["colelction.delim"]); items != "" { // Hive 2 and Spark know only the second spelling
+		props["collection.delim"], props["colelction.delim"] = items, items
+	}
 	out := &hmspb.Table{
 		TableName: t.Name, DbName: db, Owner: &t.Owner, CreateTime: int32(t.Created.Unix()), TableType: string(catalog.External),
 		PartitionKeys: toColumns(t.Partition), Parameters: maps.Clone(t.Props),
 		Sd: &hmspb.StorageDescriptor{
 			Cols: toColumns(t.Columns), Location: &location, InputFormat: &t.Format.InputFormat, OutputFormat: &t.Format.OutputFormat,
-			NumBuckets: -1, SerdeInfo: &hmspb.SerDeInfo{Name: &t.Name, SerializationLib: t.Format.SerDe, Parameters: props},
+			NumBuckets: -1, SerdeInfo: &hmspb.SerDeInfo{Name: &t.Name, SerializationLib: class, Parameters: props},
 			BucketCols: []string{}, SortCols: []*hmspb.Order{}, Parameters: map[string]string{},
 		},
 	}
 	if out.Parameters == nil {
 		out.Parameters = map[string]string{}
 	}
+	// Pasted from another table, these would describe that one to Spark and Hive.
+	maps.DeleteFunc(out.Parameters, func(key, _ string) bool {
+		return strings.HasPrefix(key, "spark.sql.") || strings.EqualFold(key, "COLUMN_STATS_ACCURATE")
+	})
 	out.Parameters["EXTERNAL"] = "TRUE"
 	if t.Comment != "" {
 		out.Parameters["comment"] = t.Comment

@@ -14,11 +14,16 @@ import (
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
-func sortedNames(names []string) []string {
-	out := make([]string, len(names))
+func lower(names []string) []string {
+	out := slices.Clone(names)
 	for i, n := range names {
 		out[i] = strings.ToLower(n)
 	}
+	return out
+}
+
+func sortedNames(names []string) []string {
+	out := lower(names)
 	slices.Sort(out)
 	return slices.Compact(out)
 }
@@ -114,9 +119,22 @@ func define(out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error
 			out.Bucketing.Sorted = append(out.Bucketing.Sorted, o.Col)
 		}
 	}
-	if out.Refused = refused(t); out.Refused == nil {
+	spark := out.SparkProvider() != ""
+	if spark {
+		if err := fromSpark(out); err != nil {
+			return err
+		}
+	}
+	if out.Refused = refused(t); out.Refused != nil {
+		return nil
+	}
+	if spark {
+		out.Refused = sparkFiles(out)
+	}
+	if out.Refused == nil {
 		out.Refused = check(out)
 	}
+	out.Foreign = out.Refused != nil
 	return nil
 }
 
@@ -145,6 +163,9 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 
 // ownOf returns the definition of a partition; nil if it is that of the table.
 func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Table) error) (*foreign, error) {
+	if d.Refused != nil || d.SparkProvider() != "" { // Spark reads all partitions of a data source as the table says
+		return nil, nil
+	}
 	of := d.there.Sd
 	same := sd.GetInputFormat() == of.GetInputFormat() && sd.SerdeInfo.SerializationLib == of.SerdeInfo.SerializationLib &&
 		maps.Equal(sd.SerdeInfo.Parameters, of.SerdeInfo.Parameters) &&

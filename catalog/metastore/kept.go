@@ -27,14 +27,15 @@ type kept[T any] struct {
 	took   time.Duration // how long the metastore needed for it
 	stale  bool          // this process has changed what it is about
 	failed time.Time     // when the metastore last did not answer; zero: it has since
-	asking *asking       // nil: nobody asks
+	asking *asking[T]    // nil: nobody asks
 }
 
 // asking is a call under way.
-type asking struct {
-	done chan struct{} // closed at the end
-	err  error
-	slow bool // somebody has waited for patience
+type asking[T any] struct {
+	done  chan struct{} // closed at the end
+	value T
+	err   error
+	slow  bool // somebody has waited for patience
 }
 
 // age returns how old the value may become.
@@ -51,7 +52,7 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	}
 	a := k.asking
 	if a == nil {
-		a = &asking{done: make(chan struct{})}
+		a = &asking[T]{done: make(chan struct{})}
 		k.asking = a
 		go k.ask(context.WithoutCancel(ctx), a, now, ask) // it ends with the call
 	}
@@ -78,18 +79,21 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	a.slow = a.slow || waited
+	if !waited && (a.err == nil || errors.Is(a.err, ErrNone)) { // not k.value: another change may have kept the answer from being stored
+		return a.value, a.err
+	}
 	if k.at.IsZero() {
 		return k.value, a.err
 	}
 	return k.value, nil
 }
 
-func (k *kept[T]) ask(ctx context.Context, a *asking, now func() time.Time, ask func(context.Context) (T, error)) {
+func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, ask func(context.Context) (T, error)) {
 	begun := now()
 	v, err := ask(ctx)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	a.err = err
+	a.value, a.err = v, err
 	defer close(a.done)
 	if k.asking != a { // change was called meanwhile
 		return

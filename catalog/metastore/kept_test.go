@@ -30,3 +30,15 @@ func TestChangedAfterFailure(t *testing.T) {
 		t.Errorf("after a change: got %q, want the new answer", got)
 	}
 }
+
+// TestChangedWhileAsked: who waits for an answer gets it, even if another statement's change keeps it from being stored.
+func TestChangedWhileAsked(t *testing.T) {
+	var k kept[int]
+	got, err := k.get(t.Context(), time.Now, func(context.Context) (int, error) {
+		k.change()
+		return 7, nil
+	})
+	if got != 7 || err != nil {
+		t.Errorf("got %d, %v", got, err)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -34,7 +35,8 @@ type partitions struct {
 	keys arrow.Record   // values as text, a row for each partition, in the order of catalog.Registry
 	odd  map[int]string // names that differ from those that winnow gives, by row
 
-	filling sync.Once // for fill
+	filling sync.Once   // for fill
+	doubted atomic.Bool // the next list must not take over the places
 
 	mu     sync.Mutex
 	places []string        // "": not read yet; inFolder, else a location
@@ -91,14 +93,20 @@ func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.Part
 		return nil, false, err
 	}
 	go s.partitions(context.WithoutCancel(ctx), t) // it ends with its calls; whoever needs the list gets the error
+	specs, err := d.specsOf(found, s.cfg.Check)
+	return specs, err == nil, err
+}
+
+// specsOf returns the partitions that the metastore has answered with, sorted.
+func (d *definition) specsOf(found []*hmspb.Partition, check func(*catalog.Table) error) ([]catalog.PartitionSpec, error) {
 	specs := make([]catalog.PartitionSpec, len(found))
 	for i, f := range found {
-		values, at, err := d.placeOf(f, s.cfg.Check)
+		values, at, err := d.placeOf(f, check)
 		if err == nil && at.own != nil && at.own.refused != nil {
 			err = fmt.Errorf("partition %s of %s: %w", d.PartitionName(values), d.FullName(), at.own.refused)
 		}
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		specs[i] = catalog.PartitionSpec{Values: values, Location: at.location}
 		if at.location == inFolder {
@@ -108,7 +116,7 @@ func (s *Source) selected(ctx context.Context, t *catalog.Table) ([]catalog.Part
 			specs[i].Own = at.own.own
 		}
 	}
-	return catalog.NewRegistry(specs).Parts(), true, nil
+	return catalog.NewRegistry(specs).Parts(), nil
 }
 
 // Partition implements catalog.Source.
@@ -125,7 +133,7 @@ func (s *Source) Partition(ctx context.Context, t *catalog.Table, values []catal
 		return nil, nil
 	}
 	found, err := s.specs(ctx, p, []int{row})
-	if err != nil {
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
 	return &found[0], nil
@@ -188,7 +196,7 @@ func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) 
 		}
 	}
 	p.keys = catalog.PartitionKeys(d.Table, sorted, len(d.Partition))
-	if old != nil && old.of.Changed == d.Changed {
+	if old != nil && old.of.Changed == d.Changed && !old.doubted.Load() {
 		p.takePlaces(old)
 	}
 	return p, nil

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
@@ -293,11 +294,13 @@ func (s *Source) define(t *table, there *hmspb.Table) *definition {
 	}
 	tab := fromTable(there, s.cfg.Check)
 	tab.Changed = s.definitions.Add(1)
-	if ok && reflect.DeepEqual(old.there.Sd, there.Sd) && reflect.DeepEqual(old.there.PartitionKeys, there.PartitionKeys) {
+	if ok && old.there.CreateTime == there.CreateTime && reflect.DeepEqual(old.there.Sd, there.Sd) && slices.EqualFunc(old.AllColumns(), tab.AllColumns(), sameColumn) {
 		tab.Changed = old.Changed
 	}
 	return &definition{there, tab}
 }
+
+func sameColumn(a, b catalog.Column) bool { return a.Name == b.Name && datatype.Equal(a.Type, b.Type) }
 
 // readDefinitions reads the definitions of several tables by one call, unless that of the first is new. Tables that it misses are asked for
 // later.
@@ -330,8 +333,11 @@ func (s *Source) Old(t *catalog.Table) time.Duration {
 	return max(kept.definition.overdue(s.cfg.Machine.Now), kept.partitions.overdue(s.cfg.Machine.Now))
 }
 
-// Refresh makes the next statement ask the metastore for t.
+// Refresh makes the next statement ask the metastore for t, and for where its partitions are.
 func (s *Source) Refresh(t *catalog.Table) {
+	if p, _, ok := s.table(t.Database, t.Name).partitions.last(s.cfg.Machine.Now); ok {
+		p.doubted.Store(true)
+	}
 	s.changed(t.Database, t.Name)
 	s.forgetView()
 }

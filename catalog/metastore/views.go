@@ -40,8 +40,27 @@ func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
 	if out.View.Text == "" {
 		return diag.Errorf(diag.Protocol, "the view has no query")
 	}
-	out.Columns, err = fromColumns(t.Sd.Cols)
-	return err
+	if out.Columns, err = fromColumns(t.Sd.Cols); err != nil {
+		return err
+	}
+	if out.Partition, err = fromColumns(t.PartitionKeys); err != nil {
+		return err
+	}
+	return sparkView(out)
+}
+
+// sparkView adds what Spark keeps in the properties of a view. Unlike Hive, it stores the query as it was typed: with * and with names that
+// depend on the database that was current then.
+func sparkView(out *catalog.Table) error {
+	db := out.Props["view.default.database"] // before Spark 3
+	if current := numbered(out.Props, "view.catalogAndNamespace.part."); len(current) == 2 {
+		out.View.Catalog, db = strings.ToLower(current[0]), current[1]
+	}
+	if db != "" {
+		out.View.Database = Catalog + "." + strings.ToLower(db)
+	}
+	out.View.Outputs = lower(numbered(out.Props, "view.query.out.col."))
+	return sparkColumns(out)
 }
 
 func fromPresto(out *catalog.Table, text string) error {
@@ -53,7 +72,7 @@ func fromPresto(out *catalog.Table, text string) error {
 	if err != nil {
 		return diag.Errorf(diag.Protocol, "its text is not that of a view of Presto or Trino: %w", err)
 	}
-	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: out.Database, Dialect: "athena"}
+	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: out.Database, Dialect: "athena", Catalog: strings.ToLower(v.Catalog)}
 	if v.Schema != "" {
 		out.View.Database = Catalog + "." + strings.ToLower(v.Schema)
 	}
@@ -85,7 +104,10 @@ func hiveType(t string) string {
 		parts := arguments(args)
 		for i, p := range parts {
 			field, of, _ := strings.Cut(p, " ")
-			parts[i] = strings.Trim(field, `"`) + ":" + hiveType(of)
+			if quoted, ok := strings.CutPrefix(p, `"`); ok {
+				field, of, _ = strings.Cut(quoted, `" `)
+			}
+			parts[i] = hiveField(field, hiveType(of))
 		}
 		return "struct<" + strings.Join(parts, ",") + ">"
 	case "varchar", "json", "uuid", "ipaddress", "time":
@@ -109,11 +131,19 @@ func hiveType(t string) string {
 	return t
 }
 
-// arguments returns the parts of s between the commas that are in no brackets.
+// hiveField returns a field of a struct as it stands in the name of the type.
+func hiveField(name, typ string) string {
+	return "`" + strings.ReplaceAll(name, "`", "``") + "`:" + typ
+}
+
+// arguments returns the parts of s between the commas that are in no brackets or quotes.
 func arguments(s string) []string {
 	var out []string
-	depth, from := 0, 0
+	depth, from, quoted := 0, 0, false
 	for i := range len(s) {
+		if quoted = quoted != (s[i] == '"'); quoted {
+			continue
+		}
 		switch s[i] {
 		case '(':
 			depth++

@@ -15,6 +15,16 @@ import (
 
 // writable returns an error if queries of t would not read new files in its folders.
 func writable(t *catalog.Table) error {
+	if t.Refused != nil {
+		return t.Refused
+	}
+	if t.Catalog != "" && t.Bucketing.Buckets > 0 {
+		return diag.Errorf(diag.Unsupported, "%s is read-only: it has buckets, and other engines take a file without one for damage", t.FullName()).
+			WithHint("insert with the engine that has made the table")
+	}
+	if provider := t.SparkProvider(); provider != "" && provider != "parquet" {
+		return diag.Errorf(diag.Unsupported, "%s is read-only: winnow does not write %s as Spark reads it", t.FullName(), provider).WithHint("insert with Spark")
+	}
 	if t.Format.Links() {
 		return diag.Errorf(diag.Unsupported, "%s is read-only: its files are lists of the files that it reads", t.FullName()).
 			WithHint("make a table over the listed files, and insert into it")
@@ -84,6 +94,9 @@ func (t target) takeFormat(tx *transaction, to *ddl.Destination) {
 func (w writer) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
+	if t.Catalog != "" && t.Kind == catalog.Managed {
+		w.warned = append(w.warned, "the metastore's statistics of "+t.FullName()+" do not count the new rows: run ANALYZE TABLE in the engines that use them")
+	}
 	if !overwrite {
 		return nil
 	}

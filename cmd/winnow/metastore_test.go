@@ -87,6 +87,40 @@ func addForeign(s metastoreServer, dir string) {
 	view("broken", broken, "/* Presto View */", "dummy string")
 
 	s.AddTable(&hmspb.Table{DbName: "sales", TableName: "half"}) // without a storage descriptor
+	addSparks(s, dir)
+}
+
+// addSparks adds data source tables and a view, as Spark stores them, to the database default.
+func addSparks(s metastoreServer, dir string) {
+	const sources = "spark.sql.sources."
+	table := func(name string, options, parameters map[string]string) {
+		t := metastoretest.Text("default", name, "file:"+dir+"/"+name+"-__PLACEHOLDER__", []string{"col array<string>"}, nil)
+		t.Sd.InputFormat, t.Sd.SerdeInfo.Parameters = new("org.apache.hadoop.mapred.SequenceFileInputFormat"), options
+		options["path"] = "file:" + dir + "/" + name
+		for key, value := range parameters {
+			t.Parameters[sources+key] = value
+		}
+		s.AddTable(t)
+	}
+	table("events", map[string]string{"header": "true", "sep": ";"}, map[string]string{
+		"provider": "CSV", "schema.partCol.0": "Day",
+		"schema.part.0": `{"fields":[{"name":"Id","type":"integer"},{"name":"Pa`, "schema.part.1": `th","type":"string"},{"name":"Day","type":"string"}]}`,
+	})
+	table("dropping", map[string]string{"mode": "DROPMALFORMED"}, map[string]string{"provider": "csv", "schema": `{"fields":[{"name":"a","type":"long"}]}`})
+	table("buckets", map[string]string{}, map[string]string{
+		"provider": "parquet", "schema.numBuckets": "4", "schema.bucketCol.0": "c",
+		"schema": `{"fields":[{"name":"l","type":{"type":"array","elementType":{"type":"struct","fields":[{"name":"T","type":"timestamp_ntz"},
+			{"name":"m","type":{"type":"map","keyType":"string","valueType":"long"}}]}}},
+			{"name":"c","type":"string","metadata":{"comment":"short","__CHAR_VARCHAR_TYPE_STRING":"varchar(3)"}}]}`,
+	})
+	// It was made while sales was the current database, and before orders had item and price.
+	v := metastoretest.Text("default", "star", "", []string{"id int", "day string", "next int"}, nil)
+	v.TableType, v.ViewExpandedText = "VIRTUAL_VIEW", new("select *, id + 1 from orders where id in (select id from spark_catalog.sales.orders)")
+	v.Parameters = map[string]string{
+		"view.catalogAndNamespace.part.0": "spark_catalog", "view.catalogAndNamespace.part.1": "sales",
+		"view.query.out.col.0": "id", "view.query.out.col.1": "day", "view.query.out.col.2": "(id + 1)",
+	}
+	s.AddTable(v)
 }
 
 // metastoreSession carries out the statements of text and returns it with what they answer.

@@ -28,8 +28,9 @@ type Dialect struct {
 	// The meaning of tables.
 	Folders bool // a table without partitions has the files of all folders below its own
 
-	// Where a table is. Both are of the session, and empty in the dialects below.
+	// Where a table is. These are of the session or the view, and empty in the dialects below.
 	Catalog  string // name of a catalog that is attached, as in hive.db.table; "": there is none
+	Alias    string // another name of that catalog, or ""
 	Database string // the current database; names of databases are looked up in its catalog first
 }
 

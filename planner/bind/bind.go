@@ -52,6 +52,8 @@ type Env struct {
 	Rows func(n logical.Node) (*expr.Literal, error)
 	// Shown: the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
 	Shown bool
+	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.
+	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn func(text string)
 	// Rights are the rights of the user; nil: everybody may read everything. The Snapshot is then the Catalog of these rights.

@@ -77,7 +77,9 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 		}
 		return relation{}, false, err
 	}
-	if tab.Refused != nil {
+	if tab.Foreign && b.env.Foreign != nil {
+		b.env.Foreign(tab.Refused)
+	} else if tab.Refused != nil {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
 	if b.env.Rights != nil && !tab.Temporary {
@@ -281,7 +283,7 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 		}
 		return relation{}, invalidView(name, at, err)
 	}
-	fields := n.Fields()
+	fields := byName(n.Fields(), t.View.Outputs)
 	if len(fields) != len(t.AllColumns()) {
 		return relation{}, diag.At(at, diag.Config, "view %s is not valid: it has %d columns, but its query now returns %d", name, len(t.AllColumns()), len(fields)).
 			WithHint("alter view %s as …", name)
@@ -298,9 +300,31 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	return relation{node: p, cols: columnsOf(p, alias)}, nil
 }
 
+// byName returns the fields with the names, in their order. A name that no field has is one that another engine has given to an expression: it
+// takes the next field that has no name of its own. If there is none, or there are no names, the fields stay as they are.
+func byName(fields []logical.Field, names []string) []logical.Field {
+	if len(names) == 0 {
+		return fields
+	}
+	left, out := slices.Clone(fields), make([]logical.Field, len(names))
+	for i, name := range names {
+		at := slices.IndexFunc(left, func(f logical.Field) bool { return f.Name == name })
+		if at < 0 {
+			at = slices.IndexFunc(left, func(f logical.Field) bool { return strings.HasPrefix(f.Name, "_c") && !slices.Contains(names, f.Name) })
+		}
+		if at < 0 {
+			return fields
+		}
+		out[i] = left[at]
+		left = slices.Delete(left, at, at+1)
+	}
+	return out
+}
+
 func (b *binder) viewQuery(t *catalog.Table) (logical.Node, error) {
 	written, _ := dialect.Named(t.View.Dialect)
 	written.Database = cmp.Or(strings.ToLower(t.View.Database), t.Database)
+	written.Alias = t.View.Catalog
 	stmt, err := b.env.Parse(written, t.View.Text)
 	if err != nil {
 		return nil, err

@@ -98,7 +98,7 @@ func Unread(t *catalog.Table) error {
 		for _, u := range unread {
 			if strings.Contains(strings.ToLower(class), u.class) {
 				return diag.Errorf(diag.Unsupported, "%s is stored as %s, and winnow reads text and Parquet", t.FullName(), u.name).
-					WithHint("ask Hive, Trino or Spark, or have one of them copy it to a Parquet table")
+					WithHint("let Trino or Spark answer (set winnow.engine), or have one of them copy it to a Parquet table")
 			}
 		}
 	}

@@ -87,7 +87,7 @@ var ownCatalog = []string{"winnow", "hive", athenaCatalog}
 
 // isAttached reports whether a name is that of the catalog beside winnow's own, if there is one.
 func (p *parser) isAttached(catalog string) bool {
-	return p.d.Catalog != "" && (catalog == p.d.Catalog || catalog == athenaCatalog)
+	return p.d.Catalog != "" && (catalog == p.d.Catalog || catalog == p.d.Alias || catalog == athenaCatalog)
 }
 
 // withoutCatalog joins the catalog of a table's name to the database: hive.db.t is t in "hive.db". The databases of winnow's own catalog

@@ -1,0 +1,199 @@
+package metastore
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/hmspb"
+)
+
+// A table that Spark has made by CREATE TABLE … USING or saveAsTable is a data source table. Its true definition is in its properties. Where Hive
+// could not read it, the storage descriptor is a placeholder: a sequence file with one column.
+
+// sparkSchema is the property with the columns as JSON, and the prefix of those about partitions and buckets.
+const sparkSchema = "spark.sql.sources.schema"
+
+// sparkFormat says how winnow reads the files of a data source.
+type sparkFormat struct {
+	serde   string
+	props   map[string]string // that every table has
+	options map[string]string // the property for each of Spark's options, in lower case; "": none is needed
+}
+
+var sparkFormats = map[string]sparkFormat{
+	"csv": {"org.apache.hadoop.hive.serde2.OpenCSVSerde", map[string]string{"typed": "spark"}, map[string]string{
+		"sep": "separatorchar", "delimiter": "separatorchar", "quote": "quotechar", "escape": "escapechar", "multiline": "multiline",
+		"nullvalue": "serialization.null.format", "comment": "comment.prefix", "encoding": "serialization.encoding", "charset": "serialization.encoding",
+	}},
+	"json": {jsonSerDe, map[string]string{"skip.blank.lines": "true"}, map[string]string{
+		"encoding": "serialization.encoding", "multiline": "",
+	}},
+	"text": {"lines", nil, map[string]string{"linesep": "textinputformat.record.delimiter"}},
+}
+
+// sparkIgnored are the options that do not change which rows are read.
+var sparkIgnored = strings.Fields(`path serialization.format compression codec inferschema samplingratio mergeschema quoteall escapequotes
+	ignorenullfields maxrecordsperfile partitionoverwritemode maxcolumns maxcharspercolumn`)
+
+// fromSpark replaces what out has from the storage descriptor by the definition of a data source table.
+func fromSpark(out *catalog.Table) error {
+	out.Location = cmp.Or(fromLocation(out.Format.Props["path"]), out.Location)
+	out.Bucketing = catalog.Bucketing{Columns: lower(numbered(out.Props, sparkSchema+".bucketCol."))}
+	if text, ok := out.Props[sparkSchema+".numBuckets"]; ok {
+		var err error
+		if out.Bucketing.Buckets, err = strconv.Atoi(text); err != nil {
+			return diag.Errorf(diag.Protocol, "its number of buckets is %q", text)
+		}
+	}
+	if err := sparkColumns(out); err != nil {
+		return err
+	}
+	if out.IsPartitioned() && out.Props["spark.sql.partitionProvider"] != "catalog" {
+		out.Props[catalog.PartitionsProperty] = catalog.PathPartitions
+	}
+	return nil
+}
+
+// numbered returns the values of the properties prefix0, prefix1 and so on.
+func numbered(props map[string]string, prefix string) (values []string) {
+	for {
+		value, ok := props[prefix+strconv.Itoa(len(values))]
+		if !ok {
+			return values
+		}
+		values = append(values, value)
+	}
+}
+
+// sparkColumns sets the data and partition columns of t, if its properties have them.
+func sparkColumns(t *catalog.Table) error {
+	text := cmp.Or(t.Props[sparkSchema], strings.Join(numbered(t.Props, sparkSchema+".part."), ""))
+	if text == "" {
+		return nil
+	}
+	var schema struct{ Fields []sparkField }
+	if err := json.Unmarshal([]byte(text), &schema); err != nil {
+		return diag.Errorf(diag.Protocol, "its list of columns for Spark: %w", err)
+	}
+	if len(schema.Fields) == 0 { // as of Delta tables
+		return nil
+	}
+	fields := make([]*hmspb.FieldSchema, len(schema.Fields))
+	for i, f := range schema.Fields {
+		fields[i] = &hmspb.FieldSchema{Name: f.Name, Type: cmp.Or(f.Metadata.Declared, string(f.Type)), Comment: &f.Metadata.Comment}
+	}
+	columns, err := fromColumns(fields)
+	if err != nil {
+		return err
+	}
+	t.Partition = nil
+	for _, name := range lower(numbered(t.Props, sparkSchema+".partCol.")) {
+		i := slices.IndexFunc(columns, func(c catalog.Column) bool { return c.Name == name })
+		if i < 0 {
+			return diag.Errorf(diag.Protocol, "its list of columns for Spark lacks the partition column %s", name)
+		}
+		t.Partition = append(t.Partition, columns[i])
+		columns = slices.Delete(columns, i, i+1)
+	}
+	t.Columns = columns
+	return nil
+}
+
+// sparkField is a column, or a field of a struct.
+type sparkField struct {
+	Name     string
+	Type     sparkType
+	Metadata struct {
+		Comment  string
+		Declared string `json:"__CHAR_VARCHAR_TYPE_STRING"` // the type with char and varchar, for which Type has string
+	}
+}
+
+// sparkType is the Hive name of a type that Spark has written as JSON.
+type sparkType string
+
+var sparkScalars = map[string]string{"byte": "tinyint", "short": "smallint", "integer": "int", "long": "bigint", "timestamp_ntz": "timestamp"}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (t *sparkType) UnmarshalJSON(text []byte) error {
+	var name string
+	if json.Unmarshal(text, &name) == nil {
+		*t = sparkType(cmp.Or(sparkScalars[name], name))
+		return nil
+	}
+	var nested struct {
+		Type                                     string
+		ElementType, KeyType, ValueType, SQLType sparkType
+		Fields                                   []sparkField
+	}
+	if err := json.Unmarshal(text, &nested); err != nil {
+		return err
+	}
+	switch nested.Type {
+	case "array":
+		*t = "array<" + nested.ElementType + ">"
+	case "map":
+		*t = "map<" + nested.KeyType + "," + nested.ValueType + ">"
+	case "struct":
+		fields := make([]string, len(nested.Fields))
+		for i, f := range nested.Fields {
+			fields[i] = hiveField(f.Name, string(f.Type))
+		}
+		*t = sparkType("struct<" + strings.Join(fields, ",") + ">")
+	default: // a user-defined type, such as a vector, says how it is stored
+		*t = cmp.Or(nested.SQLType, sparkType(nested.Type))
+	}
+	return nil
+}
+
+// sparkFiles sets the format of a data source table. It returns an error if winnow would not read the rows that Spark reads.
+func sparkFiles(t *catalog.Table) error {
+	provider, options := t.SparkProvider(), t.Format.Props
+	refuse := func(format string, args ...any) error {
+		return diag.Errorf(diag.Unsupported, "%s is a table of Spark %s, which winnow does not read", t.FullName(), fmt.Sprintf(format, args...)).
+			WithHint("let Spark answer: set winnow.engine=spark")
+	}
+	f, isText := sparkFormats[provider]
+	if !isText && provider != "parquet" {
+		return refuse("in the format %s", strings.ToUpper(provider))
+	}
+	props := map[string]string{}
+	maps.Copy(props, f.props)
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		value := options[name]
+		switch prop, known := f.options[name]; {
+		case name == "recursivefilelookup":
+			t.Props["recursive"] = value
+		case name == "pathglobfilter" || strings.HasPrefix(name, "modified"):
+			return refuse("with the option %s", name)
+		case !isText, slices.Contains(sparkIgnored, name), known && prop == "", name == "mode" && strings.EqualFold(value, "permissive"):
+		case name == "header":
+			if provider == "csv" && strings.EqualFold(value, "true") {
+				props["skip.header.line.count"] = "1"
+			}
+		case (name == "dateformat" || name == "timestampformat") && !strings.Contains(value, ","):
+			props["timestamp.formats"] = strings.TrimPrefix(props["timestamp.formats"]+","+value, ",")
+		case known && (!strings.HasSuffix(prop, "char") || len(value) == 1 || value == `\t`):
+			props[prop] = value
+		default:
+			return refuse("with the option %s", name)
+		}
+	}
+	const classes = "org.apache.hadoop.hive.ql.io."
+	if !isText {
+		t.Format = catalog.Format{
+			SerDe: classes + "parquet.serde.ParquetHiveSerDe", Props: props,
+			InputFormat: classes + "parquet.MapredParquetInputFormat", OutputFormat: classes + "parquet.MapredParquetOutputFormat",
+		}
+		return nil
+	}
+	t.Format = catalog.Format{SerDe: f.serde, Props: props, InputFormat: "org.apache.hadoop.mapred.TextInputFormat", OutputFormat: classes + "HiveIgnoreKeyTextOutputFormat"}
+	return nil
+}
