@@ -56,7 +56,7 @@ func (n *Conn) Price(ctx context.Context, sql string) ([]Read, error) {
 		return nil, err
 	}
 	bound, err := s.explained(ctx, &ast.Explain{Statement: list[0]})
-	if err != nil || s.closed {
+	if err != nil || s.closed || s.foreign != nil {
 		return nil, err
 	}
 	p, err := s.plan(ctx, bound, nil)

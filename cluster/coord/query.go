@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/settings"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/systables"
@@ -55,6 +56,8 @@ type statement struct {
 	found map[uint32]*splits.Found
 	// own has what only winnow has of what the statement reads: files, and tables such as sys.queries.
 	own string
+	// foreign says why only another engine can read a table of the statement; nil: winnow reads all.
+	foreign error
 	// asked is the question to another engine whose rows the plan reads, or nil.
 	asked *handover.Question
 	// closed: the plan is closed; see closed.go. planned: the names are bound.
@@ -73,8 +76,12 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 	if err != nil {
 		return nil, err
 	}
+	var foreign func(error)
+	if !handover.Here(s.conn.engine()) {
+		foreign = func(refused error) { s.foreign = refused }
+	}
 	return &bind.Env{
-		Snapshot: snap, Session: s.session, Params: s.params, Parse: s.parse, Rights: r, Closed: s.close,
+		Snapshot: snap, Session: s.session, Params: s.params, Parse: s.parse, Rights: r, Closed: s.close, Foreign: foreign,
 		Virtual: func(db, table string) (*logical.Values, error) {
 			rows, err := s.virtual(ctx, snap, r, db, table)
 			if rows != nil {
@@ -188,9 +195,16 @@ func (s *statement) handOver(ctx context.Context, n logical.Node) (logical.Node,
 
 // route decides which engine runs n, a query as bound. It returns n's own plan too if the decision took one.
 func (s *statement) route(ctx context.Context, n logical.Node) (r *handover.Route, p *planner.Planned, err error) {
+	snap, err := s.snapshot(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	r, err = s.c.cfg.Engines.Route(ctx, s.conn.engine(), &handover.Query{
-		Plan: n, Session: s.session, Source: s.conn.source, Own: s.own,
+		Plan: n, Session: s.session, Source: s.conn.source, Files: snap.Files, Own: s.own, Foreign: s.foreign,
 		Most: s.conn.number(settings.AutoBytes, settings.DefaultAutoBytes), Billed: strings.EqualFold(s.conn.setting(settings.AutoBilled, ""), "true"),
+		Sample: func(t *catalog.Table, folders []string) (inspect.Unportable, error) {
+			return s.inspected(t).Unportable(ctx, folders)
+		},
 		Bytes: func() (sum int64, err error) {
 			if p, err = s.plan(ctx, n, nil); err != nil {
 				return 0, err
@@ -207,6 +221,9 @@ func (s *statement) route(ctx context.Context, n logical.Node) (r *handover.Rout
 
 // plan optimizes n and cuts it into stages. each is called after every rule; it may be nil.
 func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize.Step)) (*planner.Planned, error) {
+	if s.foreign != nil && s.asked == nil {
+		return nil, s.foreign
+	}
 	s.planned = true
 	s.stores, s.found = listing.Once(ctx, s.c.cfg.Set), map[uint32]*splits.Found{}
 	slots := s.slots()

@@ -93,7 +93,7 @@ func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, para
 			return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
 		}
 		s.release()
-		s.warned, s.own, s.asked = nil, "", nil
+		s.warned, s.own, s.foreign, s.asked = nil, "", nil, nil
 	}
 }
 

@@ -24,8 +24,9 @@ func Athena(e remote.Engine) *Engine {
 			}
 			return "SHOW PARTITIONS " + hive(t)
 		},
-		Values: sparkPartition,
-		Sync:   func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hive(t) },
+		Recursive: true,
+		Values:    sparkPartition,
+		Sync:      func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hive(t) },
 	}}
 }
 

@@ -42,13 +42,13 @@ func TestAthena(t *testing.T) {
 		e := New(time.Now, Athena(workgroup{f}))
 		table := orders(t)
 		table.Location, table.Catalog, table.Database = "s3://b/orders", "hive", "hive.shop"
-		err := e.compare(t.Context(), e.list[0], &parts{years: []string{"2023"}}, table)
+		_, err := e.table(t.Context(), e.list[0], &Query{Source: &parts{years: []string{"2023"}}}, table)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q for %q: got %v, want %q", c.to, c.from, err, c.want)
 		}
 		table.Props = map[string]string{"projection.enabled": "true"}
 		if c.from == "" {
-			if err := e.compare(t.Context(), e.list[0], &parts{}, table); diag.KindOf(err) != diag.Conflict || !strings.Contains(err.Error(), "projection.enabled") {
+			if _, err := e.table(t.Context(), e.list[0], &Query{Source: &parts{}}, table); diag.KindOf(err) != diag.Conflict || !strings.Contains(err.Error(), "projection.enabled") {
 				t.Errorf("only winnow computes partitions: %v", err)
 			}
 		}

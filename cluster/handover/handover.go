@@ -42,12 +42,12 @@ type Engines struct {
 
 	mu    sync.Mutex
 	asked map[string]*Question // by their keys
-	same  map[compared]time.Time
+	same  map[compared]outcome
 }
 
 // New returns engines; auto tries them in this order.
 func New(now func() time.Time, list ...*Engine) *Engines {
-	return &Engines{list: list, now: now, asked: map[string]*Question{}, same: map[compared]time.Time{}}
+	return &Engines{list: list, now: now, asked: map[string]*Question{}, same: map[compared]outcome{}}
 }
 
 // Names returns the names of the engines.

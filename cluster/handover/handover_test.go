@@ -252,7 +252,7 @@ func TestCompare(t *testing.T) {
 			"SELECT * FROM ":       {Types: []string{"integer"}, Rows: [][]string{{"2023"}, {"2024"}}, End: io.EOF},
 		}}
 		e := New(time.Now, Trino(f))
-		err := e.compare(t.Context(), e.list[0], &parts{years: []string{"2023", "02024"}}, orders(t))
+		_, err := e.table(t.Context(), e.list[0], &Query{Source: &parts{years: []string{"2023", "02024"}}}, orders(t))
 		if c.want == "" && err != nil || c.want != "" && !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%q for %q: got %v, want %q", c.to, c.from, err, c.want)
 		}
@@ -282,7 +282,7 @@ func TestCompareOnce(t *testing.T) {
 		{func() { f.Answers = nil }, 11, "trino has no table shop.orders"},
 	} {
 		step.do()
-		err := e.compare(t.Context(), e.list[0], source, table)
+		_, err := e.table(t.Context(), e.list[0], &Query{Source: source}, table)
 		if len(f.Asked) != step.asked || step.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), step.want) {
 			t.Errorf("asked %d times and got %v; want %d and %q", len(f.Asked), err, step.asked, step.want)
 		}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
@@ -34,6 +36,11 @@ type Query struct {
 	Plan    logical.Node // as the binder makes it
 	Session *funcs.Session
 	Source  catalog.Source
+	Files   *catalog.Files // of the statement's snapshot; it may be nil
+	// Foreign says why winnow cannot read a table of the query; nil: it reads all.
+	Foreign error
+	// Sample looks at files of a table in some of its folders. It may be nil.
+	Sample func(t *catalog.Table, folders []string) (inspect.Unportable, error)
 	// Own names something in the query that only winnow has, such as a file or sys.queries; "": nothing.
 	Own string
 	// Bytes returns how many bytes of files winnow would read.
@@ -98,14 +105,10 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	if e == nil || len(e.list) == 0 {
 		return &Route{Why: "no other engine is set"}, nil
 	}
-	n, err := q.Bytes()
-	if err != nil {
-		return nil, err
+	why, away, err := q.beyond()
+	if err != nil || !away {
+		return &Route{Why: why}, err
 	}
-	if n <= q.Most {
-		return &Route{Why: fmt.Sprintf("it reads %d bytes, not more than the %d of winnow.engine.auto.bytes", n, q.Most)}, nil
-	}
-	why := fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.Most)
 	var not []string
 	for _, x := range e.list {
 		if x.Billed() && !q.Billed {
@@ -122,7 +125,23 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 		}
 		not = append(not, reason(err))
 	}
-	return &Route{Why: why + ", but " + strings.Join(not, "; ")}, nil
+	why += ", but " + strings.Join(not, "; ")
+	if q.Foreign != nil {
+		return nil, diag.Errorf(diag.Unsupported, "%s", why)
+	}
+	return &Route{Why: why}, nil
+}
+
+// beyond reports whether Auto looks for another engine, and why or why not.
+func (q *Query) beyond() (why string, is bool, err error) {
+	if q.Foreign != nil {
+		return reason(q.Foreign), true, nil
+	}
+	n, err := q.Bytes()
+	if n <= q.Most {
+		return fmt.Sprintf("it reads %d bytes, not more than the %d of winnow.engine.auto.bytes", n, q.Most), false, err
+	}
+	return fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.Most), true, err
 }
 
 // reason returns err without its kind.
@@ -146,11 +165,17 @@ func (e *Engines) to(ctx context.Context, x *Engine, q *Query) (*Route, error) {
 	}
 	to := x.Target()
 	to.Session = q.Session
-	to.Table = func(t *catalog.Table) (string, error) {
-		if t.Temporary {
-			return "", diag.Errorf(diag.Unsupported, "%s is a temporary table: %s does not have it", t.Name, x.Name())
+	var last usable
+	to.Table = func(t *catalog.Table) (_ string, err error) {
+		last, err = e.table(ctx, x, q, t)
+		return last.from, err
+	}
+	to.Column = func(t *catalog.Table, name string) error {
+		if !slices.Contains(last.misread, name) {
+			return nil
 		}
-		return x.Tables.Name(t), e.compare(ctx, x, q.Source, t)
+		return diag.Errorf(diag.Unsupported, "column %s of %s has dates or times in a form that %s may read as NULL", name, t.FullName(), x.Name()).
+			WithHint("declare it as string and convert it in the query, or copy the table to Parquet")
 	}
 	sql, err := deparse.SQL(q.Plan, to)
 	if err != nil {

@@ -5,16 +5,13 @@ import (
 	"crypto/sha256"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/export"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -26,6 +23,12 @@ const sameFor = 10 * time.Minute
 // Tables says how an engine tells of its tables.
 type Tables struct {
 	Name func(t *catalog.Table) string // for queries, with quotes
+	// From returns what stands for a table with these partitions in FROM; nil: its Name.
+	From func(t *catalog.Table, parts []catalog.PartitionSpec) string
+	// Shown removes from a table of a metastore what the engine follows but does not show; nil: it shows all.
+	Shown func(t *catalog.Table)
+	// DataSources: the engine reads Spark's data source tables. Recursive: it reads the folders below those of a table.
+	DataSources, Recursive bool
 	// Define returns the statement that shows the definition, and Read what is in its answer, or in a statement of export.Table.
 	Define func(t *catalog.Table) string
 	Read   func(text string) (*Definition, error)
@@ -39,52 +42,96 @@ type Tables struct {
 	Sync func(t *catalog.Table) string
 }
 
-// Definition is what decides which rows an engine finds in a table.
-type Definition struct {
-	Columns  []string          // name and type, with a blank between them
-	Location string            // "": the engine does not tell
-	Format   map[string]string // the rest, by the engine's names
-}
-
 // compared identifies a table that an engine has as winnow has it.
 type compared struct {
 	engine  string
 	version [sha256.Size]byte // of the definition and the partitions in winnow
 }
 
-// compare returns an error unless x reads the same rows from t as winnow does.
-func (e *Engines) compare(ctx context.Context, x *Engine, source catalog.Source, t *catalog.Table) error {
-	text, err := export.Table(t, nil, x.Name())
-	if err != nil {
-		return err
+// outcome is what is kept of a comparison.
+type outcome struct {
+	at      time.Time
+	misread []string
+}
+
+// usable is a table that an engine can be asked about.
+type usable struct {
+	from    string   // what stands for it in FROM
+	misread []string // columns that would have other values there
+}
+
+// table returns how a query for x can use t. It returns an error unless x reads the same rows from it as winnow does.
+func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Table) (usable, error) {
+	if t.Temporary {
+		return usable{}, diag.Errorf(diag.Unsupported, "%s is a temporary table: %s does not have it", t.Name, x.Name())
 	}
-	parts, err := partitions(ctx, source, t)
-	if err != nil {
-		return err
+	var parts []catalog.PartitionSpec
+	if t.IsPartitioned() {
+		rec, _, err := q.Source.Partitions(ctx, t, nil)
+		if err != nil {
+			return usable{}, err
+		}
+		defer rec.Release()
+		parts = catalog.Specs(t, rec)
 	}
-	key := compared{x.Name(), sha256.Sum256([]byte(text + strings.Join(parts, "\n")))}
+	if err := x.otherFiles(t, parts, q.Files); err != nil {
+		return usable{}, err
+	}
+	misread, err := e.compare(ctx, x, q, t, parts)
+	if x.Tables.From != nil {
+		return usable{x.Tables.From(t, parts), misread}, err
+	}
+	return usable{x.Tables.Name(t), misread}, err
+}
+
+// definesFormat reports whether the rows of t are by definition those that x finds in its files: winnow reads none, or only imitates x.
+func (x *Engine) definesFormat(t *catalog.Table) bool {
+	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
+}
+
+// expected returns the definition that x should show of t.
+func (x *Engine) expected(t *catalog.Table) (string, error) {
+	shown := t.Clone()
+	if x.definesFormat(t) { // any format that has all types: it is not compared
+		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.ParquetName}
+	} else if t.Catalog != "" && x.Tables.Shown != nil {
+		x.Tables.Shown(shown)
+	}
+	return export.Table(shown, nil, x.Name())
+}
+
+// compare returns an error unless x has t, with these partitions, as winnow has it.
+func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.Table, parts []catalog.PartitionSpec) (misread []string, err error) {
+	text, err := x.expected(t)
+	if err != nil {
+		return nil, err
+	}
+	key := compared{x.Name(), sha256.Sum256([]byte(text + strings.Join(partitionNames(t, parts), "\n")))}
 	e.mu.Lock()
-	at, known := e.same[key]
+	last, known := e.same[key]
 	e.mu.Unlock()
-	if known && e.now().Sub(at) < sameFor {
-		return nil
+	if known && e.now().Sub(last.at) < sameFor {
+		return last.misread, nil
 	}
 	if err := x.differs(ctx, t, text, parts); err != nil {
-		return err
+		return nil, err
+	}
+	if misread, err = x.sample(q, t, parts); err != nil {
+		return nil, err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for old, at := range e.same {
-		if e.now().Sub(at) >= sameFor {
+	for old, last := range e.same {
+		if e.now().Sub(last.at) >= sameFor {
 			delete(e.same, old)
 		}
 	}
-	e.same[key] = e.now()
-	return nil
+	e.same[key] = outcome{e.now(), misread}
+	return misread, nil
 }
 
 // differs returns what of a table is different in x. text and parts are its definition for x and its partitions in winnow.
-func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []string) error {
+func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []catalog.PartitionSpec) error {
 	shown, err := x.ask(ctx, x.Tables.Define(t))
 	if diag.KindOf(err) == diag.NotFound {
 		return diag.Errorf(diag.NotFound, "%s has no table %s", x.Name(), t.FullName()).
@@ -95,7 +142,12 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	}
 	var lines []string
 	for _, row := range shown {
-		lines = append(lines, row...)
+		for _, cell := range row {
+			if len(row) > 1 { // a line for each cell, also for a comment of several lines
+				cell = strings.ReplaceAll(cell, "\n", " ")
+			}
+			lines = append(lines, cell)
+		}
 	}
 	there, err := x.Tables.Read(strings.Join(lines, "\n"))
 	if err != nil {
@@ -106,9 +158,14 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 		return diag.Errorf(diag.Internal, "the definition of %s for %s: %w", t.FullName(), x.Name(), err)
 	}
 	if there.Location == "" && x.Tables.File != nil {
-		if there.Location, err = x.locate(ctx, t, here.Location); err != nil {
+		if there.Location, err = x.locate(ctx, t, parts, here.Location); err != nil {
 			return err
 		}
+	}
+	if x.definesFormat(t) {
+		here.Format = there.Format
+	} else if t.Catalog != "" && slices.Contains(trinoOtherFormats, there.Format["format"]) {
+		here.Format["format"] = there.Format["format"]
 	}
 	if what := here.differs(there); what != "" {
 		return diag.Errorf(diag.Conflict, "%s is different in %s: %s", t.FullName(), x.Name(), what).
@@ -129,10 +186,10 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 		have[i] = partitionName(t, row)
 	}
 	slices.Sort(have)
-	what := ""
-	if only := firstMissing(parts, have); only != "" {
+	what, want := "", partitionNames(t, parts)
+	if only := firstMissing(want, have); only != "" {
 		what = "does not know partition " + only
-	} else if only := firstMissing(have, parts); only != "" {
+	} else if only := firstMissing(have, want); only != "" {
 		what = "has partition " + only + ", which is not in winnow,"
 	}
 	if what != "" {
@@ -141,8 +198,8 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	return nil
 }
 
-// locate returns want if x reads files below it, else the path of a file that x reads.
-func (x *Engine) locate(ctx context.Context, t *catalog.Table, want string) (string, error) {
+// locate returns want if x reads files below it or in one of the partitions, else the path of a file that x reads.
+func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, want string) (string, error) {
 	rows, err := x.ask(ctx, x.Tables.File(t))
 	if err != nil {
 		return "", err
@@ -151,118 +208,11 @@ func (x *Engine) locate(ctx context.Context, t *catalog.Table, want string) (str
 		return "", diag.Errorf(diag.Conflict, "%s does not tell where the files of %s are, and finds no rows in it", x.Name(), t.FullName()).
 			WithHint("make it there as an external table: winnow export ddl --for %s %s", x.Name(), t.FullName())
 	}
-	if strings.HasPrefix(place(rows[0][0]), place(want)+"/") {
+	below := func(folder string) bool { return strings.HasPrefix(place(rows[0][0]), place(folder)+"/") }
+	if below(want) || slices.ContainsFunc(parts, func(p catalog.PartitionSpec) bool { return below(p.Location) }) {
 		return want, nil
 	}
 	return rows[0][0], nil
-}
-
-// firstMissing returns the first of a that is not in b; both are sorted.
-func firstMissing(a, b []string) string {
-	for _, name := range a {
-		if _, ok := slices.BinarySearch(b, name); !ok {
-			return name
-		}
-	}
-	return ""
-}
-
-// differs returns the first difference between what winnow says and what an engine says, or "".
-func (d *Definition) differs(there *Definition) string {
-	for i := range max(len(d.Columns), len(there.Columns)) {
-		switch {
-		case i >= len(there.Columns):
-			return "column " + d.Columns[i] + " is not there"
-		case i >= len(d.Columns):
-			return "column " + there.Columns[i] + " is not in winnow"
-		case d.Columns[i] != there.Columns[i]:
-			return "column " + there.Columns[i] + " is " + d.Columns[i] + " in winnow"
-		}
-	}
-	if there.Location != "" && place(d.Location) != place(there.Location) {
-		return "it reads " + there.Location + ", and winnow " + d.Location
-	}
-	// Other properties depend on the format.
-	for _, name := range append([]string{"format"}, slices.Sorted(keysOf(d.Format, there.Format))...) {
-		if d.Format[name] != there.Format[name] {
-			return name + " is " + ast.Quote(there.Format[name]) + ", and " + ast.Quote(d.Format[name]) + " in winnow"
-		}
-	}
-	return ""
-}
-
-func keysOf(maps ...map[string]string) func(func(string) bool) {
-	return func(yield func(string) bool) {
-		seen := map[string]bool{}
-		for _, m := range maps {
-			for key := range m {
-				if !seen[key] && !yield(key) {
-					return
-				}
-				seen[key] = true
-			}
-		}
-	}
-}
-
-// place returns a location in a form that is the same for all spellings.
-func place(location string) string {
-	scheme := connectors.Scheme(location)
-	_, path, ok := strings.Cut(location, ":/")
-	if !ok {
-		path = location
-	}
-	switch scheme {
-	case "s3a", "s3n":
-		scheme = "s3"
-	case "file":
-		scheme = ""
-	}
-	return scheme + ":" + strings.Trim(path, "/")
-}
-
-// partitions returns the names of t's partitions, sorted.
-func partitions(ctx context.Context, source catalog.Source, t *catalog.Table) ([]string, error) {
-	if !t.IsPartitioned() {
-		return nil, nil
-	}
-	rec, _, err := source.Partitions(ctx, t, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer rec.Release()
-	names := make([]string, rec.NumRows())
-	values := make([]string, len(t.Partition))
-	for i, p := range catalog.Specs(t, rec) {
-		for j, v := range p.Values {
-			values[j] = v.Text
-		}
-		names[i] = partitionName(t, values)
-		switch { // engines do not tell where a partition is, nor how it is read
-		case p.Location != t.PartitionLocation(p.Values):
-			names[i] += " in " + p.Location
-		case p.Own != "":
-			names[i] += " with its own format"
-		}
-	}
-	slices.Sort(names)
-	return names, nil
-}
-
-// partitionName returns the name of a partition with these values, written in one way: engines drop the zero of 07 from integers.
-func partitionName(t *catalog.Table, values []string) string {
-	parts := make([]string, len(t.Partition))
-	for i, c := range t.Partition {
-		text := ""
-		if i < len(values) {
-			text = values[i]
-		}
-		if n, err := strconv.ParseInt(text, 10, 64); err == nil && datatype.IsInteger(c.Type) {
-			text = strconv.FormatInt(n, 10)
-		}
-		parts[i] = c.Name + "=" + text
-	}
-	return strings.Join(parts, "/")
 }
 
 // ask returns the rows of a statement about tables; "" stands for NULL.

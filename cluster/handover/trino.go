@@ -22,6 +22,7 @@ func Trino(e remote.Engine) *Engine {
 		Name:   name,
 		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
 		Read:   readTrino,
+		Shown:  shownByTrino,
 		File:   func(t *catalog.Table) string { return `SELECT "$path" FROM ` + name(t) + " LIMIT 1" }, // of a managed table
 		Partitions: func(t *catalog.Table) string {
 			return "SELECT * FROM " + ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name+"$partitions")
@@ -30,6 +31,20 @@ func Trino(e remote.Engine) *Engine {
 			return fmt.Sprintf("run this there: CALL system.sync_partition_metadata(%s, %s, 'FULL')", ast.StandardText(t.DatabaseThere()), ast.StandardText(t.Name))
 		},
 	}}
+}
+
+// trinoOtherFormats are what Trino shows for classes in a metastore that export.Table does not write for it. PrestoSQL 350 shows nothing.
+var trinoOtherFormats = []string{"", "REGEX", "OPENX_JSON"}
+
+func shownByTrino(t *catalog.Table) {
+	if strings.HasSuffix(t.Format.SerDe, ".RegexSerDe") {
+		t.Format.SerDe = "delimited"
+	}
+	for name := range strings.FieldsSeq(`collection.delim colelction.delim mapkey.delim serialization.last.column.takes.rest input.regex
+		input.regex.case.insensitive`) {
+		delete(t.Props, name)
+		delete(t.Format.Props, name)
+	}
 }
 
 // trinoDefaults are the properties of tables that decide which rows their files have, with what they are if the engine does not show them.

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -99,6 +100,13 @@ func (t Table) Faults(ctx context.Context, each func(f File, e Fault, alike int)
 
 // FaultsOf reads a file of t and calls each for every fault, until each returns false.
 func (t Table) FaultsOf(ctx context.Context, o connectors.Object, each func(Fault) bool) error {
+	return t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error {
+		return eachFault(spec, table, o.Path, r, func(e Fault) bool { return ctx.Err() == nil && each(e) })
+	})
+}
+
+// open calls read with the format of t and the bytes of one of its files.
+func (t Table) open(ctx context.Context, o connectors.Object, read func(serde.Spec, *serde.Table, io.Reader) error) error {
 	format, err := serde.Lookup(t.Format.Reader())
 	if err != nil {
 		return err
@@ -116,8 +124,7 @@ func (t Table) FaultsOf(ctx context.Context, o connectors.Object, each func(Faul
 	if err != nil {
 		return fmt.Errorf("open %s: %w", o.Path, err)
 	}
-	err = eachFault(spec, table, o.Path, r, func(e Fault) bool { return ctx.Err() == nil && each(e) })
-	return cmp.Or(err, r.Close(), ctx.Err())
+	return cmp.Or(read(spec, table, r), r.Close(), ctx.Err())
 }
 
 // Spec returns the properties and columns of t in the form of package serde.

@@ -20,6 +20,8 @@ import (
 type Target struct {
 	// Table returns the quoted name of a table there, or why the engine cannot read it. It is called for each use of a table.
 	Table func(t *catalog.Table) (string, error)
+	// Column is called after Table. It returns the error of a query that uses the column, or nil. It may be nil.
+	Column func(t *catalog.Table, name string) error
 	// Session is that of the statement. Expressions of constants, such as current_date, are computed by it, and clock functions use its time
 	// zone. nil: the clock is UTC's.
 	Session *funcs.Session

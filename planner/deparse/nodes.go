@@ -91,6 +91,11 @@ func (p *printer) scan(n *logical.Scan) (*block, error) {
 		} else {
 			v.err = p.refuse(n.At, "column "+c.Field.Name, "it has no type for the values of "+datatype.Name(c.Field.T))
 		}
+		if p.Column != nil {
+			if err := p.Column(n.Table, c.Field.Name); err != nil {
+				source.template, v.err = "", diag.Place(err, n.At)
+			}
+		}
 		if source.template != "" {
 			v = value{text: strings.ReplaceAll(source.template, "$1", column(alias, source.name))}
 		}

@@ -54,6 +54,12 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	if x.props["line.delim"] == "\n" {
 		delete(x.props, "line.delim")
 	}
+	if x.format != "delimited" { // Hive and Spark give it to every table
+		delete(x.props, "serialization.format")
+	}
+	if items, ok := x.props["collection.delim"]; ok && x.props["colelction.delim"] == items {
+		delete(x.props, "colelction.delim")
+	}
 	for _, p := range parts {
 		if p.Own != "" {
 			return "", x.refuse("the files of partition %s are read in their own way", t.PartitionName(p.Values))

@@ -2,6 +2,7 @@ package export
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -13,7 +14,7 @@ import (
 func trino(x *table) (string, error) {
 	var with []string
 	option := func(name, value string) { with = append(with, name+" = "+value) }
-	columnType := func(c catalog.Column) string { return datatype.TrinoName(c.Type, false) }
+	var texts []catalog.Column // that are read as texts, whatever they are declared as
 	location := x.Location
 	if strings.HasPrefix(location, "/") {
 		location = "file://" + location
@@ -28,12 +29,16 @@ func trino(x *table) (string, error) {
 		if escape := x.delimiter("escape.delim", ""); escape != "" {
 			option("textfile_field_separator_escape", ast.UnicodeText(escape))
 		}
+		if null, ok := x.props["serialization.null.format"]; ok {
+			delete(x.props, "serialization.null.format")
+			option("null_format", ast.StandardText(null))
+		}
 	case "csv":
 		option("format", "'CSV'")
 		option("csv_separator", ast.UnicodeText(x.take("separatorchar", ",")))
 		option("csv_quote", ast.UnicodeText(x.take("quotechar", `"`)))
 		option("csv_escape", ast.UnicodeText(x.take("escapechar", `\`)))
-		columnType = func(catalog.Column) string { return "varchar" } // as winnow reads them
+		texts = x.Columns
 	case "json", "openx":
 		option("format", "'JSON'")
 	case "parquet":
@@ -54,7 +59,10 @@ func trino(x *table) (string, error) {
 		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
 	}
 	column := func(c catalog.Column) string {
-		text := ast.StandardName(c.Name) + " " + columnType(c)
+		if slices.Contains(texts, c) {
+			c.Type = datatype.String
+		}
+		text := ast.StandardName(c.Name) + " " + datatype.TrinoName(c.Type, false)
 		if c.Comment != "" {
 			text += " COMMENT " + ast.StandardText(c.Comment)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -177,5 +178,9 @@ func (e *Engine) fault(p *page) error {
 	if !known {
 		kind = diag.Unavailable
 	}
-	return diag.Errorf(kind, "trino could not answer %s: %s (%s)", p.ID, p.Error.Message, p.Error.ErrorName)
+	err := diag.Errorf(kind, "trino could not answer %s: %s (%s)", p.ID, p.Error.Message, p.Error.ErrorName)
+	if strings.HasSuffix(p.Error.Message, ".LongTimestampType") {
+		err.Kind, err.Hint = diag.Unsupported, "this version reads all digits of a Parquet timestamp only from INT96: write the table with 'parquet.timestamp'='int96'"
+	}
+	return err
 }

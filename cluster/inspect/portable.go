@@ -1,0 +1,134 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// Unportable is what winnow reads in the files of a table, and Hive's classes in other engines turn into NULL without a word.
+type Unportable struct {
+	File    string   // what is so of a whole file, as a sentence; "": nothing
+	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
+}
+
+// portableRecords is how many records of a file are looked at.
+const portableRecords = 1000
+
+// hadoopSuffixes has, by the name of a compression, the end of a file's name by which Hadoop knows it.
+var hadoopSuffixes = map[string]string{"gzip": ".gz", "bzip2": ".bz2", "zstd": ".zst", "deflate": ".deflate", "lz4": ".lz4", "snappy": ".snappy"}
+
+var (
+	plainDate      = lazyregexp.New(`^\d{4}-\d\d?-\d\d?$`)
+	plainTimestamp = lazyregexp.New(`^\d{4}-\d\d?-\d\d? \d\d?:\d\d?:\d\d?(\.\d+)?$`)
+)
+
+// Unportable looks at the start of the first file in each of the folders.
+func (t Table) Unportable(ctx context.Context, folders []string) (found Unportable, err error) {
+	format, err := serde.Lookup(t.Format.Reader())
+	if err != nil || format.Name == serde.ParquetName {
+		return found, err
+	}
+	for _, folder := range folders {
+		o, ok, err := t.firstFile(ctx, strings.TrimSuffix(folder, "/")+"/")
+		if ok {
+			err = t.open(ctx, o, func(spec serde.Spec, table *serde.Table, r io.Reader) error { return found.add(spec, table, o.Path, r) })
+		}
+		if err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+// firstFile returns the first data file below prefix that is not empty.
+func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Object, ok bool, err error) {
+	store, err := t.Set.Store(prefix)
+	if err != nil {
+		return o, false, err
+	}
+	for o, err := range store.List(ctx, prefix) {
+		if err != nil || o.Size > 0 && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(o.Path, prefix), "/"), connectors.Hidden) {
+			return o, err == nil, err
+		}
+	}
+	return o, false, nil
+}
+
+// add adds what the start of a file shows.
+func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Reader) error {
+	in, err := t.OpenInput(path, raw, func(string) {})
+	if kind := diag.KindOf(err); err != nil && (kind == diag.Unsupported || kind == diag.BadFile) {
+		return nil // winnow reads no rows from it that could differ; the engine may know its compression, such as lzo
+	} else if err != nil {
+		return err
+	}
+	defer in.Close()
+	switch suffix, known := hadoopSuffixes[in.Compression]; {
+	case in.Compression != "" && !known, strings.HasSuffix(path, ".tar"+suffix):
+		u.File = path + " is an archive or has a compression that Hadoop lacks"
+	case !strings.HasSuffix(path, suffix):
+		u.File = fmt.Sprintf("%s is %s-compressed, and its name does not end with %s", path, in.Compression, suffix)
+	case in.Undivided:
+		u.File = path + " does not have one record of UTF-8 on each line"
+	}
+	if t.Format.JSON || spec.Props["timestamp.formats"] != "" || spec.Props["typed"] != "" { // such values are read, or an error, everywhere
+		return nil
+	}
+	r := t.NewReader()
+	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: t.Header, Footer: t.Footer})
+	chunk, err := r.Next()
+	if errors.Is(err, io.EOF) || chunk.Long {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	f, err := newFaultFinder(spec, t)
+	for b, i := chunk.Data, 0; err == nil && len(b) > 0 && i < portableRecords; i++ {
+		rec, n := t.Framing.Next(b, true)
+		b, err = b[n:], u.addRecord(f, rec)
+	}
+	return err
+}
+
+func (u *Unportable) addRecord(f *faultFinder, rec []byte) error {
+	if err := f.decoder.Decode(rec, f.cols); err != nil {
+		return err
+	}
+	values := f.cols.Finish()
+	defer func() {
+		for _, v := range values {
+			v.Release()
+		}
+	}()
+	for i, name := range f.names {
+		plain := plainDate
+		if datatype.Equal(f.types[i], datatype.Timestamp) {
+			plain = plainTimestamp
+		} else if !datatype.Equal(f.types[i], datatype.Date) {
+			continue
+		}
+		if values[i].IsNull(0) || slices.Contains(u.Columns, name) {
+			continue
+		}
+		text, err := f.text(rec, i)
+		if err != nil {
+			return err
+		}
+		if !plain().MatchString(text) {
+			u.Columns = append(u.Columns, name)
+		}
+	}
+	return nil
+}

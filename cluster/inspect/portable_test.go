@@ -1,0 +1,44 @@
+package inspect
+
+import (
+	"bytes"
+	"compress/gzip"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
+)
+
+func TestUnportable(t *testing.T) {
+	const plain = "2024-05-06,2024-05-06 07:08:09.5\n"
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	w.Write([]byte(plain))
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	format, err := serde.Lookup("delimited")
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec := serde.Spec{Props: map[string]string{"field.delim": ","}, Columns: []serde.Column{{Name: "d", Type: datatype.Date}, {Name: "t", Type: datatype.Timestamp}}}
+	table, err := format.Open(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ path, text, want string }{
+		{"a", plain + "\n\\N,no time\n", ""},
+		{"a", plain + "2024-05-06,2024-05-06T07:08:09Z\n", "t"},
+		{"a", "2024-05-06 10:00:00,\n", "d"},
+		{"a.gz", packed.String(), ""},
+		{"a", packed.String(), "a is gzip-compressed, and its name does not end with .gz"},
+		{"a", "\xff\xfe,\x00\n\x00", "a does not have one record of UTF-8 on each line"},
+		{"a.lzo", "\x89LZO", ""},
+	} {
+		var u Unportable
+		if err := u.add(spec, table, c.path, strings.NewReader(c.text)); err != nil || u.File+strings.Join(u.Columns, " ") != c.want {
+			t.Errorf("%s with %q: %+v, %v; want %q", c.path, c.text, u, err, c.want)
+		}
+	}
+}
