@@ -161,33 +161,6 @@ func fromFormat(sd *hmspb.StorageDescriptor) catalog.Format {
 	return f
 }
 
-// ownOf returns the definition of a partition; nil if it is that of the table.
-func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Table) error) (*foreign, error) {
-	if d.Refused != nil || d.SparkProvider() != "" { // Spark reads all partitions of a data source as the table says
-		return nil, nil
-	}
-	of := d.there.Sd
-	same := sd.GetInputFormat() == of.GetInputFormat() && sd.SerdeInfo.SerializationLib == of.SerdeInfo.SerializationLib &&
-		maps.Equal(sd.SerdeInfo.Parameters, of.SerdeInfo.Parameters) &&
-		slices.EqualFunc(sd.Cols, of.Cols, func(a, b *hmspb.FieldSchema) bool {
-			return a != nil && b != nil && a.Type == b.Type && a.Name == b.Name
-		})
-	if same {
-		return nil, nil
-	}
-	t := d.Table.Clone()
-	t.Format = fromFormat(sd)
-	var err error
-	if t.Columns, err = fromColumns(sd.Cols); err != nil {
-		return nil, err
-	}
-	if err := check(t); err != nil {
-		return &foreign{refused: err}, nil
-	}
-	own, err := t.Own()
-	return &foreign{own: own}, err
-}
-
 // refused returns why the files of a table cannot be read by their format alone; nil if they can, as far as that tells.
 func refused(t *hmspb.Table) error {
 	param := func(key string) string { return strings.ToLower(t.Parameters[key]) }

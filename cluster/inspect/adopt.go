@@ -1,9 +1,14 @@
 package inspect
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
 )
@@ -14,6 +19,11 @@ func Adopt(t *catalog.Table) error {
 	if err := ddl.Unread(t); err != nil {
 		return err
 	}
+	if f, err := serde.Lookup(t.Format.Reader()); err == nil && f.Name == serde.ParquetName { // Hive takes ROW FORMAT DELIMITED for it, to no effect
+		ofText := func(key, _ string) bool { return serde.IsTextProperty(key) }
+		maps.DeleteFunc(t.Props, ofText)
+		maps.DeleteFunc(t.Format.Props, ofText)
+	}
 	types, err := Check(t)
 	if err != nil {
 		return err
@@ -22,6 +32,21 @@ func Adopt(t *catalog.Table) error {
 		t.Columns[i].Type = types[i]
 	}
 	return nil
+}
+
+// AdoptAthena is Adopt for a table of Glue, which has the rows that Athena reads: the columns of CSV have their types, and a pattern may have any
+// number of groups. The properties that say so are set only where they matter, since they keep other engines from taking the table.
+func AdoptAthena(t *catalog.Table) error {
+	typed := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
+	if typed && strings.HasSuffix(t.Format.SerDe, ".OpenCSVSerde") && t.Properties()["typed"] == "" {
+		t.Format.Props["typed"] = "athena"
+	}
+	err := Adopt(t)
+	if err != nil && strings.HasSuffix(t.Format.SerDe, ".RegexSerDe") {
+		t.Format.Props["input.regex.groups"] = "any"
+		return Adopt(t)
+	}
+	return err
 }
 
 // Check returns an error if the SerDe cannot read the table, and the types that its columns really have.

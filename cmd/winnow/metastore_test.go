@@ -88,6 +88,32 @@ func addForeign(s metastoreServer, dir string) {
 
 	s.AddTable(&hmspb.Table{DbName: "sales", TableName: "half"}) // without a storage descriptor
 	addSparks(s, dir)
+	addCrawled(s, dir)
+}
+
+// addCrawled adds tables to the database default as a crawler makes them: partitions have other columns or formats than their table.
+func addCrawled(s metastoreServer, dir string) {
+	for name, class := range map[string]string{
+		"crawled_json": "org.openx.data.jsonserde.JsonSerDe", "crawled_parquet": "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe",
+	} {
+		for i, columns := range [][]string{{"b string", "a string", "n int"}, {"a string", "b string", "c string", "n string"}} {
+			t := metastoretest.Text("default", name, "file:"+dir+"/"+name, columns, []string{"k string"})
+			t.Sd.SerdeInfo.SerializationLib = class
+			if s.AddTable(t); i == 0 {
+				s.AddPartition("default", name, "1")
+			}
+		}
+	}
+	for i, class := range []string{"org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe", "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"} {
+		t := metastoretest.Text("default", "was_text", "file:"+dir+"/was_text", []string{"a string"}, []string{"k string"})
+		t.Sd.SerdeInfo.SerializationLib, t.Parameters["skip.header.line.count"] = class, "1"
+		if s.AddTable(t); i == 0 {
+			s.AddPartition("default", "was_text", "1")
+		}
+	}
+	t := metastoretest.Text("default", "crawled_csv", "file:"+dir+"/crawled_csv", []string{"n bigint"}, nil)
+	t.Sd.SerdeInfo = &hmspb.SerDeInfo{SerializationLib: "org.apache.hadoop.hive.serde2.OpenCSVSerde"}
+	s.AddTable(t)
 }
 
 // addSparks adds data source tables and a view, as Spark stores them, to the database default.

@@ -34,10 +34,13 @@ var textKeys = []string{
 	"strict", "bad.rows",
 }
 
+// IsTextProperty reports whether only tables of text have a property.
+func IsTextProperty(key string) bool { return slices.Contains(textKeys, strings.ToLower(key)) }
+
 // checkParquet returns an error for properties that tables of Parquet files cannot have.
 func checkParquet(s *spec) error {
 	for _, key := range slices.Sorted(maps.Keys(s.props)) {
-		if slices.Contains(textKeys, key) && s.props[key] != "" {
+		if IsTextProperty(key) && s.props[key] != "" {
 			return diag.Errorf(diag.Unsupported, "property %q is of text, and the table's files are Parquet", key).WithHint("leave it out")
 		}
 	}

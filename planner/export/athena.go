@@ -44,6 +44,7 @@ func athena(x *table) (string, error) {
 		}
 	case "regex":
 		class, known = "org.apache.hadoop.hive.serde2.RegexSerDe", []string{"input.regex", "input.regex.case.insensitive"}
+		delete(x.props, "input.regex.groups") // Athena takes any number
 	case "grok":
 		class, known = "com.amazonaws.glue.serde.GrokSerDe", []string{"input.format", "input.grokcustompatterns"}
 	case "json":

@@ -110,9 +110,12 @@ func (s *Server) AddDatabase(name, location string) {
 	s.check(s.service.CreateDatabase(s.t.Context(), &hmspb.Database{Name: name, LocationUri: &location}))
 }
 
-// AddTable adds a table.
+// AddTable adds a table, or replaces it and keeps its partitions.
 func (s *Server) AddTable(t *hmspb.Table) {
 	s.t.Helper()
+	s.mu.Lock()
+	delete(s.things, t.DbName+"|"+t.TableName)
+	s.mu.Unlock()
 	s.check(s.service.CreateTable(s.t.Context(), t))
 }
 

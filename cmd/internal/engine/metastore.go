@@ -21,7 +21,9 @@ import (
 func (f *Flags) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Login) (catalog.Warehouse, error) {
 	var service metastore.Service
 	var err error
+	check := inspect.Adopt
 	if strings.HasPrefix(f.Metastore, glue.Scheme) {
+		check = inspect.AdoptAthena
 		service, err = glue.New(f.Metastore, m)
 	} else {
 		var cfg metastore.HiveConfig
@@ -32,7 +34,7 @@ func (f *Flags) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Logi
 	if err != nil {
 		return nil, err
 	}
-	return metastore.New(w, metastore.Config{Service: service, Machine: m, Check: inspect.Adopt}), nil
+	return metastore.New(w, metastore.Config{Service: service, Machine: m, Check: check}), nil
 }
 
 // hiveMetastore returns the metastore that --metastore names, or the hive-site.xml that it names. login is for one that wants Kerberos.

@@ -1,0 +1,76 @@
+package metastore
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/hmspb"
+)
+
+// ownOf returns the definition of a partition; nil if it is that of the table.
+func (d *definition) ownOf(sd *hmspb.StorageDescriptor, check func(*catalog.Table) error) (*foreign, error) {
+	if d.Refused != nil || d.SparkProvider() != "" { // Spark reads all partitions of a data source as the table says
+		return nil, nil
+	}
+	of := d.there.Sd
+	same := sd.GetInputFormat() == of.GetInputFormat() && sd.SerdeInfo.SerializationLib == of.SerdeInfo.SerializationLib &&
+		maps.Equal(sd.SerdeInfo.Parameters, of.SerdeInfo.Parameters) &&
+		slices.EqualFunc(sd.Cols, of.Cols, func(a, b *hmspb.FieldSchema) bool {
+			return a != nil && b != nil && a.Type == b.Type && a.Name == b.Name
+		})
+	if same {
+		return nil, nil
+	}
+	t := d.Table.Clone()
+	t.Format = fromFormat(sd)
+	for key, value := range d.there.Parameters { // what means nothing to a table of Parquet still holds for its partitions of text
+		if _, kept := d.Props[key]; !kept && key != "comment" {
+			key = strings.ToLower(key)
+			t.Format.Props[key] = cmp.Or(t.Format.Props[key], value)
+		}
+	}
+	var err error
+	if t.Columns, err = fromColumns(sd.Cols); err != nil {
+		return nil, err
+	}
+	if class := strings.ToLower(t.Format.SerDe); strings.Contains(class, "json") {
+		t.Columns = slices.Clone(d.Columns) // values are found by name, and have no type but the table's
+	} else if strings.Contains(class, "parquet") {
+		t.Columns = withTypes(d.Columns, t.Columns)
+	}
+	if err := check(t); err != nil {
+		return &foreign{refused: err}, nil
+	}
+	if t.Format.SerDe == d.Format.SerDe && t.Format.InputFormat == d.Format.InputFormat && maps.Equal(effective(t.Format), effective(d.Format)) &&
+		slices.EqualFunc(t.Columns, d.Columns, sameColumn) {
+		return nil, nil
+	}
+	own, err := t.Own()
+	return &foreign{own: own}, err
+}
+
+// withTypes returns the columns of a table, with the types that a partition has for the same names: its own list may have another order. Nested
+// types stay those of the table, since their fields are found by name too.
+func withTypes(table, partition []catalog.Column) []catalog.Column {
+	out := slices.Clone(table)
+	for _, c := range partition {
+		if i := slices.IndexFunc(out, func(have catalog.Column) bool { return have.Name == c.Name }); i >= 0 && !datatype.IsNested(c.Type) {
+			out[i].Type = c.Type
+		}
+	}
+	return out
+}
+
+// effective returns the SerDe properties without those that engines and Glue's crawlers add to no effect.
+func effective(f catalog.Format) map[string]string {
+	props := maps.Clone(f.Props)
+	delete(props, "paths")
+	if props["field.delim"] != "" || props["serialization.format"] == "1" {
+		delete(props, "serialization.format")
+	}
+	return props
+}
