@@ -312,6 +312,8 @@ var csvTables = []formTable{
 	{"csv", map[string]string{"typed": "true", "line.delim": "\n"}, []string{"a string", "b int", "c double", "d date"}, [][]int{{1, 3}, {2}}},
 	{"csv", map[string]string{"separatorChar": ";", "quoteChar": "'", "escapeChar": "|", "textinputformat.record.delimiter": "\n"}, []string{"a string", "b string"}, [][]int{{1}}},
 	{"csv", map[string]string{"separatorChar": "\n", "textinputformat.record.delimiter": ";"}, []string{"a string", "b string"}, [][]int{{1}}},
+	{"csv", map[string]string{"typed": "spark", "serialization.null.format": "x"}, []string{"a string", "b int", "c string"}, [][]int{{0, 2}, {1}}},
+	{"csv", map[string]string{"typed": "spark", "escapeChar": `"`}, []string{"a string", "b string"}, [][]int{{1}}},
 }
 
 var csvSeeds = []string{
