@@ -186,7 +186,7 @@ func (k *keyFilter) injected(ctx context.Context) (*catalog.Table, error) {
 			if !ok || call.Name != "=" && call.Name != "in" {
 				continue
 			}
-			values, err := k.constants(ctx, call.Args, name)
+			values, err := k.constants(ctx, call, name)
 			if err != nil {
 				return nil, err
 			}
@@ -214,7 +214,7 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 			continue
 		}
 		for i, column := range t.Partition {
-			values, err := k.constants(ctx, call.Args, column.Name)
+			values, err := k.constants(ctx, call, column.Name)
 			if err != nil {
 				return nil, err
 			}
@@ -236,16 +236,17 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 	return &out, nil
 }
 
-// constants returns the constants in args if one of args is the partition column called name and all others are constant; else nil.
-func (k *keyFilter) constants(ctx context.Context, args []expr.Expr, name string) ([]string, error) {
+// constants returns the constants with which a comparison or IN compares the partition column called name; nil if it compares anything else.
+func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string) ([]string, error) {
+	at := slices.IndexFunc(call.Args, func(a expr.Expr) bool {
+		col, ok := a.(*expr.Column)
+		return ok && k.key(col.ID) >= 0 && k.scan.Table.Partition[k.key(col.ID)].Name == name
+	})
+	if at < 0 || at > 0 && len(call.Args) > 2 { // 'a' IN (day, 'b') does not say what day is
+		return nil, nil
+	}
 	var out []string
-	found := false
-	for _, a := range args {
-		if col, ok := a.(*expr.Column); ok {
-			i := k.key(col.ID)
-			found = found || i >= 0 && k.scan.Table.Partition[i].Name == name
-			continue
-		}
+	for _, a := range slices.Concat(call.Args[:at], call.Args[at+1:]) {
 		if len(expr.Columns(a)) > 0 || expr.IsVolatile(a) {
 			return nil, nil
 		}
@@ -257,9 +258,6 @@ func (k *keyFilter) constants(ctx context.Context, args []expr.Expr, name string
 			out = append(out, string(datatype.AppendCastText(nil, v, 0, k.env.Session.Zone)))
 		}
 		v.Release()
-	}
-	if !found {
-		return nil, nil
 	}
 	return out, nil
 }
@@ -277,7 +275,7 @@ func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
 			continue
 		}
 		for i, column := range s.Table.Partition {
-			values, err := k.constants(ctx, call.Args, column.Name)
+			values, err := k.constants(ctx, call, column.Name)
 			if err != nil {
 				return "", err
 			}
