@@ -154,6 +154,8 @@ service ThriftHiveMetastore {
       throws (1: MetaException o1, 2: NoSuchObjectException o2)
   list<Partition> get_partitions_by_names(1: string db_name, 2: string tbl_name, 3: list<string> names)
       throws (1: MetaException o1, 2: NoSuchObjectException o2)
+  list<Partition> get_partitions_by_filter(1: string db_name, 2: string tbl_name, 3: string filter, 4: i16 max_parts)
+      throws (1: MetaException o1, 2: NoSuchObjectException o2)
   AddPartitionsResult add_partitions_req(1: AddPartitionsRequest request)
       throws (1: InvalidObjectException o1, 2: AlreadyExistsException o2, 3: MetaException o3)
   DropPartitionsResult drop_partitions_req(1: DropPartitionsRequest req)

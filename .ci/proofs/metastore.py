@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""winnow reads, changes and outlives a real Hive metastore, of Hive 4.0.1 and 3.1.3.
+"""winnow reads, changes and outlives a real Hive metastore, of Hive 4.0.1, 3.1.3 and 2.3.9.
 
 usage: metastore.py WINNOW [PARTITIONS]
 
-It lists, prunes and adds PARTITIONS partitions (default 1000), and kills the metastore while clients ask; no question may fail. It needs
-Java 17, Maven and $WINNOW_SHARED/real, which fetches the metastores into its cache.
+It lists, prunes and adds PARTITIONS partitions (default 1000), has the metastore find partitions with odd values, and kills it while clients ask; no
+question may fail. It needs Java 17, Maven and $WINNOW_SHARED/real, which fetches the metastores into its cache.
 """
 
+import itertools
 import os
 import signal
 import subprocess
@@ -28,18 +29,19 @@ class Metastore:
 
     def __init__(self, version: str) -> None:
         self.env = {**os.environ, "WINNOW_METASTORE_VERSION": version, "WINNOW_REAL_NAME": f"proof-{os.getpid()}"}
+        self.path = Path(__file__).with_name("metastore2.sh") if version == "2" else REAL / "metastore.sh"
         said = self.script("start")
         self.uri = said.partition("WINNOW_METASTORE_URI=")[2].split()[0]
         self.port = int(self.uri.rpartition(":")[2])
         cache = Path(os.environ.get("WINNOW_REAL_CACHE", Path.home() / ".cache/winnow-real"))
-        name = "metastore" if version == "4" else "metastore3"
+        name = "metastore" if version == "4" else "metastore" + version
         self.folder = cache / "run" / f"{name}-proof-{os.getpid()}"
         self.pid = int((self.folder / "pid").read_text())
         self.command = Path(f"/proc/{self.pid}/cmdline").read_bytes().decode().split("\0")[:-1]
         self.again: subprocess.Popen[bytes] | None = None
 
     def script(self, verb: str) -> str:
-        return subprocess.run([str(REAL / "metastore.sh"), verb], env=self.env, check=True, stdout=subprocess.PIPE, text=True).stdout
+        return subprocess.run([str(self.path), verb], env=self.env, check=True, stdout=subprocess.PIPE, text=True).stdout
 
     def restart(self) -> None:
         """Kills it and starts it again after 10 seconds."""
@@ -119,6 +121,30 @@ def outlives(proof: Proof, table: str, away: Callable[[], None]) -> None:
         print("  FAILED:", errors[:3])
 
 
+def filters(proof: Proof) -> None:
+    """The partitions that the metastore finds by a filter have the rows that winnow finds in the list of all."""
+    texts = ["a", "A", "a_b", "aXb", "a b", "a:b", "10", "9", "2024-01-02", "2024-1-10", "2024-01-02 03", "2024-12-31", "__HIVE_DEFAULT_PARTITION__"]
+    for text, number in itertools.product(texts, ["7", "07", "10", "-1", "__HIVE_DEFAULT_PARTITION__"]):
+        file = Path(proof.server.folder.name, "odd", "s=" + text.replace(":", "%3A"), "n=" + number, "a")
+        file.parent.mkdir(parents=True)
+        file.write_text(f"{text} and {number}\n")
+    ask(proof.server, f"create external table hive.logs.odd (v string) partitioned by (s string, n int) location '{proof.server.folder.name}/odd'")
+    ask(proof.server, "msck repair table hive.logs.odd")
+    conditions = [f"s {op} '{text}'" for op in ("=", ">=", "<") for text in texts[:-1]] + [f"n {op} {n}" for op in ("=", ">", "<=") for n in (7, -1)]
+    conditions += ["s in ('a', '9') and n in (7, 10)", "'9' > s and s >= '2024-01-02' and n = 7", "'a' in (s, 'a')"]
+    filtered = 0
+    for condition in conditions:
+        want = ask(proof.server, f"select v from hive.logs.odd where if({condition}, 1, 0) = 1 order by v")
+        ask(proof.server, "refresh table hive.logs.odd")
+        filtered += "/?" in ask(proof.server, f"explain select v from hive.logs.odd where {condition}")  # the number of all is not known
+        ask(proof.server, "refresh table hive.logs.odd")
+        if (got := ask(proof.server, f"select v from hive.logs.odd where {condition} order by v")) != want:
+            proof.failed += 1
+            print(f"  FAILED: where {condition}: {got!r}, want {want!r}")
+    print(f"  {len(conditions)} conditions, {filtered} of them checked by the metastore")
+    proof.failed += not filtered
+
+
 def check(winnow: str, version: str, partitions: int) -> int:
     metastore = Metastore(version)
     try:
@@ -143,6 +169,7 @@ def check(winnow: str, version: str, partitions: int) -> int:
                 first.want("all listed", 'select count(*) from hive.logs."t$partitions"', str(partitions))
                 first.want("listed again", 'select count(*) from hive.logs."t$partitions"', str(partitions))
                 proof.failed += first.failed
+            filters(proof)
             outlives(proof, "hive.logs.t", metastore.restart)
             proof.want("inserted", "insert into hive.logs.t partition (day='99999') values (1, 'y')", "")
             proof.want("read", "select s from hive.logs.t where day = '99999'", "y")
@@ -157,7 +184,7 @@ def main() -> int:
         print(__doc__)
         return 2
     partitions = int(sys.argv[2]) if len(sys.argv) == 3 else 1000
-    failed = sum(check(sys.argv[1], version, partitions) for version in ("4", "3"))
+    failed = sum(check(sys.argv[1], version, partitions) for version in ("4", "3", "2"))
     print("all right" if failed == 0 else f"{failed} failed")
     return 1 if failed else 0
 

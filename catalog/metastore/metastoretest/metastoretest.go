@@ -326,6 +326,33 @@ func (h handler) GetPartitionsByNames(_ context.Context, db, table string, names
 	return out, nil
 }
 
+// GetPartitionsByFilter knows comparisons of a column with a text, joined by "or" in parentheses, and those by "and".
+func (h handler) GetPartitionsByFilter(_ context.Context, db, table, filter string, most int16) ([]*hmspb.Partition, error) {
+	defer h.enter("get_partitions_by_filter")()
+	t := h.s.tables[db+"."+table]
+	if t == nil {
+		return nil, none(table)
+	}
+	out := slices.Clone(h.s.partitions[db+"."+table])
+	for choice := range strings.SplitSeq(filter, " and ") {
+		var tests []func(*hmspb.Partition) bool
+		for comparison := range strings.SplitSeq(strings.Trim(choice, "()"), " or ") {
+			words := strings.SplitN(comparison, " ", 3)
+			key := slices.IndexFunc(t.PartitionKeys, func(c *hmspb.FieldSchema) bool { return c.Name == words[0] })
+			if key < 0 || len(words) < 3 || !strings.HasPrefix(words[2], `"`) {
+				return nil, &hmspb.MetaException{Message: "Filtering is supported only on partition keys of type string"}
+			}
+			tests = append(tests, func(p *hmspb.Partition) bool {
+				return strings.Contains(words[1], [...]string{"<", "=", ">"}[1+strings.Compare(p.Values[key], strings.Trim(words[2], `"`))])
+			})
+		}
+		out = slices.DeleteFunc(out, func(p *hmspb.Partition) bool {
+			return !slices.ContainsFunc(tests, func(holds func(*hmspb.Partition) bool) bool { return holds(p) })
+		})
+	}
+	return out[:min(len(out), int(most))], nil
+}
+
 func (h handler) AddPartitionsReq(_ context.Context, r *hmspb.AddPartitionsRequest) (*hmspb.AddPartitionsResult_, error) {
 	defer h.enter("add_partitions_req")()
 	key := r.DbName + "." + r.TblName

@@ -1,0 +1,73 @@
+package metastore
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/hmspb"
+)
+
+// mostChoices is the length of the longest list of IN that goes into a filter. The metastore reads its ORs by recursion.
+const mostChoices = 100
+
+// Select implements Selector by the metastore's filter. It gives up on more than a page of partitions, because the call has no second page.
+func (h hive) Select(ctx context.Context, t *hmspb.Table, conditions []catalog.KeyCondition) (found []*hmspb.Partition, ok bool, err error) {
+	text := filter(t, conditions)
+	if text == "" {
+		return nil, false, nil
+	}
+	err = h.read(ctx, func(ctx context.Context, m *hmspb.ThriftHiveMetastoreClient) error {
+		found, err = m.GetPartitionsByFilter(ctx, t.DbName, t.TableName, text, partitionsPage+1)
+		if ok = err == nil && len(found) <= partitionsPage; answered(err) {
+			return nil // which filters it takes depends on its version, settings and database; the list of all partitions always serves
+		}
+		return err
+	})
+	return found, ok, err
+}
+
+// filter returns the conditions that the metastore checks as winnow does, in its language; "" if there are none.
+func filter(t *hmspb.Table, conditions []catalog.KeyCondition) string {
+	var all []string
+	for _, c := range conditions {
+		var choices []string
+		for _, v := range c.Values {
+			choices = append(choices, comparison(t.PartitionKeys[c.Column], c.Op, v))
+		}
+		if len(choices) > 0 && len(choices) <= mostChoices && !slices.Contains(choices, "") {
+			all = append(all, "("+strings.Join(choices, " or ")+")")
+		}
+	}
+	return strings.Join(all, " and ")
+}
+
+// comparison returns a comparison of a partition column with a value, or "" if the metastore might leave out a partition that fulfils it.
+func comparison(key *hmspb.FieldSchema, op, value string) string {
+	const digits, letters = "0123456789", "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	madeOf := func(text, characters string) bool { return text != "" && strings.Trim(text, characters) == "" }
+	if !madeOf(key.Name, letters+digits+"_") {
+		return ""
+	}
+	equal := op == "=" || op == "in"
+	switch strings.ToLower(key.Type) {
+	case "string":
+		if equal && madeOf(value, letters+digits+"-_.") {
+			return key.Name + ` = "` + value + `"`
+		}
+		if !equal && madeOf(value, digits+"-") { // the order of other texts depends on the collation of its database
+			return key.Name + " " + op + ` "` + value + `"`
+		}
+	case "tinyint", "smallint", "int", "bigint":
+		if _, err := strconv.ParseInt(value, 10, 64); err != nil {
+			return ""
+		}
+		if equal { // a metastore may check = on the text, where 07 is not 7; a range it checks on the number, or refuses
+			return "(" + key.Name + " >= " + value + " and " + key.Name + " <= " + value + ")"
+		}
+		return key.Name + " " + op + " " + value
+	}
+	return ""
+}
