@@ -138,3 +138,6 @@ select id, from_iso8601_date(t) from edges
 select id, from_iso8601_timestamp(t) from edges
 select id, bitwise_left_shift(b, 2), bitwise_right_shift(b, 1), bitwise_right_shift_arithmetic(b, 1), split_to_map('a=1', '&', '=')['a'] from edges
 select id, 2 in (i, null), 2 not in (i, b), 'a' in (s, w, null), 1.0 in (n, null) from edges
+select concat('$', '{env:HOME}'), concat(s, '$', '{system:user.name}; -- x') from edges
+select id, conv(w, 10, 2), conv(i, 10, 16) from edges
+select id, size(combinations(a, size(a) - 1)) from edges where size(a) > 0

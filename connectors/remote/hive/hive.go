@@ -40,6 +40,7 @@ var settings = map[string]string{
 	"spark.sql.legacy.timeParserPolicy":              "CORRECTED",
 	"spark.sql.parser.escapedStringLiterals":         "false",
 	"spark.sql.parser.quotedRegexColumnNames":        "false",
+	"spark.sql.variable.substitute":                  "false", // else a text with ${env:NAME} shows the server's environment
 	"spark.sql.timestampType":                        "TIMESTAMP_LTZ",
 	"spark.sql.mapKeyDedupPolicy":                    "LAST_WIN",
 	"spark.sql.legacy.sizeOfNull":                    "true",
