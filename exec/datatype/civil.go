@@ -89,3 +89,18 @@ func SplitSecond(sec int64) (days int32, second int) {
 	}
 	return int32(d), int(s)
 }
+
+// FromJulian returns the day whose Gregorian date has the same name as day d had in its time: before 1582-10-15 that is the Julian date.
+func FromJulian(d int32) int32 {
+	const firstGregorian = -141427 // 1582-10-15
+	if d >= firstGregorian {
+		return d
+	}
+	// Julian day number 0 is -4712-01-01; years of 365.25 days that begin in March.
+	n := int64(d) + 2440588 + 32082
+	y := (4*n + 3) / 1461
+	doy := n - 1461*y/4
+	m := (5*doy + 2) / 153
+	day := doy - (153*m+2)/5 + 1
+	return DaysOf(int(y-4800+m/10), int(m+3-12*(m/10)), int(day))
+}

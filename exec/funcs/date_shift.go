@@ -368,16 +368,4 @@ func bindHybrid(args []Arg) (Bound, error) {
 	return Bound{}, diag.Errorf(diag.Type, "datetime_legacy_hybrid_calendar takes a date or timestamp, not %s", datatype.Name(args[0].Type))
 }
 
-// hybridDay returns the day whose Gregorian date has the same name as day d had in its time: before 1582-10-15 that is the Julian date.
-func hybridDay(d int32) (int32, bool) {
-	if d >= datatype.DaysOf(1582, 10, 15) {
-		return d, true
-	}
-	// Julian day number 0 is -4712-01-01; years of 365.25 days that begin in March.
-	n := int64(d) + 2440588 + 32082
-	y := (4*n + 3) / 1461
-	doy := n - 1461*y/4
-	m := (5*doy + 2) / 153
-	day := doy - (153*m+2)/5 + 1
-	return dayInRange(int64(datatype.DaysOf(int(y-4800+m/10), int(m+3-12*(m/10)), int(day))))
-}
+func hybridDay(d int32) (int32, bool) { return dayInRange(int64(datatype.FromJulian(d))) }

@@ -5,8 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
-	"math/bits"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -15,13 +13,6 @@ import (
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/datatype"
-)
-
-// Nanoseconds of the units of times.
-const (
-	nanosPerMilli = 1_000_000
-	nanosPerMicro = 1_000
-	nanosPerDay   = 86400 * 1_000_000_000
 )
 
 // naturalLeaf returns the type that fits all values of a leaf. Points in time are timestamps with local time zone if the file marks them as such;
@@ -94,13 +85,12 @@ func width(c *schema.Column) int {
 	return 0
 }
 
-// newValues returns a reader for the values of a leaf as type t; nil if they cannot be of type t. zone is the writer's time zone, if the file has
-// it.
-func newValues(c *schema.Column, t arrow.DataType, zone *time.Location) values {
+// newValues returns a reader for the values of a leaf as type t; nil if they cannot be of type t.
+func newValues(c *schema.Column, t arrow.DataType, cal calendar) values {
 	w, natural := width(c), naturalLeaf(c)
 	switch t := t.(type) {
 	case *datatype.TimestampType, *datatype.TimestampLTZType:
-		return newTimes(c, t, zone)
+		return newTimes(c, t, cal)
 	case *datatype.DayTimeType:
 		return nil
 	case *arrow.Decimal128Type:
@@ -121,7 +111,7 @@ func newValues(c *schema.Column, t arrow.DataType, zone *time.Location) values {
 		return newIntegers[int64](c, natural)
 	case arrow.DATE32:
 		if natural.ID() == arrow.DATE32 {
-			return &fixed[int32]{width: 4, same: true}
+			return &fixed[int32]{width: 4, same: !cal.julianDates, read: cal.date}
 		}
 	case arrow.FLOAT32:
 		switch {
@@ -269,57 +259,6 @@ func wideDecimal(b []byte, scale int) float64 {
 		v = v*256 + float64(c)
 	}
 	return v / math.Pow10(scale)
-}
-
-// newTimes reads timestamps. Points in time become a timestamp as their wall clock in UTC, or in the writer's zone if Hive names it.
-func newTimes(c *schema.Column, t arrow.DataType, zone *time.Location) values {
-	if c.PhysicalType() == parquet.Types.Int96 {
-		_, wall := t.(*datatype.TimestampType)
-		return &fixed[decimal128.Num]{width: 12, read: func(b []byte) (decimal128.Num, bool) {
-			const unixEpoch = 2440588 // as a Julian day
-			day := int64(int32(binary.LittleEndian.Uint32(b[8:]))) - unixEpoch
-			n := times(day, nanosPerDay).Add(decimal128.FromI64(int64(binary.LittleEndian.Uint64(b))))
-			if wall && zone != nil {
-				n = inZone(n, zone)
-			}
-			return n, true
-		}}
-	}
-	if c.PhysicalType() == parquet.Types.Int32 && naturalLeaf(c).ID() == arrow.DATE32 {
-		return &fixed[decimal128.Num]{width: 4, read: func(b []byte) (decimal128.Num, bool) {
-			return times(int64(int32(binary.LittleEndian.Uint32(b))), nanosPerDay), true
-		}}
-	}
-	l, ok := c.LogicalType().(*schema.TimestampLogicalType)
-	if !ok {
-		return nil
-	}
-	unit := int64(1)
-	switch l.TimeUnit() {
-	case schema.TimeUnitMillis:
-		unit = nanosPerMilli
-	case schema.TimeUnitMicros:
-		unit = nanosPerMicro
-	}
-	return &fixed[decimal128.Num]{width: 8, read: func(b []byte) (decimal128.Num, bool) {
-		return times(int64(binary.LittleEndian.Uint64(b)), unit), true
-	}}
-}
-
-// times returns v × by, where by > 0.
-func times(v, by int64) decimal128.Num {
-	hi, lo := bits.Mul64(uint64(v), uint64(by))
-	if v < 0 {
-		hi -= uint64(by)
-	}
-	return decimal128.New(int64(hi), lo)
-}
-
-// inZone returns the wall clock of a point in time.
-func inZone(n decimal128.Num, zone *time.Location) decimal128.Num {
-	sec, nano := datatype.SplitTimestamp(n)
-	_, offset := time.Unix(sec, 0).In(zone).Zone()
-	return datatype.TimestampOf(sec+int64(offset), nano)
 }
 
 // newTexts reads text, and values without an SQL type that are readable as text.

@@ -6,7 +6,6 @@ import (
 	"io"
 	"math"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -149,13 +148,13 @@ func (f *File) bindNode(n *node, t arrow.DataType, fields []string, leaves *[]*l
 		}
 		if len(*leaves) == first { // the levels of any leaf tell where there is a struct
 			l := n.first()
-			*leaves = append(*leaves, &leaf{node: l, values: newValues(l.col, naturalLeaf(l.col), nil)})
+			*leaves = append(*leaves, &leaf{node: l, values: newValues(l.col, naturalLeaf(l.col), calendar{})})
 		}
 	default:
 		if n.kind != leafNode {
 			return nil
 		}
-		v := newValues(n.col, t, f.zone())
+		v := newValues(n.col, t, f.calendar())
 		if v == nil {
 			return nil
 		}
@@ -188,16 +187,6 @@ func within(paths []string, name string) (below []string, wanted bool) {
 		}
 	}
 	return below, below != nil
-}
-
-// zone returns the time zone of the writer for local times that Hive stored as INT96, if the file has it.
-func (f *File) zone() *time.Location {
-	if name := f.meta.KeyValueMetadata().FindValue("writer.time.zone"); name != nil {
-		if zone, err := time.LoadLocation(*name); err == nil {
-			return zone
-		}
-	}
-	return nil
 }
 
 // Next returns the next rows, as an array for each needed column, and their number. io.EOF is the end. The caller releases the arrays.

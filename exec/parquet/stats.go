@@ -62,7 +62,7 @@ func ordered(t parquet.Type) bool {
 
 // bound returns a value of the statistics as type t, or nil if that is not possible.
 func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
-	v := newValues(n.col, t, f.zone())
+	v := newValues(n.col, t, f.calendar())
 	if v == nil {
 		return nil
 	}

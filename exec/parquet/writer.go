@@ -130,7 +130,7 @@ func (f *Format) NewWriter(w io.Writer) (*Writer, error) {
 			})
 		}
 		out.out = file.NewParquetWriter(out.sink, root, file.WithWriterProps(parquet.NewWriterProperties(props...)))
-		return nil
+		return out.out.AppendKeyValueMetadata(prolepticKey, "true")
 	})
 	return out, err
 }
