@@ -21,6 +21,8 @@ class Engine:
     """An engine that runs on this machine."""
 
     name = ""
+    server: Path  # the script that starts and stops it
+    address: str  # HOST:PORT
 
     def options(self) -> list[str]:
         """Returns the options with which winnow hands questions over."""
@@ -42,7 +44,7 @@ class Engine:
 class Trino(Engine):
     """Trino, of the version that $WINNOW_TRINO_VERSION names."""
 
-    name = "trino"
+    name, server = "trino", TRINO
 
     def __init__(self) -> None:
         found = re.search(r"http://(\S+)", script(TRINO, "start"))
@@ -74,25 +76,35 @@ for sql in json.load(sys.stdin):
 """
 
 
-class Spark(Engine):
-    """Spark 3.5 with its HiveServer2."""
+class Hive(Engine):
+    """Hive 4.0.1 with Tez."""
 
-    name = "spark"
+    name, server = "hive", Path(__file__).with_name("hive_server.sh")
+    settings = ""  # of winnow's sessions
 
     def __init__(self) -> None:
         self.python = script(REAL / "py.sh", "install").strip().rpartition("=")[2]
-        found = re.search(r"hive2://([^/]+)", script(REAL / "hive_clients.sh", "start"))
+        found = re.search(r"hive2://([^/]+)", script(self.server, "start"))
         assert found
         self.address = found[1]
 
     def options(self) -> list[str]:
-        # The few rows of a proof are read long before Spark has compiled code for them.
-        settings = "spark.sql.codegen.wholeStage=false;spark.sql.codegen.factoryMode=NO_CODEGEN;spark.sql.shuffle.partitions=1"
-        return ["--engine", "spark", "--spark", f"hive2://proof@{self.address}/default?{settings}"]
+        return ["--engine", self.name, f"--{self.name}", f"hive2://proof@{self.address}/default?{self.settings}"]
 
     def run(self, statements: str) -> None:
         each = [s for s in statements.split(";\n") if s.strip()]
         subprocess.run([self.python, "-c", CLIENT, self.address], input=json.dumps(each), check=True, text=True)
+
+
+class Spark(Hive):
+    """Spark 3.5 with its HiveServer2."""
+
+    name, server = "spark", REAL / "hive_clients.sh"
+    # The few rows of a proof are read long before Spark has compiled code for them.
+    settings = "spark.sql.codegen.wholeStage=false;spark.sql.codegen.factoryMode=NO_CODEGEN;spark.sql.shuffle.partitions=1"
+
+
+ENGINES: dict[str, type[Engine]] = {"trino": Trino, "spark": Spark, "hive": Hive}
 
 
 @contextmanager
@@ -102,10 +114,16 @@ def start(name: str) -> Iterator[Engine]:
     if not running:
         os.environ["WINNOW_REAL_NAME"] = f"handed-over-{os.getpid()}"
     try:
-        yield {"spark": Spark, "trino": Trino}[name]()
+        yield ENGINES[name]()
     finally:
         if not running:
-            script({"spark": REAL / "hive_clients.sh", "trino": TRINO}[name], "stop")
+            script(ENGINES[name].server, "stop")
+            del os.environ["WINNOW_REAL_NAME"]
+
+
+def refused(error: str) -> bool:
+    """Reports whether an error says that winnow has not sent a query."""
+    return error.startswith("UNSUPPORTED") and "could not answer" not in error
 
 
 class Winnow:

@@ -3,7 +3,7 @@
 
 usage: handed_over.py WINNOW ENGINE [--expressions 2000] [--seed 1]
 
-ENGINE is trino, whose part PrestoSQL 350 plays, or spark. The expressions are made of the examples in the manual's list of functions, with columns,
+ENGINE is trino, whose part PrestoSQL 350 plays, spark or hive. The expressions are made of the examples in the manual's list of functions, with columns,
 edge values and other examples in the place of their constants. The queries of handed_over.sql are compared too. An expression that winnow refuses to hand over, or refuses itself, does not count. It
 needs $WINNOW_SHARED/real, which fetches the engines.
 """
@@ -109,8 +109,8 @@ class Expressions:
             yield self.varied(example, 2)
 
 
-def same(kind: str, ours: str | None, theirs: str | None, tolerance: float | None = None) -> bool:
-    """Compares two values. Floating numbers may differ in their last digits, for which libraries of mathematics have their own ways, or by a tolerance."""
+def same(kind: str, ours: str | None, theirs: str | None) -> bool:
+    """Compares two values. Floating numbers may differ in their last digits, for which libraries of mathematics have their own ways."""
     if ours == theirs:
         return True
     numbers = r"-?\d+(?:\.\d+)?(?:E-?\d+)?"
@@ -118,7 +118,7 @@ def same(kind: str, ours: str | None, theirs: str | None, tolerance: float | Non
         return False
     if re.sub(numbers, "#", ours) != re.sub(numbers, "#", theirs):
         return False
-    return all(math.isclose(float(x), float(y), rel_tol=tolerance or (1e-6 if "float" in kind else 1e-8), abs_tol=1e-16)
+    return all(math.isclose(float(x), float(y), rel_tol=1e-6 if "float" in kind else 1e-8, abs_tol=1e-16)
                for x, y in zip(re.findall(numbers, ours), re.findall(numbers, theirs)))
 
 
@@ -171,8 +171,9 @@ class Law:
             return
         error, _, theirs = self.there.ask(sql)
         if error:
-            if len(expressions) == 1 and not re.search("overflow|[Oo]ut of range|GENERIC_USER_ERROR", error):
-                self.fail(f"{expressions[0]}\n    {error}")
+            if len(expressions) == 1:
+                report = print if re.search("overflow|[Oo]ut of range|GENERIC_USER_ERROR", error) else self.fail
+                report(f"{expressions[0]}\n    {error}")
             self.halves(expressions, "an error of the engine")
             return
         self.compare(expressions, kinds, ours, theirs)
@@ -200,7 +201,7 @@ class Law:
             self.fail(f"{sql}\n    winnow: {error}")
             return
         error, _, theirs = self.there.ask(sql)
-        refused = error.startswith("UNSUPPORTED") and "could not answer" not in error
+        refused = engines.refused(error)
         self.count["queries refused before they are sent" if refused else "queries"] += 1
         if error:
             if refused:
@@ -218,7 +219,7 @@ class Law:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("winnow", type=os.path.abspath)
-    parser.add_argument("engine", choices=["trino", "spark"])
+    parser.add_argument("engine", choices=engines.ENGINES)
     parser.add_argument("--expressions", type=int, default=2000)
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()

@@ -141,3 +141,20 @@ select id, 2 in (i, null), 2 not in (i, b), 'a' in (s, w, null), 1.0 in (n, null
 select concat('$', '{env:HOME}'), concat(s, '$', '{system:user.name}; -- x') from edges
 select id, conv(w, 10, 2), conv(i, 10, 16) from edges
 select id, size(combinations(a, size(a) - 1)) from edges where size(a) > 0
+select id, null from edges
+select distinct i, 0, 3 from edges
+select i, count(*) from (select 2 as k, i from edges) q group by k, i
+select i, id from (select 1 as k, i, id from edges) q order by k, id limit 9
+select id, coalesce(b = 1, false), coalesce(i > 1, true), nvl(o, false), coalesce(o and i > 1, false), coalesce(s like 'a%', o, false), coalesce(b = 1, o) from edges
+select id, istrue(b = 1), isfalse(b = 1), isnottrue(b = 1), isnotfalse(b=1), (i > 1) is true, (s = 'a') is not false from edges
+select id, case when b = 1 then true else false end, case when b = 1 then false else true end, case when b is not null then b = 1 else false end, if(b = 1, o, false), case when b = 1 then true end, nullif(b = 1, false), nullif(o, true) from edges
+select id from edges where not coalesce(b = 1, false)
+select id, b = b, b <> b, b >= b, d = d, not (b = 1) or b = 1, b * 0, b - b, b in (1, null), i not in (1, 2, null), b = 1 and b = 2, b > 1 or b <= 1, (b = 1) = true from edges
+select id, cast(cast(d as int) as double), cast(cast(n as int) as decimal(10,2)), cast(w as int) is null, cast(cast(b as int) as bigint), cast(t as date) is not null, (i / 0) is null, (i / i) is null, cast(w as int) = 12, cast(n as decimal(4,1)) is null from edges
+select count(cast(w as int)), count(i / i), count(cast(t as date)), count(a[1]), count(p['b']) from edges
+select id from edges where cast(w as int) is null and a[1] is null
+select id from edges where (i / i) is not null
+select x.id from edges x join edges z on cast(x.w as int) = z.i
+select a, l, p, named_struct('x', i, 'y', m, 'z', y, 'n', n, 's', s, 'o', o), array(n), array(s, null), map('a', i, 'b', 2, 'c', 3, 'd', 4, 'e', id, 'f', 6)['e'] from edges
+select id, coalesce(s, 'zz') <=> case when o then s else w end, nullif(i, b), nullif(i, 1.25) from edges
+select i, o, count(*) from edges where false group by i, o grouping sets ((i), (o))

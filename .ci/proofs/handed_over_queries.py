@@ -3,53 +3,71 @@
 
 usage: handed_over_queries.py WINNOW ENGINE WORKDIR
 
-ENGINE is trino, whose part PrestoSQL 350 plays, or spark. Data, tables and questions are those of bench.py and tpc.py, which keep them in WORKDIR. Questions
-that winnow refuses to hand over are listed with its reason. The tables are copied as Parquet, since the engines read fewer forms of text than winnow. It needs Go, $WINNOW_SHARED and, for TPC-H, a wheel of DuckDB, which it installs there.
+ENGINE is trino, whose part PrestoSQL 350 plays, spark or hive. Data, tables and questions are those of bench.py and tpc.py, which keep them in WORKDIR.
+The engine reads the text files, with their corrupt rows. A question that winnow refuses to hand over is listed with the reason, and asked again of copies
+of the tables in Parquet. It needs Go, $WINNOW_SHARED and, for TPC-H, a wheel of DuckDB, which it installs there.
 """
 
 import argparse
 import importlib
+import json
+import math
 import os
 import subprocess
 import sys
 from pathlib import Path
 
 import engines
-from handed_over import same
+from handed_over import Row, same
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 bench_small, tpc = importlib.import_module("bench_small"), importlib.import_module("tpc")
 
 
-def refused(error: str) -> bool:
-    return error.startswith("UNSUPPORTED") and "could not answer" not in error
+def estimates(here: engines.Winnow, rows: list[Row]) -> list[str]:
+    """Returns what is wrong with the percentiles of q09. They are estimates, so each may lie two values and 1 % of all away from the exact one."""
+    hours = here.rows("select hour, sort_array(collect_list(latency_ms)) from weblogs group by hour order by hour")
+    wrong = [] if [row[0] for row in rows] == [row[0] for row in hours] else ["other hours"]
+    for (hour, *got), (_, text) in zip(rows, hours):
+        values = json.loads(str(text))
+        for share, estimate in zip((0.5, 0.95, 0.99), got, strict=True):
+            low, high = max(math.floor((share - 0.01) * len(values)) - 2, 0), min(math.ceil((share + 0.01) * len(values)) + 1, len(values) - 1)
+            if not values[low] <= float(str(estimate)) <= values[high]:
+                wrong.append(f"hour {hour}: {estimate} for {share} is not between {values[low]} and {values[high]}")
+    return wrong
+
+
+def differences(kinds: list[str], ours: list[Row], theirs: list[Row]) -> list[str]:
+    """Returns the rows that differ. Rows that tie may change places."""
+    if len(ours) != len(theirs):
+        return [f"{len(ours)} and {len(theirs)} rows"]
+    orders = ((ours, theirs), (sorted(ours, key=str), sorted(theirs, key=str)))
+    return min(([f"{a} and {b}" for a, b in zip(x, y) if not all(map(same, kinds, a, b))] for x, y in orders), key=len)
 
 
 def compare(name: str, sql: str, here: engines.Winnow, there: engines.Winnow) -> bool:
-    """Asks both, prints what came of it, and reports whether the rows are equal or the question was refused. Rows that tie may change places."""
+    """Asks both, prints what came of it, and reports whether the rows are equal."""
     error, kinds, ours = here.ask(sql)
     if error:
         print(f"FAILED   {name}: winnow: {error}")
         return False
-    error, _, theirs = there.ask(sql)
-    if error:
-        print(f"{'refused ' if refused(error) else 'FAILED  '} {name}: {error}", flush=True)
-        return refused(error)
-    # percentile_approx is an estimate everywhere. An hour of the small data has few rows, so estimates of its highest percentile may be far apart.
-    tolerance = 10.0 if name == "q09" else None
-    for x, y in ((ours, theirs), (sorted(ours, key=str), sorted(theirs, key=str))):
-        wrong = [f"{a} and {b}" for a, b in zip(x, y) if not all(same(*cells, tolerance) for cells in zip(kinds, a, b))]
-        if len(x) == len(y) and not wrong:
-            print(f"equal    {name}: {len(x)} rows", flush=True)
-            return True
-    print(f"FAILED   {name}: {len(ours)} and {len(theirs)} rows; {wrong[:1]}", flush=True)
+    for database, form in (("default", "text"), ("copies", "Parquet")):
+        there.rows(f"use {database}")
+        error, _, _ = there.ask("explain " + sql)
+        if error:
+            print(f"refused  {name} over {form}: {error}")
+            continue
+        error, _, theirs = there.ask(sql)
+        wrong = [error] if error else estimates(here, theirs) if name == "q09" else differences(kinds, ours, theirs)
+        print(f"FAILED   {name} over {form}: {wrong[0]}" if wrong else f"equal    {name} over {form}: {len(ours)} rows", flush=True)
+        return not wrong
     return False
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("winnow", type=os.path.abspath)
-    parser.add_argument("engine", choices=["trino", "spark"])
+    parser.add_argument("engine", choices=engines.ENGINES)
     parser.add_argument("work", type=os.path.abspath)
     args = parser.parse_args()
     os.makedirs(args.work, exist_ok=True)
@@ -57,9 +75,8 @@ def main() -> int:
     data = os.path.join(args.work, "tpch-0.01")
     if not os.path.exists(os.path.join(data, "ddl.sql")):
         subprocess.run([python, str(tpc.bench / "tpc.py"), "make", "--suite", "h", "--sf", "0.01", "--out", data], check=True)
-    _, warehouse = bench_small.prepare(args.winnow, args.work, "small", "plain", bench_small.SETS)
-    questions = [(name, bench_small.question(name)) for name in (f"q{n:02}" for n in range(1, 17))]
-    right = ask(args.winnow, args.engine, warehouse, questions)
+    _, of_logs = bench_small.prepare(args.winnow, args.work, "small", "plain", bench_small.SETS)
+    logs = [(name, bench_small.question(name)) for name in (f"q{n:02}" for n in range(1, 17))]
     warehouse = os.path.join(args.work, "warehouse-tpch")
     if not os.path.exists(warehouse):
         maker = engines.Winnow(args.winnow, warehouse)
@@ -69,22 +86,32 @@ def main() -> int:
         maker.close()
     questions = [(name, bench_small.question(name)) for name in ("h01", "h03", "h06", "h09", "h18")]
     questions += [(f"TPC-H {path.stem}", path.read_text().strip().rstrip(";")) for path in sorted(Path(data, "queries").glob("*.sql"))]
-    return 0 if ask(args.winnow, args.engine, warehouse, questions) and right else 1
+    with engines.start(args.engine) as engine:
+        right = [ask(args.winnow, engine, of_logs, logs), ask(args.winnow, engine, warehouse, questions)]
+    return 0 if all(right) else 1
 
 
-def ask(winnow: str, name: str, warehouse: str, questions: list[tuple[str, str]]) -> bool:
-    """Copies the tables, defines the copies in the engine, and compares the answers to questions about them."""
-    with engines.start(name) as engine:
-        here = engines.Winnow(winnow, warehouse)
-        tables = [str(row[0]) for row in here.rows("show tables in default")]
-        here.rows("create database if not exists copies")
-        for table in tables:
-            here.rows(f"create table if not exists copies.{table} stored as parquet as select * from default.{table}")
-        engine.define(winnow, warehouse, *[f"copies.{table}" for table in tables])
-        there = engines.Winnow(winnow, warehouse, *engine.options())
-        for asked in (here, there):
-            asked.rows("use copies")
-        return sum(not compare(question, sql, here, there) for question, sql in questions) == 0
+def exported(winnow: str, engine: str, warehouse: str, table: str) -> bool:
+    """Reports whether an engine can have a table of text, and prints why not."""
+    done = subprocess.run([winnow, "export", "ddl", "--for", engine, "--warehouse", warehouse, table], capture_output=True, text=True, check=False)
+    why = "engines stop at its cut lines of JSON" if table == "default.tweets" else done.stderr.strip()
+    if why:
+        print(f"not made {table}: {why}")
+    return not why
+
+
+def ask(winnow: str, engine: engines.Engine, warehouse: str, questions: list[tuple[str, str]]) -> bool:
+    """Defines the tables and their copies in the engine, and compares the answers to questions about them."""
+    here = engines.Winnow(winnow, warehouse)
+    tables = [str(row[0]) for row in here.rows("show tables in default")]
+    texts = [f"default.{table}" for table in tables if exported(winnow, engine.name, warehouse, f"default.{table}")]
+    copies = [] if len(texts) == len(tables) else tables
+    here.rows("create database if not exists copies")
+    for table in copies:
+        here.rows(f"create table if not exists copies.{table} stored as parquet as select * from default.{table}")
+    engine.define(winnow, warehouse, *texts, *[f"copies.{table}" for table in copies])
+    there = engines.Winnow(winnow, warehouse, *engine.options())
+    return sum(not compare(question, sql, here, there) for question, sql in questions) == 0
 
 
 if __name__ == "__main__":

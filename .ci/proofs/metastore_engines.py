@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""winnow, Presto and Spark read each other's tables and views by one Hive metastore (3.1.3), and winnow hands questions about them over.
+"""winnow, Presto and Spark read each other's tables and views by one Hive metastore, and winnow hands questions about them over.
 
-usage: metastore_engines.py WINNOW
+usage: metastore_engines.py WINNOW [3|4]
 
-The cases are in metastore_engines.txt. It needs Java 17, Maven and $WINNOW_SHARED/real, which fetches the engines into its cache (0.9 GB).
+The metastore is 3.1.3, or 4.0.1, which Hive itself uses too. The cases are in metastore_engines.txt. It needs Java 17, Maven and $WINNOW_SHARED/real, which fetches the engines into its cache (0.9 GB).
 """
 
 import json
@@ -14,16 +14,16 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from engines import REAL, Spark, Trino, Winnow, script
+from engines import REAL, Hive, Spark, Trino, Winnow, script
 
-# Answers each line of standard input, an engine and a statement, with an error and the rows. The arguments are the addresses of Spark and Presto.
+# Answers each line of standard input, an engine and a statement, with an error and the rows. The arguments are the addresses of Presto, Spark and maybe Hive.
 CLIENT = """
 import json, sys
 from pyhive import exc, hive, presto
 
-spark, trino = (a.split(":") for a in sys.argv[1:])
-cursors = {"spark": hive.connect(spark[0], int(spark[1]), username="proof").cursor(),
-           "presto": presto.connect(trino[0], trino[1], username="proof", schema="shop").cursor()}
+trino, *others = (a.split(":") for a in sys.argv[1:])
+cursors = {name: hive.connect(host, int(port), username="proof").cursor() for name, (host, port) in zip(("spark", "hive"), others)}
+cursors["presto"] = presto.connect(trino[0], trino[1], username="proof", schema="shop").cursor()
 for line in sys.stdin:
     who, sql = json.loads(line)
     try:
@@ -36,24 +36,37 @@ for line in sys.stdin:
 """
 
 
-class Engines:
-    """The three engines on one metastore. stack stops them."""
+def newer_client() -> str:
+    """Returns the settings with which Spark asks the metastore by the client of Hive 3."""
+    pom = Path(__file__).with_name("hive3_client.xml")
+    client = script(Path("bash"), "-c", '. "$0"; mvn_lib hive3-client "$1"', str(REAL / "lib.sh"), str(pom)).strip()
+    python = script(REAL / "py.sh", "install", "spark").strip().rpartition("=")[2]
+    spark = script(Path(python), "-c", "import pyspark; print(pyspark.__path__[0])").strip()
+    return ("spark.sql.hive.metastore.version 3.1.3\nspark.sql.hive.metastore.jars path\n"
+            f"spark.sql.hive.metastore.jars.path file://{client}/lib/*.jar,file://{spark}/jars/*.jar\n")
 
-    def __init__(self, winnow: str, folder: str, stack: ExitStack) -> None:
-        os.environ.update(WINNOW_METASTORE_VERSION="3", WINNOW_REAL_NAME=f"engines-{os.getpid()}", TZ="UTC", SPARK_CONF_DIR=folder)
-        for name in ("metastore.sh", "presto.sh", "hive_clients.sh"):
-            stack.callback(script, REAL / name, "stop")
+
+class Engines:
+    """The engines on one metastore. stack stops them."""
+
+    def __init__(self, winnow: str, folder: str, version: str, stack: ExitStack) -> None:
+        os.environ.update(WINNOW_METASTORE_VERSION=version, WINNOW_REAL_NAME=f"engines-{os.getpid()}", TZ="UTC", SPARK_CONF_DIR=folder)
+        for server in (REAL / "metastore.sh", Trino.server, Spark.server, Hive.server):
+            stack.callback(script, server, "stop")
         os.environ["WINNOW_METASTORE_URI"] = uri = script(REAL / "metastore.sh", "start").partition("WINNOW_METASTORE_URI=")[2].split()[0]
-        Path(folder, "spark-defaults.conf").write_text(f"spark.hadoop.hive.metastore.uris {uri}\nspark.hadoop.hive.exec.dynamic.partition.mode nonstrict\n")
+        settings = f"spark.hadoop.hive.metastore.uris {uri}\nspark.hadoop.hive.exec.dynamic.partition.mode nonstrict\n"
+        Path(folder, "spark-defaults.conf").write_text(settings + (newer_client() if version == "4" else ""))
         spark, trino = Spark(), Trino()
-        self.arguments = [winnow, folder + "/warehouse", "--metastore", uri, *spark.options(), *trino.options()]
-        command = [spark.python, "-c", CLIENT, spark.address, trino.address]
+        self.hive = [Hive()] if version == "4" else []
+        running = [trino, spark, *self.hive]
+        self.arguments = [winnow, folder + "/warehouse", "--metastore", uri, *[option for engine in running for option in engine.options()]]
+        command = [spark.python, "-c", CLIENT, *[engine.address for engine in running]]
         self.client = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         spark.run(f"create database shop location '{folder}/shop.db'")
 
     def ask(self, who: str, sql: str) -> str:
         """Returns the rows as the cases write them, or the error."""
-        if who in ("spark", "presto"):
+        if not who.startswith("winnow"):
             assert self.client.stdout
             print(json.dumps([who, sql]), file=self.client.stdin, flush=True)
             error, rows = json.loads(self.client.stdout.readline())
@@ -76,7 +89,9 @@ def run(engines: Engines, cases: str) -> int:
             Path(sql).parent.mkdir(exist_ok=True)
             Path(sql).write_text(want.replace("⏎", "\n"))
             continue
-        for who in askers.split():
+        if "hive" in askers.split()[0] and not engines.hive:
+            continue
+        for who in (who for who in askers.split() if engines.hive or not who.endswith("hive")):
             got = engines.ask(who, sql)
             asked += bool(want)
             if not (got.startswith("ERROR") and want.removeprefix("ERROR ") in got if want.startswith("ERROR") else got == want):
@@ -87,12 +102,13 @@ def run(engines: Engines, cases: str) -> int:
 
 
 def main() -> int:
-    if len(sys.argv) != 2:
+    version = " ".join(sys.argv[2:]) or "3"
+    if len(sys.argv) < 2 or version not in ("3", "4"):
         print(__doc__)
         return 2
     with tempfile.TemporaryDirectory(prefix="winnow-proof-") as folder, ExitStack() as stack:
         cases = Path(__file__).with_suffix(".txt").read_text().replace("$DIR", folder)
-        return 1 if run(Engines(os.path.abspath(sys.argv[1]), folder, stack), cases) else 0
+        return 1 if run(Engines(os.path.abspath(sys.argv[1]), folder, version, stack), cases) else 0
 
 
 if __name__ == "__main__":

@@ -17,34 +17,15 @@ func Athena(e remote.Engine) *Engine {
 			return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
 		},
 		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hive(t) },
-		Read:   readAthena,
+		Read:   readCreateTable,
 		Partitions: func(t *catalog.Table) string {
 			if strings.EqualFold(t.Props["projection.enabled"], "true") {
-				return "" // it computes them by the properties that readAthena compares
+				return "" // it computes them by the properties that readCreateTable compares
 			}
 			return "SHOW PARTITIONS " + hive(t)
 		},
 		Recursive: true,
-		Values:    sparkPartition,
+		Values:    partitionValues,
 		Sync:      func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hive(t) },
 	}}
-}
-
-// readAthena reads the answer to SHOW CREATE TABLE, or the statements of winnow's export.
-func readAthena(text string) (*Definition, error) {
-	d := &Definition{Format: map[string]string{"skip.header.line.count": "0"}}
-	for name, value := range sparkDefaults {
-		d.Format[name] = value
-	}
-	t, err := d.readExport(text)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range t.Props {
-		key := strings.ToLower(p.Key)
-		if _, decides := d.Format[key]; decides || key == "storage.location.template" || strings.HasPrefix(key, "projection.") {
-			d.Format[key] = p.Value
-		}
-	}
-	return d, nil
 }

@@ -126,6 +126,8 @@ func TestTypes(t *testing.T) {
 		{want: "int", there: "varchar", value: "1", err: "gives column c as varchar, and the question has int"},
 		{want: "int", there: "double", value: "1.5", err: "as double"},
 		{want: "int", there: "unknown", value: "NULL", text: "NULL"},
+		{want: "void", there: "unknown", value: "NULL", text: "NULL"},
+		{want: "void", there: "varchar", value: "x", err: "cannot be cast to void"},
 		{want: "double", there: "double", value: "NaN", text: "NaN"},
 		{want: "double", there: "double", value: "-Infinity", text: "-Infinity"},
 		{want: "float", there: "real", value: "1.5", text: "1.5"},

@@ -171,6 +171,10 @@ func (e *Engines) to(ctx context.Context, x *Engine, q *Query) (*Route, error) {
 		return last.from, err
 	}
 	to.Column = func(t *catalog.Table, name string) error {
+		if x.Tables.Texts != nil && slices.ContainsFunc(x.Tables.Texts(t), func(c catalog.Column) bool { return c.Name == name }) {
+			return diag.Errorf(diag.Unsupported, "column %s of %s has delimiters of its own, so it is a text in %s", name, t.FullName(), x.Name()).
+				WithHint("keep the table in the metastore of that engine, or copy it to Parquet")
+		}
 		if !slices.Contains(last.misread, name) {
 			return nil
 		}

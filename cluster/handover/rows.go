@@ -145,7 +145,7 @@ func holds(t arrow.DataType, there string) bool {
 		scale, err := strconv.Atoi(strings.TrimSpace(digits))
 		return err != nil || scale <= int(d.Scale)
 	}
-	return have == want || have == "null" || have == "integer" && want == "decimal" || have == "text" && datatype.IsNested(t)
+	return have == want || have == "null" || want == "null" || have == "integer" && want == "decimal" || have == "text" && datatype.IsNested(t)
 }
 
 // column converts one column. Casts give NULL for a text that is no value of their type, which here is an error.
@@ -153,6 +153,9 @@ func (r *reader) column(in arrow.Array, t arrow.DataType) (arrow.Array, error) {
 	if datatype.Equal(t, in.DataType()) {
 		in.Retain()
 		return in, nil
+	}
+	if t.ID() == arrow.NULL && in.NullN() == in.Len() {
+		return array.NewNull(in.Len()), nil
 	}
 	cast, err := funcs.CastKernel(datatype.String, t)
 	if datatype.IsNested(t) {

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/remote"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -22,46 +20,10 @@ import (
 
 // Spark returns e, a Spark with tables of Hive, as an engine for questions.
 func Spark(e remote.Engine) *Engine {
-	name := func(t *catalog.Table) string { return ast.HiveName(t.DatabaseThere()) + "." + ast.HiveName(t.Name) }
-	return &Engine{Engine: e, Target: deparse.Spark, Tables: Tables{
-		Name:        name,
-		From:        func(t *catalog.Table, parts []catalog.PartitionSpec) string { return withNulls(name(t), t, parts) },
-		DataSources: true,
-		Define:      func(t *catalog.Table) string { return "DESCRIBE TABLE EXTENDED " + name(t) },
-		Read:        readSpark,
-		Partitions:  func(t *catalog.Table) string { return "SHOW PARTITIONS " + name(t) },
-		Values:      sparkPartition,
-		Sync:        func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + name(t) },
-	}}
-}
-
-// withNulls returns name, or a query of that table if a partition has NULL for a text: from text files Spark gives the name of the folder instead.
-func withNulls(name string, t *catalog.Table, parts []catalog.PartitionSpec) string {
-	var columns []string
-	needed := false
-	for i, c := range t.AllColumns() {
-		column := ast.HiveName(c.Name)
-		isNull := func(p catalog.PartitionSpec) bool { return p.Values[i-len(t.Columns)].Null }
-		if i >= len(t.Columns) && c.Type.ID() == arrow.STRING && slices.ContainsFunc(parts, isNull) {
-			column, needed = fmt.Sprintf("nullif(%s, '%s') AS %[1]s", column, datatype.DefaultPartition), true
-		}
-		columns = append(columns, column)
-	}
-	if !needed {
-		return name
-	}
-	return "(SELECT " + strings.Join(columns, ", ") + " FROM " + name + ")"
-}
-
-// sparkPartition returns the values in a partition's name, such as day=2024-01-02/hour=7.
-func sparkPartition(row []string) []string {
-	var out []string
-	for part := range strings.SplitSeq(row[0], "/") {
-		_, value, _ := strings.Cut(part, "=")
-		text, _ := datatype.UnescapePartition(value)
-		out = append(out, text)
-	}
-	return out
+	tables := hiveTables()
+	tables.Define = func(t *catalog.Table) string { return "DESCRIBE TABLE EXTENDED " + hiveName(t) }
+	tables.Read, tables.DataSources = readSpark, true
+	return &Engine{Engine: e, Target: deparse.Spark, Tables: tables}
 }
 
 // sparkDefaults are the properties of Hive's classes that decide which rows a table has, with what they are if none is set.

@@ -50,7 +50,7 @@ func TestReadSpark(t *testing.T) {
 			t.Errorf("%s: %q, want %q", c.storage, got, c.want)
 		}
 	}
-	if got := sparkPartition([]string{"day=a%3Ab c/n=__HIVE_DEFAULT_PARTITION__"}); !slices.Equal(got, []string{"a:b c", ""}) {
+	if got := partitionValues([]string{"day=a%3Ab c/n=__HIVE_DEFAULT_PARTITION__"}); !slices.Equal(got, []string{"a:b c", ""}) {
 		t.Errorf("%q", got)
 	}
 }

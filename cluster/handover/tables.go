@@ -27,6 +27,8 @@ type Tables struct {
 	From func(t *catalog.Table, parts []catalog.PartitionSpec) string
 	// Shown removes from a table of a metastore what the engine follows but does not show; nil: it shows all.
 	Shown func(t *catalog.Table)
+	// Texts returns the arrays, maps and structs of a table that are plain texts there; nil: none are.
+	Texts func(t *catalog.Table) []catalog.Column
 	// DataSources: the engine reads Spark's data source tables. Recursive: it reads the folders below those of a table.
 	DataSources, Recursive bool
 	// Define returns the statement that shows the definition, and Read what is in its answer, or in a statement of export.Table.

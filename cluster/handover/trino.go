@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/remote"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/deparse"
+	"github.com/winnowdb/winnow/planner/export"
 )
 
 // Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine for questions.
@@ -23,7 +24,13 @@ func Trino(e remote.Engine) *Engine {
 		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
 		Read:   readTrino,
 		Shown:  shownByTrino,
-		File:   func(t *catalog.Table) string { return `SELECT "$path" FROM ` + name(t) + " LIMIT 1" }, // of a managed table
+		Texts: func(t *catalog.Table) []catalog.Column {
+			if t.Catalog != "" { // the metastore tells Trino the delimiters
+				return nil
+			}
+			return export.TrinoTexts(t)
+		},
+		File: func(t *catalog.Table) string { return `SELECT "$path" FROM ` + name(t) + " LIMIT 1" }, // of a managed table
 		Partitions: func(t *catalog.Table) string {
 			return "SELECT * FROM " + ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name+"$partitions")
 		},

@@ -51,7 +51,7 @@ var All = []Setting{
 	{Key: "mapreduce.input.fileinputformat.input.dir.recursive", Default: "false", Doc: "read the folders below a table's folder"},
 	{Key: "mapreduce.output.fileoutputformat.compress.codec", Default: "org.apache.hadoop.io.compress.DefaultCodec", Doc: "how files are compressed with hive.exec.compress.output"},
 	{Key: SplitBytes, Default: strconv.FormatInt(splits.DefaultConfig.TargetBytes, 10), Number: true, least: 1, Doc: "bytes of files that a task reads"},
-	{Key: Engine, Default: "local", Names: []string{"local", "cluster", "trino", "spark", "athena", "auto"}, Doc: "where queries run: in winnow (local and cluster), in another engine, or (auto) in one if they read much"},
+	{Key: Engine, Default: "local", Names: []string{"local", "cluster", "trino", "spark", "hive", "athena", "auto"}, Doc: "where queries run: in winnow (local and cluster), in another engine, or (auto) in one if they read much"},
 	{Key: AutoBytes, Default: strconv.FormatInt(DefaultAutoBytes, 10), Number: true, Doc: "how many bytes of files winnow reads itself with winnow.engine=auto"},
 	{Key: AutoBilled, Default: "false", Names: []string{"true", "false"}, Doc: "let winnow.engine=auto choose an engine that charges for the bytes that it reads"},
 	{Key: dialect.Setting, Default: dialect.Hive.Name, Names: []string{dialect.Hive.Name, dialect.Athena.Name}, Doc: "the SQL dialect: its rules for quotes, NULLs, functions and casts"},

@@ -45,7 +45,9 @@ func TestLists(t *testing.T) {
 }
 
 // engineFunctions has how other engines write winnow's functions.
-func engineFunctions(*testing.T) string { return deparse.Trino().Manual() + deparse.Spark().Manual() }
+func engineFunctions(*testing.T) string {
+	return deparse.Trino().Manual() + deparse.Spark().Manual() + deparse.Hive().Manual()
+}
 
 // propertiesList has what PROPERTIES of a scheduled query may say.
 func propertiesList(*testing.T) string {

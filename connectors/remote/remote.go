@@ -12,7 +12,7 @@ import (
 
 // Engine is an SQL engine that runs elsewhere. It can be used by several statements at once.
 type Engine interface {
-	// Name is the engine's name in settings and messages: trino, spark or athena.
+	// Name is the engine's name in settings and messages: trino, spark, hive or athena.
 	Name() string
 	// Run starts a statement in the engine's own SQL, in a session with the time zone UTC. An engine that is away is diag.Unavailable; what it
 	// refuses is an error with its own words. Run returns when the engine has taken the statement, not when there are rows. The end of ctx ends

@@ -6,8 +6,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // block is a SELECT under construction. A node adds its clause to the block of its input if SQL evaluates the clause after those that are
@@ -92,8 +94,12 @@ func (b *block) text(fields []logical.Field, names []string) (string, error) {
 		out.WriteString(" GROUP BY " + unmark(strings.Join(b.groupBy, ", "), b.joined))
 	}
 	clause(" HAVING ", b.having)
-	for i, key := range b.orderBy {
-		out.WriteString([]string{" ORDER BY ", ", "}[min(i, 1)] + orderKey(key, texts, names, count))
+	word := " ORDER BY "
+	for _, key := range b.orderBy {
+		if key = orderKey(key, texts, names, count); key != "" {
+			out.WriteString(word + key)
+			word = ", "
+		}
 	}
 	var ends []string
 	if b.offset > 0 {
@@ -110,11 +116,14 @@ func (b *block) text(fields []logical.Field, names []string) (string, error) {
 }
 
 // orderKey returns a key of ORDER BY. A key that is in the select list is named by its column there, since a name in ORDER BY means that
-// first; so the columns of other keys have the names of their tables.
+// first; so the columns of other keys have the names of their tables. It is "" for a constant number, which decides nothing.
 func orderKey(key string, texts, names []string, count map[string]int) string {
 	at := strings.LastIndex(key, " NULLS ")
 	at = strings.LastIndex(key[:at], " ")
 	text, order := key[:at], key[at:]
+	if isPosition(text) {
+		return ""
+	}
 	for i, t := range texts {
 		if t == text {
 			if count[names[i]] > 1 {
@@ -141,7 +150,7 @@ func (p *printer) nested(b *block, fields []logical.Field) (*block, error) {
 		}
 		delete(p.exists, f.ID)
 		kept = append(kept, f)
-		names = append(names, p.name(unique(plain(f.Name), taken)))
+		names = append(names, p.columnName(f, taken))
 		out.cols[f.ID] = value{text: column(table, names[len(names)-1])}
 	}
 	text, err := b.text(kept, names)
@@ -169,9 +178,16 @@ func (p *printer) answer(b *block, fields []logical.Field) (string, error) {
 		}
 		names[i] = p.name(names[i])
 		if v := b.cols[f.ID]; p.Target.answer != nil && v.err == nil {
-			v.text = strings.ReplaceAll(p.Target.answer(f.T), "$1", v.text)
+			template := p.Target.answer(f.T)
+			if template == "" {
+				return "", p.refuse(diag.Span{}, "column "+f.Name, "it sends no values of type "+datatype.Name(f.T))
+			}
+			v.text = strings.ReplaceAll(template, "$1", v.text)
 			out.cols[f.ID] = v
 		}
+	}
+	if p.hiveQL {
+		names = p.columnNames(fields)
 	}
 	return out.text(fields, names)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Target is an engine for which SQL writes a query. Trino and Athena return new ones.
+// Target is an engine for which SQL writes a query. Trino, Athena, Spark and Hive return new ones.
 type Target struct {
 	// Table returns the quoted name of a table there, or why the engine cannot read it. It is called for each use of a table.
 	Table func(t *catalog.Table) (string, error)
@@ -76,6 +76,15 @@ func (p *printer) alias(want string) string {
 		want = "q"
 	}
 	return unique(strings.ToLower(want), p.names)
+}
+
+// columnName returns a name for a column of a subquery that is not in taken, and adds it.
+func (p *printer) columnName(f logical.Field, taken map[string]bool) string {
+	name := plain(f.Name)
+	if p.hiveQL {
+		name = hiveAlias(name)
+	}
+	return p.name(unique(name, taken))
 }
 
 // refuse returns the error for a part of the statement that the engine has no equivalent for.

@@ -21,7 +21,7 @@ type dialect struct {
 	typeName func(arrow.DataType) string
 	// column returns the template for winnow's value of a table's column of type t; "": the engine has none.
 	column func(t arrow.DataType) string
-	// answer returns the template of a column of the answer; nil: each is sent as it is.
+	// answer returns the template of a column of the answer, or "" if the engine cannot send it; nil: each is sent as it is.
 	answer func(t arrow.DataType) string
 	// literal returns value i of a, which is not NULL, or "" if the engine has no equivalent. The text has no control characters.
 	literal func(a arrow.Array, i int) string
@@ -33,11 +33,15 @@ type dialect struct {
 	virtual map[logical.ColumnSource]virtualColumn
 	// setsOfNoRows: GROUP BY GROUPING SETS (()) has a row for a table without rows, as it has in winnow.
 	setsOfNoRows bool
-	groupingID   string // the function that tells the grouping set
+	groupingID   string // the function that tells the grouping set; "": each row is repeated for the sets by a join
 	inIsFalse    bool   // x IN (SELECT …) outside of WHERE is false where it should be NULL
+	equalMarks   bool   // a subquery outside of a plain WHERE must be correlated by = alone, or rows come several times
 	limitFirst   bool   // LIMIT stands before OFFSET
 	lateral      string // word before a table function that reads columns of other tables
 	plainOver    bool   // calls with OVER have neither FILTER nor DISTINCT, and no frame counts GROUPS
+	// hiveQL: the engine has LATERAL VIEW, lacks VALUES and FILTER, and has names of its own for columns of subqueries, which aliases must not
+	// resemble.
+	hiveQL bool
 }
 
 // virtualColumn is a column that tables have besides their own.
@@ -89,11 +93,17 @@ func readFunctions(text string) functions {
 	return out
 }
 
+// others is the name in a table's line for all functions of a kind that have no line of their own.
+const others = "all others"
+
 // find returns how a function is written for these arguments.
 func (f functions) find(kind, name string, args []expr.Expr) how {
 	entries := f[kind+" "+name]
 	if entries == nil && strings.HasPrefix(name, "athena:") { // functions of Athena's dialect
 		entries = f[kind+" athena:*"]
+	}
+	if entries == nil {
+		entries = f[kind+" "+others]
 	}
 	for _, e := range entries {
 		if e.fits(args) {

@@ -230,11 +230,11 @@ func (p *printer) write(h how, u use) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if _, argument := digit(template, i+1); argument {
+		if k, _ := number(template[i+1:]); k > 0 {
 			switch {
 			case n == 1:
 				return "", diag.At(u.at, diag.Internal, "the template %q of %s reads an argument that the call has not", template, u.what)
-			case n == 2 && !standsAlone(template[:i], template[i+n:]):
+			case template[i+n-1] != '*' && !standsAlone(template[:i], template[i+n:]):
 				text = enclosed(text, atom)
 			}
 		}
@@ -291,27 +291,27 @@ func (p *printer) marker(template string, u use) (string, int, error) {
 		return name, len("$wide"), err
 	}
 	for name, t := range map[string]arrow.DataType{"$date": datatype.Date, "$time": datatype.Timestamp} {
-		if k, ok := digit(template, len(name)); ok && named(name) && k <= len(u.exprs) {
+		if k, n := number(strings.TrimPrefix(template, name)); k > 0 && k <= len(u.exprs) {
 			text, err := p.cast(u.args[k-1], u.exprs[k-1].Type(), t, u.at)
-			return enclosed(text, atom), len(name) + 1, err
+			return enclosed(text, atom), len(name) + n, err
 		}
 	}
-	k, ok := digit(template, 1)
-	if !ok || k > len(u.args) {
+	k, n := number(template[1:])
+	if k == 0 || k > len(u.args) {
 		return "$", 1, nil
 	}
-	if strings.HasPrefix(template[2:], "*") {
-		return strings.Join(u.args[k-1:], ", "), 3, nil
+	if strings.HasPrefix(template[1+n:], "*") {
+		return strings.Join(u.args[k-1:], ", "), 2 + n, nil
 	}
-	return u.args[k-1], 2, nil
+	return u.args[k-1], 1 + n, nil
 }
 
-// digit returns the digit from 1 at place i of text.
-func digit(text string, i int) (int, bool) {
-	if i >= len(text) || text[i] < '1' || text[i] > '9' {
-		return 0, false
+// number returns the number with which text begins, or 0, and how many digits it has.
+func number(text string) (value, digits int) {
+	for ; digits < len(text) && text[digits] >= '0' && text[digits] <= '9'; digits++ {
+		value = 10*value + int(text[digits]-'0')
 	}
-	return int(text[i] - '0'), true
+	return value, digits
 }
 
 // order returns the text of sort keys, each with its place for NULLs.

@@ -11,7 +11,7 @@ import (
 )
 
 func (p *printer) aggregate(n *logical.Aggregate) (*block, error) {
-	if sets, ok := n.Input.(*logical.GroupingSets); ok && n.Always != nil {
+	if sets, ok := n.Input.(*logical.GroupingSets); ok && n.Always != nil && p.groupingID != "" {
 		return p.groupingSets(n, sets)
 	}
 	b, err := p.groupInput(n, n.Input)
@@ -26,14 +26,17 @@ func (p *printer) aggregate(n *logical.Aggregate) (*block, error) {
 	out.stage, out.cols = grouped, map[uint32]value{}
 	for i, key := range keys {
 		out.cols[n.Out[i].ID] = value{text: key}
-		if _, constant := n.Keys[i].(*expr.Literal); !constant { // a number would mean a column of the select list
+		if _, constant := n.Keys[i].(*expr.Literal); !constant && !isPosition(key) {
 			out.groupBy = append(out.groupBy, key)
 		}
 	}
 	if len(keys) > 0 && len(out.groupBy) == 0 { // the groups of constants: none without rows
 		out.having = []string{"count(*) > 0"}
 	}
-	return &out, p.calls(n, b, &out)
+	if err := p.calls(n, b, &out); err != nil || n.Always == nil {
+		return &out, err
+	}
+	return p.orTotal(n, b, &out)
 }
 
 // groupInput returns the block whose rows n groups. Expressions of n can contain its columns.
@@ -83,7 +86,14 @@ func (p *printer) aggregateCall(u use, filter expr.Expr, in *block) (string, err
 			return "", err
 		}
 	}
-	return p.write(p.functions().find("aggregate", u.name, u.exprs), u)
+	h := p.functions().find("aggregate", u.name, u.exprs)
+	if p.hiveQL && u.filter != "" { // the aggregates in its table leave out the rows whose first argument is NULL
+		if len(u.args) == 0 {
+			u.args, h.text = []string{"1"}, "count($1)"
+		}
+		u.args[0], u.filter = "CASE WHEN "+u.filter+" THEN "+u.args[0]+" END", ""
+	}
+	return p.write(h, u)
 }
 
 // groupingSets writes GROUP BY with grouping sets among which is (), whose group is there without rows too.
@@ -188,12 +198,15 @@ func (p *printer) repeated(n *logical.GroupingSets) (*block, error) {
 		return nil, err
 	}
 	sets := p.name(p.alias("sets"))
-	rows := make([]string, len(n.Sets))
+	rows := make([][]string, len(n.Sets))
 	for i, id := range n.GID {
-		rows[i] = "(" + strconv.Itoa(i) + ", " + strconv.FormatInt(id, 10) + ")"
+		rows[i] = []string{strconv.Itoa(i), strconv.FormatInt(id, 10)}
 	}
 	out := *b
-	out.from += " CROSS JOIN (VALUES " + strings.Join(rows, ", ") + ") AS " + sets + " (nr, id)"
+	if out.from != "" {
+		out.from += " CROSS JOIN "
+	}
+	out.from += p.values(rows, sets, "nr", "id")
 	out.joined = true
 	out.cols = maps.Clone(b.cols)
 	number := column(sets, "nr")

@@ -2,6 +2,7 @@ package deparse
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -116,11 +117,18 @@ func (p *printer) matches(n *logical.Join, left, right *block) (*block, error) {
 	if n.Kind == logical.NullAwareAnti || !p.inIsFalse {
 		in = p.in(n, left, right)
 	}
+	var unsure error // why only EXISTS can be written, which is never NULL
 	if in == "" {
 		in = exists(on)
 		if len(on) > 0 {
 			in = "CASE WHEN " + in + " THEN TRUE WHEN " + exists([]string{enclosed(all(on), atom) + " IS NULL"}) + " THEN NULL ELSE FALSE END"
 		}
+		if len(on) > 0 && p.equalMarks {
+			unsure = p.refuse(n.At, "this correlated subquery", "it may return rows several times")
+		}
+	}
+	if unsure != nil && (n.Kind == logical.NullAwareAnti || slices.ContainsFunc(n.On, func(e expr.Expr) bool { return equated(e, n) == nil })) {
+		return nil, unsure
 	}
 	if n.Kind == logical.NullAwareAnti {
 		out.where = append(out.where[:len(out.where):len(out.where)], "NOT "+enclosed(in, atom))
@@ -128,7 +136,7 @@ func (p *printer) matches(n *logical.Join, left, right *block) (*block, error) {
 		return &out, nil
 	}
 	p.exists[n.MarkOut.ID] = exists(on)
-	out.cols[n.MarkOut.ID] = value{text: in}
+	out.cols[n.MarkOut.ID] = value{text: in, err: unsure}
 	return &out, nil
 }
 
@@ -137,22 +145,15 @@ func (p *printer) in(n *logical.Join, left, right *block) string {
 	if len(n.On) != 1 {
 		return ""
 	}
-	eq, ok := n.On[0].(*expr.Call)
-	if !ok || eq.Name != "=" {
+	sides := equated(n.On[0], n)
+	if sides == nil {
 		return ""
 	}
-	x, y := eq.Args[0], eq.Args[1]
-	if !reads(x, n.Left.Fields()) {
-		x, y = y, x
-	}
-	if reads(x, n.Right.Fields()) || reads(y, n.Left.Fields()) {
-		return ""
-	}
-	needle, err := p.expr(x, left.source)
+	needle, err := p.expr(sides[0], left.source)
 	if err != nil {
 		return ""
 	}
-	key, err := p.expr(y, right.source)
+	key, err := p.expr(sides[1], right.source)
 	if err != nil {
 		return ""
 	}
@@ -164,4 +165,20 @@ func (p *printer) in(n *logical.Join, left, right *block) string {
 		return ""
 	}
 	return enclosed(needle, atom) + " IN (" + text + ")"
+}
+
+// equated returns x and y of a condition x = y in which x reads only the left side of a join and y only the right, or nil.
+func equated(cond expr.Expr, n *logical.Join) []expr.Expr {
+	eq, ok := cond.(*expr.Call)
+	if !ok || eq.Name != "=" {
+		return nil
+	}
+	x, y := eq.Args[0], eq.Args[1]
+	if !reads(x, n.Left.Fields()) {
+		x, y = y, x
+	}
+	if reads(x, n.Right.Fields()) || reads(y, n.Left.Fields()) {
+		return nil
+	}
+	return []expr.Expr{x, y}
 }

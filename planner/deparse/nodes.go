@@ -1,6 +1,7 @@
 package deparse
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -56,6 +57,9 @@ func (p *printer) node(n logical.Node) (*block, error) {
 	case *logical.Limit:
 		if b, err = p.upTo(ordered, b, n.Input); err == nil {
 			b.stage, b.offset, b.limit = limited, n.Offset, n.Count
+		}
+		if p.hiveQL && (n.Offset > 0 && n.Count < 0 || max(n.Offset, n.Count, n.Offset+n.Count) > math.MaxInt32) {
+			return nil, p.refuse(diag.Span{}, "OFFSET or LIMIT", "it needs a LIMIT, and counts rows in 32 bits")
 		}
 	case *logical.Window:
 		return p.window(b, n)
@@ -113,21 +117,18 @@ func (p *printer) rows(n *logical.Values) (*block, error) {
 	if len(n.Rows) > 1 && len(n.Out) > 0 {
 		alias := p.name(p.alias("v"))
 		b := p.newBlock("")
-		taken := map[string]bool{}
-		names := make([]string, len(n.Out))
+		names := p.columnNames(n.Out)
 		for i, f := range n.Out {
-			names[i] = p.name(unique(plain(f.Name), taken))
 			b.cols[f.ID] = value{text: column(alias, names[i])}
 		}
-		rows := make([]string, len(n.Rows))
+		rows := make([][]string, len(n.Rows))
 		for i, row := range n.Rows {
-			cells, err := p.exprs(row, b.source)
-			if err != nil {
+			var err error
+			if rows[i], err = p.exprs(row, b.source); err != nil {
 				return nil, err
 			}
-			rows[i] = "(" + strings.Join(cells, ", ") + ")"
 		}
-		b.from = "(VALUES " + strings.Join(rows, ", ") + ") AS " + alias + " (" + strings.Join(names, ", ") + ")"
+		b.from = p.values(rows, alias, names...)
 		return b, nil
 	}
 	b := p.newBlock("")
@@ -144,10 +145,33 @@ func (p *printer) rows(n *logical.Values) (*block, error) {
 		b.stage, b.where = filtered, []string{"1 = 0"}
 	case 1:
 	default: // rows without columns
-		rows := strings.Repeat("(1), ", len(n.Rows)-1)
-		b.from = "(VALUES " + rows + "(1)) AS " + p.name(p.alias("v")) + " (one)"
+		b.from = p.ones(len(n.Rows))
 	}
 	return b, nil
+}
+
+// values returns constant rows as an item of FROM with these names for itself and its columns.
+func (p *printer) values(rows [][]string, alias string, names ...string) string {
+	texts := make([]string, len(rows))
+	if !p.hiveQL {
+		for i, row := range rows {
+			texts[i] = "(" + strings.Join(row, ", ") + ")"
+		}
+		return "(VALUES " + strings.Join(texts, ", ") + ") AS " + alias + " (" + strings.Join(names, ", ") + ")"
+	}
+	for i, row := range rows {
+		items := make([]string, len(row))
+		for j, cell := range row {
+			items[j] = cell + " AS " + names[j]
+		}
+		texts[i] = "SELECT " + strings.Join(items, ", ")
+	}
+	return "(" + strings.Join(texts, " UNION ALL ") + ") AS " + alias
+}
+
+// ones returns an item of FROM with n rows.
+func (p *printer) ones(n int) string {
+	return p.values(slices.Repeat([][]string{{"1"}}, n), p.name(p.alias("v")), "one")
 }
 
 func (p *printer) filter(b *block, n *logical.Filter) (*block, error) {
@@ -271,7 +295,7 @@ func (p *printer) scalar(n *logical.EnforceSingleRow) (*block, error) {
 	}
 	b := p.newBlock("")
 	for _, f := range n.Fields() {
-		text, err := in.text([]logical.Field{f}, []string{p.name(f.Name)})
+		text, err := in.text([]logical.Field{f}, p.columnNames([]logical.Field{f}))
 		b.cols[f.ID] = value{text: "(" + text + ")", err: err, once: len(n.Fields()) > 1}
 	}
 	return b, nil
@@ -312,7 +336,7 @@ func (p *printer) columnNames(fields []logical.Field) []string {
 	taken := map[string]bool{}
 	names := make([]string, len(fields))
 	for i, f := range fields {
-		names[i] = p.name(unique(plain(f.Name), taken))
+		names[i] = p.columnName(f, taken)
 	}
 	return names
 }

@@ -40,14 +40,14 @@ func TestQueries(t *testing.T) {
 			t.Fatalf("%s: %v", query, err)
 		}
 		out.WriteString(query + "\n")
-		for i, to := range []*deparse.Target{deparse.Trino(), deparse.Spark()} {
+		for i, to := range []*deparse.Target{deparse.Trino(), deparse.Spark(), deparse.Hive()} {
 			to.Session = session
 			to.Table = func(t *catalog.Table) (string, error) { return t.Database + "." + t.Name, nil }
 			text, err := deparse.SQL(n, to)
 			if err != nil {
 				text = err.Error()
 			}
-			out.WriteString([]string{"trino", "spark"}[i] + ": " + text + "\n")
+			out.WriteString([]string{"trino", "spark", "hive"}[i] + ": " + text + "\n")
 		}
 		out.WriteByte('\n')
 	}

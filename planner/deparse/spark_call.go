@@ -2,6 +2,7 @@ package deparse
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,16 +40,40 @@ func isInt(e expr.Expr) bool {
 	return constant || e.Type().ID() != arrow.INT64
 }
 
-// sparkCall chooses the templates that depend on precisions, constants and texts that are read as times.
-func sparkCall(c *expr.Call) how {
+// needsBigint reports whether c has an argument that may not fit the int that Spark and Hive take there.
+func needsBigint(c *expr.Call) bool {
 	ints := sparkInts[c.Name]
 	if c.T.ID() == arrow.DATE32 && (c.Name == "+" || c.Name == "-") { // of a date and a number of days
 		ints = []int{0, 1}
 	}
-	for _, i := range ints {
-		if i < len(c.Args) && datatype.IsInteger(c.Args[i].Type()) && !isInt(c.Args[i]) {
-			return how{refuse: "it takes no bigint there"}
+	return slices.ContainsFunc(ints, func(i int) bool {
+		return i < len(c.Args) && datatype.IsInteger(c.Args[i].Type()) && !isInt(c.Args[i])
+	})
+}
+
+// mapOf returns the template of a call of map whose keys are constants, or the zero value.
+func mapOf(c *expr.Call) how {
+	for i := 0; i < len(c.Args); i += 2 {
+		if !fits("constant", c.Args[i]) {
+			return how{}
 		}
+	}
+	return how{text: "same"}
+}
+
+// fieldOf returns the template of a call of getfield. name quotes the name of the field.
+func fieldOf(c *expr.Call, name func(string) string) how {
+	l, ok := c.Args[1].(*expr.Literal)
+	if !ok || expr.IsNull(l) {
+		return how{}
+	}
+	return how{text: "$1." + strings.ReplaceAll(name(datatype.Text(l.Value, 0)), "$", "$$")}
+}
+
+// sparkCall chooses the templates that depend on precisions, constants and texts that are read as times.
+func sparkCall(c *expr.Call) how {
+	if needsBigint(c) {
+		return how{refuse: "it takes no bigint there"}
 	}
 	switch c.Name {
 	case "+", "-", "*", "/", "%":
@@ -58,16 +83,9 @@ func sparkCall(c *expr.Call) how {
 	case "named_struct":
 		return how{text: "CAST(struct(" + everySecond(len(c.Args)) + ") AS $type)"}
 	case "map":
-		for i := 0; i < len(c.Args); i += 2 {
-			if l, ok := c.Args[i].(*expr.Literal); !ok || expr.IsNull(l) {
-				return how{}
-			}
-		}
-		return how{text: "same"}
+		return mapOf(c)
 	case "getfield":
-		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) {
-			return how{text: "$1." + strings.ReplaceAll(sparkIdentifier(datatype.Text(l.Value, 0)), "$", "$$")}
-		}
+		return fieldOf(c, sparkIdentifier)
 	case "date_format", "from_unixtime":
 		if l, ok := c.Args[len(c.Args)-1].(*expr.Literal); ok && len(c.Args) == 2 && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
 			return how{refuse: "the pattern may mean something else there"}

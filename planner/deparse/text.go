@@ -20,6 +20,12 @@ func isColumn(text string) bool {
 	return strings.HasPrefix(text, columnStart) && strings.Index(text, columnEnd) == len(text)-len(columnEnd)
 }
 
+// isPosition reports whether text is a whole number, which as a key of GROUP BY or ORDER BY would mean a column of the select list.
+func isPosition(text string) bool {
+	_, err := strconv.ParseInt(text, 10, 64)
+	return err == nil
+}
+
 // unmark returns text with the names of its columns, after those of their tables if qualified.
 func unmark(text string, qualified bool) string {
 	if !strings.Contains(text, columnStart) {

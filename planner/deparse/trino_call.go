@@ -17,7 +17,7 @@ import (
 func trinoCall(c *expr.Call) how {
 	switch c.Name {
 	case "+", "-", "*", "/", "%":
-		if l, ok := c.Args[len(c.Args)-1].(*expr.Literal); ok && !datatype.IsDecimal(c.T) && strings.Contains("/%", c.Name) && strings.Trim(datatype.Text(l.Value, 0), "0.-") != "" {
+		if !datatype.IsDecimal(c.T) && strings.Contains("/%", c.Name) && isDivisor(c.Args[1]) {
 			return how{text: "$1 " + c.Name + " $2"}
 		}
 		if len(c.Args) == 2 && datatype.IsDecimal(c.T) {
@@ -89,6 +89,12 @@ func trinoCall(c *expr.Call) how {
 	return how{}
 }
 
+// isDivisor reports whether e is a constant other than 0.
+func isDivisor(e expr.Expr) bool {
+	l, ok := e.(*expr.Literal)
+	return ok && strings.Trim(datatype.Text(l.Value, 0), "0.-") != ""
+}
+
 // joda has the patterns that mean the same in Joda-Time, which Trino uses, and in java.time.
 var joda = regexp.MustCompile(`^(?:yyyy|yy|M{1,4}|dd?|HH?|hh?|mm?|ss?|S{1,3}|a|E{3,4}|'[^']*'|[^A-Za-z'])+$`)
 
@@ -115,9 +121,6 @@ func everySecond(n int) string {
 
 // trinoMap returns the template of a map of n keys and values in turn.
 func trinoMap(n int) how {
-	if n > 18 {
-		return how{refuse: "the map has more than nine pairs"}
-	}
 	pairs := make([]string, n/2)
 	for i := range pairs {
 		pairs[i] = "ROW($" + strconv.Itoa(2*i+1) + ", $" + strconv.Itoa(2*i+2) + ")"

@@ -138,8 +138,10 @@ func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b, err = p.upTo(filtered, b, n.Input); err != nil {
-		return nil, err
+	if b.stage > filtered || p.hiveQL && b.joined { // a LATERAL VIEW belongs to one table
+		if b, err = p.nested(b, n.Input.Fields()); err != nil {
+			return nil, err
+		}
 	}
 	args, err := p.exprs(n.Args, b.source)
 	if err != nil {
@@ -162,12 +164,10 @@ func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 		table = f.Qualifier
 	}
 	alias := p.name(p.alias(table))
-	taken := map[string]bool{}
-	var names []string
+	names := p.columnNames(n.Out)
 	var columns []string
-	for _, f := range n.Out {
-		names = append(names, p.name(unique(plain(f.Name), taken)))
-		columns = append(columns, column(alias, names[len(names)-1]))
+	for _, name := range names {
+		columns = append(columns, column(alias, name))
 	}
 	out := *b
 	out.cols = maps.Clone(b.cols)
@@ -183,18 +183,26 @@ func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 			out.cols[n.Out[i].ID] = value{text: v}
 		}
 	}
+	out.joined = true
+	if b.from == "" && (n.Outer || p.hiveQL) {
+		out.from = p.ones(1)
+	}
+	if p.hiveQL {
+		if n.Outer {
+			text = "OUTER " + text
+		}
+		out.from += " LATERAL VIEW " + text + " " + alias + " AS " + strings.Join(names, ", ")
+		return p.nested(&out, n.Fields())
+	}
 	text += " AS " + alias + " (" + strings.Join(names, ", ") + ")"
 	switch {
-	case b.from == "" && n.Outer:
-		out.from = "(VALUES (1)) AS " + p.name(p.alias("v")) + " (one) LEFT JOIN " + p.lateral + text + " ON TRUE"
-	case b.from == "":
+	case out.from == "":
 		out.from = text
 	case n.Outer:
 		out.from += " LEFT JOIN " + p.lateral + text + " ON TRUE"
 	default:
 		out.from += " CROSS JOIN " + p.lateral + text
 	}
-	out.joined = true
 	return &out, nil
 }
 

@@ -26,14 +26,11 @@ func athena(x *table) (string, error) {
 			}
 		}
 	}
-	class, stored := "", "TEXTFILE"
-	var known []string
+	class, known := x.hiveClass()
 	switch x.format {
 	case "delimited":
-		class = "org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe"
 		known = strings.Fields(`field.delim serialization.format collection.delim colelction.delim mapkey.delim escape.delim serialization.null.format`)
 	case "csv":
-		class, known = "org.apache.hadoop.hive.serde2.OpenCSVSerde", []string{"separatorchar", "quotechar", "escapechar"}
 		if typed := x.props["typed"]; typed == "athena" || strings.EqualFold(x.props["use.null.for.invalid.data"], "true") {
 			delete(x.props, "typed")
 			break
@@ -43,12 +40,9 @@ func athena(x *table) (string, error) {
 			x.Columns[i].Type = datatype.String
 		}
 	case "regex":
-		class, known = "org.apache.hadoop.hive.serde2.RegexSerDe", []string{"input.regex", "input.regex.case.insensitive"}
 		delete(x.props, "input.regex.groups") // Athena takes any number
 	case "grok":
 		class, known = "com.amazonaws.glue.serde.GrokSerDe", []string{"input.format", "input.grokcustompatterns"}
-	case "json":
-		class = "org.apache.hive.hcatalog.data.JsonSerDe"
 	case "openx":
 		class, known = "org.openx.data.jsonserde.JsonSerDe", []string{"dots.in.keys", "case.insensitive", "ignore.malformed.json"}
 		for key := range x.props {
@@ -56,10 +50,8 @@ func athena(x *table) (string, error) {
 				known = append(known, key)
 			}
 		}
-	case "parquet":
-		class = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
-		stored = "INPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat' OUTPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat'"
-	default:
+	}
+	if class == "" {
 		return "", x.refuse("it does not read the format %s", x.format)
 	}
 	ofTable := []string{"skip.header.line.count", "use.null.for.invalid.data"}
@@ -70,11 +62,7 @@ func athena(x *table) (string, error) {
 			ofTable = append(ofTable, key)
 		}
 	}
-	rest := ""
-	if list := x.takeAll(ofTable); len(list) > 0 {
-		rest = "\nTBLPROPERTIES (\n  " + strings.Join(list, ",\n  ") + "\n)"
-	}
-	return x.hiveTable(class, x.takeAll(known), stored, rest, func(location string) string {
+	return x.hiveTable(class, x.takeAll(known), x.takeAll(ofTable), func(location string) string {
 		_, path, _ := strings.Cut(location, "://")
 		return "s3://" + strings.TrimSuffix(path, "/") + "/"
 	}), nil

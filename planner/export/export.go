@@ -15,7 +15,7 @@ import (
 )
 
 // engines write a table for themselves, without a semicolon behind the last statement.
-var engines = map[string]func(*table) (string, error){"athena": athena, "duckdb": duckDB, "spark": spark, "trino": trino}
+var engines = map[string]func(*table) (string, error){"athena": athena, "duckdb": duckDB, "hive": hive, "spark": spark, "trino": trino}
 
 // Engines returns the names of the engines in order.
 func Engines() []string { return slices.Sorted(maps.Keys(engines)) }
@@ -28,7 +28,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	}
 	there := *t
 	there.Database = t.DatabaseThere()
-	x := &table{Table: &there, engine: engine, props: map[string]string{}}
+	x := &table{Table: &there, engine: engine, props: decisiveProps(t)}
 	switch {
 	case t.Kind == catalog.View:
 		return "", x.refuse("it is a view, whose query is winnow's")
@@ -44,13 +44,6 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 		return "", err
 	}
 	x.format = f.Name
-	for _, props := range []map[string]string{t.Props, t.Format.Props} {
-		for key, value := range props {
-			if key = strings.ToLower(key); decisive[key] || strings.HasPrefix(key, "mapping.") || strings.HasPrefix(key, "projection.") {
-				x.props[key] = value
-			}
-		}
-	}
 	if x.props["line.delim"] == "\n" {
 		delete(x.props, "line.delim")
 	}
@@ -76,6 +69,19 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 		return "", x.refuse("the property %q has no equivalent there", rest[0])
 	}
 	return text + ";\n", nil
+}
+
+// decisiveProps returns the properties of t by which the rows of its files differ, with keys in lower case.
+func decisiveProps(t *catalog.Table) map[string]string {
+	out := map[string]string{}
+	for _, props := range []map[string]string{t.Props, t.Format.Props} {
+		for key, value := range props {
+			if key = strings.ToLower(key); decisive[key] || strings.HasPrefix(key, "mapping.") || strings.HasPrefix(key, "projection.") {
+				out[key] = value
+			}
+		}
+	}
+	return out
 }
 
 // decisive are the properties by which the rows of files differ, besides those that begin with mapping. and projection.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -15,6 +17,11 @@ func logs(serde string, props map[string]string, partition ...catalog.Column) *c
 		Columns: []catalog.Column{{Name: "id", Type: datatype.Int}, {Name: "note", Type: datatype.String}},
 		Format:  catalog.Format{SerDe: serde, Props: props},
 	}
+}
+
+func withList(t *catalog.Table) *catalog.Table {
+	t.Columns = append(t.Columns, catalog.Column{Name: "list", Type: arrow.ListOf(datatype.Int)})
+	return t
 }
 
 func TestTable(t *testing.T) {
@@ -30,6 +37,11 @@ func TestTable(t *testing.T) {
 		{"duckdb", logs("csv", map[string]string{"separatorChar": ";"}), []string{`delim=';'`, `quote='"'`}},
 		{"trino", logs("delimited", map[string]string{"field.delim": `\t`, "skip.header.line.count": "1"}, year),
 			[]string{`external_location = 'file:///data/logs'`, `textfile_field_separator = U&'\0009'`, `skip_header_line_count = 1`, `ARRAY['year']`, `sync_partition_metadata('shop', 'logs', 'FULL')`}},
+		{"trino", withList(logs("delimited", map[string]string{"collection.delim": ";"})), []string{`"id" integer`, `"list" varchar`}},
+		{"trino", withList(logs("delimited", map[string]string{"collection.delim": "\x02"})), []string{`"list" array(integer)`}},
+		{"hive", logs("delimited", map[string]string{"collection.delim": ";", "skip.footer.line.count": "1"}),
+			[]string{"'collection.delim' = ';'", "TBLPROPERTIES (\n  'skip.footer.line.count' = '1'\n)"}},
+		{"hive", logs("json", nil), []string{"'org.apache.hadoop.hive.serde2.JsonSerDe'"}},
 		{"spark", logs("delimited", pipes, year), []string{"CREATE EXTERNAL TABLE `shop`.`logs` (", "'field.delim' = '|'", "LOCATION 'file:///data/logs'", "MSCK REPAIR TABLE `shop`.`logs`;"}},
 		{"spark", logs("csv", map[string]string{"separatorChar": ";"}), []string{"'separatorChar' = ';'", "OpenCSVSerde"}},
 		{"spark", logs("parquet", nil, year), []string{"`year` string", "MapredParquetInputFormat", "'datetimeRebaseMode' = 'CORRECTED'"}},

@@ -7,8 +7,27 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 )
+
+// nestedDelimiters are the properties with the delimiters within arrays, maps and structs, which no definition in Trino can have.
+var nestedDelimiters = []string{"collection.delim", "colelction.delim", "mapkey.delim"}
+
+// TrinoTexts returns the arrays, maps and structs of a table of delimited text that are texts in its definition for Trino: those with delimiters of
+// their own.
+func TrinoTexts(t *catalog.Table) []catalog.Column {
+	if f, err := serde.Lookup(t.Format.SerDe); err != nil || f.Name != "delimited" {
+		return nil
+	}
+	props := decisiveProps(t)
+	for i, key := range nestedDelimiters {
+		if text := props[key]; text != "" && serde.Delimiter(text) != "\x02\x02\x03"[i] {
+			return slices.DeleteFunc(slices.Clone(t.Columns), func(c catalog.Column) bool { return !datatype.IsNested(c.Type) })
+		}
+	}
+	return nil
+}
 
 // trino writes a table for Trino's and Presto's connector for Hive.
 func trino(x *table) (string, error) {
@@ -32,6 +51,10 @@ func trino(x *table) (string, error) {
 		if null, ok := x.props["serialization.null.format"]; ok {
 			delete(x.props, "serialization.null.format")
 			option("null_format", ast.StandardText(null))
+		}
+		texts = TrinoTexts(x.Table)
+		for _, key := range nestedDelimiters {
+			delete(x.props, key)
 		}
 	case "csv":
 		option("format", "'CSV'")
@@ -59,7 +82,7 @@ func trino(x *table) (string, error) {
 		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
 	}
 	column := func(c catalog.Column) string {
-		if slices.Contains(texts, c) {
+		if slices.ContainsFunc(texts, func(text catalog.Column) bool { return text.Name == c.Name }) {
 			c.Type = datatype.String
 		}
 		text := ast.StandardName(c.Name) + " " + datatype.TrinoName(c.Type, false)

@@ -69,6 +69,10 @@ var class = lazyregexp.New(`(?s)^.*\b[a-z][\w$]*(?:\.[\w$]+)+(?:Exception|Error)
 
 // words is a message of a Java program without its classes, stack, plans and copy of the statement.
 func words(message string) string {
+	const cause = "\nCaused by: "
+	if last := strings.LastIndex(message, cause); last >= 0 && strings.Contains(message, "Vertex failed") { // Tez says first where, then why
+		message = message[last+len(cause):]
+	}
 	for _, end := range []string{"\n\tat ", "\n\n== SQL", "\n\nDriver stacktrace:", ";\n"} {
 		message, _, _ = strings.Cut(message, end)
 	}

@@ -19,6 +19,7 @@ import (
 
 // Config says where an engine is, and who asks.
 type Config struct {
+	Product  Product
 	URL      string // hive2://user@host:10000/database;transportMode=http;httpPath=cliservice;ssl=true, or JDBC's form of it
 	User     string // where the URL names none
 	Password string // "": none
@@ -32,21 +33,6 @@ type Engine struct {
 	at  *address
 }
 
-// settings hold Spark to Hive's rules, which the dialect of package deparse counts on. Other engines take them as names without a meaning.
-var settings = map[string]string{
-	"spark.sql.session.timeZone":                     "UTC",
-	"spark.sql.ansi.enabled":                         "false",
-	"spark.sql.jsonGenerator.ignoreNullFields":       "false",
-	"spark.sql.legacy.timeParserPolicy":              "CORRECTED",
-	"spark.sql.parser.escapedStringLiterals":         "false",
-	"spark.sql.parser.quotedRegexColumnNames":        "false",
-	"spark.sql.variable.substitute":                  "false", // else a text with ${env:NAME} shows the server's environment
-	"spark.sql.timestampType":                        "TIMESTAMP_LTZ",
-	"spark.sql.mapKeyDedupPolicy":                    "LAST_WIN",
-	"spark.sql.legacy.sizeOfNull":                    "true",
-	"spark.sql.decimalOperations.allowPrecisionLoss": "true",
-}
-
 // New returns an engine. It does not connect.
 func New(cfg Config) (*Engine, error) {
 	at, err := parse(cfg.URL)
@@ -58,7 +44,7 @@ func New(cfg Config) (*Engine, error) {
 }
 
 // Name implements remote.Engine.
-func (e *Engine) Name() string { return "spark" }
+func (e *Engine) Name() string { return string(e.cfg.Product) }
 
 // Billed implements remote.Engine.
 func (e *Engine) Billed() bool { return false }
@@ -81,7 +67,7 @@ func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 // begin opens a session and starts the statement.
 func (a *answer) begin(ctx context.Context, sql string) error {
 	conf := map[string]string{"use:database": a.e.at.database}
-	for _, list := range []map[string]string{settings, a.e.at.settings} {
+	for _, list := range []map[string]string{settings[a.e.cfg.Product], a.e.at.settings} {
 		for name, value := range list {
 			conf["set:hiveconf:"+name] = value
 		}
@@ -101,6 +87,9 @@ func (a *answer) begin(ctx context.Context, sql string) error {
 	a.session = session.SessionHandle
 	if session.ServerProtocolVersion < hiveserver2pb.TProtocolVersion_V6 {
 		return diag.Errorf(diag.Unsupported, "the server at %s is older than Hive 0.13 and sends rows in another form", a.e.at.host)
+	}
+	if err := a.identify(ctx); err != nil {
+		return err
 	}
 	async := true
 	var started hiveserver2pb.TOperationResp

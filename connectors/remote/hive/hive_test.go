@@ -49,6 +49,7 @@ func TestAddress(t *testing.T) {
 func TestWords(t *testing.T) {
 	for message, want := range map[string]string{
 		"": "it gives no reason",
+		"Vertex failed, vertexName=Map 1: java.lang.RuntimeException: in a row\n\tat a.B.c(D:1)\nCaused by: org.a.HiveException: too large\n\tat a.B.c(D:1)":                                                       "too large",
 		"org.apache.hive.service.cli.HiveSQLException: Error running query: [NO] org.apache.spark.sql.AnalysisException: [NO] No `x`. Look.; line 1 pos 14;\n'Project [*]\n+- 'U [x]\n\n\tat org.a.B.c(D.scala:4)": "[NO] No `x`. Look.; line 1 pos 14",
 		"Error running query: [P] org.apache.spark.sql.catalyst.parser.ParseException: \n[P] near 'selec'.(line 1, pos 0)\n\n== SQL ==\nselec 1\n^^^":                                                              "[P] near 'selec'.(line 1, pos 0)",
 		"Error while compiling statement: FAILED: SemanticException [Error 10001]: Line 1:14 Table not found 'x'":                                                                                                  "Error while compiling statement: FAILED: SemanticException [Error 10001]: Line 1:14 Table not found 'x'",
@@ -83,7 +84,7 @@ func (f fake) serve(t *testing.T) *Engine {
 
 func engine(t *testing.T, url string) *Engine {
 	t.Helper()
-	e, err := New(Config{URL: url, Password: "topsecret", Dial: (&net.Dialer{}).DialContext})
+	e, err := New(Config{Product: Hive, URL: url, Password: "topsecret", Dial: (&net.Dialer{}).DialContext})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,6 +133,7 @@ func script() fake {
 		"OpenSession": func() thrift.TStruct {
 			return &pb.TOpenSessionResp{Status: good, ServerProtocolVersion: pb.TProtocolVersion_V10, SessionHandle: &pb.TSessionHandle{SessionId: handle}}
 		},
+		"GetInfo": tells("Apache Hive", "4.0.1"),
 		"ExecuteStatement": func() thrift.TStruct {
 			return &pb.TOperationResp{Status: good, OperationHandle: &pb.TOperationHandle{OperationId: handle, HasResultSet: true}}
 		},
@@ -151,6 +153,15 @@ func script() fake {
 			return page(int64(row), []int32{row})
 		},
 		"CloseSession": func() thrift.TStruct { return &pb.TStatusResp{Status: good} },
+	}
+}
+
+// tells answers GetInfo with the texts, one after the other.
+func tells(texts ...string) func() thrift.TStruct {
+	return func() thrift.TStruct {
+		text := texts[0]
+		texts = texts[1:]
+		return &pb.TGetInfoResp{Status: &pb.TStatus{}, InfoValue: &pb.TGetInfoValue{StringValue: &text}}
 	}
 }
 
@@ -208,6 +219,8 @@ func TestBrokenServer(t *testing.T) {
 	}{
 		"login refused":    {"login", failed, 0, diag.Auth, "no such user"},
 		"dies at first":    {"OpenSession", nil, 0, diag.Unavailable, "ended the connection"},
+		"another product":  {"GetInfo", tells("Spark SQL"), 0, diag.Config, "is Spark SQL"},
+		"an old version":   {"GetInfo", tells("Apache Hive", "3.1.3"), 0, diag.Unsupported, "is Hive 3.1.3"},
 		"dies in rows":     {"FetchResults", nil, 0, diag.Unavailable, "ended the connection"},
 		"dies after rows":  {"FetchResults", dying, 2, diag.Unavailable, "after 2 rows"},
 		"fails":            {"FetchResults", failed, 0, diag.BadValue, "could not answer: out of coffee"},

@@ -1,0 +1,107 @@
+package export
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// hive writes an external table for Hive 4.
+func hive(x *table) (string, error) {
+	class, known := x.hiveClass()
+	switch {
+	case x.format == "json" || x.format == "openx":
+		class = "org.apache.hadoop.hive.serde2.JsonSerDe"
+	case class == "":
+		return "", x.refuse("it does not read the format %s", x.format)
+	}
+	props := x.takeAll(known)
+	for i, p := range props { // Hive 3 has corrected the name
+		if rest, ok := strings.CutPrefix(p, "'colelction.delim'"); ok {
+			props[i] = "'collection.delim'" + rest
+		}
+	}
+	return x.hiveTable(class, props, x.takeAll([]string{"skip.header.line.count", "skip.footer.line.count"}), hadoopLocation), nil
+}
+
+// hiveClass returns the SerDe of Hive that reads the table, or "", and the properties that it follows.
+func (x *table) hiveClass() (class string, known []string) {
+	switch x.format {
+	case "delimited":
+		return "org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe", strings.Fields(`field.delim serialization.format collection.delim colelction.delim
+			mapkey.delim escape.delim serialization.null.format serialization.last.column.takes.rest serialization.encoding`)
+	case "csv":
+		return "org.apache.hadoop.hive.serde2.OpenCSVSerde", []string{"separatorchar", "quotechar", "escapechar"}
+	case "regex":
+		return "org.apache.hadoop.hive.serde2.RegexSerDe", []string{"input.regex", "input.regex.case.insensitive"}
+	case "json", "openx":
+		return "org.apache.hive.hcatalog.data.JsonSerDe", nil
+	case "parquet":
+		return "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", nil
+	}
+	return "", nil
+}
+
+// hiveTable writes an external table in Hive's language, which Spark and Athena take too, and the statements that add its partitions. props are those
+// of the SerDe, ofTable those of the table, and place writes a location.
+func (x *table) hiveTable(class string, props, ofTable []string, place func(string) string) string {
+	column := func(c catalog.Column) string {
+		text := ast.HiveName(c.Name) + " " + datatype.Name(c.Type)
+		if c.Comment != "" {
+			text += " COMMENT " + ast.Quote(c.Comment)
+		}
+		return text
+	}
+	name := ast.HiveName(x.Database) + "." + ast.HiveName(x.Name)
+	var b strings.Builder
+	fmt.Fprintf(&b, "CREATE DATABASE IF NOT EXISTS %s;\n", ast.HiveName(x.Database))
+	fmt.Fprintf(&b, "CREATE EXTERNAL TABLE %s (\n  %s\n)", name, x.columnsOf(x.Columns, column))
+	if x.IsPartitioned() {
+		fmt.Fprintf(&b, "\nPARTITIONED BY (\n  %s\n)", x.columnsOf(x.Partition, column))
+	}
+	fmt.Fprintf(&b, "\nROW FORMAT SERDE %s", ast.Quote(class))
+	if len(props) > 0 {
+		fmt.Fprintf(&b, "\nWITH SERDEPROPERTIES (\n  %s\n)", strings.Join(props, ",\n  "))
+	}
+	stored := "TEXTFILE"
+	if x.format == "parquet" {
+		stored = "INPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat' OUTPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat'"
+	}
+	fmt.Fprintf(&b, "\nSTORED AS %s\nLOCATION %s", stored, ast.Quote(place(x.Location)))
+	if len(ofTable) > 0 {
+		fmt.Fprintf(&b, "\nTBLPROPERTIES (\n  %s\n)", strings.Join(ofTable, ",\n  "))
+	}
+	if x.IsPartitioned() && !x.projected {
+		fmt.Fprintf(&b, ";\nMSCK REPAIR TABLE %s", name)
+		for _, p := range x.elsewhere {
+			values := make([]string, len(x.Partition))
+			for i, c := range x.Partition {
+				values[i] = ast.HiveName(c.Name) + " = " + ast.Quote(p.Values[i].Text)
+			}
+			fmt.Fprintf(&b, ";\nALTER TABLE %s ADD IF NOT EXISTS PARTITION (%s) LOCATION %s", name, strings.Join(values, ", "), ast.Quote(place(p.Location)))
+		}
+	}
+	return b.String()
+}
+
+// hiveKeys are properties that Hive 2's classes, which Spark has, spell in another way than x.props.
+var hiveKeys = map[string]string{
+	"separatorchar": "separatorChar", "quotechar": "quoteChar", "escapechar": "escapeChar", "collection.delim": "colelction.delim",
+	"input.grokcustompatterns": "input.grokCustomPatterns",
+}
+
+// hadoopLocation is a folder as Hadoop names it: its store for S3 is s3a.
+func hadoopLocation(location string) string {
+	for _, s3 := range []string{"s3://", "s3n://"} {
+		if rest, ok := strings.CutPrefix(location, s3); ok {
+			return "s3a://" + rest
+		}
+	}
+	if strings.HasPrefix(location, "/") {
+		return "file://" + location
+	}
+	return location
+}
