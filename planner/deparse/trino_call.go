@@ -15,7 +15,12 @@ import (
 
 // trinoCall chooses the templates of operators, which depend on precisions, and on whether a value can be NaN.
 func trinoCall(c *expr.Call) how {
+	bits := map[arrow.Type]int{arrow.INT8: 8, arrow.INT16: 16, arrow.INT32: 32}[c.T.ID()] // of an integer that winnow wraps, and Trino does not
 	switch c.Name {
+	case "negative", "abs", "pmod":
+		if bits > 0 {
+			return how{text: trinoWrapping(c)}
+		}
 	case "+", "-", "*", "/", "%":
 		if !datatype.IsDecimal(c.T) && strings.Contains("/%", c.Name) && isDivisor(c.Args[1]) {
 			return how{text: "$1 " + c.Name + " $2"}
@@ -23,7 +28,7 @@ func trinoCall(c *expr.Call) how {
 		if len(c.Args) == 2 && datatype.IsDecimal(c.T) {
 			return trinoDecimal(c)
 		}
-		if bits := map[arrow.Type]int{arrow.INT8: 8, arrow.INT16: 16, arrow.INT32: 32}[c.T.ID()]; bits > 0 && c.Name != "/" && c.Name != "%" && len(c.Args) == 2 {
+		if bits > 0 && c.Name != "/" && c.Name != "%" && len(c.Args) == 2 {
 			if lo, hi := bounds(c); lo < -math.Ldexp(1, bits-1) || hi >= math.Ldexp(1, bits-1) {
 				return how{text: wrapped("CAST($1 AS bigint) "+c.Name+" $2", c.T)}
 			}
@@ -48,7 +53,7 @@ func trinoCall(c *expr.Call) how {
 		}
 	case "from_unixtime":
 		if len(c.Args) == 2 && sameFormat(c.Args[1]) {
-			return how{text: "format_datetime(from_unixtime($1, $zone), $2)"}
+			return how{text: "format_datetime(from_unixtime(IF(abs($1) <= 100000000000000, $1), $zone), $2)"}
 		}
 	case "getfield":
 		field := "." + strings.ReplaceAll(trinoIdentifier(datatype.Text(c.Args[1].(*expr.Literal).Value, 0)), "$", "$$")
@@ -87,6 +92,18 @@ func trinoCall(c *expr.Call) how {
 		}
 	}
 	return how{}
+}
+
+// trinoWrapping returns the template of negative, abs or pmod for integers of up to 32 bits.
+func trinoWrapping(c *expr.Call) string {
+	if c.Name == "pmod" {
+		return wrapped("CAST($1 AS bigint) % nullif($2, 0) + $2", c.T) + " % nullif($2, 0)"
+	}
+	text := map[string]string{"negative": "-$1", "abs": "abs($1)"}[c.Name]
+	if lo, _ := fitted(c.Args[0]); lo > -math.Ldexp(1, c.T.(arrow.FixedWidthDataType).BitWidth()-1) {
+		return text
+	}
+	return "coalesce(TRY(" + text + "), $1)" // the smallest number stays as it is
 }
 
 // isDivisor reports whether e is a constant other than 0.
@@ -199,7 +216,7 @@ func trinoCompare(op string, left, right bool) how {
 		">": "($1 > $2 OR is_nan($1) AND NOT is_nan($2))", ">=": "($1 >= $2 OR is_nan($1))",
 	}
 	opposite := map[string]string{"<": ">=", "<=": ">", ">": "<=", ">=": "<"}
-	greater := left && op[0] == '>' || right && op[0] == '<' // NaN makes it true
+	greater := left && op[0] == '>' || right && op[0] == '<' && op != "<>" // NaN makes it true
 	switch {
 	case left && right:
 		return how{text: both[op]}
