@@ -341,7 +341,7 @@ func TestWayOut(t *testing.T) {
 			t.Errorf("%v became %v", err, got)
 		}
 	}
-	if err := op.SpillError(io.EOF); (*Engines)(nil).WayOut(err) != err {
-		t.Error("there is no other engine")
+	if err := (*Engines)(nil).WayOut(op.SpillError(io.EOF)); !strings.Contains(fmt.Sprint(err), "winnow help engines") {
+		t.Errorf("without an engine: %v", err)
 	}
 }

@@ -80,11 +80,15 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 // WayOut returns err, with the hint that other engines take larger queries if it says that one is too large for winnow.
 func (e *Engines) WayOut(err error) error {
 	var d *diag.Error
-	if e == nil || !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {
+	if !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {
 		return err
 	}
 	out := *d
-	out.Hint += ", or let another engine run the query: set winnow.engine=" + e.list[0].Name()
+	how := "winnow help engines"
+	if e != nil {
+		how = "set winnow.engine=" + e.list[0].Name()
+	}
+	out.Hint += ", or let another engine run the query: " + how
 	return &out
 }
 
