@@ -91,7 +91,7 @@ func (s *Snapshot) check(database, name string) error {
 
 // NoDatabase returns the error for an unknown database, of kind UNKNOWN. The hint has similar names.
 func (s *Snapshot) NoDatabase(name string) *diag.Error {
-	if within, _, ok := strings.Cut(name, "."); ok && s.Away[within] != nil {
+	if within := s.catalogOf(name); s.Away[within] != nil {
 		var why *diag.Error
 		if !errors.As(s.Away[within], &why) {
 			why = diag.Errorf(diag.Unavailable, "%w", s.Away[within])
@@ -129,10 +129,18 @@ func (s *Snapshot) NoTable(database, name string) *diag.Error {
 	return err
 }
 
+// catalogOf returns the attached catalog that the name of a database points to, or "".
+func (s *Snapshot) catalogOf(database string) string {
+	if within, _, ok := strings.Cut(database, "."); ok && s.Only == "" {
+		return within
+	}
+	return s.Only
+}
+
 // Attached reports whether a database of this name belongs to an attached catalog.
 func (s *Snapshot) Attached(database string) bool {
-	within, _, ok := strings.Cut(database, ".")
-	if !ok {
+	within := s.catalogOf(database)
+	if within == "" {
 		return false
 	}
 	for _, db := range s.Databases {

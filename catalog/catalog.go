@@ -16,13 +16,15 @@ import (
 
 // Snapshot is the catalog at one moment, without partitions. It never changes.
 type Snapshot struct {
-	Databases map[string]*Database // by lower-case name; "default" is always there
+	Databases map[string]*Database // by lower-case name; "default" is always there, unless the Only catalog is away
 	Version   uint64               // of the catalog; each change increases it
 	Files     *Files               // which files are visible; nil: all
 	Roles     map[string]*Role     // by lower-case name
 	Quotas    map[string]*Quota    // by Principal.Key
 	Groups    map[string]*Groups   // by the user's lower-case name
 	Away      map[string]error     // why attached catalogs are not there, by name; nil: all are
+	// Only is the name of the attached catalog if it has all databases, whose names then have no prefix; else "".
+	Only string
 	// Whole is the complete snapshot if this one shows only what a user may see; nil: this one is complete.
 	Whole *Snapshot
 }

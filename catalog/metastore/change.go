@@ -20,7 +20,7 @@ import (
 func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
 	var own, there []catalog.Change
 	for _, c := range changes {
-		if _, ok := within(databaseOf(c)); ok {
+		if _, ok := s.within(s.databaseOf(c)); ok {
 			there = append(there, c)
 		} else {
 			own = append(own, c)
@@ -54,7 +54,7 @@ func (s *Source) Apply(ctx context.Context, w *catalog.Write, changes ...catalog
 }
 
 // databaseOf returns the database that c changes, or "" if it changes none.
-func databaseOf(c catalog.Change) string {
+func (s *Source) databaseOf(c catalog.Change) string {
 	switch c := c.(type) {
 	case catalog.CreateDatabase:
 		return c.Database.Name
@@ -67,7 +67,7 @@ func databaseOf(c catalog.Change) string {
 	case catalog.DropTable:
 		return c.Database
 	case catalog.ReplaceTable:
-		if _, ok := within(c.New.Database); ok {
+		if _, ok := s.within(c.New.Database); ok {
 			return c.New.Database
 		}
 		return c.Old.Database
@@ -112,6 +112,9 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 	case catalog.Into:
 		return nil, s.into(ctx, c)
 	case catalog.ChangeGrants:
+		if s.cfg.Only {
+			return nil, diag.Errorf(diag.Unsupported, "no grants are kept for what is in %s", Catalog).WithHint("give rights by --rules-file")
+		}
 		return nil, diag.Errorf(diag.Unsupported, "no rights are kept for what is in %s: only administrators see it", Catalog).
 			WithHint("make a view of it in a database of winnow, and grant that")
 	}
@@ -119,7 +122,7 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 }
 
 func (s *Source) createDatabase(ctx context.Context, c catalog.CreateDatabase) error {
-	name, _ := within(c.Database.Name)
+	name, _ := s.within(c.Database.Name)
 	db := &hmspb.Database{Name: name, Parameters: c.Database.Props}
 	if c.Database.Comment != "" {
 		db.Description = &c.Database.Comment
@@ -137,7 +140,7 @@ func (s *Source) createDatabase(ctx context.Context, c catalog.CreateDatabase) e
 }
 
 func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error {
-	name, _ := within(c.Name)
+	name, _ := s.within(c.Name)
 	err := s.service.DropDatabase(ctx, name, c.Cascade)
 	s.databases.change()
 	if isNone(err) {
@@ -177,7 +180,7 @@ func (s *Source) changed(db, name string) {
 
 // dropTable removes a table from the metastore. Its files stay, also those of a table that Hive manages.
 func (s *Source) dropTable(ctx context.Context, c catalog.DropTable) error {
-	db, _ := within(c.Database)
+	db, _ := s.within(c.Database)
 	err := s.service.DropTable(ctx, db, c.Name)
 	s.changed(strings.ToLower(c.Database), strings.ToLower(c.Name))
 	if isNone(err) {
@@ -312,7 +315,7 @@ func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	if class == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack
 		class = jsonSerDe
 	}
-	db, _ := within(t.Database)
+	db := t.DatabaseThere()
 	location := toLocation(t.Location)
 	props := map[string]string{}
 	for k, v := range t.Format.Props {

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -28,9 +29,10 @@ func sortedNames(names []string) []string {
 	return slices.Compact(out)
 }
 
-func fromDatabase(db *hmspb.Database) *catalog.Database {
+// fromDatabase returns the definition of a database, with prefix before its name.
+func fromDatabase(prefix string, db *hmspb.Database) *catalog.Database {
 	return &catalog.Database{
-		Name: Catalog + "." + strings.ToLower(db.Name), Catalog: Catalog, Comment: db.GetDescription(),
+		Name: prefix + strings.ToLower(db.Name), Catalog: Catalog, Comment: db.GetDescription(),
 		Location: fromLocation(db.GetLocationUri()), Props: db.Parameters,
 	}
 }
@@ -68,14 +70,14 @@ func valuesOf(texts []string) []catalog.Value {
 }
 
 // fromTable returns the definition of a table or view. If its files cannot be read, the definition says why; if it cannot be understood, only
-// names and location are set, and the error.
-func fromTable(t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
+// names and location are set, and the error. prefix stands before the names of databases.
+func fromTable(prefix string, t *hmspb.Table, check func(*catalog.Table) error) *catalog.Table {
 	out := &catalog.Table{
-		Database: Catalog + "." + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
+		Database: prefix + strings.ToLower(t.DbName), Catalog: Catalog, Name: strings.ToLower(t.TableName), Kind: catalog.Kind(t.TableType),
 		Owner: t.GetOwner(), Created: time.Unix(int64(t.CreateTime), 0), Props: maps.Clone(t.Parameters), Comment: t.Parameters["comment"],
 	}
 	delete(out.Props, "comment")
-	if err := define(out, t, check); err != nil {
+	if err := define(prefix, out, t, check); err != nil {
 		return &catalog.Table{
 			Database: out.Database, Catalog: Catalog, Name: out.Name, Kind: catalog.External, Location: out.Location,
 			Damaged: diag.Errorf(diag.KindOf(err), "the metastore's definition of %s: %s", out.FullName(), messageOf(err)),
@@ -93,12 +95,14 @@ func messageOf(err error) string {
 }
 
 // define sets what depends on the storage descriptor of t.
-func define(out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
+func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
 	if t.Sd == nil || t.Sd.SerdeInfo == nil {
 		return diag.Errorf(diag.Protocol, "it is not complete")
 	}
 	if out.Kind == catalog.View {
-		return fromView(out, t)
+		err = fromView(out, t)
+		out.View.Database = prefix + cmp.Or(out.View.Database, strings.ToLower(t.DbName))
+		return err
 	}
 	out.Location = fromLocation(t.Sd.GetLocation())
 	if out.Columns, err = fromColumns(t.Sd.Cols); err != nil {

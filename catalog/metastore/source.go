@@ -1,5 +1,5 @@
-// Package metastore adds the databases of a Hive metastore, or of another Service like it, to a warehouse as hive.db.table. It keeps what the
-// service has answered in memory, and plans with that while the service is slow or away.
+// Package metastore adds the databases of a Hive metastore, or of another Service like it, to a warehouse as hive.db.table, or has them in the
+// place of its own. It keeps what the service has answered in memory, and plans with that while the service is slow or away.
 //
 // Read Source first, then kept, which says how old an answer may be.
 package metastore
@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
 
@@ -30,6 +31,8 @@ const viewTime = 2 * time.Second
 type Config struct {
 	Service Service
 	Machine *sys.Machine
+	// Only: the metastore's databases are all that there are, under their own names. The warehouse must have no tables.
+	Only bool
 	// Check is called for each definition of files that the metastore has. It returns an error if they cannot be read, and sets the types
 	// that the columns really have.
 	Check func(*catalog.Table) error
@@ -69,7 +72,7 @@ func (s *Source) Load(ctx context.Context) (*catalog.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.with(ctx, own), nil
+	return s.with(ctx, own)
 }
 
 // Hold implements catalog.Warehouse.
@@ -78,11 +81,16 @@ func (s *Source) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.with(ctx, own), release, nil
+	whole, err := s.with(ctx, own)
+	if err != nil {
+		release()
+		return nil, nil, err
+	}
+	return whole, release, nil
 }
 
 // with returns own with the databases of the metastore. If they are not known, the snapshot has the reason.
-func (s *Source) with(ctx context.Context, own *catalog.Snapshot) *catalog.Snapshot {
+func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snapshot, error) {
 	now := s.cfg.Machine.Now()
 	s.mu.Lock()
 	if v := s.view; v.own == own {
@@ -92,15 +100,24 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) *catalog.Snaps
 		}
 		if now.Sub(v.made) < age {
 			defer s.mu.Unlock()
-			return v.whole
+			return v.whole, nil
 		}
 	}
 	s.mu.Unlock()
-	dbs, err := s.databases.get(ctx, s.cfg.Machine.Now, s.readDatabases)
 	whole := *own
 	whole.Databases = maps.Clone(own.Databases)
+	if s.cfg.Only {
+		if err := empty(own); err != nil {
+			return nil, err
+		}
+		whole.Only = Catalog
+		clear(whole.Databases)
+	}
+	dbs, err := s.databases.get(ctx, s.cfg.Machine.Now, s.readDatabases)
 	if err != nil {
 		whole.Away = map[string]error{Catalog: err}
+	} else if s.cfg.Only { // sessions begin in it and have their temporary tables there, and Glue need not have one
+		whole.Databases[catalog.DefaultDatabase] = &catalog.Database{Name: catalog.DefaultDatabase, Catalog: Catalog, Tables: catalog.NewTables(nil)}
 	}
 	for name, db := range dbs {
 		seen := *db
@@ -110,7 +127,21 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) *catalog.Snaps
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.view = view{own, &whole, now}
-	return &whole
+	return &whole, nil
+}
+
+// empty returns an error if a warehouse has a table. If it were hidden, nothing would keep others from reading or deleting its files.
+func empty(own *catalog.Snapshot) error {
+	if err := own.List(); err != nil {
+		return err
+	}
+	for _, db := range own.Databases {
+		if names := db.Tables.Names(); len(names) > 0 {
+			return diag.Errorf(diag.Config, "the metastore cannot be the only catalog: the warehouse has tables, such as %s.%s", db.Name, names[0]).
+				WithHint("name an empty folder with --warehouse, or leave out --metastore-only")
+		}
+	}
+	return nil
 }
 
 // forgetView makes the next statement see what has changed.
@@ -128,16 +159,25 @@ func (s *Source) readDatabases(ctx context.Context) (map[string]*catalog.Databas
 	out := map[string]*catalog.Database{}
 	for _, db := range found {
 		if db != nil && db.Name != "" {
-			d := fromDatabase(db)
+			d := fromDatabase(s.prefix(), db)
 			out[d.Name] = d
 		}
 	}
 	return out, nil
 }
 
+// prefix returns what stands before the names of the metastore's databases.
+func (s *Source) prefix() string {
+	if s.cfg.Only {
+		return ""
+	}
+	return Catalog + "."
+}
+
 // within returns the name of a database in the metastore; ok is false if it is not there.
-func within(database string) (name string, ok bool) {
-	return strings.CutPrefix(strings.ToLower(database), Catalog+".")
+func (s *Source) within(database string) (name string, ok bool) {
+	name, ok = strings.CutPrefix(strings.ToLower(database), s.prefix())
+	return name, ok && name != ""
 }
 
 // tables has the tables of one database, as one snapshot sees them. It implements catalog.Stored.
@@ -222,7 +262,7 @@ func (s *Source) namesOf(db string) *kept[[]string] {
 // tableNames returns the names of the tables and views in a database, sorted.
 func (s *Source) tableNames(db string) ([]string, error) {
 	return s.namesOf(db).get(context.Background(), s.cfg.Machine.Now, func(ctx context.Context) ([]string, error) {
-		name, _ := within(db)
+		name, _ := s.within(db)
 		names, err := s.service.TableNames(ctx, name)
 		return sortedNames(names), err
 	})
@@ -263,7 +303,7 @@ func (s *Source) definition(db, name string) (*catalog.Table, error) {
 func (s *Source) defined(ctx context.Context, db, name string) (*definition, error) {
 	t := s.table(db, name)
 	d, err := t.definition.get(ctx, s.cfg.Machine.Now, func(ctx context.Context) (*definition, error) {
-		there, err := s.service.Table(ctx, strings.TrimPrefix(db, Catalog+"."), name)
+		there, err := s.service.Table(ctx, strings.TrimPrefix(db, s.prefix()), name)
 		if err != nil {
 			return nil, err
 		}
@@ -292,7 +332,7 @@ func (s *Source) define(t *table, there *hmspb.Table) *definition {
 	if ok && reflect.DeepEqual(old.there, there) {
 		return old
 	}
-	tab := fromTable(there, s.cfg.Check)
+	tab := fromTable(s.prefix(), there, s.cfg.Check)
 	tab.Changed = s.definitions.Add(1)
 	if ok && old.there.CreateTime == there.CreateTime && reflect.DeepEqual(old.there.Sd, there.Sd) && slices.EqualFunc(old.AllColumns(), tab.AllColumns(), sameColumn) {
 		tab.Changed = old.Changed
@@ -313,7 +353,7 @@ func (s *Source) readDefinitions(db string, names []string) {
 			return
 		}
 	}
-	there, _ := within(db)
+	there, _ := s.within(db)
 	begun := s.cfg.Machine.Now()
 	found, err := s.service.Tables(context.Background(), there, missing)
 	if err != nil { // whoever needs one of them asks for it and gets the error

@@ -28,9 +28,9 @@ type prestoView struct {
 	} `json:"columns"`
 }
 
-// fromView sets the query of a view and its columns.
+// fromView sets the query of a view and its columns. The database of the query is as the metastore names it; "": that of the view.
 func fromView(out *catalog.Table, t *hmspb.Table) (err error) {
-	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText(), Database: out.Database}
+	out.View = catalog.ViewDef{Original: t.GetViewOriginalText(), Text: t.GetViewExpandedText()}
 	if text, ok := strings.CutPrefix(out.View.Original, prestoBegin); ok {
 		return fromPresto(out, strings.TrimSuffix(text, prestoEnd))
 	}
@@ -56,9 +56,7 @@ func sparkView(out *catalog.Table) error {
 	if current := numbered(out.Props, "view.catalogAndNamespace.part."); len(current) == 2 {
 		out.View.Catalog, db = strings.ToLower(current[0]), current[1]
 	}
-	if db != "" {
-		out.View.Database = Catalog + "." + strings.ToLower(db)
-	}
+	out.View.Database = strings.ToLower(db)
 	out.View.Outputs = lower(numbered(out.Props, "view.query.out.col."))
 	return sparkColumns(out)
 }
@@ -72,10 +70,7 @@ func fromPresto(out *catalog.Table, text string) error {
 	if err != nil {
 		return diag.Errorf(diag.Protocol, "its text is not that of a view of Presto or Trino: %w", err)
 	}
-	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: out.Database, Dialect: "athena", Catalog: strings.ToLower(v.Catalog)}
-	if v.Schema != "" {
-		out.View.Database = Catalog + "." + strings.ToLower(v.Schema)
-	}
+	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: "athena", Catalog: strings.ToLower(v.Catalog)}
 	for _, c := range v.Columns {
 		typ, err := datatype.Parse(hiveType(c.Type))
 		if err != nil {

@@ -191,6 +191,9 @@ func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) erro
 		return closed
 	}
 	whole := r.Whole()
+	for name, why := range whole.Away {
+		return diag.At(p.at.Span(), diag.Unavailable, "the path cannot be checked, since a table of %s may lie there: %w", name, why)
+	}
 	if err := whole.List(); err != nil {
 		return err
 	}

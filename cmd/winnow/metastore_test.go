@@ -30,6 +30,9 @@ type metastoreServer interface {
 	AddPartition(db, table string, values ...string)
 }
 
+// onlyFolder has the sessions in which the metastore is the only catalog.
+const onlyFolder = "metastore/only"
+
 // TestMetastore runs testdata/metastore: sessions with a metastore that has the tables of addForeign. Each file runs with the calls of Hive 4,
 // with those of Hive 2, and with Glue. What they do not have in common is in folders of their own.
 func TestMetastore(t *testing.T) {
@@ -40,11 +43,12 @@ func TestMetastore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			kind, _, _ := strings.Cut(name, "/")
-			for _, folder := range []string{"metastore", "metastore/" + kind} {
+			for _, folder := range []string{"metastore", "metastore/" + kind, onlyFolder} {
 				sessionFiles(t, folder, func(t *testing.T, dir string) (func(txtar.File), func(string) string) {
 					server := start(t)
 					addForeign(server, dir)
-					return func(f txtar.File) { enginetest.Write(t, dir, f) }, func(text string) string { return metastoreSession(t, server, dir, text) }
+					session := func(text string) string { return metastoreSession(t, server, dir, folder == onlyFolder, text) }
+					return func(f txtar.File) { enginetest.Write(t, dir, f) }, session
 				})
 			}
 		})
@@ -150,9 +154,9 @@ func addSparks(s metastoreServer, dir string) {
 }
 
 // metastoreSession carries out the statements of text and returns it with what they answer.
-func metastoreSession(t *testing.T, server metastoreServer, dir, text string) string {
+func metastoreSession(t *testing.T, server metastoreServer, dir string, only bool, text string) string {
 	t.Helper()
-	f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI()}
+	f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
 	e, err := f.Open("test", engine.Cluster{})
 	if err != nil {
 		t.Fatal(err)
@@ -229,6 +233,79 @@ func TestMetastoreRights(t *testing.T) {
 		}
 		if rows != c.want {
 			t.Errorf("%s> %s: %q %v, want %q", c.user, c.sql, rows, err, c.want)
+		}
+	}
+}
+
+// TestOnlyMetastore: where it is the only catalog, rules give rights to its tables. A warehouse with tables is not hidden behind it.
+func TestOnlyMetastore(t *testing.T) {
+	dir := t.TempDir()
+	server := metastoretest.Start(t, false)
+	addForeign(server, dir)
+	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-01/a.csv", Data: []byte("1,tea,1.50\n2,rum,2.50\n")})
+	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "bob", "schema": "sales", "table": "orders", "privileges": ["SELECT"], "filter": "id = 2"}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy := &rights.Policy{Admins: []string{"root"}, Rules: rules}
+	engines := map[bool]*engine.Engine{}
+	for _, only := range []bool{true, false} {
+		f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
+		if engines[only], err = f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return policy }, Paths: []string{dir}}); err != nil {
+			t.Fatal(err)
+		}
+		defer engines[only].Coord.Disconnect(t.Context())
+	}
+	for _, c := range []struct {
+		only            bool
+		user, sql, want string
+	}{
+		{true, "root", "select count(*) from sales.cheap", "1\n"},
+		{true, "bob", "select item from sales.orders", "rum\n"},
+		{true, "bob", "show tables in sales", "orders\n"},
+		{true, "bob", "select * from sales.cheap", "UNKNOWN"},
+		{true, "bob", "insert into sales.orders values (3, 'gin', 1, '2024-01-01')", "DENIED"},
+		{true, "bob", "drop table sales.orders", "DENIED"},
+		{true, "bob", "create external table t (a int) location '" + dir + "/orders'", "DENIED"},
+		{true, "bob", "select count(*) from '" + dir + "/orders/day=2024-01-01/a.csv'", "DENIED"},
+		{true, "eve", "show databases", "default\n"},
+		{true, "eve", "select * from sales.orders", "UNKNOWN"},
+		{true, "root", "grant select on table sales.orders to user eve", "UNSUPPORTED"},
+		{false, "bob", "select item from hive.sales.orders", "UNKNOWN"},
+		{false, "root", "create table own (a int)", ""},
+		{true, "root", "select count(*) from sales.orders", "CONFIG"},
+	} {
+		rows, _, err := enginetest.Rows(engines[c.only].Coord.Connect(c.user), c.sql)
+		if err != nil {
+			rows = string(diag.KindOf(err))
+		}
+		if rows != c.want {
+			t.Errorf("%s> %s: %q %v, want %q", c.user, c.sql, rows, err, c.want)
+		}
+	}
+}
+
+// TestPathsWhileAway: a metastore that has never answered may have a table at any path.
+func TestPathsWhileAway(t *testing.T) {
+	dir := t.TempDir()
+	server := metastoretest.Start(t, false)
+	addForeign(server, dir)
+	server.Down()
+	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-01/a.csv", Data: []byte("1,tea,1.50\n")})
+	for _, only := range []bool{false, true} {
+		f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
+		e, err := f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return &rights.Policy{Admins: []string{"root"}} }, Paths: []string{dir}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer e.Coord.Disconnect(t.Context())
+		bob := e.Coord.Connect("bob")
+		for sql, want := range map[string]diag.Kind{
+			"select 1": "", "select * from hive.sales.orders": diag.Unavailable, "select * from '" + dir + "/orders/day=2024-01-01/a.csv'": diag.Unavailable,
+		} {
+			if _, _, err := enginetest.Rows(bob, sql); diag.KindOf(err) != want {
+				t.Errorf("%s, only %t: %v, want %q", sql, only, err, want)
+			}
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (p *parser) withoutCatalog(parts []ast.Ident) []ast.Ident {
 	if len(parts) == 3 && p.isAttached(parts[0].Name) {
 		return []ast.Ident{p.attached(parts[1]), parts[2]}
 	}
-	if len(parts) == 3 && slices.Contains(ownCatalog, parts[0].Name) {
+	if len(parts) == 3 && (slices.Contains(ownCatalog, parts[0].Name) || parts[0].Name == p.d.Alias && p.d.Alias != "") {
 		return parts[1:]
 	}
 	if len(parts) == 2 && p.d.Attached() {

@@ -16,7 +16,7 @@ func (r *Rights) Catalog() *catalog.Snapshot {
 	}
 	out.Databases = map[string]*catalog.Database{}
 	for name, db := range r.whole.Databases {
-		if db.Catalog != "" && !r.admin { // no grants are kept for them; others read them by views
+		if db.Catalog != "" && !r.admin && r.whole.Only == "" { // no grants are kept for them; others read them by views, or where there are none by rules
 			continue
 		}
 		seen := *db

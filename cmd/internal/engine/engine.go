@@ -76,6 +76,7 @@ type Flags struct {
 	CacheDir       string
 	CacheBytes     string
 	Metastore      string // addresses of a metastore, or a hive-site.xml with them; "": none
+	MetastoreOnly  bool   // its databases are all that there are
 	Kerberos       kerberos.Config
 	Engine         string // value of winnow.engine in new sessions; "": the default
 	elsewhere      elsewhere
@@ -92,10 +93,11 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.CacheBytes, "cache-bytes", Env("WINNOW_CACHE_BYTES", "10GiB"), "largest size of --cache-dir")
 	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
 		"metastore whose tables are hive.db.table: thrift://HOST:PORT of Hive, several separated by commas, a hive-site.xml with them, or glue://REGION of AWS")
+	fs.BoolVar(&f.MetastoreOnly, "metastore-only", false, "the databases of --metastore are all that there are, under their own names")
 	fs.StringVar(&f.Kerberos.Keytab, "kerberos-keytab", os.Getenv("WINNOW_KERBEROS_KEYTAB"), "file with the keys to log in to HDFS and Hive with (default: the tickets of kinit)")
 	fs.StringVar(&f.Kerberos.Principal, "kerberos-principal", os.Getenv("WINNOW_KERBEROS_PRINCIPAL"), "who logs in with --kerberos-keytab: USER@REALM (default: the only one in it)")
 	fs.StringVar(&f.Engine, "engine", os.Getenv("WINNOW_ENGINE"),
-		"where queries run: local or cluster (winnow itself), trino, spark, athena, or auto: in one of these if they read much (default: local)")
+		"where queries run: local or cluster (winnow itself), trino, spark, hive, athena, or auto: in one of these if they read much (default: local)")
 	f.elsewhere.register(fs)
 	fs.StringVar(&f.TimeZone, "time-zone", "", "time zone of sessions (default: $TZ, else UTC)")
 	fs.StringVar(&f.Dialect, "dialect", os.Getenv("WINNOW_DIALECT"), "SQL dialect of sessions: hive or athena (default: hive)")
@@ -221,11 +223,13 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	login := kerberos.New(f.Kerberos, m.Now)
 	var tables catalog.Warehouse = source
 	attached := ""
-	if f.Metastore != "" {
+	if f.Metastore != "" || f.MetastoreOnly {
 		if tables, err = f.attach(source, m, login); err != nil {
 			return nil, err
 		}
-		attached = metastore.Catalog
+		if !f.MetastoreOnly {
+			attached = metastore.Catalog
+		}
 	}
 	var roots []string
 	if cl.Paths != nil {

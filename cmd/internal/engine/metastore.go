@@ -19,6 +19,9 @@ import (
 
 // attach returns w with the tables of the metastore that --metastore names.
 func (f *Flags) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Login) (catalog.Warehouse, error) {
+	if f.Metastore == "" {
+		return nil, diag.Errorf(diag.Config, "--metastore-only needs --metastore")
+	}
 	var service metastore.Service
 	var err error
 	check := inspect.Adopt
@@ -34,7 +37,7 @@ func (f *Flags) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Logi
 	if err != nil {
 		return nil, err
 	}
-	return metastore.New(w, metastore.Config{Service: service, Machine: m, Check: check}), nil
+	return metastore.New(w, metastore.Config{Service: service, Machine: m, Only: f.MetastoreOnly, Check: check}), nil
 }
 
 // hiveMetastore returns the metastore that --metastore names, or the hive-site.xml that it names. login is for one that wants Kerberos.
