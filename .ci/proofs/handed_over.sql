@@ -158,4 +158,6 @@ select x.id from edges x join edges z on cast(x.w as int) = z.i
 select a, l, p, named_struct('x', i, 'y', m, 'z', y, 'n', n, 's', s, 'o', o), array(n), array(s, null), map('a', i, 'b', 2, 'c', 3, 'd', 4, 'e', id, 'f', 6)['e'] from edges
 select id, coalesce(s, 'zz') <=> case when o then s else w end, nullif(i, b), nullif(i, 1.25) from edges
 select i, o, count(*) from edges where false group by i, o grouping sets ((i), (o))
-select id, 1 <> d, d <> 1, 1 < d, 1 >= d, -i, abs(i), pmod(-i, i), pmod(i, 7), y + i, from_unixtime(b), strpos(s, s), instr(s, s) from edges
+select id, 1 <> d, d <> 1, 1 < d, 1 >= d, -i, abs(i), pmod(-i, i), pmod(i, 7), y + i, from_unixtime(b), strpos(s, s), instr(s, s), locate(s, s) from edges
+select id, add_months(y, i) from edges
+select id, add_months(y, -24241), add_months(y, -24235), add_months(y, 95755), add_months(y, 95758) from edges

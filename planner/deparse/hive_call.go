@@ -11,9 +11,9 @@ import (
 
 // hiveCall chooses the templates that depend on constants.
 func hiveCall(c *expr.Call) how {
-	switch {
-	case needsBigint(c):
-		return how{refuse: "it takes no bigint there"}
+	switch why := unfit(c); {
+	case why != "":
+		return how{refuse: why}
 	case c.Name == "getfield":
 		return fieldOf(c, hiveIdentifier)
 	case c.Name == "<=>" && isPlain(c.Args[0]) && isPlain(c.Args[1]): // a key of a join; Hive's optimiser gets it wrong with CASE

@@ -2,7 +2,6 @@ package deparse
 
 import (
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -21,7 +20,7 @@ var (
 	sparkTimes = map[string]int{"date_format": 1, "unix_timestamp": 1, "to_unix_timestamp": 1, "months_between": 2, "from_utc_timestamp": 1, "to_utc_timestamp": 1}
 )
 
-// sparkPattern matches patterns of times that Spark writes as Java does.
+// sparkPattern matches patterns of times that Spark writes as Java does, and that do not show the zone.
 var sparkPattern = regexp.MustCompile(`^(?:yyyy|yy|MMMM|MMM|MM|M|dd|d|HH|H|hh|h|mm|m|ss|s|SSS|a|EEEE|EEE|[^A-Za-z'\[\]{}#]|'[^']*')*$`)
 
 // sparkInts are the arguments, from 0, that Spark takes as int where winnow takes bigint.
@@ -40,15 +39,23 @@ func isInt(e expr.Expr) bool {
 	return constant || e.Type().ID() != arrow.INT64
 }
 
-// needsBigint reports whether c has an argument that may not fit the int that Spark and Hive take there.
-func needsBigint(c *expr.Call) bool {
+// unfit returns why neither Spark nor Hive can take the arguments of c, or "".
+func unfit(c *expr.Call) string {
+	if (c.Name == "date_format" || c.Name == "from_unixtime") && len(c.Args) == 2 {
+		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
+			return "the pattern may mean something else there"
+		}
+	}
 	ints := sparkInts[c.Name]
 	if c.T.ID() == arrow.DATE32 && (c.Name == "+" || c.Name == "-") { // of a date and a number of days
 		ints = []int{0, 1}
 	}
-	return slices.ContainsFunc(ints, func(i int) bool {
-		return i < len(c.Args) && datatype.IsInteger(c.Args[i].Type()) && !isInt(c.Args[i])
-	})
+	for _, i := range ints {
+		if i < len(c.Args) && datatype.IsInteger(c.Args[i].Type()) && !isInt(c.Args[i]) {
+			return "it takes no bigint there"
+		}
+	}
+	return ""
 }
 
 // mapOf returns the template of a call of map whose keys are constants, or the zero value.
@@ -72,8 +79,8 @@ func fieldOf(c *expr.Call, name func(string) string) how {
 
 // sparkCall chooses the templates that depend on precisions, constants and texts that are read as times.
 func sparkCall(c *expr.Call) how {
-	if needsBigint(c) {
-		return how{refuse: "it takes no bigint there"}
+	if why := unfit(c); why != "" {
+		return how{refuse: why}
 	}
 	switch c.Name {
 	case "+", "-", "*", "/", "%":
@@ -86,10 +93,6 @@ func sparkCall(c *expr.Call) how {
 		return mapOf(c)
 	case "getfield":
 		return fieldOf(c, sparkIdentifier)
-	case "date_format", "from_unixtime":
-		if l, ok := c.Args[len(c.Args)-1].(*expr.Literal); ok && len(c.Args) == 2 && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
-			return how{refuse: "the pattern may mean something else there"}
-		}
 	}
 	if n := sparkDates[c.Name]; n > 0 {
 		return sparkReads(c, n, datatype.Date)
