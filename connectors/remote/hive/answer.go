@@ -55,8 +55,8 @@ func (a *answer) Next(ctx context.Context) (arrow.Record, error) {
 	}
 	rec, err := a.next(ctx)
 	if err != nil {
-		if a.rows > 0 && !errors.Is(err, io.EOF) && diag.KindOf(err) == diag.Unavailable {
-			err = diag.Errorf(diag.Unavailable, "after %d rows: %w", a.rows, err)
+		if lost := (*diag.Error)(nil); a.rows > 0 && errors.As(err, &lost) && lost.Kind == diag.Unavailable {
+			lost.Msg = fmt.Sprintf("after %d rows: %s", a.rows, lost.Msg)
 		}
 		a.failed = err
 		return nil, err

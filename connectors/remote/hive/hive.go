@@ -79,7 +79,7 @@ func (a *answer) begin(ctx context.Context, sql string) error {
 	}
 	var session hiveserver2pb.TOpenSessionResp
 	if err := a.call(ctx, "OpenSession", &open, &session); err != nil {
-		return err
+		return a.e.noSession(err)
 	}
 	if session.SessionHandle == nil || session.SessionHandle.SessionId == nil {
 		return a.e.garbage("it opens no session")

@@ -203,6 +203,10 @@ func TestBrokenServer(t *testing.T) {
 	failed := func() thrift.TStruct {
 		return &pb.TFetchResultsResp{Status: &pb.TStatus{StatusCode: pb.TStatusCode_ERROR_STATUS, ErrorMessage: &said, SqlState: &state}}
 	}
+	old := func() thrift.TStruct {
+		why := "hive configuration hive.local.time.zone does not exists."
+		return &pb.TOpenSessionResp{Status: &pb.TStatus{StatusCode: pb.TStatusCode_ERROR_STATUS, ErrorMessage: &why}}
+	}
 	good, n := script()["FetchResults"], 0
 	dying := func() thrift.TStruct {
 		if n++; n == 3 {
@@ -220,6 +224,7 @@ func TestBrokenServer(t *testing.T) {
 		"login refused":    {"login", failed, 0, diag.Auth, "no such user"},
 		"dies at first":    {"OpenSession", nil, 0, diag.Unavailable, "ended the connection"},
 		"another product":  {"GetInfo", tells("Spark SQL"), 0, diag.Config, "is Spark SQL"},
+		"an old setting":   {"OpenSession", old, 0, diag.Config, "a Spark or an old Hive"},
 		"an old version":   {"GetInfo", tells("Apache Hive", "3.1.3"), 0, diag.Unsupported, "is Hive 3.1.3"},
 		"dies in rows":     {"FetchResults", nil, 0, diag.Unavailable, "ended the connection"},
 		"dies after rows":  {"FetchResults", dying, 2, diag.Unavailable, "after 2 rows"},

@@ -50,6 +50,15 @@ const (
 // oldestHive is the first major version of Hive whose functions, above all those of dates, give winnow's values.
 const oldestHive = 4
 
+// noSession returns the error for a session that was not opened. Spark and Hive 2 refuse a setting before they can be asked who they are.
+func (e *Engine) noSession(err error) error {
+	if !strings.Contains(err.Error(), "hive.local.time.zone does not exist") {
+		return err
+	}
+	return diag.Errorf(diag.Config, "the server at %s is a Spark or an old Hive, and queries are written for Hive %d and later", e.at.host, oldestHive).
+		WithHint("for a Spark, start winnow with --spark ADDRESS, and set winnow.engine=spark")
+}
+
 // identify returns an error if the server is known to be another product than the one for which queries are written.
 func (a *answer) identify(ctx context.Context) error {
 	name, err := a.info(ctx, infoProduct)
