@@ -128,7 +128,7 @@ func judge(s Sample) *Guess {
 	for _, reader := range []func(Sample) *Guess{
 		jsonValues, directives, knownLog, pairs, table, fieldsLog, messageLog,
 	} {
-		if g := reader(s); g != nil {
+		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return g
 		}
 	}

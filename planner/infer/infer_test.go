@@ -72,7 +72,7 @@ func TestLogPatterns(t *testing.T) {
 
 // FuzzInfer: any text gives a table, whose statement has its columns.
 func FuzzInfer(f *testing.F) {
-	for _, s := range []string{"a,b\n1,2\n", "{\"a\":1}\n", "[", "#Fields: a b\n1 2\n", "a=1 b=2\n", "\"", "2024-05-01 00:00:00 INFO x\n"} {
+	for _, s := range []string{"a,b\n1,2\n", "{\"a\":1}\n", "[", "{}", "[{}]", "#Fields: a b\n1 2\n", "a=1 b=2\n", "\"", "2024-05-01 00:00:00 INFO x\n"} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
