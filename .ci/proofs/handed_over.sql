@@ -161,3 +161,4 @@ select i, o, count(*) from edges where false group by i, o grouping sets ((i), (
 select id, 1 <> d, d <> 1, 1 < d, 1 >= d, -i, abs(i), pmod(-i, i), pmod(i, 7), y + i, from_unixtime(b), strpos(s, s), instr(s, s), locate(s, s) from edges
 select id, add_months(y, i) from edges
 select id, add_months(y, -24241), add_months(y, -24235), add_months(y, 95755), add_months(y, 95758) from edges
+select id, split_to_map(concat('a=1=2&b=', w), '&', '=')['a'], split_to_map(concat('k=', s), j, '=')['k'], size(split_to_map(substr(s, 99), '&', '=')) from edges
