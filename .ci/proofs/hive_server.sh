@@ -46,6 +46,8 @@ tez.runtime.io.sort.mb 16
 SETTINGS
   echo '</configuration>'
 } >"$run/data/conf/hive-site.xml"
+# Each vertex has its counters, and Hadoop reads their limit, 120 by default, from its own file.
+echo '<configuration><property><name>mapreduce.job.counters.max</name><value>1200</value></property></configuration>' >"$run/data/conf/mapred-site.xml"
 printf '%s\n' appender.c.type=Console appender.c.name=c rootLogger.level=ERROR rootLogger.appenderRef.c.ref=c >"$run/data/conf/hive-log4j2.properties"
 opens=()
 for package in lang lang.reflect net util util.concurrent util.concurrent.atomic util.regex io nio time; do opens+=("--add-opens=java.base/java.$package=ALL-UNNAMED"); done
