@@ -50,6 +50,16 @@ func New() *Table {
 	return t
 }
 
+// NewSized returns a table without keys that has room for about n.
+func NewSized(n int) *Table {
+	t := New()
+	for 3*n > 2<<(32-t.shift) && t.shift > 1 {
+		t.shift--
+	}
+	t.slots = make([]uint64, 1<<(32-t.shift))
+	return t
+}
+
 // Len returns the number of keys.
 func (t *Table) Len() int { return t.count }
 
