@@ -195,23 +195,31 @@ const (
 	Join_LEFT            Join_Kind = 1
 	Join_RIGHT           Join_Kind = 2
 	Join_FULL            Join_Kind = 3
-	Join_SEMI            Join_Kind = 4 // rows of the left with a match
-	Join_ANTI            Join_Kind = 5 // rows of the left without a match
-	Join_NULL_AWARE_ANTI Join_Kind = 6 // NOT IN: none if the right has a NULL key or, row-wise, if the left key is NULL and the right is not empty
-	Join_MARK            Join_Kind = 7 // left rows and a boolean: has a match; NULL where IN would be NULL
+	Join_SEMI            Join_Kind = 4  // rows of the left with a match
+	Join_ANTI            Join_Kind = 5  // rows of the left without a match
+	Join_NULL_AWARE_ANTI Join_Kind = 6  // NOT IN: none if the right has a NULL key or, row-wise, if the left key is NULL and the right is not empty
+	Join_MARK            Join_Kind = 7  // left rows and a boolean: has a match; NULL where IN would be NULL
+	Join_EXISTS          Join_Kind = 8  // left rows and a boolean: has a match; never NULL
+	Join_RIGHT_SEMI      Join_Kind = 9  // rows of the right with a match
+	Join_RIGHT_ANTI      Join_Kind = 10 // rows of the right without a match
+	Join_KEY_FILTER      Join_Kind = 11 // SEMI that only saves work: it may also return rows without a match
 )
 
 // Enum value maps for Join_Kind.
 var (
 	Join_Kind_name = map[int32]string{
-		0: "INNER",
-		1: "LEFT",
-		2: "RIGHT",
-		3: "FULL",
-		4: "SEMI",
-		5: "ANTI",
-		6: "NULL_AWARE_ANTI",
-		7: "MARK",
+		0:  "INNER",
+		1:  "LEFT",
+		2:  "RIGHT",
+		3:  "FULL",
+		4:  "SEMI",
+		5:  "ANTI",
+		6:  "NULL_AWARE_ANTI",
+		7:  "MARK",
+		8:  "EXISTS",
+		9:  "RIGHT_SEMI",
+		10: "RIGHT_ANTI",
+		11: "KEY_FILTER",
 	}
 	Join_Kind_value = map[string]int32{
 		"INNER":           0,
@@ -222,6 +230,10 @@ var (
 		"ANTI":            5,
 		"NULL_AWARE_ANTI": 6,
 		"MARK":            7,
+		"EXISTS":          8,
+		"RIGHT_SEMI":      9,
+		"RIGHT_ANTI":      10,
+		"KEY_FILTER":      11,
 	}
 )
 
@@ -1193,7 +1205,7 @@ func (x *Stage) GetLimited() bool {
 type Output struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Output_Kind            `protobuf:"varint,1,opt,name=kind,proto3,enum=winnow.v1.Output_Kind" json:"kind,omitempty"`
-	Keys          []*Expr                `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"` // over the stage's schema
+	Keys          []*Expr                `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"` // over the stage's schema; HASH without keys: whole batches go to the readers in turn
 	Partitions    uint32                 `protobuf:"varint,3,opt,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2787,7 +2799,8 @@ type Join struct {
 	NullSafe       []bool                 `protobuf:"varint,4,rep,packed,name=null_safe,json=nullSafe,proto3" json:"null_safe,omitempty"`            // per key: <=>
 	Residual       *Expr                  `protobuf:"bytes,5,opt,name=residual,proto3" json:"residual,omitempty"`                                    // over left columns, then right columns; unset: none
 	BroadcastRight bool                   `protobuf:"varint,6,opt,name=broadcast_right,json=broadcastRight,proto3" json:"broadcast_right,omitempty"` // the right input is the same for every task of the stage
-	Output         []uint32               `protobuf:"varint,8,rep,packed,name=output,proto3" json:"output,omitempty"`                                // output columns, as indexes in the left and right input, or in left and mark; empty: all
+	Output         []uint32               `protobuf:"varint,8,rep,packed,name=output,proto3" json:"output,omitempty"`                                // output columns, as indexes among those that the kind returns; empty: all
+	AllPairs       bool                   `protobuf:"varint,9,opt,name=all_pairs,json=allPairs,proto3" json:"all_pairs,omitempty"`                   // the residual is tested on all pairs with equal keys, and not used to find candidates
 	Reduce         []bool                 `protobuf:"varint,7,rep,packed,name=reduce,proto3" json:"reduce,omitempty"`                                // per key: the scan of the left side can skip rows whose values are not on the right side
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -2870,6 +2883,13 @@ func (x *Join) GetOutput() []uint32 {
 		return x.Output
 	}
 	return nil
+}
+
+func (x *Join) GetAllPairs() bool {
+	if x != nil {
+		return x.AllPairs
+	}
+	return false
 }
 
 func (x *Join) GetReduce() []bool {
@@ -4565,7 +4585,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Set\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\rR\x04keys\x12\x1f\n" +
 	"\vgrouping_id\x18\x02 \x01(\x03R\n" +
-	"groupingId\"\x96\x03\n" +
+	"groupingId\"\xf0\x03\n" +
 	"\x04Join\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.winnow.v1.Join.KindR\x04kind\x12,\n" +
 	"\tleft_keys\x18\x02 \x03(\v2\x0f.winnow.v1.ExprR\bleftKeys\x12.\n" +
@@ -4574,8 +4594,9 @@ const file_plan_proto_rawDesc = "" +
 	"\tnull_safe\x18\x04 \x03(\bR\bnullSafe\x12+\n" +
 	"\bresidual\x18\x05 \x01(\v2\x0f.winnow.v1.ExprR\bresidual\x12'\n" +
 	"\x0fbroadcast_right\x18\x06 \x01(\bR\x0ebroadcastRight\x12\x16\n" +
-	"\x06output\x18\b \x03(\rR\x06output\x12\x16\n" +
-	"\x06reduce\x18\a \x03(\bR\x06reduce\"c\n" +
+	"\x06output\x18\b \x03(\rR\x06output\x12\x1b\n" +
+	"\tall_pairs\x18\t \x01(\bR\ballPairs\x12\x16\n" +
+	"\x06reduce\x18\a \x03(\bR\x06reduce\"\x9f\x01\n" +
 	"\x04Kind\x12\t\n" +
 	"\x05INNER\x10\x00\x12\b\n" +
 	"\x04LEFT\x10\x01\x12\t\n" +
@@ -4584,7 +4605,16 @@ const file_plan_proto_rawDesc = "" +
 	"\x04SEMI\x10\x04\x12\b\n" +
 	"\x04ANTI\x10\x05\x12\x13\n" +
 	"\x0fNULL_AWARE_ANTI\x10\x06\x12\b\n" +
-	"\x04MARK\x10\a\"o\n" +
+	"\x04MARK\x10\a\x12\n" +
+	"\n" +
+	"\x06EXISTS\x10\b\x12\x0e\n" +
+	"\n" +
+	"RIGHT_SEMI\x10\t\x12\x0e\n" +
+	"\n" +
+	"RIGHT_ANTI\x10\n" +
+	"\x12\x0e\n" +
+	"\n" +
+	"KEY_FILTER\x10\v\"o\n" +
 	"\aSortKey\x12#\n" +
 	"\x04expr\x18\x01 \x01(\v2\x0f.winnow.v1.ExprR\x04expr\x12\x1e\n" +
 	"\n" +
