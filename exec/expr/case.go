@@ -2,6 +2,10 @@ package expr
 
 import (
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -10,117 +14,174 @@ import (
 
 // piece is the value of one branch for the rows that took it.
 type piece struct {
-	v    funcs.Vec
-	rows []int32 // of the input, or nil: all of them
+	v     funcs.Vec
+	rows  []int32 // of the input; nil: those that no other piece has
+	whole bool    // v has a value for each row of the input, and not only for rows
 }
 
-func evalCase(c *funcs.Ctx, e *Case, in *input) (funcs.Vec, error) {
+// at returns the index in p.v of the value for p.rows[i].
+func (p *piece) at(i int) int {
+	if p.whole {
+		i = int(p.rows[i])
+	}
+	return p.v.At(i)
+}
+
+func computeCase(c *funcs.Ctx, e *Case, in *input) (funcs.Vec, error) {
 	if in.n == 0 {
 		return funcs.Vec{Array: datatype.Nulls(c.Mem, e.T, 0)}, nil
 	}
 	var pieces []piece
+	s := newCursor(in, allTrue(in.n))
 	defer func() {
+		s.release()
 		for _, p := range pieces {
 			p.v.Release()
 		}
 	}()
-	branch := func(x Expr, rows []int32) error {
-		v, err := evalRows(c, x, in, rows)
-		if err == nil {
-			pieces = append(pieces, piece{v, rows})
+	for i := 0; ; i++ {
+		then, yes := e.Else, s.open
+		if i < len(e.Whens) {
+			var err error
+			if yes, err = s.test(c, e.Whens[i].Cond); err != nil {
+				return funcs.Vec{}, err
+			}
+			then = e.Whens[i].Then
 		}
-		return err
-	}
-	var rest []int32 // rows that no condition has taken; nil: all
-	open := true
-	for _, w := range e.Whens {
-		yes, no, every, err := evalCond(c, w.Cond, in, rest)
+		count := yes.count()
+		if count == 0 {
+			continue
+		}
+		if count == in.n {
+			return eval(c, then, in)
+		}
+		s.open = s.open.without(yes)
+		last := s.open.count() == 0
+		p, err := s.branch(c, then, yes, last)
 		if err != nil {
 			return funcs.Vec{}, err
 		}
-		if every {
-			yes, no = rest, nil
-		}
-		if every || len(yes) > 0 {
-			if err := branch(w.Then, yes); err != nil {
-				return funcs.Vec{}, err
-			}
-		}
-		if every {
-			open = false
-			break
-		}
-		if rest != nil || len(yes) > 0 {
-			rest = no
+		if pieces = append(pieces, p); last {
+			return funcs.Vec{Array: merge(c.Mem, e.T, pieces, in.n)}, nil
 		}
 	}
-	if open {
-		if err := branch(e.Else, rest); err != nil {
-			return funcs.Vec{}, err
-		}
-	}
-	return merge(c, pieces, in.n)
 }
 
-// evalCond splits rows of in (nil: all) by whether x is true; the lists are rows of in. If it is for all,
-// every is set and both lists are nil.
-func evalCond(c *funcs.Ctx, x Expr, in *input, rows []int32) (yes, no []int32, every bool, err error) {
-	v, err := evalRows(c, x, in, rows)
-	if err != nil {
-		return nil, nil, false, err
-	}
-	defer v.Release()
-	n := in.n
-	if rows != nil {
-		n = len(rows)
-	}
-	t, err := truthOf(v, n, x.Span())
-	if err != nil {
-		return nil, nil, false, err
-	}
-	count := t.count()
-	if count == n {
-		return nil, nil, true, nil
-	}
-	yes, no = t.rows(count, false), t.rows(n-count, true)
-	if rows != nil {
-		for _, list := range [][]int32{yes, no} {
-			for i, r := range list {
-				list[i] = rows[r]
-			}
+// branch computes e for the rows yes of s.in. last says that no rows are left for further branches.
+func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth, last bool) (p piece, err error) {
+	_, constant := e.(*Literal)
+	dense := s.top.parent == nil && isLeaf(e) || yes.count()*sparse >= s.top.n && s.top.harmless(e)
+	if p.whole = constant || dense; p.whole {
+		if !last {
+			p.rows = s.inTop(yes.rows())
 		}
+		p.v, err = eval(c, e, s.top)
+		return p, err
 	}
-	return yes, no, false, nil
-}
-
-// evalRows computes x over rows of in; nil means all.
-func evalRows(c *funcs.Ctx, x Expr, in *input, rows []int32) (funcs.Vec, error) {
-	if rows == nil {
-		return eval(c, x, in)
-	}
-	sub := in.sub(rows)
+	sub := s.in.sub(yes.rows())
 	defer sub.release()
-	return eval(c, x, sub)
+	p.rows = s.inTop(sub.sel)
+	p.v, err = eval(c, e, sub)
+	return p, err
 }
 
-// merge returns the values of the pieces, which together have n rows, in row order.
-func merge(c *funcs.Ctx, pieces []piece, n int) (funcs.Vec, error) {
-	if len(pieces) == 1 && pieces[0].rows == nil {
-		v := pieces[0].v
-		v.Retain()
-		return v, nil
+// merge returns the values of the pieces, which together have n rows, in row order. Only the last piece can be without rows.
+func merge(mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.Array {
+	switch t.ID() {
+	case arrow.INT32, arrow.FLOAT32, arrow.DATE32:
+		return mergeFixed[uint32](mem, t, pieces, n)
+	case arrow.INT64, arrow.FLOAT64:
+		return mergeFixed[uint64](mem, t, pieces, n)
+	case arrow.DECIMAL128:
+		return mergeFixed[decimal128.Num](mem, t, pieces, n)
 	}
-	parts := make([]arrow.Array, len(pieces))
-	index := make([]int32, n)
-	base := int32(0)
-	for k, p := range pieces {
-		parts[k] = p.v.Array
-		for i, r := range p.rows {
-			index[r] = base + int32(p.v.At(i))
+	arrays, refs := make([]arrow.Array, len(pieces)), make([]vec.Ref, n)
+	for k := len(pieces) - 1; k >= 0; k-- {
+		p := &pieces[k]
+		arrays[k] = p.v.Array
+		if p.rows == nil {
+			for r := range refs {
+				refs[r] = vec.Ref{Batch: int32(k), Row: int32(p.v.At(r))}
+			}
 		}
-		base += int32(p.v.Len())
+		for i, r := range p.rows {
+			refs[r] = vec.Ref{Batch: int32(k), Row: int32(p.at(i))}
+		}
 	}
-	whole := vec.Concat(c.Mem, parts)
-	defer whole.Release()
-	return funcs.Vec{Array: vec.Take(c.Mem, whole, index)}, nil
+	return vec.Interleave(mem, t, arrays, refs)
+}
+
+// mergeFixed is merge for values that are stored as T.
+func mergeFixed[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.Array {
+	data := memory.NewResizableBuffer(mem)
+	defer data.Release()
+	data.Resize(n * t.(arrow.FixedWidthDataType).Bytes())
+	out := arrow.GetData[T](data.Bytes())[:n]
+	for k := len(pieces) - 1; k >= 0; k-- {
+		p := &pieces[k]
+		values, constant := make([]T, 1), true
+		if p.v.NullN() < p.v.Len() { // an array of NULLs may lack values
+			values, constant = arrow.GetValues[T](p.v.Data(), 1), p.v.Const
+		}
+		switch {
+		case p.rows == nil && constant:
+			for done := copy(out, values); done < n; done *= 2 {
+				copy(out[done:], out[:done])
+			}
+		case p.rows == nil:
+			copy(out, values)
+		case constant:
+			for _, r := range p.rows {
+				out[r] = values[0]
+			}
+		case p.whole:
+			for _, r := range p.rows {
+				out[r] = values[r]
+			}
+		default:
+			for i, r := range p.rows {
+				out[r] = values[i]
+			}
+		}
+	}
+	valid, nulls := mergeValidity(mem, pieces, n)
+	if valid != nil {
+		defer valid.Release()
+	}
+	d := array.NewData(t, n, []*memory.Buffer{valid, data}, nil, nulls, 0)
+	defer d.Release()
+	return array.MakeFromData(d)
+}
+
+// mergeValidity returns the bitmap of merge's values, nil if no piece has a NULL, and the number of NULLs.
+func mergeValidity(mem memory.Allocator, pieces []piece, n int) (*memory.Buffer, int) {
+	var buf *memory.Buffer
+	var valid []byte
+	for k := len(pieces) - 1; k >= 0; k-- {
+		p := &pieces[k]
+		nulls := p.v.NullN()
+		if buf == nil {
+			if nulls == 0 {
+				continue
+			}
+			buf = memory.NewResizableBuffer(mem)
+			buf.Resize(int(bitutil.BytesForBits(int64(n))))
+			valid = buf.Bytes()
+			memory.Set(valid, 0xff)
+		}
+		bits, offset := p.v.NullBitmapBytes(), p.v.Data().Offset()
+		switch {
+		case p.rows == nil && nulls == p.v.Len():
+			clear(valid)
+		case p.rows == nil:
+			bitutil.CopyBitmap(bits, offset, n, valid, 0)
+		}
+		for i, r := range p.rows {
+			bitutil.SetBitTo(valid, int(r), nulls == 0 || nulls < p.v.Len() && bitutil.BitIsSet(bits, offset+p.at(i)))
+		}
+	}
+	if buf == nil {
+		return nil, 0
+	}
+	return buf, n - bitutil.CountSetBits(valid, 0, n)
 }

@@ -39,7 +39,8 @@ func TestCommon(t *testing.T) {
 		want = append(want, texts(v.Array))
 	}
 	same, volatile, cased = nil, nil, nil
-	c := NewCommon(first, second)
+	Prepare(first, second)
+	var c Common
 	for range 2 {
 		for i, e := range append(slices.Clone(first), second...) {
 			v, err := c.Eval(timeless(), e, rec)

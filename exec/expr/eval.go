@@ -12,17 +12,21 @@ import (
 
 // Eval computes e for the rows of b. Column.Index refers to the columns of b. A constant is returned as one value with Const set. The caller
 // releases the array.
-func Eval(c *funcs.Ctx, e Expr, b arrow.Record) (funcs.Vec, error) { return evalBatch(c, e, b, nil) }
-
-func evalBatch(c *funcs.Ctx, e Expr, b arrow.Record, common *Common) (v funcs.Vec, err error) {
-	err = c.Quota.Within(1, func() error { // the values of all portions are there at once
-		v, err = evalPortions(c, e, b, common)
-		return err
-	})
-	return v, err
+func Eval(c *funcs.Ctx, e Expr, b arrow.Record) (funcs.Vec, error) {
+	var common Common
+	defer common.Done()
+	return common.Eval(c, e, b)
 }
 
-func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, common *Common) (funcs.Vec, error) {
+// EvalAll is EvalArray for each of es. What they have in common is computed once, if they are from one call of AllFromProto.
+func EvalAll(c *funcs.Ctx, es []Expr, b arrow.Record) ([]arrow.Array, error) {
+	var common Common
+	defer common.Done()
+	return common.EvalAll(c, es, b)
+}
+
+// evalPortions computes e for the rows of b, which are whole.
+func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, whole *input) (funcs.Vec, error) {
 	var parts []funcs.Vec
 	defer func() {
 		for _, v := range parts {
@@ -30,9 +34,11 @@ func evalPortions(c *funcs.Ctx, e Expr, b arrow.Record, common *Common) (funcs.V
 		}
 	}()
 	err := inPortions(c, b, func(some arrow.Record, _ int) error {
-		in := wholeBatch(some)
-		if some == b {
-			in.common = common
+		in := whole
+		if some != b {
+			whole.release() // it takes memory, which is short
+			in = wholeBatch(some)
+			defer in.release()
 		}
 		v, err := eval(c, e, in)
 		if err == nil {
@@ -79,12 +85,11 @@ func inPortions(c *funcs.Ctx, b arrow.Record, f func(some arrow.Record, at int) 
 
 // EvalArray is Eval, but repeats a constant for each row of b.
 func EvalArray(c *funcs.Ctx, e Expr, b arrow.Record) (arrow.Array, error) {
-	v, err := Eval(c, e, b)
-	if err != nil || !v.Const {
-		return v.Array, err
+	arrays, err := EvalAll(c, []Expr{e}, b)
+	if err != nil {
+		return nil, err
 	}
-	defer v.Release()
-	return Expand(c, v, int(b.NumRows()))
+	return arrays[0], nil
 }
 
 // Expand returns v as an array of n values. The caller releases it, and v too.
@@ -101,7 +106,9 @@ func Expand(c *funcs.Ctx, v funcs.Vec, n int) (arrow.Array, error) {
 func EvalConst(c *funcs.Ctx, e Expr) (arrow.Array, error) {
 	var v funcs.Vec
 	err := c.Quota.Within(1, func() (err error) {
-		v, err = eval(c, e, &input{n: 1})
+		in := &input{batch: columnList{}, n: 1}
+		defer in.release()
+		v, err = eval(c, e, in)
 		return err
 	})
 	return v.Array, err
@@ -111,15 +118,18 @@ func EvalConst(c *funcs.Ctx, e Expr) (arrow.Array, error) {
 // AND are evaluated one after the other, each only for the rows that the earlier ones left.
 func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
 	var rows []int32
+	conds := Conjuncts(e)
+	if n := notesOf(e); n != nil && n.connective {
+		conds = []Expr{e}
+	}
 	err := inPortions(c, b, func(some arrow.Record, at int) error {
 		in := wholeBatch(some)
-		sel, all, err := filter(c, e, in, nil, true)
-		switch {
-		case err != nil:
+		defer in.release()
+		t, err := whereAll(c, conds, in, allTrue(in.n))
+		if err != nil {
 			return err
-		case all:
-			sel = sequence(in.n)
 		}
+		sel := t.rows()
 		if some == b {
 			rows = sel
 			return nil
@@ -132,110 +142,27 @@ func EvalBool(c *funcs.Ctx, e Expr, b arrow.Record) ([]int32, error) {
 	return rows, err
 }
 
-// filter narrows the rows of in: sel, or all of them if all is set.
-func filter(c *funcs.Ctx, e Expr, in *input, sel []int32, all bool) ([]int32, bool, error) {
-	if call, ok := e.(*Call); ok && call.Name == "and" && !call.Volatile {
-		var err error
-		for _, a := range call.Args {
-			if sel, all, err = filter(c, a, in, sel, all); err != nil {
-				return nil, false, err
-			}
-			if !all && len(sel) == 0 {
-				return sel, false, nil
-			}
-		}
-		return sel, all, nil
-	}
-	sub := in
-	if !all {
-		sub = in.sub(sel)
-		defer sub.release()
-	}
-	v, err := eval(c, e, sub)
-	if err != nil {
-		return nil, false, err
-	}
-	defer v.Release()
-	t, err := truthOf(v, sub.n, e.Span())
-	if err != nil {
-		return nil, false, err
-	}
-	count := t.count()
-	if count == sub.n {
-		return sel, all, nil
-	}
-	yes := t.rows(count, false)
-	if !all {
-		for i, r := range yes {
-			yes[i] = sel[r]
-		}
-	}
-	return yes, false, nil
-}
-
-func sequence(n int) []int32 {
-	s := make([]int32, n)
-	for i := range s {
-		s[i] = int32(i)
-	}
-	return s
-}
-
-// input has the rows for which an expression is evaluated: a batch, or some rows of it. Columns are copied for the selected rows only when they are
-// needed, so a branch costs only the columns that it reads.
-type input struct {
-	base   []arrow.Array // of the whole batch, borrowed
-	rows   []int32       // of the batch, or nil: all
-	n      int
-	taken  []arrow.Array // columns already cut to rows; owned
-	common *Common       // of the whole batch, or nil
-}
-
-func wholeBatch(b arrow.Record) *input {
-	return &input{base: b.Columns(), n: int(b.NumRows())}
-}
-
-// sub returns the rows sel of in. The caller releases it.
-func (in *input) sub(sel []int32) *input {
-	rows := sel
-	if in.rows != nil {
-		rows = make([]int32, len(sel))
-		for i, r := range sel {
-			rows[i] = in.rows[r]
-		}
-	}
-	return &input{base: in.base, rows: rows, n: len(sel)}
-}
-
-func (in *input) release() {
-	for _, a := range in.taken {
-		if a != nil {
-			a.Release()
-		}
-	}
-	in.taken = nil
-}
-
-// column returns column i, retained.
-func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
-	if col.Index < 0 || col.Index >= len(in.base) {
-		return nil, diag.At(col.At, diag.Internal, "column %q has index %d in a batch of %d columns", col.Name, col.Index, len(in.base))
-	}
-	a := in.base[col.Index]
-	if in.rows != nil {
-		if in.taken == nil {
-			in.taken = make([]arrow.Array, len(in.base))
-		}
-		if in.taken[col.Index] == nil {
-			in.taken[col.Index] = vec.Take(c.Mem, a, in.rows)
-		}
-		a = in.taken[col.Index]
-	}
-	a.Retain()
-	return a, nil
-}
-
 func eval(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
+	n := notesOf(e)
+	if n == nil {
+		return compute(c, e, in)
+	}
+	if v, ok := in.known(c, e); ok {
+		return v, nil
+	}
+	if n.paths != nil {
+		return n.paths.eval(c, e, in)
+	}
+	v, err := computeDistinct(c, e, n, in)
+	if err == nil && n.shared {
+		v.Retain()
+		in.keep(e, v)
+	}
+	return v, err
+}
+
+// compute is eval for each row of in.
+func compute(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 	switch e := e.(type) {
 	case *Column:
 		a, err := in.column(c, e)
@@ -244,18 +171,11 @@ func eval(c *funcs.Ctx, e Expr, in *input) (funcs.Vec, error) {
 		e.Value.Retain()
 		return funcs.Vec{Array: e.Value, Const: true}, nil
 	case *Call:
-		return evalCall(c, e, in)
+		return computeCall(c, e, in)
 	case *Case:
-		return evalCase(c, e, in)
+		return computeCase(c, e, in)
 	}
 	return funcs.Vec{}, diag.Errorf(diag.Internal, "expression of kind %T", e)
-}
-
-func evalCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {
-	if in.common != nil {
-		return in.common.call(c, e, in)
-	}
-	return computeCall(c, e, in)
 }
 
 func computeCall(c *funcs.Ctx, e *Call, in *input) (funcs.Vec, error) {

@@ -49,6 +49,9 @@ type Call struct {
 	// lambdas.
 	Lambdas  []Lambda
 	Captured int
+
+	json  *funcs.JSONQuery // as in funcs.Bound
+	notes *notes
 }
 
 // Lambda is x -> Body. The Index of a column in Body counts the parameters and then the captured arguments of the call. Body uses no other columns,
@@ -78,6 +81,8 @@ type Case struct {
 	Else  Expr
 	T     arrow.DataType
 	At    diag.Span
+
+	notes *notes
 }
 
 // Type returns the type of the expression's values.

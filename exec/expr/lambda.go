@@ -179,14 +179,16 @@ func lambdaArg(l Lambda) funcs.Arg {
 // bodyKernel computes body over columns that are the arguments of the kernel.
 func bodyKernel(body Expr) funcs.Kernel {
 	return func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
-		in := &input{n: n, base: make([]arrow.Array, len(args))}
+		cols := make(columnList, len(args))
 		for i, a := range args {
 			var err error
-			if in.base[i], err = Expand(c, a, n); err != nil {
+			if cols[i], err = Expand(c, a, n); err != nil {
 				return nil, err
 			}
-			defer in.base[i].Release()
+			defer cols[i].Release()
 		}
+		in := &input{batch: cols, n: n}
+		defer in.release()
 		v, err := eval(c, body, in)
 		if err != nil {
 			return nil, err
@@ -251,6 +253,7 @@ func lambdasFromProto(call *Call, p *winnowpb.Call, depth int) ([]funcs.Arg, err
 		if lambda.Body, err = fromProto(l.GetBody(), depth+1); err != nil {
 			return nil, err
 		}
+		lambda.Body = prepared(lambda.Body)
 		call.Volatile = call.Volatile || IsVolatile(lambda.Body)
 		call.Lambdas = append(call.Lambdas, lambda)
 		known = append(known, lambdaArg(lambda))

@@ -12,53 +12,52 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// truth has a bit for each of n rows: it is set if a condition is true, and not if it is false or NULL.
+// truth has a bit for each of n rows: it is set if a condition is true, and not if it is false or NULL. The bits after the last row are 0.
 type truth struct {
-	vals, valid []byte // bitmaps; valid is nil if no row is NULL
-	off, n      int
-	all, none   bool // the same for all rows: no bitmaps
+	words []uint64
+	n     int
+}
+
+func allFalse(n int) truth { return truth{make([]uint64, (n+63)/64), n} }
+
+func allTrue(n int) truth {
+	t := allFalse(n)
+	for i := range t.words {
+		t.words[i] = ^uint64(0)
+	}
+	if n%64 != 0 {
+		t.words[n/64] = 1<<(n%64) - 1
+	}
+	return t
 }
 
 // truthOf reads v, a condition over n rows.
 func truthOf(v funcs.Vec, n int, at diag.Span) (truth, error) {
 	if v.DataType().ID() == arrow.NULL {
-		return truth{n: n, none: true}, nil
+		return allFalse(n), nil
 	}
 	cond, ok := v.Array.(*array.Boolean)
-	if !ok {
+	switch {
+	case !ok:
 		return truth{}, diag.At(at, diag.Type, "a condition must be boolean, not %s", datatype.Name(v.DataType()))
+	case n == 0 || v.Const && (cond.IsNull(0) || !cond.Value(0)):
+		return allFalse(n), nil
 	}
-	if v.Const {
-		yes := cond.IsValid(0) && cond.Value(0)
-		return truth{n: n, all: yes, none: !yes}, nil
-	}
-	d := cond.Data()
-	t := truth{n: n, off: d.Offset()}
-	if n > 0 {
-		t.vals = d.Buffers()[1].Bytes()
-	}
-	if cond.NullN() > 0 {
-		t.valid = cond.NullBitmapBytes()
+	t := allTrue(n)
+	if !v.Const {
+		d := cond.Data()
+		t.andBitmap(d.Buffers()[1].Bytes(), d.Offset())
+		if cond.NullN() > 0 {
+			t.andBitmap(cond.NullBitmapBytes(), d.Offset())
+		}
 	}
 	return t, nil
 }
 
-// word returns the bits of up to 64 rows from row i on. i is a multiple of 64.
-func (t *truth) word(i int) uint64 {
-	w := ^uint64(0)
-	switch {
-	case t.none:
-		w = 0
-	case !t.all:
-		w = bitsFrom(t.vals, t.off+i)
-		if t.valid != nil {
-			w &= bitsFrom(t.valid, t.off+i)
-		}
+func (t truth) andBitmap(b []byte, offset int) {
+	for i := range t.words {
+		t.words[i] &= bitsFrom(b, offset+64*i)
 	}
-	if left := t.n - i; left < 64 {
-		w &= 1<<left - 1
-	}
-	return w
 }
 
 // bitsFrom returns 64 bits of a bitmap from bit from on. Bits after its end are 0.
@@ -78,28 +77,61 @@ func bitsFrom(b []byte, from int) uint64 {
 	return w
 }
 
+func (t truth) set(row int32) { t.words[row>>6] |= 1 << (row & 63) }
+
+func (t truth) and(other truth) {
+	for i, w := range other.words {
+		t.words[i] &= w
+	}
+}
+
+func (t truth) or(other truth) {
+	for i, w := range other.words {
+		t.words[i] |= w
+	}
+}
+
+// without returns the rows of t that are not in other.
+func (t truth) without(other truth) truth {
+	out := allFalse(t.n)
+	for i, w := range other.words {
+		out.words[i] = t.words[i] &^ w
+	}
+	return out
+}
+
+// take returns the bits of rows.
+func (t truth) take(rows []int32) truth {
+	out := allFalse(len(rows))
+	for i, r := range rows {
+		out.words[i>>6] |= t.words[r>>6] >> (r & 63) & 1 << (i & 63)
+	}
+	return out
+}
+
 // count returns the number of rows for which the condition is true.
-func (t *truth) count() int {
+func (t truth) count() int {
 	n := 0
-	for i := 0; i < t.n; i += 64 {
-		n += bits.OnesCount64(t.word(i))
+	for _, w := range t.words {
+		n += bits.OnesCount64(w)
 	}
 	return n
 }
 
-// rows returns the rows for which the condition is true, or those for which it is not if not is set. There are n of them.
-func (t *truth) rows(n int, not bool) []int32 {
-	out := make([]int32, n)
+// rows returns the rows for which the condition is true.
+func (t truth) rows() []int32 {
+	out := make([]int32, t.count())
 	k := 0
-	for i := 0; i < t.n; i += 64 {
-		w := t.word(i)
-		if not {
-			if w = ^w; t.n-i < 64 {
-				w &= 1<<(t.n-i) - 1
+	for i, w := range t.words {
+		if w == ^uint64(0) {
+			for j := range out[k : k+64] {
+				out[k+j] = int32(64*i + j)
 			}
+			k += 64
+			continue
 		}
 		for ; w != 0; w &= w - 1 {
-			out[k] = int32(i + bits.TrailingZeros64(w))
+			out[k] = int32(64*i + bits.TrailingZeros64(w))
 			k++
 		}
 	}

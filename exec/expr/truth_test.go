@@ -40,8 +40,8 @@ func TestTruth(t *testing.T) {
 			t.Fatal(err)
 		}
 		count := c.count()
-		if count != len(yes) || !slices.Equal(c.rows(count, false), yes) || !slices.Equal(c.rows(n-count, true), no) {
-			t.Fatalf("%d rows from %d: %v and %v, want %v and %v", n, off, c.rows(count, false), c.rows(n-count, true), yes, no)
+		if count != len(yes) || !slices.Equal(c.rows(), yes) || !slices.Equal(allTrue(n).without(c).rows(), no) {
+			t.Fatalf("%d rows from %d: %v and %v, want %v and %v", n, off, c.rows(), allTrue(n).without(c).rows(), yes, no)
 		}
 		cond.Release()
 		whole.Release()

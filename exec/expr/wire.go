@@ -44,10 +44,22 @@ func ToProto(e Expr) *winnowpb.Expr {
 
 // FromProto returns the expression of a message, its kernels bound anew by the types of the arguments. A
 // message that no ToProto of the same version writes is a *diag.Error of kind Protocol.
-func FromProto(p *winnowpb.Expr) (Expr, error) { return fromProto(p, 0) }
+func FromProto(p *winnowpb.Expr) (Expr, error) {
+	e, err := fromProto(p, 0)
+	if err != nil {
+		return nil, err
+	}
+	return prepared(e), nil
+}
 
-// AllFromProto is FromProto for a list.
-func AllFromProto(list []*winnowpb.Expr) ([]Expr, error) { return allFromProto(list, 0) }
+// AllFromProto is FromProto for a list. Its expressions share their common parts.
+func AllFromProto(list []*winnowpb.Expr) ([]Expr, error) {
+	es, err := allFromProto(list, 0)
+	if err == nil {
+		Prepare(es)
+	}
+	return es, err
+}
 
 func allFromProto(list []*winnowpb.Expr, depth int) ([]Expr, error) {
 	out := make([]Expr, len(list))
@@ -118,7 +130,7 @@ func callFromProto(p *winnowpb.Call, t arrow.DataType, depth int) (Expr, error) 
 	if !datatype.Equal(bound.Type, t) {
 		return nil, diag.Errorf(diag.Protocol, "%s gives %s and should give %s", call.Name, datatype.Name(bound.Type), datatype.Name(t))
 	}
-	call.Kernel, call.Volatile = bound.Kernel, f.Volatile || call.Volatile
+	call.Kernel, call.json, call.Volatile = bound.Kernel, bound.JSON, f.Volatile || call.Volatile
 	return call, nil
 }
 

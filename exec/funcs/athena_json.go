@@ -125,29 +125,37 @@ func (p jsonPlace) find(doc []byte) (span, bool) {
 
 // bindAtPath binds a function of JSON and a path, whose result write appends; it reports false for NULL.
 func bindAtPath(name string, t arrow.DataType, write func(w *jsonWriter, dst, doc []byte, v span) ([]byte, bool)) bindFunc {
-	return func(args []Arg) (Bound, error) {
-		casts, err := takes(name, args, []param{onlyText, onlyText})
-		if err != nil {
-			return Bound{}, err
+	bind := atJSONPath(func(path string) (*JSONQuery, error) {
+		place, err := parseJSONPlace(path)
+		keys := 0
+		for ; keys < len(place); keys++ {
+			if _, err := strconv.Atoi(place[keys]); err == nil {
+				break
+			}
 		}
-		path, err := newPlaceArg(args)
-		return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			docs, place := bytesOf(args[0]), path.of(args[1])
-			var w jsonWriter
-			return tryTextRows(c, t, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-				p, err := place(i)
-				if err != nil {
-					return dst, false, err
+		find := func(s *jsonScratch, dst, doc []byte, place jsonPlace) ([]byte, bool) {
+			v, ok := place.find(doc)
+			if !ok {
+				return dst, false
+			}
+			return write(&s.writer, dst, doc, v)
+		}
+		return &JSONQuery{t: t, keys: place[:keys],
+			inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) { return find(s, dst, doc, place) },
+			inMember: func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) {
+				if keys == len(place) {
+					return write(&s.writer, dst, doc, v)
 				}
-				doc := docs.at(i)
-				v, ok := p.find(doc)
-				if !ok {
-					return dst, false, nil
-				}
-				dst, ok = write(&w, dst, doc, v)
-				return dst, ok, nil
-			})
-		}}, err
+				return find(s, dst, doc[v.from:v.to], place[keys:])
+			},
+		}, err
+	}, strict(name, "", t, nil, onlyText, onlyText)).Bind
+	return func(args []Arg) (Bound, error) {
+		b, err := bind(args)
+		if err == nil {
+			_, err = newPlaceArg(args)
+		}
+		return b, err
 	}
 }
 

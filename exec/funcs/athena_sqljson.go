@@ -28,21 +28,21 @@ var sqlJSON = []Scalar{
 		}
 		return o.finish(), nil
 	}, onlyText, onlyText)},
-	{Name: "json_value", Bind: strictBind(datatype.String, textByPath(func(_ *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
+	{Name: "json_value", Bind: bindSQLPath(true, func(_ *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
 		if len(found) != 1 {
 			return dst, false
 		}
 		return scalarAsWritten(dst, doc[found[0].from:found[0].to])
-	}), onlyText, onlyText)},
-	{Name: "json_query", Bind: strictBind(datatype.String, textByPath(func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
+	})},
+	{Name: "json_query", Bind: bindSQLPath(true, func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
 		if len(found) != 1 {
 			return dst, false
 		}
 		return w.value(dst, doc, found[0]), true
-	}), onlyText, onlyText)},
-	{Name: "json_query_array", Bind: strictBind(datatype.String, textByPath(func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
+	})},
+	{Name: "json_query_array", Bind: bindSQLPath(false, func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool) {
 		return w.list(dst, doc, found), true
-	}), onlyText, onlyText)},
+	})},
 }
 
 // bindJSONMade binds the making of an object of names and values in turn, or of an array of values.
@@ -111,37 +111,46 @@ func eachByPath(c *Ctx, args []Vec, n int, f func(i int, doc []byte, found []spa
 			continue
 		}
 		if p := paths.at(i); steps == nil || string(p) != last {
-			var ok bool
+			var err error
 			last = string(p)
-			if steps, ok = sqlPath(last); !ok {
-				return diag.Errorf(diag.BadValue, "%q is not a supported JSON path", last).WithHint(`write 'lax $.name[0]."any name"[*]'`)
+			if steps, err = sqlPath(last); err != nil {
+				return err
 			}
 		}
 		doc := docs.at(i)
-		v, ok := jsonPlace(nil).find(doc)
-		if !ok {
-			f(i, doc, nil)
-			continue
-		}
-		f(i, doc, alongPath(doc, v, steps))
+		f(i, doc, alongWhole(doc, steps))
 	}
 	return nil
 }
 
-func textByPath(write func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool)) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		texts, has := make([][]byte, n), make([]bool, n)
-		var w jsonWriter
-		if err := eachByPath(c, args, n, func(i int, doc []byte, found []span) { texts[i], has[i] = write(&w, nil, doc, found) }); err != nil {
-			return nil, err
+// bindSQLPath binds a function whose result write appends, given the values that its path finds. needsValue says that it is NULL if there are none.
+func bindSQLPath(needsValue bool, write func(w *jsonWriter, dst, doc []byte, found []span) ([]byte, bool)) bindFunc {
+	return atJSONPath(func(path string) (*JSONQuery, error) {
+		steps, err := sqlPath(path)
+		var keys []string
+		for _, step := range steps {
+			if !needsValue || step[0] != '.' || step == ".*" {
+				break
+			}
+			keys = append(keys, step[1:])
 		}
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) { return append(dst, texts[i]...), has[i] })
-	}
+		return &JSONQuery{t: datatype.String, keys: keys,
+			inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) {
+				return write(&s.writer, dst, doc, alongWhole(doc, steps))
+			},
+			inMember: func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) {
+				if s.finder.vals = append(s.finder.vals[:0], v); len(keys) == len(steps) {
+					return write(&s.writer, dst, doc, s.finder.vals)
+				}
+				return write(&s.writer, dst, doc, alongPath(doc, v, steps[len(keys):]))
+			},
+		}, err
+	}, strict("function", "", datatype.String, nil, onlyText, onlyText)).Bind
 }
 
 // sqlPath cuts a path of the standard into steps: ".name", "[n]" and "[*]"; a name in quotes loses them.
-func sqlPath(path string) ([]string, bool) {
-	path = strings.TrimSpace(path)
+func sqlPath(text string) ([]string, error) {
+	path := strings.TrimSpace(text)
 	path = strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(path, "strict "), "lax "))
 	rest, ok := strings.CutPrefix(path, "$")
 	steps := []string{}
@@ -166,7 +175,19 @@ func sqlPath(path string) ([]string, bool) {
 			ok = false
 		}
 	}
-	return steps, ok
+	if !ok {
+		return nil, diag.Errorf(diag.BadValue, "%q is not a supported JSON path", text).WithHint(`write 'lax $.name[0]."any name"[*]'`)
+	}
+	return steps, nil
+}
+
+// alongWhole returns the values to which steps lead in doc; none if it is malformed.
+func alongWhole(doc []byte, steps []string) []span {
+	v, ok := jsonPlace(nil).find(doc)
+	if !ok {
+		return nil
+	}
+	return alongPath(doc, v, steps)
 }
 
 // alongPath returns the values to which steps lead from v. Like the lax mode of the standard, it applies a name to each element of an array.

@@ -86,6 +86,9 @@ type Bound struct {
 	Casts  []arrow.DataType
 	Type   arrow.DataType // of the result
 	Kernel Kernel
+	// JSON is set if the function reads a constant path of its first argument, a JSON text. A JSONReader computes several such calls in one pass.
+	// Whoever replaces Kernel must clear it.
+	JSON *JSONQuery
 }
 
 // Scalar is a function of one row: a value for each row.

@@ -8,11 +8,11 @@ import (
 
 // jsonText are the functions that read JSON from text.
 var jsonText = []Scalar{
-	strict("get_json_object", "get_json_object(json, path): what the path ($.key, [n], [*]) leads to, objects and arrays as JSON, NULL if there is nothing; get_json_object('{\"a\":[1,{\"b\":\"x\"}]}', '$.a[1].b') is 'x'",
-		datatype.String, jsonKernel(jsonAny), anyText, anyText),
-	strict("json_extract", "json_extract(json, path): get_json_object, but strings in quotes; json_extract('{\"a\":\"x\"}', '$.a') is '\"x\"'", datatype.String, jsonKernel(jsonQuoted), anyText, anyText),
-	strict("json_extract_scalar json_extract_string", "json_extract_scalar(json, path): get_json_object, but NULL for objects and arrays; json_extract_scalar('{\"a\":1}', '$.a') is '1'",
-		datatype.String, jsonKernel(jsonScalar), anyText, anyText),
+	atJSONPath(hiveQuery(jsonAny), strict("get_json_object", "get_json_object(json, path): what the path ($.key, [n], [*]) leads to, objects and arrays as JSON, NULL if there is nothing; get_json_object('{\"a\":[1,{\"b\":\"x\"}]}', '$.a[1].b') is 'x'",
+		datatype.String, nil, anyText, anyText)),
+	atJSONPath(hiveQuery(jsonQuoted), strict("json_extract", "json_extract(json, path): get_json_object, but strings in quotes; json_extract('{\"a\":\"x\"}', '$.a') is '\"x\"'", datatype.String, nil, anyText, anyText)),
+	atJSONPath(hiveQuery(jsonScalar), strict("json_extract_scalar json_extract_string", "json_extract_scalar(json, path): get_json_object, but NULL for objects and arrays; json_extract_scalar('{\"a\":1}', '$.a') is '1'",
+		datatype.String, nil, anyText, anyText)),
 	strict("json_array_length", "json_array_length(json[, path]): the number of elements of a JSON array, else NULL; json_array_length('[1,2]') is 2", datatype.Int, jsonLength, anyText, anyText.optional()),
 	strict("json_parse", "json_parse(s): s as compact JSON, NULL if it is not JSON; json_parse('{\"a\" : 1 }') is '{\"a\":1}'", datatype.String, jsonParse, anyText),
 	{Name: "json_format", Aliases: []string{"to_json"}, Doc: "json_format(x): x as JSON text; json_format(array(1, 2)) is '[1,2]'", Bind: bindJSONFormat},
@@ -27,22 +27,12 @@ const (
 	jsonScalar
 )
 
-// jsonKernel keeps the parsed path of the last row, because paths are usually constant.
-func jsonKernel(form jsonForm) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		doc, path := bytesOf(args[0]), bytesOf(args[1])
-		var text string
-		var p *jsonPath
-		var f jsonFinder
-		var w jsonWriter
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-			if t := path.at(i); p == nil || string(t) != text {
-				text = string(t)
-				p = parseJSONPath(text, form != jsonAny)
-			}
-			if !f.find(doc.at(i), p) {
-				return dst, false
-			}
+// hiveQuery returns the parser of the paths of get_json_object and its like.
+func hiveQuery(form jsonForm) pathParser {
+	return func(path string) (*JSONQuery, error) {
+		p := parseJSONPath(path, form != jsonAny)
+		write := func(s *jsonScratch, dst []byte) ([]byte, bool) {
+			f, w := &s.finder, &s.writer
 			switch nested := f.list || f.doc[f.vals[0].from] == '{' || f.doc[f.vals[0].from] == '['; {
 			case form == jsonScalar && nested:
 				return dst, false
@@ -52,7 +42,22 @@ func jsonKernel(form jsonForm) Kernel {
 				return w.scalarText(dst, f.doc, f.vals[0])
 			}
 			return w.list(dst, f.doc, f.vals), true
-		})
+		}
+		keys := p.keys()
+		return &JSONQuery{t: datatype.String, keys: keys,
+			inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) {
+				if !s.finder.find(doc, p) {
+					return dst, false
+				}
+				return write(s, dst)
+			},
+			inMember: func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) {
+				if !s.finder.findFrom(doc, v, p.steps[len(keys)-1:]) {
+					return dst, false
+				}
+				return write(s, dst)
+			},
+		}, nil
 	}
 }
 
@@ -70,17 +75,24 @@ func (w *jsonWriter) list(dst, doc []byte, vals []span) []byte {
 
 func jsonLength(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	doc := bytesOf(args[0])
-	path := func(int) []byte { return []byte("$") }
+	root := []byte("$")
+	path := func(int) []byte { return root }
 	if len(args) > 1 {
 		path = bytesOf(args[1]).at
 	}
 	o := newFixed[int32](c, datatype.Int, n, args...)
 	var f jsonFinder
+	var text string
+	var p *jsonPath
 	for i := range o.vals {
 		if o.null(i) {
 			continue
 		}
-		if !f.find(doc.at(i), parseJSONPath(string(path(i)), true)) || !f.list && f.doc[f.vals[0].from] != '[' {
+		if p == nil || string(path(i)) != text {
+			text = string(path(i))
+			p = parseJSONPath(text, true)
+		}
+		if !f.find(doc.at(i), p) || !f.list && f.doc[f.vals[0].from] != '[' {
 			o.setNull(i)
 			continue
 		}

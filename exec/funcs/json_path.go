@@ -59,6 +59,19 @@ func parseJSONPath(text string, quotes bool) *jsonPath {
 	return p
 }
 
+// keys returns the keys of p before its first index.
+func (p *jsonPath) keys() (keys []string) {
+	for _, step := range p.steps {
+		if !step.named {
+			break
+		}
+		if keys = append(keys, step.key); len(step.index) > 0 {
+			break
+		}
+	}
+	return keys
+}
+
 func isPathByte(c byte) bool {
 	switch {
 	case 'a' <= c|0x20 && c|0x20 <= 'z', '0' <= c && c <= '9':
@@ -166,6 +179,17 @@ func (f *jsonFinder) find(doc []byte, p *jsonPath) bool {
 	} else {
 		return false
 	}
+	return f.follow(steps)
+}
+
+// findFrom is find for a valid text in which the key of the first of steps has the value v.
+func (f *jsonFinder) findFrom(doc []byte, v span, steps []jsonStep) bool {
+	f.doc, f.vals, f.list = doc, append(f.vals[:0], v), false
+	return doc[v.from] != 'n' && f.indexes(steps[0].index) && f.follow(steps[1:])
+}
+
+// follow applies steps to the values that have been found so far.
+func (f *jsonFinder) follow(steps []jsonStep) bool {
 	for _, step := range steps {
 		if step.named && !f.key(step.key) || !f.indexes(step.index) {
 			return false

@@ -244,44 +244,41 @@ func bindJSONTuple(args []Arg) (TableBound, error) {
 		return TableBound{}, err
 	}
 	casts, err := takes("json_tuple", args, []param{anyText, anyText.repeated()})
-	width := len(args) - 1
-	return TableBound{Casts: casts, Columns: textColumns(width), Eval: func(c *Ctx, args []Vec, n int) ([]int32, []arrow.Array, error) {
-		doc, nulls := bytesOf(args[0]), nullsOf(args[0])
-		keys, keyNulls := make([]stringView, width), make([]nullView, width)
-		for k := range width {
-			keys[k], keyNulls[k] = stringsOf(args[1+k]), nullsOf(args[1+k])
+	queries := make([]*JSONQuery, len(args)-1)
+	constant := true
+	for k := range queries {
+		key, ok := constText(args, 1+k)
+		queries[k], _ = memberQuery(key)
+		constant = constant && ok
+	}
+	reader := NewJSONReader(queries...)
+	return TableBound{Casts: casts, Columns: textColumns(len(queries)), Eval: func(c *Ctx, args []Vec, n int) ([]int32, []arrow.Array, error) {
+		if constant {
+			cols, err := reader.Read(c, args[0], n)
+			return oneToOne(n), cols, err
 		}
-		cols, found := newTextItems(c, width), make([]span, width)
-		var w jsonWriter
-		for i := range n {
-			c.everyFewRows(i)
-			clear(found)
-			s := jsonScanner{}
-			if !nulls.at(i) {
-				s.b = doc.at(i)
-				ok := s.members(func(key []byte, escaped bool, v span) bool {
-					for k := range width {
-						if !keyNulls[k].at(i) && keyIs(key, escaped, keys[k].at(i)) {
-							found[k] = v
-						}
-					}
-					return true
-				})
-				if !ok {
-					clear(found)
-				}
+		var cols []arrow.Array
+		for _, key := range args[1:] {
+			col, err := pathOfEachRow(memberQuery, datatype.String)(c, []Vec{args[0], key}, n)
+			if err != nil {
+				vec.ReleaseAll(cols)
+				return nil, nil, err
 			}
-			for k := range cols {
-				ok := found[k].to > 0
-				if ok {
-					cols[k].data, ok = w.scalarText(cols[k].data, s.b, found[k])
-				}
-				cols[k].end(ok)
-			}
+			cols = append(cols, col)
 		}
-		out, err := finishAll(cols)
-		return oneToOne(n), out, err
+		return oneToOne(n), cols, nil
 	}}, err
+}
+
+// memberQuery is the pathParser of json_tuple, whose paths are one key. It never fails.
+func memberQuery(key string) (*JSONQuery, error) {
+	write := func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) { return s.writer.scalarText(dst, doc, v) }
+	return &JSONQuery{t: datatype.String, keys: []string{key}, inMember: write, inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) {
+		if s.finder.doc = doc; !s.finder.member(&jsonScanner{b: doc}, key) {
+			return dst, false
+		}
+		return write(s, dst, doc, s.finder.vals[0])
+	}}, nil
 }
 
 func bindURLTuple(args []Arg) (TableBound, error) {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -39,16 +38,7 @@ func (u *Unary) Close() error          { return u.Input.Close() }
 
 // EvalAll evaluates all of es over rec. The caller releases the arrays.
 func EvalAll(env *Env, es []expr.Expr, rec arrow.Record) ([]arrow.Array, error) {
-	out := make([]arrow.Array, 0, len(es)+4)
-	for _, e := range es {
-		a, err := expr.EvalArray(env.Funcs, e, rec)
-		if err != nil {
-			vec.ReleaseAll(out)
-			return nil, err
-		}
-		out = append(out, a)
-	}
-	return out, nil
+	return expr.EvalAll(env.Funcs, es, rec)
 }
 
 // Drain calls add with each batch of in. It does not close in.

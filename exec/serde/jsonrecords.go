@@ -2,7 +2,6 @@ package serde
 
 import (
 	"encoding/binary"
-	"hash/maphash"
 	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -15,7 +14,7 @@ import (
 // with escapes or the same key twice, must be decoded one by one.
 type jsonRecords struct {
 	tokens   *textscan.JSON
-	outlines jsonOutlines
+	outlines *textscan.Outlines[metKey]
 	root     *jsonObject
 	at       []int32 // per field of all objects: start of its value; -1: not found
 	b        []byte
@@ -42,7 +41,7 @@ type jsonColon struct {
 	name int // jsonName.known of the key; otherName: its bytes must be compared
 }
 
-// metKey is a colon of the last record of an outline.
+// metKey is a colon of the last record of an outline. They are noted if all were known by jsonName.
 type metKey struct {
 	token int // index of its token in the record
 	name  int // jsonColon.name
@@ -62,7 +61,7 @@ type openObject struct {
 }
 
 func newJSONRecords(end byte, root *jsonObject, fields int) *jsonRecords {
-	s := &jsonRecords{tokens: textscan.NewJSON(end, root.distances()), outlines: jsonOutlines{seed: maphash.MakeSeed()}, root: root, at: make([]int32, fields), end: end}
+	s := &jsonRecords{tokens: textscan.NewJSON(end, root.distances()), outlines: textscan.NewOutlines[metKey](), root: root, at: make([]int32, fields), end: end}
 	s.addNames(root)
 	if s.folds {
 		s.endings = ^uint64(0)
@@ -116,8 +115,8 @@ func (s *jsonRecords) next() (end int, ok bool) {
 	if !ok {
 		return end, false
 	}
-	o := s.outlines.of(s.tokens, from, to)
-	return end, o.good && s.keys(o, from)
+	o := s.outlines.Of(s.tokens, from, to)
+	return end, o.Good && s.keys(o, from)
 }
 
 // events goes through the events of the current record and notes the colons after keys that may be wanted.
@@ -187,7 +186,7 @@ func (s *jsonRecords) escape(p int, before bool) (n int, ok bool) {
 }
 
 // keys finds the wanted keys among the colons of the current record. o is its outline, and from the index of its first token.
-func (s *jsonRecords) keys(o *jsonOutline, from int) bool {
+func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	if s.keysAgain(o, from) {
 		return true
 	}
@@ -195,13 +194,13 @@ func (s *jsonRecords) keys(o *jsonOutline, from int) bool {
 		s.at[i] = -1
 	}
 	s.open = append(s.open[:0], openObject{0, s.root})
-	met, again := o.keys[:0], true
-	o.keys = met
+	met, again := o.Notes[:0], true
+	o.Notes = met
 	for _, colon := range s.colons {
 		token := s.tokens.Tokens(colon.at) - from
 		again = again && colon.name != otherName
 		var f *jsonField
-		if object := s.opened(o.in[token]); object != nil {
+		if object := s.opened(o.In[token]); object != nil {
 			ok := false
 			if f, ok = object.find(s.b[:colon.at], colon.name); !ok {
 				return false
@@ -221,21 +220,21 @@ func (s *jsonRecords) keys(o *jsonOutline, from int) bool {
 		}
 	}
 	if again {
-		o.keys = met
+		o.Notes = met
 	}
 	return true
 }
 
 // keysAgain is keys for a record with the same keys as the last record of its outline. It returns false if the keys differ.
-func (s *jsonRecords) keysAgain(o *jsonOutline, from int) bool {
-	if len(o.keys) != len(s.colons) {
+func (s *jsonRecords) keysAgain(o *textscan.Outline[metKey], from int) bool {
+	if len(o.Notes) != len(s.colons) {
 		return false
 	}
 	for i := range s.at {
 		s.at[i] = -1
 	}
-	for i := range o.keys {
-		k, colon := &o.keys[i], s.colons[i]
+	for i := range o.Notes {
+		k, colon := &o.Notes[i], s.colons[i]
 		if colon.name != k.name || s.tokens.Tokens(colon.at)-from != k.token {
 			return false
 		}

@@ -211,6 +211,19 @@ func (j *JSON) Tokens(p int) int {
 	return int(block.before) + bits.OnesCount64(block.tokens&(1<<(p%BlockSize)-1))
 }
 
+// Start returns the position of a token, which is not before byte from.
+func (j *JSON) Start(token, from int) int {
+	i := from / BlockSize
+	for i+1 < len(j.blocks) && int(j.blocks[i+1].before) <= token {
+		i++
+	}
+	starts := j.blocks[i].tokens
+	for range token - int(j.blocks[i].before) {
+		starts &= starts - 1
+	}
+	return i*BlockSize + bits.TrailingZeros64(starts)
+}
+
 // Kinds returns the kinds of tokens from to to.
 func (j *JSON) Kinds(from, to int) []Kind { return j.kinds[from:to] }
 

@@ -52,7 +52,7 @@ type aggSpec struct {
 	partial       *arrow.Schema // schema of the keys and partial states
 	emptyGroup    []expr.Expr   // keys of the group that exists even without rows; nil: there is none
 	partitions    uint32        // one for each task; the one with the hash of emptyGroup returns that group. 0: there is one task
-	common        *expr.Common  // evaluates the arguments of all calls, shared parts once
+	common        expr.Common   // evaluates the keys and the arguments of all calls, shared parts once
 }
 
 // boundCall is a call of an aggregate function.
@@ -111,13 +111,13 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		fields = append(fields, arrow.Field{Name: schema.Field(len(spec.keys) + i).Name, Type: c.bound.Partial, Nullable: true})
 	}
 	spec.partial = arrow.NewSchema(fields, nil)
-	var args [][]expr.Expr
+	args := [][]expr.Expr{spec.keys}
 	for i, c := range spec.calls {
 		if c.sharedState == i {
 			args = append(args, c.args)
 		}
 	}
-	spec.common = expr.NewCommon(args...)
+	expr.Prepare(args...)
 	return open(env, schema, spec, in, 0), nil
 }
 

@@ -114,9 +114,7 @@ func (g *groupTable) hasDistinct() bool {
 
 // updateStates adds rec to the states of its groups. assignGroups must have been called.
 func (g *groupTable) updateStates(rec arrow.Record) error {
-	if !g.spec.partialInput {
-		defer g.spec.common.Done()
-	}
+	defer g.spec.common.Done()
 	for i, c := range g.spec.calls {
 		if c.sharedState < i {
 			continue
@@ -142,7 +140,7 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 		clear(g.ids)
 		return nil
 	}
-	cols, err := op.EvalAll(g.env, g.spec.keys, rec)
+	cols, err := g.spec.common.EvalAll(g.env.Funcs, g.spec.keys, rec)
 	if err != nil {
 		return err
 	}

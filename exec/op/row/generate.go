@@ -54,8 +54,10 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 			v.Release()
 		}
 	}()
+	var common expr.Common
+	defer common.Done()
 	for _, e := range g.args {
-		v, err := expr.Eval(g.Env.Funcs, e, rec)
+		v, err := common.Eval(g.Env.Funcs, e, rec)
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,101 @@
+package expr
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+)
+
+// Costs are rough nanoseconds for a row. They only choose between ways to the same result.
+const (
+	cheapCost   = 2   // arithmetic, a comparison
+	textCost    = 20  // one pass over a short text
+	parseCost   = 60  // taking a text apart, or putting one together
+	patternCost = 200 // a regular expression, a lambda
+	maxCost     = 1 << 20
+)
+
+// callCost returns the cost of e without its arguments.
+func callCost(e *Call) int {
+	fixed := func(t arrow.DataType) bool { _, ok := t.(arrow.FixedWidthDataType); return ok }
+	if len(e.Lambdas) > 0 {
+		return patternCost
+	}
+	if fixed(e.T) && !slices.ContainsFunc(e.Args, func(a Expr) bool { return !fixed(a.Type()) }) {
+		return cheapCost
+	}
+	switch name := strings.TrimPrefix(e.Name, dialect.Athena.Functions); name {
+	case "=", "<>", "<", "<=", ">", ">=", "<=>", "isnull", "isnotnull", "getfield", "size", "cardinality", "octet_length":
+		return cheapCost
+	case CastName, "in", "like", "lower", "upper", "length", "substr", "substring", "trim", "ltrim", "rtrim", "concat", "instr", "locate", "strpos",
+		"starts_with", "coalesce", "nullif", "index", "element_at":
+		return textCost
+	case "rlike", "parse_user_agent", "grok", "cel":
+		return patternCost
+	default:
+		if strings.HasPrefix(name, "regexp") || strings.HasPrefix(name, "xpath") || strings.HasPrefix(name, "geo") {
+			return patternCost
+		}
+	}
+	return parseCost
+}
+
+// lookupCost returns the cost of finding a value of type t among the distinct ones and of copying its result, or 0 if that is not supported.
+func lookupCost(t arrow.DataType) int {
+	switch t.ID() {
+	case arrow.STRING, arrow.BINARY:
+		return 25
+	case arrow.INT8, arrow.INT16, arrow.INT32, arrow.INT64, arrow.DATE32, arrow.DECIMAL128:
+		return 15
+	}
+	return 0
+}
+
+// worthDistinct reports whether the expression of n costs clearly more than looking up its source.
+func worthDistinct(n *notes) bool {
+	lookup := lookupCost(n.source.Type())
+	if datatype.IsNested(n.of.Type()) { // copying an array costs about as much as splitting a text
+		lookup *= 3
+	}
+	return lookup > 0 && n.cost >= 2*lookup
+}
+
+// harmless reports whether e may be computed for rows that do not need it: it cannot fail or warn, and costs less than copying its columns.
+func (in *input) harmless(e Expr) bool {
+	call, ok := e.(*Call)
+	if !ok {
+		return isLeaf(e)
+	}
+	if _, ok := in.values[e]; ok {
+		return true
+	}
+	if notesOf(e) == nil {
+		return false
+	}
+	switch call.Name {
+	case "and", "or", "not", "isnull", "isnotnull":
+	case "=", "<>", "<", "<=", ">", ">=", "in":
+		if datatype.IsText(call.Args[0].Type()) != datatype.IsText(call.Args[1].Type()) || datatype.IsNested(call.Args[0].Type()) {
+			return false
+		}
+	case "+", "-", "*":
+		if !datatype.IsInteger(call.T) && !datatype.IsFloating(call.T) {
+			return false
+		}
+	default:
+		return false
+	}
+	return !slices.ContainsFunc(call.Args, func(a Expr) bool { return !in.harmless(a) })
+}
+
+func isLeaf(e Expr) bool {
+	switch e.(type) {
+	case *Column, *Literal:
+		return true
+	}
+	return false
+}

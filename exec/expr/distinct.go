@@ -1,0 +1,167 @@
+package expr
+
+import (
+	"bytes"
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/zeebo/xxh3"
+
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// dictionary has the distinct values of a source in an input.
+type dictionary struct {
+	firsts *input  // the first row with each value, in order, so that the first error is the same
+	codes  []int32 // for each row, the row of firsts with its value
+}
+
+// repeats is what is known about a source from batch to batch.
+type repeats struct {
+	cost  int          // of the most expensive expression of it
+	pause atomic.Int64 // rows until distinct values are searched again
+}
+
+const (
+	minDistinctRows = 64   // fewer rows are not worth a search
+	pauseFactor     = 8    // after a search in vain, this many times as many rows are not searched
+	sampleRows      = 1024 // a search ends after so many rows if hardly any value has repeated
+)
+
+// computeDistinct is compute, but only once for each distinct value of the source if that saves time.
+func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, error) {
+	d, err := in.dictionary(c, n)
+	if err != nil {
+		return funcs.Vec{}, err
+	}
+	if d == nil {
+		return compute(c, e, in)
+	}
+	v, err := eval(c, e, d.firsts)
+	if err != nil || v.Const {
+		return v, err
+	}
+	defer v.Release()
+	return funcs.Vec{Array: vec.Take(c.Mem, v.Array, d.codes)}, nil
+}
+
+// dictionary returns the distinct values of the source of n, or nil if its expression is better computed for each row.
+func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
+	if n.repeats == nil || in.distinct || in.n < minDistinctRows {
+		return nil, nil
+	}
+	d, searched := in.dictionaries[n.source]
+	if searched {
+		return d, nil
+	}
+	if n.repeats.pause.Load() > 0 {
+		n.repeats.pause.Add(-int64(in.n))
+	} else {
+		v, err := eval(c, n.source, in)
+		if err != nil {
+			return nil, err
+		}
+		defer v.Release()
+		if v.Const {
+			return nil, nil
+		}
+		most := in.n*9/10 - in.n*lookupCost(v.DataType())/n.repeats.cost
+		if firsts, codes := distinctRows(v.Array, most); codes != nil {
+			d = &dictionary{firsts: in.sub(firsts), codes: codes}
+			d.firsts.distinct = true
+		} else {
+			n.repeats.pause.Store(pauseFactor * int64(in.n))
+		}
+	}
+	if in.dictionaries == nil {
+		in.dictionaries = map[Expr]*dictionary{}
+	}
+	in.dictionaries[n.source] = d
+	return d, nil
+}
+
+// distinctRows returns the first row of a with each value, and for each row the index among them of its value. NULL is a value. Both are nil if there
+// are more than most values, or if the first rows suggest that.
+func distinctRows(a arrow.Array, most int) (firsts, codes []int32) {
+	values, hasNulls := storedOf(a), a.NullN() > 0
+	// A slot has the upper half of a hash and 1 + the code. The table starts small, so that few values stay in the cache.
+	table := make([]uint64, 2*sampleRows)
+	codes = make([]int32, a.Len())
+	null := int32(-1)
+	for i := range codes {
+		if len(firsts) > most || i == sampleRows && len(firsts) > sampleRows-sampleRows/32 {
+			return nil, nil
+		}
+		if hasNulls && a.IsNull(i) {
+			if null < 0 {
+				null, firsts = int32(len(firsts)), append(firsts, int32(i))
+			}
+			codes[i] = null
+			continue
+		}
+		value := values.at(i)
+		hash := xxh3.Hash(value) >> 32
+		mask := uint64(len(table) - 1)
+		at := hash & mask
+		for table[at] != 0 && (table[at]>>32 != hash || !bytes.Equal(value, values.at(int(firsts[uint32(table[at])-1])))) {
+			at = (at + 1) & mask
+		}
+		if table[at] != 0 {
+			codes[i] = int32(table[at]) - 1
+			continue
+		}
+		codes[i], firsts = int32(len(firsts)), append(firsts, int32(i))
+		if table[at] = hash<<32 | uint64(len(firsts)); 2*len(firsts) > len(table) {
+			table = rehashed(table, 2<<bits.Len(uint(most)))
+		}
+	}
+	return firsts, codes
+}
+
+func rehashed(old []uint64, size int) []uint64 {
+	table, mask := make([]uint64, size), uint64(size-1)
+	for _, slot := range old {
+		if slot == 0 {
+			continue
+		}
+		at := slot >> 32 & mask
+		for table[at] != 0 {
+			at = (at + 1) & mask
+		}
+		table[at] = slot
+	}
+	return table
+}
+
+// stored is a view of the bytes of texts, or of values of a fixed width.
+type stored struct {
+	data    []byte
+	offsets []int32 // nil if the width is fixed
+	width   int
+}
+
+func storedOf(a arrow.Array) (s stored) {
+	d := a.Data()
+	last := d.Buffers()[len(d.Buffers())-1]
+	if a.NullN() == a.Len() { // it may lack its buffers
+		return s
+	}
+	if last != nil {
+		s.data = last.Bytes()
+	}
+	if t, ok := d.DataType().(arrow.FixedWidthDataType); ok {
+		s.data, s.width = s.data[d.Offset()*t.Bytes():], t.Bytes()
+	} else {
+		s.offsets = arrow.GetOffsets[int32](d, 1)
+	}
+	return s
+}
+
+func (s *stored) at(i int) []byte {
+	if s.offsets == nil {
+		return s.data[i*s.width:][:s.width]
+	}
+	return s.data[s.offsets[i]:s.offsets[i+1]]
+}

@@ -1,0 +1,126 @@
+package expr
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// input has the rows for which an expression is evaluated: a batch, or some rows of it. Columns are copied for the selected rows only when they are
+// needed, so a branch costs only the columns that it reads. The values of shared expressions stay with the input for which they were computed, and
+// serve the inputs that are parts of it too. So nothing is computed for a row that does not reach it.
+type input struct {
+	batch  columns
+	n      int
+	parent *input  // nil: the whole batch
+	sel    []int32 // the rows of parent
+	rows   []int32 // the rows of batch; nil: all
+
+	taken        map[int]arrow.Array  // columns already cut to rows
+	values       map[Expr]funcs.Vec   // of shared expressions
+	dictionaries map[Expr]*dictionary // by source; nil: its values do not repeat
+	distinct     bool                 // the rows are (part of) those of a dictionary
+}
+
+// columns are the columns of a batch.
+type columns interface {
+	NumCols() int64
+	Column(i int) arrow.Array
+}
+
+// columnList is columns without a schema.
+type columnList []arrow.Array
+
+func (l columnList) NumCols() int64           { return int64(len(l)) }
+func (l columnList) Column(i int) arrow.Array { return l[i] }
+
+// wholeBatch returns all rows of b. The caller releases them.
+func wholeBatch(b arrow.Record) *input { return &input{batch: b, n: int(b.NumRows())} }
+
+// sub returns the rows sel of in. The caller releases it.
+func (in *input) sub(sel []int32) *input {
+	rows := sel
+	if in.rows != nil {
+		rows = vec.Pick(in.rows, sel)
+	}
+	return &input{batch: in.batch, n: len(sel), parent: in, sel: sel, rows: rows, distinct: in.distinct}
+}
+
+func (in *input) releaseColumns() {
+	for _, a := range in.taken {
+		a.Release()
+	}
+	in.taken = nil
+}
+
+// release frees all that was copied and computed. in can be used again.
+func (in *input) release() {
+	in.releaseColumns()
+	for _, v := range in.values {
+		v.Release()
+	}
+	for _, d := range in.dictionaries {
+		if d != nil {
+			d.firsts.release()
+		}
+	}
+	in.values, in.dictionaries = nil, nil
+}
+
+// column returns the values of col, retained.
+func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
+	if col.Index < 0 || int64(col.Index) >= in.batch.NumCols() {
+		return nil, diag.At(col.At, diag.Internal, "column %q has index %d in a batch of %d columns", col.Name, col.Index, in.batch.NumCols())
+	}
+	a := in.batch.Column(col.Index)
+	if in.parent != nil {
+		if in.taken == nil {
+			in.taken = map[int]arrow.Array{}
+		}
+		if in.taken[col.Index] == nil {
+			in.taken[col.Index] = vec.Take(c.Mem, a, in.rows)
+		}
+		a = in.taken[col.Index]
+	}
+	a.Retain()
+	return a, nil
+}
+
+// holder returns the smallest input that includes in and has the value of e, or nil.
+func (in *input) holder(e Expr) *input {
+	for ; in != nil; in = in.parent {
+		if _, ok := in.values[e]; ok {
+			break
+		}
+	}
+	return in
+}
+
+// known returns the value of e, retained, if it has been computed for these rows.
+func (in *input) known(c *funcs.Ctx, e Expr) (funcs.Vec, bool) {
+	holder := in.holder(e)
+	if holder == nil {
+		return funcs.Vec{}, false
+	}
+	v := holder.values[e]
+	if holder != in && !v.Const {
+		sel := in.sel
+		for p := in.parent; p != holder; p = p.parent {
+			sel = vec.Pick(p.sel, sel)
+		}
+		v = funcs.Vec{Array: vec.Take(c.Mem, v.Array, sel)}
+		in.keep(e, v)
+	}
+	v.Retain()
+	return v, true
+}
+
+// keep makes v the value of e, and takes it over.
+func (in *input) keep(e Expr, v funcs.Vec) {
+	if in.values == nil {
+		in.values = map[Expr]funcs.Vec{}
+	}
+	in.values[e] = v
+}

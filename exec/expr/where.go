@@ -1,0 +1,129 @@
+package expr
+
+import (
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// cursor evaluates conditions one after the other, each for the rows that the earlier ones have left open.
+type cursor struct {
+	top  *input
+	in   *input  // top, or a part of it that has all open rows
+	rows []int32 // those of top that in has; nil: all
+	open truth   // of the rows of in
+}
+
+// newCursor returns a cursor over the rows open of in. The caller releases it.
+func newCursor(in *input, open truth) *cursor { return &cursor{top: in, in: in, open: open} }
+
+func (s *cursor) release() {
+	for ; s.in != s.top; s.in = s.in.parent {
+		s.in.release()
+	}
+}
+
+// sparse: if fewer than one in this many rows are open, copying them costs less than computing even a comparison for all rows.
+const sparse = 8
+
+// test returns the open rows of s.in for which e is true. It first narrows s.in to the open rows, unless e can as well be computed for the others too.
+func (s *cursor) test(c *funcs.Ctx, e Expr) (truth, error) {
+	if count := s.open.count(); count < s.in.n && (count*sparse < s.in.n || !s.in.harmless(e)) {
+		sel := s.open.rows()
+		if s.in != s.top {
+			s.in.releaseColumns()
+		}
+		s.in, s.rows, s.open = s.in.sub(sel), s.inTop(sel), allTrue(count)
+	}
+	return where(c, e, s.in, s.open)
+}
+
+// inTop returns the numbers in s.top of rows of s.in.
+func (s *cursor) inTop(rows []int32) []int32 {
+	if s.rows == nil {
+		return rows
+	}
+	return vec.Pick(s.rows, rows)
+}
+
+// widen returns t, which is about the rows of s.in, for the rows of s.top.
+func (s *cursor) widen(t truth) truth {
+	if s.rows == nil {
+		return t
+	}
+	out := allFalse(s.top.n)
+	for _, r := range t.rows() {
+		out.set(s.rows[r])
+	}
+	return out
+}
+
+// where returns those of the rows open of in for which e is true. It may compute e for the other rows too.
+func where(c *funcs.Ctx, e Expr, in *input, open truth) (truth, error) {
+	if n := notesOf(e); n != nil && n.connective {
+		return whereConnected(c, e.(*Call), n, in, open)
+	}
+	v, err := eval(c, e, in)
+	if err != nil {
+		return truth{}, err
+	}
+	defer v.Release()
+	t, err := truthOf(v, in.n, e.Span())
+	if err == nil {
+		t.and(open)
+	}
+	return t, err
+}
+
+// whereConnected is where for AND and OR.
+func whereConnected(c *funcs.Ctx, e *Call, n *notes, in *input, open truth) (truth, error) {
+	d, err := in.dictionary(c, n)
+	switch {
+	case err != nil:
+		return truth{}, err
+	case d != nil:
+		t, err := where(c, e, d.firsts, allTrue(d.firsts.n))
+		if err != nil {
+			return truth{}, err
+		}
+		t = t.take(d.codes)
+		t.and(open)
+		return t, nil
+	case e.Name == "and":
+		return whereAll(c, e.Args, in, open)
+	}
+	return whereAny(c, e.Args, in, open)
+}
+
+// whereAll is where for the AND of conds.
+func whereAll(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
+	s := newCursor(in, open)
+	defer s.release()
+	for _, e := range conds {
+		var err error
+		if s.open, err = s.test(c, e); err != nil {
+			return truth{}, err
+		}
+		if s.open.count() == 0 {
+			break
+		}
+	}
+	return s.widen(s.open), nil
+}
+
+// whereAny is where for the OR of conds.
+func whereAny(c *funcs.Ctx, conds []Expr, in *input, open truth) (truth, error) {
+	s := newCursor(in, open)
+	defer s.release()
+	out := allFalse(in.n)
+	for _, e := range conds {
+		t, err := s.test(c, e)
+		if err != nil {
+			return truth{}, err
+		}
+		out.or(s.widen(t))
+		if s.open = s.open.without(t); s.open.count() == 0 {
+			break
+		}
+	}
+	return out, nil
+}

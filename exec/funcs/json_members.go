@@ -1,0 +1,239 @@
+package funcs
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/textscan"
+)
+
+// memberFinder finds the values of several sequences of keys in the JSON texts of a column. It copies some texts at a time into a chunk for the vector
+// scanner, and checks each distinct sequence of tokens only once. Texts with rare syntax, such as line ends or escapes in keys, go to jsonScanner.
+type memberFinder struct {
+	members []jsonKey // a tree; the first is the whole text
+	paths   [][]int   // for each query, the members that its keys lead through
+	endings [256]bool // by keyEnding: a wanted key may end like this
+
+	tokens   *textscan.JSON // nil: the keys are not fit for it
+	numbers  *textscan.JSONNumbers
+	outlines *textscan.Outlines[struct{}]
+
+	texts  byteView
+	row, n int
+	chunk  []byte
+	at     int      // in chunk: the start of the text of row
+	token  int      // the first of that text
+	events []uint32 // those from at on
+	odd    []uint32 // the same for JSONNumbers.Odd
+	doc    []byte
+	open   []int // the members of doc that are objects with wanted keys
+}
+
+// jsonKey is a wanted member of an object.
+type jsonKey struct {
+	name     string
+	children []int
+	last     bool  // a query ends here. For other members only value.from is needed.
+	value    span  // in the current text; to is 0 if it is missing
+	token    int32 // the first of the value, counted in the current text
+}
+
+const (
+	jsonChunk = 32 << 10 // bytes that are scanned at once: with their tokens they stay in the cache
+	longJSON  = 1 << 20  // longer texts are not copied
+	textEnd   = '\n'     // follows each text in a chunk
+)
+
+func keyEnding(a, b byte) byte { return a*31 + b }
+
+func newMemberFinder(queries []*JSONQuery) *memberFinder {
+	f := &memberFinder{members: make([]jsonKey, 1), paths: make([][]int, len(queries))}
+	var distances []int
+	plain := true
+	for k, q := range queries {
+		at := 0
+		for _, name := range q.keys {
+			children := f.members[at].children
+			i := slices.IndexFunc(children, func(m int) bool { return f.members[m].name == name })
+			if i < 0 {
+				i, children = len(children), append(children, len(f.members))
+				f.members = append(f.members, jsonKey{name: name})
+				f.members[at].children = children
+			}
+			at = children[i]
+			f.paths[k] = append(f.paths[k], at)
+			if plain = plain && name != "" && !strings.ContainsAny(name, `"\`); plain {
+				quoted := `"` + name
+				f.endings[keyEnding(quoted[len(name)-1], quoted[len(name)])] = true
+				distances = append(distances, len(name)+2)
+			}
+		}
+		f.members[at].last = true
+	}
+	if slices.Sort(distances); plain && len(distances) > 0 {
+		f.tokens, f.numbers, f.outlines = textscan.NewJSON(textEnd, slices.Compact(distances)), textscan.NewJSONNumbers(), textscan.NewOutlines[struct{}]()
+	}
+	return f
+}
+
+// begin makes next return the n rows of texts.
+func (f *memberFinder) begin(texts byteView, n int) {
+	f.texts, f.row, f.n, f.chunk, f.at = texts, 0, n, f.chunk[:0], 0
+}
+
+func (f *memberFinder) text(row int) []byte {
+	if f.texts.nulls.at(row) {
+		return nil
+	}
+	return f.texts.at(row)
+}
+
+// next returns the text of the next row. It is regular if it begins with a valid object in which no wanted key occurs twice.
+func (f *memberFinder) next() (doc []byte, regular bool) {
+	f.doc = f.text(f.row)
+	if f.tokens != nil && len(f.doc) < longJSON {
+		if f.at == len(f.chunk) {
+			f.scanChunk()
+		}
+		regular = f.byTokens()
+	}
+	if f.row++; !regular && len(f.members) > 1 {
+		f.forget()
+		regular = f.byBytes(&jsonScanner{b: f.doc}, 0)
+	}
+	return f.doc, regular
+}
+
+func (f *memberFinder) forget() {
+	for i := range f.members {
+		f.members[i].value.to = 0
+	}
+}
+
+func (f *memberFinder) scanChunk() {
+	f.chunk, f.at, f.token = f.chunk[:0], 0, 0
+	for row := f.row; row < f.n && len(f.chunk) < jsonChunk && len(f.text(row)) < longJSON; row++ {
+		f.chunk = append(append(f.chunk, f.text(row)...), textEnd)
+	}
+	f.tokens.Scan(f.chunk)
+	f.events, f.odd = f.tokens.Events, f.numbers.Odd(f.tokens, f.chunk)
+}
+
+// byTokens finds the members of the next text of the chunk. It returns false if that is not regular, or has rare syntax.
+func (f *memberFinder) byTokens() bool {
+	start, first, end := f.at, f.token, f.at+len(f.doc)
+	f.at, f.token = end+1, f.tokens.Tokens(end)
+	outline := f.outlines.Of(f.tokens, first, f.token)
+	ok := f.validNumbers(end) && outline.Good
+	f.forget()
+	f.open = append(f.open[:0], 0)
+	b, events, i := f.chunk, f.events, 0
+	for ; int(events[i]) < end; i++ { // the end of each text is an event
+		switch p := int(events[i]); {
+		case !ok:
+		case b[p] == ':' && b[p-1] == '"':
+			ok = !f.endings[keyEnding(b[p-3], b[p-2])] || f.key(p, start, first, outline.In)
+		case b[p] == '"': // ends a string with escapes
+			ok = b[p+1] != ':'
+		default:
+			ok = b[p] == 'u' && b[p-1] == '\\' && hex4(b[p+1:end])
+		}
+	}
+	f.events = events[i+1:]
+	return ok
+}
+
+// validNumbers checks the odd numbers before end.
+func (f *memberFinder) validNumbers(end int) bool {
+	ok := true
+	for ; len(f.odd) > 0 && int(f.odd[0]) < end; f.odd = f.odd[1:] {
+		s := jsonScanner{b: f.chunk[:end], i: int(f.odd[0])}
+		for s.i > 0 && s.b[s.i-1]-'0' <= 9 {
+			s.i--
+		}
+		ok = ok && s.number()
+	}
+	return ok
+}
+
+// key notes the value after a colon if its key is wanted. The text begins at byte start with token first, and in is from its outline. key returns false
+// if the member is there twice.
+func (f *memberFinder) key(colon, start, first int, in []int32) bool {
+	b, token := f.chunk, f.tokens.Tokens(colon)-first
+	for _, object := range f.open {
+		if f.members[object].token != in[token] {
+			continue
+		}
+		for _, child := range f.members[object].children {
+			m := &f.members[child]
+			quote := colon - len(m.name) - 2
+			if quote < start || b[quote] != '"' || string(b[quote+1:colon-1]) != m.name {
+				continue
+			}
+			if m.value.to != 0 {
+				return false
+			}
+			from := colon + 1
+			for b[from] <= ' ' {
+				from++
+			}
+			to := from + 1
+			if m.last {
+				after := token + 2
+				for in[after] != in[token] {
+					after++
+				}
+				for to = f.tokens.Start(first+after, from); b[to-1] <= ' '; {
+					to--
+				}
+			}
+			if m.value, m.token = (span{from - start, to - start}), int32(token+1); b[from] == '{' && len(m.children) > 0 {
+				f.open = append(f.open, child)
+			}
+			break
+		}
+		break
+	}
+	return true
+}
+
+// byBytes finds the members below object, whose value is at s. It returns false if that is not regular.
+func (f *memberFinder) byBytes(s *jsonScanner, object int) bool {
+	return s.members(func(key []byte, escaped bool, v span) bool {
+		for _, child := range f.members[object].children {
+			m := &f.members[child]
+			if !keyIs(key, escaped, m.name) {
+				continue
+			}
+			if m.value.to != 0 {
+				return false
+			}
+			m.value = v
+			return len(m.children) == 0 || s.b[v.from] != '{' || f.byBytes(&jsonScanner{b: s.b[:v.to], i: v.from}, child)
+		}
+		return true
+	})
+}
+
+// What is known about the value of a sequence of keys.
+const (
+	memberUnknown = iota
+	memberMissing
+	memberFound
+)
+
+// value returns what the keys of a query lead to in the current text, of which next has said whether it is regular.
+func (f *memberFinder) value(query int, regular bool) (v span, found int) {
+	if !regular {
+		return v, memberUnknown
+	}
+	for _, member := range f.paths[query] {
+		if found == memberFound && f.doc[v.from] == '[' {
+			return v, memberUnknown
+		}
+		if v, found = f.members[member].value, memberFound; v.to == 0 {
+			return v, memberMissing
+		}
+	}
+	return v, found
+}

@@ -1,0 +1,133 @@
+package funcs
+
+import (
+	"sync/atomic"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// JSONQuery computes a text from the value at a path of a JSON text. The dialects differ in malformed texts, repeated keys, and arrays in the place
+// of objects. They agree in all other texts, for which a JSONReader follows the first keys of the path.
+type JSONQuery struct {
+	t arrow.DataType
+	// keys are the names with which the path begins. The result is NULL if an object lacks one of them.
+	keys []string
+	// inText appends the result for any text to dst, or returns false for NULL.
+	inText func(s *jsonScratch, dst, doc []byte) ([]byte, bool)
+	// inMember is inText for a valid text in which keys lead to v.
+	inMember func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool)
+}
+
+// jsonScratch has the buffers that queries reuse for all rows.
+type jsonScratch struct {
+	finder jsonFinder
+	writer jsonWriter
+}
+
+// pathParser returns the query of a function for a path.
+type pathParser func(path string) (*JSONQuery, error)
+
+// atJSONPath gives f, a function of a JSON text and a path, its kernel. The error for a bad path belongs to the rows that have it.
+func atJSONPath(parse pathParser, f Scalar) Scalar {
+	bind := f.Bind
+	f.Bind = func(args []Arg) (Bound, error) {
+		b, err := bind(args)
+		b.Kernel = pathOfEachRow(parse, b.Type)
+		if path, ok := constText(args, 1); ok {
+			if q, err := parse(path); err == nil {
+				reader := NewJSONReader(q)
+				b.JSON, b.Kernel = q, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+					cols, err := reader.Read(c, args[0], n)
+					if err != nil {
+						return nil, err
+					}
+					return cols[0], nil
+				}
+			}
+		}
+		return b, err
+	}
+	return f
+}
+
+// pathOfEachRow returns the kernel for paths that are not constant.
+func pathOfEachRow(parse pathParser, t arrow.DataType) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		docs, paths := bytesOf(args[0]), bytesOf(args[1])
+		var s jsonScratch
+		var last string
+		var q *JSONQuery
+		return tryTextRows(c, t, args, n, func(dst []byte, i int) (_ []byte, ok bool, err error) {
+			if path := paths.at(i); q == nil || string(path) != last {
+				last = string(path)
+				if q, err = parse(last); err != nil {
+					return dst, false, err
+				}
+			}
+			dst, ok = q.inText(&s, dst, docs.at(i))
+			return dst, ok, nil
+		})
+	}
+}
+
+// JSONReader computes several queries in one pass over each text. Several goroutines may use it.
+type JSONReader struct {
+	queries []*JSONQuery
+	idle    atomic.Pointer[memberFinder]
+}
+
+// NewJSONReader returns a reader for at least one query.
+func NewJSONReader(queries ...*JSONQuery) *JSONReader { return &JSONReader{queries: queries} }
+
+// Read returns a column for each query, with its results for the n rows of texts. The caller releases them.
+func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
+	f := r.idle.Swap(nil)
+	if f == nil {
+		f = newMemberFinder(r.queries)
+	}
+	outs := make([]*textOut, len(r.queries))
+	for k, q := range r.queries {
+		outs[k] = newText(c, q.t, n, texts)
+	}
+	var s jsonScratch
+	f.begin(bytesOf(texts), n)
+	for i := range n {
+		c.everyFewRows(i)
+		doc, regular := f.next()
+		null := f.texts.nulls.at(i)
+		for k, q := range r.queries {
+			o, ok := outs[k], false
+			data := o.data
+			switch v, found := f.value(k, regular); {
+			case null || found == memberMissing:
+			case found == memberFound:
+				data, ok = q.inMember(&s, data, doc, v)
+			default:
+				data, ok = q.inText(&s, data, doc)
+			}
+			if !ok {
+				o.addNull()
+				continue
+			}
+			o.data = data
+			o.end()
+		}
+	}
+	f.texts = byteView{}
+	r.idle.Store(f)
+	cols := make([]arrow.Array, len(outs))
+	var failed error
+	for k, o := range outs {
+		var err error
+		if cols[k], err = o.finish(); err != nil {
+			failed = err
+		}
+	}
+	if failed != nil {
+		vec.ReleaseAll(cols)
+		return nil, failed
+	}
+	return cols, nil
+}

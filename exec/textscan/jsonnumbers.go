@@ -1,0 +1,36 @@
+package textscan
+
+import (
+	"math/bits"
+	"strings"
+)
+
+// JSONNumbers finds the numbers whose syntax must be checked, because JSON takes any sequence of digits, signs, points and e for one.
+type JSONNumbers struct {
+	classes *Classes
+	blocks  []Block
+	odd     []uint32
+}
+
+// NewJSONNumbers returns a JSONNumbers, which reuses its buffers.
+func NewJSONNumbers() *JSONNumbers {
+	in := func(set string) func(byte) bool { return func(c byte) bool { return strings.IndexByte(set, c) >= 0 } }
+	return &JSONNumbers{classes: NewClasses(in("0123456789"), in("0"), in("+-.eE"))}
+}
+
+// Odd returns a position in each number of b that is more than digits or has a leading zero, in ascending order. Only digits of the number are
+// before that position. j has scanned b. The result is valid until the next call.
+func (n *JSONNumbers) Odd(j *JSON, b []byte) []uint32 {
+	n.blocks, n.odd = n.classes.Classify(n.blocks, b), n.odd[:0]
+	var carry uint64
+	for i := range j.blocks {
+		tokens, digits, zeros, others := j.blocks[i].tokens, n.blocks[i][0], n.blocks[i][1], n.blocks[i][2]
+		var after uint64 // adding its first bit to a run of digits carries to the byte after it
+		after, carry = bits.Add64(digits, tokens&digits, carry)
+		odd := (tokens|after)&others | tokens&zeros&(digits>>1|n.blocks[i+1][0]<<63)
+		for ; odd != 0; odd &= odd - 1 {
+			n.odd = append(n.odd, uint32(i*BlockSize+bits.TrailingZeros64(odd)))
+		}
+	}
+	return n.odd
+}
