@@ -3,6 +3,7 @@ package colbuf
 import (
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -24,13 +25,16 @@ type KeySet struct {
 	isText bool
 }
 
-// The Bloom filter uses 16 to 32 bits per value and sets four of them, all in one word. At most one in 100 other values is reported. An exact set
-// may use as much memory.
+// The Bloom filter uses 16 to 32 bits per value and sets four of them, all in one word. At most one in 100 other values is reported.
 const (
 	valuesPerWord = 4
 	leastWordBits = 9 // a small set is wrong almost never
 	mostKeys      = 1 << 22
 )
+
+// mostExact returns the widest range of n whole numbers that gets a bit for each. That is faster than hashing as long as the bits stay in the
+// cache, and the time to clear them is in proportion to n.
+func mostExact(n int) uint64 { return uint64(max(1<<17, min(n<<12, 1<<23), n<<6)) }
 
 // NewKeySet returns the set of the values of a without NULL. It is nil if there are too many values, or if their type is not a whole
 // number, date or string.
@@ -81,8 +85,8 @@ func addNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, a arrow.Array, v 
 		}
 	}
 	s.lo, s.width = lo, uint64(hi)-uint64(lo)
-	if s.exact = s.width/64 < uint64(max(n/2, 64)); s.exact {
-		s.words = make([]uint64, s.width/64+1)
+	if s.exact = s.width < mostExact(n); s.exact {
+		s.words = make([]uint64, (s.width+1)/64+1) // with a bit after the range, which is not set
 	} else {
 		s.hashed(n)
 	}
@@ -129,16 +133,103 @@ func (s *KeySet) number(k int64) bool {
 	if s.exact {
 		return s.words[at/64]>>(at%64)&1 != 0
 	}
-	h := numberHash(uint64(k))
+	return s.hasHash(numberHash(uint64(k)))
+}
+
+// text reports whether v is in the set. It can also return true for other values.
+func (s *KeySet) text(v []byte) bool { return s.hasHash(xxh3.Hash(v)) }
+
+func (s *KeySet) hasHash(h uint64) bool {
 	b := bitsOf(h)
 	return s.words[h>>s.shift]&b == b
 }
 
-// text reports whether v is in the set. It can also return true for other values.
-func (s *KeySet) text(v []byte) bool {
-	h := xxh3.Hash(v)
-	b := bitsOf(h)
-	return s.words[h>>s.shift]&b == b
+// Overlaps reports whether the set may have a value between least and most, each an array of one value, or nil if there is no such bound.
+func (s *KeySet) Overlaps(least, most arrow.Array) bool {
+	if s.isText || least == nil || most == nil {
+		return true
+	}
+	lo, _ := literalKey(least, 0)
+	hi, _ := literalKey(most, 0)
+	if lo, hi = max(lo, s.lo), min(hi, s.lo+int64(s.width)); lo > hi || !s.exact {
+		return lo <= hi
+	}
+	from, to := uint64(lo-s.lo), uint64(hi-s.lo)
+	for i := from / 64; i <= to/64; i++ {
+		w := s.words[i]
+		if i == from/64 {
+			w &= math.MaxUint64 << (from % 64)
+		}
+		if i == to/64 {
+			w &= math.MaxUint64 >> (63 - to%64)
+		}
+		if w != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Keep returns the positions of the values of a that are in the set, and of a few others unless the set is exact. a has the type of the set. The
+// result is in the memory of buf if that has room for all positions.
+func (s *KeySet) Keep(a arrow.Array, buf []int32) []int32 {
+	buf = slices.Grow(buf[:0], a.Len())[:a.Len()]
+	switch a := a.(type) {
+	case *array.Int8:
+		buf = positionsAmong(s, a.Int8Values(), buf)
+	case *array.Int16:
+		buf = positionsAmong(s, a.Int16Values(), buf)
+	case *array.Int32:
+		buf = positionsAmong(s, a.Int32Values(), buf)
+	case *array.Date32:
+		buf = positionsAmong(s, a.Date32Values(), buf)
+	case *array.Int64:
+		buf = positionsAmong(s, a.Int64Values(), buf)
+	case *array.String:
+		buf = buf[:0]
+		for i := range a.Len() {
+			if s.hasHash(xxh3.HashString(a.Value(i))) {
+				buf = append(buf, int32(i))
+			}
+		}
+	}
+	if a.NullN() == 0 {
+		return buf
+	}
+	n, valid, offset := 0, a.NullBitmapBytes(), a.Data().Offset()
+	for _, i := range buf {
+		bit := offset + int(i)
+		buf[n] = i
+		n += int(valid[bit>>3] >> (bit & 7) & 1)
+	}
+	return buf[:n]
+}
+
+// positionsAmong returns, in out, the positions in v for which number returns true.
+func positionsAmong[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, v []T, out []int32) []int32 {
+	n := 0
+	if s.exact {
+		words, lo, end := s.words, uint64(s.lo), s.width+1
+		for i, k := range v {
+			out[n] = int32(i)
+			n += bitAt(words, uint64(k)-lo, end)
+		}
+		return out[:n]
+	}
+	for i, k := range v {
+		if s.number(int64(k)) {
+			out[n] = int32(i)
+			n++
+		}
+	}
+	return out[:n]
+}
+
+// bitAt returns bit at of an exact set, whose range ends before end. It has no branch, which would be mispredicted too often.
+func bitAt(words []uint64, at, end uint64) int {
+	over, within := bits.Sub64(at, end, 0)
+	at = end + over&-within
+	return int(words[at/64] >> (at % 64) & 1)
 }
 
 // keepAmong returns the entries of sel, indexes in v, for which number returns true.
@@ -147,12 +238,7 @@ func keepAmong[T int8 | int16 | int32 | int64](s *KeySet, v []T, sel []uint32) [
 	if s.exact {
 		for _, i := range sel {
 			sel[n] = i
-			at := uint64(v[i]) - uint64(s.lo)
-			in := uint64(0)
-			if at <= s.width {
-				in = s.words[at/64] >> (at % 64) & 1
-			}
-			n += int(in)
+			n += bitAt(s.words, uint64(v[i])-uint64(s.lo), s.width+1)
 		}
 		return sel[:n]
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -167,5 +169,33 @@ func BenchmarkKeySet(b *testing.B) {
 				keepAmong(s, v, sel)
 			}
 		})
+	}
+}
+
+// TestKeepAndOverlaps compares with a map, for exact sets and Bloom filters.
+func TestKeepAndOverlaps(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 1))
+	for _, step := range []int{1, 1 << 40} {
+		numbers := func(n int) (texts []string) {
+			for range n {
+				texts = append(texts, strconv.Itoa((r.IntN(400)-200)*step))
+			}
+			return texts
+		}
+		for range 200 {
+			keys, asked := numbers(1+r.IntN(20)), numbers(100)
+			s, values := keySetOf(t, "bigint", keys...), arrayOf(datatype.BigInt, asked...).(*array.Int64)
+			kept := s.Keep(array.NewSlice(values, 3, 100), nil)
+			for i, v := range asked[3:] {
+				if in, got := slices.Contains(keys, v), slices.Contains(kept, int32(i)); in && !got || s.exact && got != in {
+					t.Fatalf("%s in %v: %v", v, keys, got)
+				}
+			}
+			lo, hi := values.Value(0), values.Value(1)
+			want := slices.ContainsFunc(keys, func(k string) bool { v, _ := strconv.ParseInt(k, 10, 64); return lo <= v && v <= hi })
+			if got := s.Overlaps(array.NewSlice(values, 0, 1), array.NewSlice(values, 1, 2)); want && !got || s.exact && got != want {
+				t.Fatalf("%v overlaps %d to %d: %v", keys, lo, hi, got)
+			}
+		}
 	}
 }

@@ -15,7 +15,7 @@ type hybrid struct {
 	width  int    // bits of a number
 	value  uint32 // of the run
 	left   int    // of the run
-	packed []byte // of the groups
+	packed []byte // of the groups, and what follows them
 	bit    int    // where the next packed number begins
 	count  int    // packed numbers left
 }
@@ -49,7 +49,7 @@ func (h *hybrid) next() error {
 			h.count = size * 8 / h.width
 		}
 	}
-	h.packed, h.bit, h.data = h.data[:size], 0, h.data[size:]
+	h.packed, h.bit, h.data = h.data, 0, h.data[size:]
 	return nil
 }
 
@@ -67,17 +67,15 @@ func (h *hybrid) run(n int) (value uint32, ok bool, err error) {
 	return h.value, true, nil
 }
 
-// fill reads numbers into dst.
-func fill[T int16 | uint32](h *hybrid, dst []T) error {
+// fill reads numbers into dst, each plus one: that is the code of a place in a dictionary, since code 0 is NULL.
+func (h *hybrid) fill(dst []uint32) error {
 	for len(dst) > 0 {
 		switch {
 		case h.left > 0:
-			n := min(h.left, len(dst))
-			for i := range dst[:n] {
-				dst[i] = T(h.value)
-			}
-			h.left -= n
-			dst = dst[n:]
+			run := dst[:min(h.left, len(dst))]
+			repeat(run, h.value+1)
+			h.left -= len(run)
+			dst = dst[len(run):]
 		case h.count > 0:
 			n := min(h.count, len(dst))
 			unpack(h.packed, h.bit, h.width, dst[:n])
@@ -93,44 +91,55 @@ func fill[T int16 | uint32](h *hybrid, dst []T) error {
 	return nil
 }
 
-// unpack reads numbers of width bits from bit on.
-func unpack[T int16 | uint32](b []byte, bit, width int, dst []T) {
-	mask, shift := uint64(1)<<width-1, width&63
-	most := (len(b) - 8) * 8 // up to there, eight bytes can be read at once
-	// They begin with up to seven bits of the number before. Behind those are at least eight, four or two whole numbers.
-	switch {
-	case width <= 7:
-		for ; len(dst) >= 8 && bit <= most; dst, bit = dst[8:], bit+8*width {
-			v, d := binary.LittleEndian.Uint64(b[bit>>3:])>>(bit&7), (*[8]T)(dst)
-			w := v >> (4 * shift & 63) // two chains of shifts are faster than one
-			d[0], d[4] = T(v&mask), T(w&mask)
-			v, w = v>>shift, w>>shift
-			d[1], d[5] = T(v&mask), T(w&mask)
-			v, w = v>>shift, w>>shift
-			d[2], d[6] = T(v&mask), T(w&mask)
-			v, w = v>>shift, w>>shift
-			d[3], d[7] = T(v&mask), T(w&mask)
-		}
-	case width <= 14:
-		for ; len(dst) >= 4 && bit <= most; dst, bit = dst[4:], bit+4*width {
-			v, d := binary.LittleEndian.Uint64(b[bit>>3:])>>(bit&7), (*[4]T)(dst)
-			w := v >> (2 * shift & 63)
-			d[0], d[1], d[2], d[3] = T(v&mask), T(v>>shift&mask), T(w&mask), T(w>>shift&mask)
-		}
-	case width <= 28:
-		for ; len(dst) >= 2 && bit <= most; dst, bit = dst[2:], bit+2*width {
-			v, d := binary.LittleEndian.Uint64(b[bit>>3:])>>(bit&7), (*[2]T)(dst)
-			d[0], d[1] = T(v&mask), T(v>>shift&mask)
+func repeat(dst []uint32, v uint32) {
+	n := min(len(dst), 32)
+	for i := range dst[:n] {
+		dst[i] = v
+	}
+	for n < len(dst) {
+		n += copy(dst[n:], dst[:n])
+	}
+}
+
+// fillSome consumes n numbers and reads those at the ascending positions at into dst, as fill does.
+func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
+	for done, k := 0, 0; done < n; {
+		switch {
+		case h.left > 0:
+			take := min(h.left, n-done)
+			for done += take; k < len(at) && int(at[k]) < done; k++ {
+				dst[k] = h.value + 1
+			}
+			h.left -= take
+		case h.count > 0:
+			take := min(h.count, n-done)
+			start, mask := h.bit-done*h.width, uint64(1)<<h.width-1
+			for done += take; k < len(at) && int(at[k]) < done; k++ {
+				dst[k] = uint32(bitsAt(h.packed, start+int(at[k])*h.width)&mask) + 1
+			}
+			h.bit += take * h.width
+			h.count -= take
+		default:
+			if err := h.next(); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
+}
+
+// unpack reads numbers of width bits from bit on, each plus one.
+func unpack(b []byte, bit, width int, dst []uint32) {
+	n := unpackWide(b, bit, width, dst)
+	dst, bit = dst[n:], bit+n*width
+	mask, shift := uint64(1)<<width-1, width&63
+	for ; width <= wordBits/4 && len(dst) >= 4; dst, bit = dst[4:], bit+4*width {
+		v, d := bitsAt(b, bit), (*[4]uint32)(dst)
+		w := v >> (2 * shift & 63) // two chains of shifts are faster than one
+		d[0], d[1], d[2], d[3] = uint32(v&mask)+1, uint32(v>>shift&mask)+1, uint32(w&mask)+1, uint32(w>>shift&mask)+1
+	}
 	for i := range dst {
-		from := b[min(bit>>3, len(b)):]
-		if len(from) < 8 {
-			var end [8]byte
-			copy(end[:], from)
-			from = end[:]
-		}
-		dst[i] = T(binary.LittleEndian.Uint64(from) >> (bit & 7) & mask)
+		dst[i] = uint32(bitsAt(b, bit)&mask) + 1
 		bit += width
 	}
 }

@@ -143,7 +143,11 @@ func newIntegers[T int8 | int16 | int32 | int64](c *schema.Column, natural arrow
 	if !unsigned && (size == 8 && wide || size == 4 && !wide) {
 		return &fixed[T]{width: size, same: true}
 	}
-	return &fixed[T]{width: width(c), read: func(b []byte) (T, bool) {
+	var all func([]T, []byte) bool
+	if !wide && !unsigned {
+		all = fromInt32[T]
+	}
+	return &fixed[T]{width: width(c), all: all, read: func(b []byte) (T, bool) {
 		v := int64(0)
 		switch {
 		case wide:
@@ -155,6 +159,38 @@ func newIntegers[T int8 | int16 | int32 | int64](c *schema.Column, natural arrow
 		}
 		return T(v), int64(T(v)) == v
 	}}
+}
+
+// fromInt32 reads integers of 32 bits, and reports whether all fit.
+func fromInt32[T int8 | int16 | int32 | int64](out []T, b []byte) bool {
+	lost := int32(0)
+	for i, v := range view[int32](b)[:len(out)] {
+		out[i] = T(v)
+		lost |= int32(T(v)) ^ v
+	}
+	return lost == 0
+}
+
+// scaled returns a reader of signed integers of the leaf, which it multiplies by unit; nil if the leaf has none.
+func scaled(c *schema.Column, unit int64) func([]decimal128.Num, []byte) bool {
+	switch physical := c.PhysicalType(); {
+	case isUnsigned(c):
+	case physical == parquet.Types.Int32:
+		return func(out []decimal128.Num, b []byte) bool {
+			for i, v := range view[int32](b)[:len(out)] {
+				out[i] = decimal128.New(int64(v)*unit>>63, uint64(int64(v)*unit))
+			}
+			return true
+		}
+	case physical == parquet.Types.Int64:
+		return func(out []decimal128.Num, b []byte) bool {
+			for i, v := range view[int64](b)[:len(out)] {
+				out[i] = times(v, unit)
+			}
+			return true
+		}
+	}
+	return nil
 }
 
 func isUnsigned(c *schema.Column) bool {
@@ -194,7 +230,7 @@ func newDecimals(c *schema.Column, natural arrow.DataType, t *arrow.Decimal128Ty
 	p, to := int(t.Precision), int(t.Scale)
 	known, isDecimal := natural.(*arrow.Decimal128Type)
 	if isDecimal && scale == to && int(known.Precision) <= p {
-		return &fixed[decimal128.Num]{width: width(c), read: whole}
+		return &fixed[decimal128.Num]{width: width(c), read: whole, all: scaled(c, 1)}
 	}
 	return &fixed[decimal128.Num]{width: width(c), read: func(b []byte) (decimal128.Num, bool) {
 		n, ok := whole(b)
@@ -279,9 +315,9 @@ func newTexts(c *schema.Column, natural, t arrow.DataType) values {
 	}
 	switch t := t.(type) {
 	case *datatype.Varchar:
-		out.show = func(dst, b []byte) []byte { return append(dst, firstRunes(b, t.N)...) }
+		out.runes = t.N
 	case *datatype.Char:
-		out.show = func(dst, b []byte) []byte { return append(dst, trimBlanks(firstRunes(b, t.N))...) }
+		out.runes, out.trim = t.N, true
 	}
 	return out
 }

@@ -2,22 +2,14 @@ package parquet
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io"
 
-	"github.com/andybalholm/brotli"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"github.com/apache/arrow/go/v15/parquet"
 	"github.com/apache/arrow/go/v15/parquet/file"
-	"github.com/klauspost/compress/s2"
-	"github.com/klauspost/compress/zstd"
-	"github.com/pierrec/lz4/v4"
-
-	"github.com/winnowdb/winnow/exec/inflate"
 )
 
 // Kinds of pages.
@@ -44,28 +36,34 @@ type page struct {
 // pages reads the pages of a column. The library has a reader for them too, but it makes another copy of each page, does not support lz4, and
 // trusts the headers of damaged files.
 type pages struct {
-	r      *bufio.Reader
-	src    *pieces
-	mem    memory.Allocator
-	codec  codecKind
-	left   int64 // entries that have not been read
-	most   int64 // bytes that a page may have
-	cur    page
-	packed []byte
-	data   []byte
-	zstd   *zstd.Decoder
-	gunzip *inflate.Reader
+	of    *Reader
+	r     *bufio.Reader
+	src   pieces
+	codec codecKind
+	left  int64 // entries whose headers have not been read
+	most  int64 // bytes that a page may have
+	cur   page
+	ahead bool // cur is a header whose data comes next
+	data  []byte
 }
 
-// next reads the next page; io.EOF is the end. Its data is valid until the next call.
-func (p *pages) next() (*page, error) {
+// indexed reports whether the page has places in the dictionary instead of values.
+func (h *page) indexed() bool {
+	return h.encoding == parquet.Encodings.PlainDict || h.encoding == parquet.Encodings.RLEDict
+}
+
+// peek returns the header of the next page, which read or skip consumes; io.EOF is the end.
+func (p *pages) peek() (*page, error) {
+	h := &p.cur
+	if p.ahead {
+		return h, nil
+	}
 	if p.left <= 0 {
 		return nil, io.EOF
 	}
 	if err := p.header(); err != nil {
 		return nil, err
 	}
-	h := &p.cur
 	if h.size < 0 || h.packed < 0 || h.entries < 0 || int64(h.size) > p.most || int64(h.packed) > p.most || h.defBytes < 0 || h.repBytes < 0 ||
 		int64(h.defBytes)+int64(h.repBytes) > int64(min(h.size, h.packed)) {
 		return nil, errors.New("a page has an invalid header")
@@ -73,37 +71,48 @@ func (p *pages) next() (*page, error) {
 	if h.kind == dataPage || h.kind == dataPageV2 {
 		p.left -= int64(h.entries)
 	}
-	p.packed = grow(p.mem, p.packed[:0], int(h.packed))[:h.packed]
-	if _, err := io.ReadFull(p.r, p.packed); err != nil {
-		return nil, p.cut(err)
-	}
-	if h.checked && crc32.ChecksumIEEE(p.packed) != uint32(h.crc) {
-		return nil, errors.New("the checksum of a page is wrong")
-	}
-	levels := int(h.defBytes + h.repBytes)
-	if p.codec == uncompressed || h.plain {
-		if h.data = p.packed; h.size != h.packed {
-			return nil, errors.New("the length of a page differs from that in its header")
-		}
-		return h, nil
-	}
-	p.data = grow(p.mem, p.data[:0], int(h.size))[:h.size]
-	copy(p.data, p.packed[:levels])
-	if h.data = p.data; int(h.size) == levels { // no value is there
-		return h, nil
-	}
-	if err := p.unpack(p.data[levels:], p.packed[levels:]); err != nil {
-		return nil, err
-	}
+	p.ahead = true
 	return h, nil
 }
 
-// close ends the reading, and gives back the memory.
-func (p *pages) close() error {
-	free(p.mem, p.packed)
-	free(p.mem, p.data)
-	p.packed, p.data = nil, nil
-	return p.src.Close()
+// skip leaves out the data of the page.
+func (p *pages) skip() error {
+	p.ahead = false
+	n, err := p.r.Discard(min(int(p.cur.packed), p.r.Buffered()))
+	if err != nil || n == int(p.cur.packed) {
+		return err
+	}
+	return p.src.skip(int64(p.cur.packed) - int64(n))
+}
+
+// read reads the data of the page, which is valid until the next call.
+func (p *pages) read() error {
+	p.ahead = false
+	h, mem, shared := &p.cur, p.of.opts.Mem, &p.of.decompressor
+	p.data = resize(mem, p.data, int(h.size))
+	h.data = p.data
+	p.of.decoded += int64(h.size)
+	stored, compressed := p.data, p.codec != uncompressed && !h.plain
+	if compressed {
+		shared.packed = resize(mem, shared.packed, int(h.packed))
+		stored = shared.packed
+	} else if h.size != h.packed {
+		return errors.New("the length of a page differs from that in its header")
+	}
+	if _, err := io.ReadFull(p.r, stored); err != nil {
+		return p.cut(err)
+	}
+	if h.checked && crc32.ChecksumIEEE(stored) != uint32(h.crc) {
+		return errors.New("the checksum of a page is wrong")
+	}
+	if !compressed {
+		return nil
+	}
+	levels := copy(p.data, stored[:h.defBytes+h.repBytes])
+	if levels == len(p.data) { // no value is there
+		return nil
+	}
+	return shared.decompress(p.codec, p.data[levels:], stored[levels:])
 }
 
 // cut returns the error of a column that ends early, or of its source.
@@ -293,82 +302,4 @@ func (c *compact) skip(kind byte) {
 	default:
 		c.bad = true
 	}
-}
-
-// codecKind is how pages are compressed, as files number it.
-type codecKind int32
-
-const (
-	uncompressed codecKind = iota
-	snappyPages
-	gzipPages
-	lzoPages
-	brotliPages
-	lz4Hadoop
-	zstdPages
-	lz4Pages
-)
-
-func (c codecKind) known() bool { return c >= uncompressed && c <= lz4Pages && c != lzoPages }
-
-// unpack decompresses src into dst, which has exactly the right length.
-func (p *pages) unpack(dst, src []byte) error {
-	n, err := 0, error(nil)
-	switch p.codec {
-	case snappyPages:
-		if n, err = s2.DecodedLen(src); err == nil && n == len(dst) {
-			_, err = s2.Decode(dst, src)
-		}
-	case gzipPages:
-		if p.gunzip == nil {
-			p.gunzip = inflate.NewReader(bytes.NewReader(src))
-		} else {
-			p.gunzip.Reset(bytes.NewReader(src))
-		}
-		n, err = io.ReadFull(p.gunzip, dst)
-	case brotliPages:
-		n, err = io.ReadFull(brotli.NewReader(bytes.NewReader(src)), dst)
-	case zstdPages:
-		if p.zstd == nil {
-			// One goroutine: the task is the unit of parallelism.
-			if p.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true)); err != nil {
-				return err
-			}
-		}
-		var out []byte
-		out, err = p.zstd.DecodeAll(src, dst[:0:len(dst)])
-		n = len(out)
-	case lz4Pages:
-		n, err = lz4.UncompressBlock(src, dst)
-	case lz4Hadoop:
-		n, err = unpackHadoop(dst, src)
-	}
-	if err == nil && n != len(dst) {
-		err = fmt.Errorf("it gives %d bytes and not %d", n, len(dst))
-	}
-	if err != nil {
-		return fmt.Errorf("a page cannot be decompressed: %w", err)
-	}
-	return nil
-}
-
-// unpackHadoop reads lz4 as Hadoop frames it: before each block its length and how long it was. Some writers leave that out.
-func unpackHadoop(dst, src []byte) (int, error) {
-	n := 0
-	for b := src; len(b) > 0; {
-		if len(b) < 8 {
-			return lz4.UncompressBlock(src, dst)
-		}
-		size, packed := int64(binary.BigEndian.Uint32(b)), int64(binary.BigEndian.Uint32(b[4:]))
-		if packed > int64(len(b)-8) || size > int64(len(dst)-n) {
-			return lz4.UncompressBlock(src, dst)
-		}
-		m, err := lz4.UncompressBlock(b[8:8+packed], dst[n:])
-		if err != nil || int64(m) != size {
-			return lz4.UncompressBlock(src, dst)
-		}
-		n += m
-		b = b[8+packed:]
-	}
-	return n, nil
 }

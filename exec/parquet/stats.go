@@ -69,7 +69,7 @@ func (f *File) bound(n *node, t arrow.DataType, value []byte) arrow.Array {
 	v.use(memory.DefaultAllocator)
 	switch v := v.(type) {
 	case *texts:
-		if v.show != nil || v.width > 0 {
+		if v.show != nil || v.runes > 0 || v.width > 0 {
 			return nil // what it becomes is ordered otherwise
 		}
 		v.ends, v.data = []int32{0, int32(len(value))}, value

@@ -100,22 +100,18 @@ func newTimes(c *schema.Column, t arrow.DataType, cal calendar) values {
 	case schema.TimeUnitMicros:
 		unit = nanosPerMicro
 	}
+	if !cal.julianTimes {
+		return &fixed[decimal128.Num]{width: 8, all: scaled(c, unit)}
+	}
 	return &fixed[decimal128.Num]{width: 8, read: func(b []byte) (decimal128.Num, bool) {
-		n := times(int64(binary.LittleEndian.Uint64(b)), unit)
-		if cal.julianTimes {
-			n = fromJulian(n)
-		}
-		return n, true
+		return fromJulian(times(int64(binary.LittleEndian.Uint64(b)), unit)), true
 	}}
 }
 
 // times returns v × by, where by > 0.
 func times(v, by int64) decimal128.Num {
 	hi, lo := bits.Mul64(uint64(v), uint64(by))
-	if v < 0 {
-		hi -= uint64(by)
-	}
-	return decimal128.New(int64(hi), lo)
+	return decimal128.New(int64(hi)-by&(v>>63), lo)
 }
 
 // inZone returns the wall clock of a point in time.

@@ -3,7 +3,6 @@ package parquet
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -12,26 +11,29 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// values collects the values of a leaf in the engine's form. It has no entries for NULL.
+// values collects the values of a leaf in the engine's form.
 type values interface {
 	// use sets where the memory of values comes from, and release gives back what no array has.
 	use(mem memory.Allocator)
 	release()
+	// limit sets whether more than mostText bytes of text are errLong.
+	limit(on bool)
+	// reset drops the values and the dictionary.
+	reset()
 	// plain adds n values that are encoded as PLAIN at the start of b, and returns the rest of b.
 	plain(b []byte, n int) ([]byte, error)
+	// some is plain, but adds only the values at these ascending positions.
+	some(b []byte, n int, at []int32) ([]byte, error)
 	// dictionary sets the dictionary of the next pages to the n values in b.
 	dictionary(b []byte, n int) error
-	// pick adds the values with these indexes in the dictionary.
-	pick(places []uint32) error
-	// room is the number of values of the dictionary that can be added before the batch is too large.
-	room() int
-	// finish returns an array of n values. They are at the rows that are set in valid; the others are NULL. A nil valid means that there is no
-	// NULL. Then the reader starts again with no values.
+	// pick adds the values with these codes. A code is a place in the dictionary plus one, or 0 for a blank where there is NULL.
+	pick(codes []uint32) error
+	// spread turns the last there values into n, with blanks where the bits of valid, from bit from on, are not set.
+	spread(valid []byte, from, there, n int)
+	// finish returns the n values as an array, with NULL where valid is not set. A nil valid means that there is no NULL. Then the reader
+	// starts again with no values.
 	finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData
 }
-
-// mostText bounds the text of one column in a batch, in bytes.
-const mostText = 32 << 20
 
 // misfit is the error of a value that the table's type cannot hold.
 type misfit struct{ value string }
@@ -39,9 +41,13 @@ type misfit struct{ value string }
 func (m *misfit) Error() string { return m.value }
 
 // allocated is values with memory from an allocator.
-type allocated struct{ mem memory.Allocator }
+type allocated struct {
+	mem     memory.Allocator
+	limited bool
+}
 
 func (a *allocated) use(mem memory.Allocator) { a.mem = mem }
+func (a *allocated) limit(on bool)            { a.limited = on }
 
 // fixed is values of one size.
 type fixed[T any] struct {
@@ -49,8 +55,11 @@ type fixed[T any] struct {
 	width int                      // bytes of a value in PLAIN; 0: its length stands before it
 	same  bool                     // a value has the same bytes here and there
 	read  func(b []byte) (T, bool) // unless same; false: no T holds the value
-	out   []T
-	dict  []T
+	// all, if set, is read for all values of out at once. If it returns false, read finds the value.
+	all  func(out []T, b []byte) bool
+	out  []T
+	dict []T    // by code
+	raw  []byte // memory for some
 }
 
 func (f *fixed[T]) plain(b []byte, n int) (rest []byte, err error) {
@@ -58,8 +67,61 @@ func (f *fixed[T]) plain(b []byte, n int) (rest []byte, err error) {
 	return rest, err
 }
 
+func (f *fixed[T]) some(b []byte, n int, at []int32) (rest []byte, err error) {
+	w := f.width
+	if w == 0 {
+		return eachText(b, n, at, func(stored []byte) (err error) {
+			_, err = f.plain(stored, 1)
+			return err
+		})
+	}
+	if len(b)/w < n {
+		return nil, errCut
+	}
+	f.raw = resize(f.mem, f.raw, len(at)*w)
+	switch w {
+	case 4:
+		gather(view[[4]byte](f.raw), view[[4]byte](b), at)
+	case 8:
+		gather(view[[8]byte](f.raw), view[[8]byte](b), at)
+	default:
+		for k, i := range at {
+			copy(f.raw[k*w:(k+1)*w], b[int(i)*w:])
+		}
+	}
+	_, err = f.plain(f.raw, len(at))
+	return b[n*w:], err
+}
+
+// eachText consumes n values of b, which have their lengths in front, and calls f with the bytes from each of the positions at on.
+func eachText(b []byte, n int, at []int32, f func(stored []byte) error) (rest []byte, err error) {
+	next := 0
+	for _, i := range at {
+		if b, err = skipTexts(b, int(i)-next); err != nil {
+			return nil, err
+		}
+		if err := f(b); err != nil {
+			return nil, err
+		}
+		next = int(i)
+	}
+	return skipTexts(b, n-next)
+}
+
+// gather sets dst to the values of src at these positions.
+func gather[T any](dst, src []T, at []int32) {
+	dst = dst[:len(at)]
+	for k, i := range at {
+		dst[k] = src[i]
+	}
+}
+
 func (f *fixed[T]) dictionary(b []byte, n int) (err error) {
-	f.dict, _, err = f.append(f.dict[:0], b, n)
+	if n > len(b) {
+		return errCut
+	}
+	var blank T
+	f.dict, _, err = f.append(append(resize(f.mem, f.dict, n+1)[:0], blank), b, n)
 	return err
 }
 
@@ -74,6 +136,9 @@ func (f *fixed[T]) append(out []T, b []byte, n int) ([]T, []byte, error) {
 		size := n * f.width
 		copy(bytesOf(out[at:]), b[:size])
 		return out, b[size:], nil
+	}
+	if f.all != nil && f.all(out[at:], b) {
+		return out, b[n*f.width:], nil
 	}
 	for i := at; i < len(out); i++ {
 		raw := b
@@ -105,276 +170,94 @@ func showRaw(b []byte) string {
 	return fmt.Sprintf("0x%x", b)
 }
 
-func (f *fixed[T]) pick(places []uint32) error {
-	f.out = grow(f.mem, f.out, len(places))
+func (f *fixed[T]) pick(codes []uint32) error {
+	if len(f.dict) == 0 { // a column of NULLs needs none
+		if err := f.dictionary(nil, 0); err != nil {
+			return err
+		}
+	}
 	at := len(f.out)
-	f.out = f.out[:at+len(places)]
-	out, dict := f.out[at:], f.dict
-	for i, p := range places {
-		if int(p) >= len(dict) {
-			f.out = f.out[:at]
+	f.out = grow(f.mem, f.out, len(codes))[:at+len(codes)]
+	out, dict := f.out[at:][:len(codes)], f.dict
+	for i, c := range codes {
+		if uint(c) >= uint(len(dict)) {
 			return errPlace
 		}
-		out[i] = dict[p]
+		out[i] = dict[c]
 	}
 	return nil
 }
 
 var errPlace = fmt.Errorf("a value is not in the dictionary")
 
-func (f *fixed[T]) room() int { return math.MaxInt }
+func (f *fixed[T]) spread(valid []byte, from, there, n int) {
+	at := len(f.out) - there
+	f.out = grow(f.mem, f.out, n-there)[:at+n]
+	spread(f.out[at:], there, valid, from)
+}
 
 func (f *fixed[T]) finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData {
 	out := f.out
-	if valid != nil {
-		out = grow[T](f.mem, nil, n)[:n]
-		spread(out, f.out, valid)
-		f.out = f.out[:0]
-	} else {
-		f.out = nil
-	}
+	f.out = nil
 	return newData(t, n, valid, bufferOf(f.mem, out))
 }
+
+func (f *fixed[T]) reset() { f.out, f.dict = f.out[:0], f.dict[:0] }
 
 func (f *fixed[T]) release() {
 	free(f.mem, f.out)
 	free(f.mem, f.dict)
-	f.out, f.dict = nil, nil
+	free(f.mem, f.raw)
+	f.out, f.dict, f.raw = nil, nil, nil
 }
 
-// spread copies values to out, with the zero value where valid is not set.
-func spread[T any](out, values []T, valid []byte) {
-	var zero T
-	n, at := len(out), 0
-	for i := 0; i < n; {
-		run := i / 8
-		for run < n/8 && valid[run] == 0xff {
-			run++
-		}
-		if all := run*8 - i; all > 0 {
-			copy(out[i:i+all], values[at:])
-			i, at = i+all, at+all
-			continue
-		}
-		for end := min(n, i+8); i < end; i++ {
-			out[i] = zero
-			if valid[i>>3]>>(i&7)&1 != 0 {
-				out[i] = values[at]
-				at++
-			}
-		}
-	}
-}
-
-// booleans is bits, as Arrow has them.
+// booleans is bits. They are bytes until they become an array.
 type booleans struct {
 	allocated
-	bits []byte
-	n    int
-	at   int // bits of the page's next byte that have been read
+	out []byte
+	at  int // bits of the page's next byte that have been read
 }
 
 func (b *booleans) plain(data []byte, n int) ([]byte, error) {
+	from := b.at
+	rest, err := b.some(data, n, nil)
+	for i := from; err == nil && i < from+n; i++ {
+		b.out = append(b.out, data[i>>3]>>(i&7)&1)
+	}
+	return rest, err
+}
+
+func (b *booleans) some(data []byte, n int, at []int32) ([]byte, error) {
 	end := b.at + n
 	if len(data)*8 < end {
 		return nil, errCut
 	}
-	for i := b.at; i < end; i++ {
-		b.add(bitutil.BitIsSet(data, i))
+	for _, i := range at {
+		bit := b.at + int(i)
+		b.out = append(b.out, data[bit>>3]>>(bit&7)&1)
 	}
 	b.at = end % 8
 	return data[end/8:], nil
 }
 
-func (b *booleans) add(v bool) {
-	if b.n%8 == 0 {
-		b.bits = append(b.bits, 0)
-	}
-	if v {
-		bitutil.SetBit(b.bits, b.n)
-	}
-	b.n++
-}
-
 func (b *booleans) dictionary([]byte, int) error { return errPlace }
 func (b *booleans) pick([]uint32) error          { return errPlace }
-func (b *booleans) room() int                    { return math.MaxInt }
+func (b *booleans) reset()                       { b.out = b.out[:0] }
 func (b *booleans) release()                     {}
 
+func (b *booleans) spread(valid []byte, from, there, n int) {
+	at := len(b.out) - there
+	b.out = append(b.out, make([]byte, n-there)...)
+	spread(b.out[at:], there, valid, from)
+}
+
 func (b *booleans) finish(t arrow.DataType, valid []byte, n int) arrow.ArrayData {
-	out := b.bits
-	if valid != nil {
-		out = make([]byte, bitutil.BytesForBits(int64(n)))
-		at := 0
-		for i := range n {
-			if bitutil.BitIsSet(valid, i) {
-				if bitutil.BitIsSet(b.bits, at) {
-					bitutil.SetBit(out, i)
-				}
-				at++
-			}
-		}
+	bits := make([]byte, bitutil.BytesForBits(int64(n)))
+	for i, v := range b.out {
+		bits[i>>3] |= v << (i & 7)
 	}
-	b.bits, b.n = nil, 0
-	return newData(t, n, valid, memory.NewBufferBytes(out))
-}
-
-// texts is text or bytes.
-type texts struct {
-	allocated
-	width   int                        // as in fixed
-	show    func(dst, b []byte) []byte // what becomes of a value; nil: it stays
-	ends    []int32
-	data    []byte
-	dict    []byte
-	places  []int32 // where the values of dict begin, and its end
-	longest int     // of dict
-	last    int     // rows and bytes of the batch before, as a guess at those of the next
-	bytes   int
-}
-
-// cutText returns the first value of b, which has its length in front, and the rest.
-func cutText(b []byte) (value, rest []byte, err error) {
-	if len(b) < 4 {
-		return nil, nil, errCut
-	}
-	n := binary.LittleEndian.Uint32(b)
-	if uint64(n) > uint64(len(b)-4) {
-		return nil, nil, errCut
-	}
-	return b[4 : 4+n], b[4+n:], nil
-}
-
-func (t *texts) plain(b []byte, n int) (rest []byte, err error) {
-	t.begin(n)
-	t.ends, t.data, rest, err = t.append(t.ends, t.data, b, n)
-	return rest, err
-}
-
-// begin allocates the memory of a batch of at least n values, unless there is some.
-func (t *texts) begin(n int) {
-	if len(t.ends) == 0 {
-		t.ends = append(grow(t.mem, t.ends, max(n, t.last)+1), 0)
-		t.data = grow(t.mem, t.data, t.bytes+copied)
-	}
-}
-
-// copied is the number of bytes that are copied for each short value. That is faster than to copy the exact length. The next value overwrites the
-// surplus.
-const copied = 32
-
-func (t *texts) append(ends []int32, data, b []byte, n int) ([]int32, []byte, []byte, error) {
-	if len(data)+len(b) > math.MaxInt32 {
-		return ends, data, nil, errLong
-	}
-	at, pos := len(data), 0
-	data = data[:cap(data)]
-	for range n {
-		size := t.width
-		if size == 0 {
-			if len(b)-pos < 4 {
-				return ends, data[:at], nil, errCut
-			}
-			size = int(binary.LittleEndian.Uint32(b[pos:]))
-			pos += 4
-		}
-		if uint(size) > uint(len(b)-pos) {
-			return ends, data[:at], nil, errCut
-		}
-		if at+size+copied > len(data) {
-			data = grow(t.mem, data[:at], size+copied)
-			data = data[:cap(data)]
-		}
-		switch {
-		case t.show != nil:
-			shown := t.show(data[:at], b[pos:pos+size])
-			at, data = len(shown), shown[:cap(shown)]
-		case size <= copied && pos+copied <= len(b):
-			*(*[copied]byte)(data[at:]) = *(*[copied]byte)(b[pos:])
-			at += size
-		default:
-			at += copy(data[at:], b[pos:pos+size])
-		}
-		pos += size
-		ends = append(ends, int32(at))
-	}
-	return ends, data[:at], b[pos:], nil
-}
-
-var errLong = fmt.Errorf("a column has more than 2 GB of text in one batch")
-
-func (t *texts) dictionary(b []byte, n int) (err error) {
-	t.dict = grow(t.mem, t.dict[:0], len(b)+copied)
-	t.places, t.dict, _, err = t.append(append(t.places[:0], 0), t.dict, b, n)
-	t.longest = 0
-	for i := 1; i < len(t.places); i++ {
-		t.longest = max(t.longest, int(t.places[i]-t.places[i-1]))
-	}
-	return err
-}
-
-func (t *texts) room() int {
-	if len(t.data) >= mostText {
-		return 0
-	}
-	return max(1, (mostText-len(t.data))/max(t.longest, 1))
-}
-
-func (t *texts) pick(places []uint32) error {
-	t.begin(len(places))
-	begin := t.places
-	size := 0
-	for _, p := range places {
-		if int(p)+1 >= len(begin) {
-			return errPlace
-		}
-		size += int(begin[p+1] - begin[p])
-	}
-	if len(t.data)+size > math.MaxInt32 {
-		return errLong
-	}
-	t.data, t.ends = grow(t.mem, t.data, size+copied), grow(t.mem, t.ends, len(places))
-	at, data, dict := len(t.data), t.data[:cap(t.data)], t.dict[:cap(t.dict)]
-	for _, p := range places {
-		from, to := int(begin[p]), int(begin[p+1])
-		if to-from <= copied && from+copied <= len(dict) {
-			*(*[copied]byte)(data[at:]) = *(*[copied]byte)(dict[from:])
-		} else {
-			copy(data[at:], dict[from:to])
-		}
-		at += to - from
-		t.ends = append(t.ends, int32(at))
-	}
-	t.data = data[:at]
-	return nil
-}
-
-func (t *texts) finish(typ arrow.DataType, valid []byte, n int) arrow.ArrayData {
-	t.begin(0)
-	ends := t.ends
-	if valid != nil {
-		ends = grow[int32](t.mem, nil, n+1)[:n+1]
-		ends[0] = 0
-		at := 0
-		for i := range n {
-			at += int(valid[i>>3] >> (i & 7) & 1)
-			ends[i+1] = t.ends[at]
-		}
-		t.ends = t.ends[:0]
-	} else {
-		t.ends = nil
-	}
-	t.last, t.bytes = len(ends), len(t.data)+len(t.data)/8
-	data := newData(typ, n, valid, bufferOf(t.mem, ends), bufferOf(t.mem, t.data))
-	t.data = nil
-	return data
-}
-
-func (t *texts) release() {
-	free(t.mem, t.ends)
-	free(t.mem, t.data)
-	free(t.mem, t.dict)
-	t.ends, t.data, t.dict = nil, nil, nil
+	b.reset()
+	return newData(t, n, valid, memory.NewBufferBytes(bits))
 }
 
 // newData makes an array, which takes over the buffers. The buffer before them is valid.
@@ -403,6 +286,19 @@ func grow[T any](mem memory.Allocator, s []T, n int) []T {
 	out = out[:copy(out, s)]
 	free(mem, s)
 	return out
+}
+
+// resize returns n values in the memory of s, or in new memory with room to spare. What s had is lost.
+func resize[T any](mem memory.Allocator, s []T, n int) []T {
+	if cap(s) < n {
+		s = grow(mem, s[:0], n+n/8)
+	}
+	return s[:n]
+}
+
+// view returns the whole values in b, of a type without pointers.
+func view[T any](b []byte) []T {
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(*new(T))))
 }
 
 // free gives back the memory of s, which is from mem.

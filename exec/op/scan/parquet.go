@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -25,22 +25,34 @@ import (
 // format.
 type parquetScan struct {
 	*scan
-	want       []parquet.Column // the needed data columns
-	conditions []colbuf.Predicate
-	open       *parquetRange
-	mem        memory.Allocator // of the columns
+	want         []parquet.Column // the needed data columns
+	groupFilters []groupFilter
+	rowFilters   []*rowFilter
+	written      []expr.Expr // all conditions, in the order of the query
+	open         *parquetRange
+	mem          *vec.PoolAllocator // of the columns; nil: the scan is closed
+	all          []int              // the output columns
+	sequence     []int32            // 0, 1, 2 and so on
+	data         []arrow.Array      // memory for the needed data columns
+	owned        []arrow.Array
 }
 
 // parquetRange is a range of a file that is being read.
 type parquetRange struct {
-	rng   *winnowpb.FileRange
-	rows  *parquet.Reader
-	stats *winnowpb.Stats
-	stop  context.CancelFunc
+	rng    *winnowpb.FileRange
+	file   *parquet.File
+	groups []int // that have not been begun
+	rows   *parquet.Reader
+	batch  int // the rows of its batch
+	stats  *winnowpb.Stats
+	stop   context.CancelFunc
 }
 
+// parquetMemoryKey is the key in Env.Shared of the memory that Parquet scans leave for the next ones.
+type parquetMemoryKey struct{}
+
 func newParquetScan(s *scan) (op.Operator, error) {
-	p := &parquetScan{scan: s, mem: vec.NewPoolAllocator(vec.UninitializedAllocator{})}
+	p := &parquetScan{scan: s}
 	props := map[string]string{}
 	for k, v := range s.spec.Properties {
 		props[strings.ToLower(k)] = v
@@ -60,31 +72,27 @@ func newParquetScan(s *scan) (op.Operator, error) {
 		}
 		p.want = append(p.want, column)
 	}
-	for _, f := range s.filters { // they stay: what they rule out of a row group is not read
-		c, ok, err := s.predicate(f)
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			p.conditions = append(p.conditions, c)
-		}
+	for i := range s.spec.Columns {
+		p.all = append(p.all, i)
 	}
+	p.data = make([]arrow.Array, len(p.want))
+	if err := p.addPredicates(); err != nil {
+		return nil, err
+	}
+	p.addConditions()
 	return p, nil
-}
-
-// PushFilter implements op.FilterTarget: files with other values of a partition column are not opened.
-func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
-	if p.spec.Limit > 0 || p.spec.Columns[column].Source != winnowpb.ScanColumn_PARTITION {
-		return nil
-	}
-	return p.files.addFilter(p.spec.Columns[column], p.schema.Field(column).Type, f)
 }
 
 // Close implements Operator.
 func (p *parquetScan) Close() error {
 	p.files.close()
-	p.done = true
-	return p.closeRange()
+	err := p.closeRange()
+	if p.mem != nil {
+		p.env.Shared.Pool(parquetMemoryKey{}).Put(p.mem)
+	}
+	vec.ReleaseAll(p.owned)
+	p.done, p.mem, p.owned = true, nil, nil
+	return err
 }
 
 // Next implements Operator.
@@ -94,82 +102,124 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, context.Cause(ctx)
 		}
 		if p.open == nil {
-			if more, err := p.nextRange(ctx); err != nil || !more {
-				p.done = true
-				return nil, errors.Join(err, p.ended(err))
-			}
-		}
-		cols, rows, err := p.rows()
-		if err != nil {
-			rng := p.open.rng
-			if cerr := p.closeRange(); errors.Is(err, io.EOF) {
-				err = cerr
-			} else {
-				err = p.bad.damaged(located(rng, err), "the rows before it are kept", p.env.Counters)
-			}
-			if err != nil {
+			more, err := p.nextRange(ctx)
+			if p.done = !more; err != nil {
 				return nil, err
 			}
 			continue
 		}
-		rec, err := p.batch(cols, rows)
-		if err != nil {
-			return nil, err
+		rng := p.open.rng
+		rec, err := p.nextBatch()
+		switch {
+		case errors.Is(err, parquet.ErrTooLong):
+			err = nil
+		case errors.Is(err, io.EOF):
+			err = p.closeRange()
+		case err != nil:
+			err = p.bad.damaged(located(rng, err), "the rows before it are kept", p.env.Counters)
+			if closeErr := p.closeRange(); err == nil {
+				err = closeErr
+			}
+		case rec != nil:
+			rec, err = p.filterAndLimit(rec)
 		}
-		if rec, err = p.filterAndLimit(rec); err != nil || rec != nil {
+		if err != nil || rec != nil {
 			return rec, err
 		}
 	}
 	return nil, io.EOF
 }
 
-// ended returns err, or io.EOF if it is nil.
-func (p *parquetScan) ended(err error) error {
+// nextBatch returns the rows of the reader's next batch that pass the row filters; nil if there is none. io.EOF is the end of the range.
+func (p *parquetScan) nextBatch() (arrow.Record, error) {
+	if err := p.env.Machine.Fault("scan.read"); err != nil {
+		return nil, err
+	}
+	r := p.open
+	if r.batch = r.rows.Next(); r.batch == 0 {
+		return nil, p.nextGroup()
+	}
+	if len(p.all) == 0 {
+		r.stats.RowsRead += int64(r.batch)
+		return array.NewRecord(p.schema, nil, int64(r.batch)), nil
+	}
+	for len(p.sequence) < r.batch {
+		p.sequence = append(p.sequence, int32(len(p.sequence)))
+	}
+	left := r.rows.Left() + int64(r.batch)
+	rec, err := p.filtered()
+	r.stats.RowsRead += left - r.rows.Left()
+	decoded := r.rows.BytesDecoded() - r.stats.BytesDecoded
+	r.stats.BytesDecoded += decoded
+	if limitErr := p.limits.addBytes(int(decoded)); limitErr != nil {
+		if rec != nil {
+			rec.Release()
+		}
+		return nil, limitErr
+	}
+	return rec, err
+}
+
+// filtered returns the rows of the reader's batch that pass the row filters; nil if there is none.
+func (p *parquetScan) filtered() (arrow.Record, error) {
+	rows, err := p.filterRows(p.sequence[:p.open.batch])
+	if len(rows) == 0 {
+		return nil, err
+	}
+	cols, err := p.arrays(p.all, rows)
 	if err != nil {
-		return nil
+		return nil, err
+	}
+	defer vec.ReleaseAll(cols)
+	return array.NewRecord(p.schema, cols, int64(len(rows))), nil
+}
+
+// nextGroup begins the next row group that can have rows of the result. It returns io.EOF if there is none.
+func (p *parquetScan) nextGroup() error {
+	r := p.open
+	for len(r.groups) > 0 {
+		g := r.groups[0]
+		if r.groups = r.groups[1:]; !p.mayHave(r.file, g) {
+			continue
+		}
+		for _, f := range p.rowFilters {
+			f.asked, f.kept, f.passes = f.asked/2, f.kept/2, f.passes[:0]
+		}
+		return r.rows.Begin(g)
 	}
 	return io.EOF
 }
 
-func (p *parquetScan) rows() ([]arrow.Array, int, error) {
-	if err := p.env.Machine.Fault("scan.read"); err != nil {
-		return nil, 0, err
-	}
-	cols, rows, err := p.open.rows.Next()
-	if err != nil {
-		return nil, 0, err
-	}
-	size := int64(0)
-	for _, a := range cols {
-		size += vec.ArraySize(a)
-	}
-	p.open.stats.RowsRead += int64(rows)
-	p.open.stats.BytesDecoded += size
-	if err := p.limits.addBytes(int(size)); err != nil {
-		vec.ReleaseAll(cols)
-		return nil, 0, err
-	}
-	return cols, rows, nil
-}
-
-// batch returns a record with the columns, which it takes over.
-func (p *parquetScan) batch(data []arrow.Array, rows int) (arrow.Record, error) {
-	defer vec.ReleaseAll(data)
-	p.runs = append(p.runs[:0], fileRun{p.open.rng, rows})
-	cols := make([]arrow.Array, 0, len(p.spec.Columns))
-	defer func() { vec.ReleaseAll(cols) }()
-	for i, c := range p.spec.Columns {
-		if from := p.columns.from[i]; from.mapKey >= 0 {
-			cols = append(cols, mapEntry(p.env, data[from.decoded].(*array.Map), c.Path[0]))
-			continue
-		}
-		a, err := p.column(i, c, data, rows)
+// arrays returns these rows of output columns. The caller releases them.
+func (p *parquetScan) arrays(columns []int, rows []int32) ([]arrow.Array, error) {
+	out := make([]arrow.Array, 0, len(columns))
+	for _, i := range columns {
+		a, err := p.array(i, rows)
 		if err != nil {
+			vec.ReleaseAll(out)
 			return nil, err
 		}
-		cols = append(cols, a)
+		out = append(out, a)
 	}
-	return array.NewRecord(p.schema, cols, int64(rows)), nil
+	return out, nil
+}
+
+func (p *parquetScan) array(i int, rows []int32) (arrow.Array, error) {
+	c, from := p.spec.Columns[i], p.columns.from[i]
+	if from.decoded < 0 {
+		p.runs = append(p.runs[:0], fileRun{p.open.rng, len(rows)})
+		return p.column(i, c, nil, len(rows))
+	}
+	a, err := p.open.rows.Values(from.decoded, rows)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Release()
+	if from.mapKey >= 0 {
+		return mapEntry(p.env, a.(*array.Map), c.Path[0]), nil
+	}
+	p.data[from.decoded] = a
+	return p.columns.array(i, p.data, p.schema.Field(i).Type), nil
 }
 
 // mapEntry returns the value of a key in each map, or NULL if the map does not have it.
@@ -191,7 +241,7 @@ func mapEntry(env *op.Env, m *array.Map, key string) arrow.Array {
 	return vec.Take(env.Mem, m.Items(), at)
 }
 
-// nextRange opens the next range whose row groups can have rows of the result. It returns false if there is none.
+// nextRange opens the next range. It returns false if there is none.
 func (p *parquetScan) nextRange(ctx context.Context) (bool, error) {
 	for {
 		rng, err := p.files.next()
@@ -199,7 +249,7 @@ func (p *parquetScan) nextRange(ctx context.Context) (bool, error) {
 			return false, err
 		}
 		err = p.openRange(ctx, rng)
-		if err == nil && p.open != nil {
+		if err == nil {
 			return true, nil
 		}
 		if err = p.bad.damaged(located(rng, err), "it is skipped", p.env.Counters); err != nil {
@@ -241,12 +291,6 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		stop()
 		return err
 	}
-	var groups []int
-	for _, g := range f.Groups(rng.Offset, rng.Offset+rng.Length) {
-		if p.mayHave(f, g) {
-			groups = append(groups, g)
-		}
-	}
 	stats := &winnowpb.Stats{}
 	if rng.Offset == 0 {
 		stats.Files = 1
@@ -255,14 +299,25 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	if _, far := store.(connectors.Expecter); far {
 		piece = max(nearPiece, min(farPiece, farAll/int64(max(1, len(p.want)))))
 	}
-	rows, err := f.NewReader(src, p.want, groups, parquet.Options{Rows: p.full(), Piece: piece, Mem: p.mem})
-	if err != nil || len(groups) == 0 {
+	if p.mem == nil {
+		if p.mem, _ = p.env.Shared.Pool(parquetMemoryKey{}).Get().(*vec.PoolAllocator); p.mem == nil {
+			p.mem = vec.NewPoolAllocator(vec.UninitializedAllocator{})
+		}
+	}
+	batch := p.full()
+	if len(p.all) == 0 {
+		batch = math.MaxInt
+	} else if len(p.written) > 0 {
+		batch = p.batchRows()
+	}
+	rows, err := f.NewReader(src, p.want, parquet.Options{Rows: batch, Piece: piece, Mem: p.mem})
+	if err != nil {
 		stop()
 		p.env.Counters.Add(stats)
 		return err
 	}
 	p.env.CPUSlots.Add()
-	p.open = &parquetRange{rng: rng, rows: rows, stats: stats, stop: stop}
+	p.open = &parquetRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
 	return nil
 }
 
@@ -292,64 +347,4 @@ func (p *parquetScan) closeRange() error {
 	r.stats.BytesRead = r.rows.BytesRead()
 	p.env.Counters.Add(r.stats)
 	return err
-}
-
-// mayHave reports whether a row group can have rows that meet all conditions, by the file's statistics about its values.
-func (p *parquetScan) mayHave(f *parquet.File, group int) bool {
-	for _, c := range p.conditions {
-		at := 0
-		for p.columns.need.Columns[at] != c.Column {
-			at++
-		}
-		if !mayHold(f.Bounds(group, p.want[at]), c) {
-			return false
-		}
-	}
-	return true
-}
-
-// mayHold reports whether the condition can be true for a value within bounds.
-func mayHold(b parquet.Bounds, c colbuf.Predicate) bool {
-	switch c.Op {
-	case colbuf.IsNull:
-		return b.Nulls != 0
-	case colbuf.HasSuffix, colbuf.Contains, colbuf.InKeySet, colbuf.NotEqual, colbuf.IsNotNull:
-		return b.Nulls < b.Rows
-	}
-	if b.Nulls == b.Rows {
-		return false
-	}
-	for i := range c.Values.Len() {
-		if within(b, c.Op, c.Values, i) {
-			return true
-		}
-	}
-	return false
-}
-
-// within reports whether the condition "x how values[i]" can be true for a value x within bounds.
-func within(b parquet.Bounds, how colbuf.PredicateOp, values arrow.Array, i int) bool {
-	if b.Min != nil && !datatype.Equal(b.Min.DataType(), values.DataType()) || b.Max != nil && !datatype.Equal(b.Max.DataType(), values.DataType()) {
-		return true
-	}
-	low, high := -1, 1 // how the least and the largest value compare with it
-	if b.Min != nil {
-		low = vec.Compare(b.Min, 0, values, i)
-	}
-	if b.Max != nil {
-		high = vec.Compare(b.Max, 0, values, i)
-	}
-	switch how {
-	case colbuf.Less:
-		return low < 0
-	case colbuf.LessEqual:
-		return low <= 0
-	case colbuf.Greater:
-		return high > 0
-	case colbuf.GreaterEqual:
-		return high >= 0
-	case colbuf.HasPrefix:
-		return high >= 0
-	}
-	return low <= 0 && high >= 0
 }

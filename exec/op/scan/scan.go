@@ -211,17 +211,21 @@ func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
 
 // full returns how many rows a batch should have.
 func (s *scan) full() int {
-	n := s.env.BatchRows
-	if n <= 0 {
-		n = scanBatchRows
-	}
-	if len(s.spec.Columns) == 0 {
-		n = zeroColumnRows
-	}
 	if len(s.filters) == 0 {
-		return s.limits.batchRows(n)
+		return s.limits.batchRows(s.batchRows())
 	}
-	return n
+	return s.batchRows()
+}
+
+// batchRows is full without regard to the limit.
+func (s *scan) batchRows() int {
+	switch {
+	case len(s.spec.Columns) == 0:
+		return zeroColumnRows
+	case s.env.BatchRows > 0:
+		return s.env.BatchRows
+	}
+	return scanBatchRows
 }
 
 // fill reads rows until the batch is full or the files end.

@@ -1,0 +1,274 @@
+package scan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// rowFilter is a filter that a Parquet scan applies before it decodes the columns that the filter does not read.
+type rowFilter struct {
+	columns []int // of the output, which it reads
+	// test returns the positions of the values that pass. It may use buf, which has room for all.
+	test func(cols []arrow.Array, buf []int32) ([]int32, error)
+	// ready is nil for a condition of the query. Other filters only save work, and are left out while it returns false.
+	ready func() bool
+	calls float64 // how much work test is for a row, in calls of simple functions
+
+	asked, kept float64 // rows; those of earlier row groups count less
+	rank        float64 // filters with a lower one come first
+	rest        int     // batches for which it is left out, since it has rejected too few rows
+	failed      bool    // it is no longer applied
+	rows        []int32 // memory of the rows that it keeps
+
+	// Of a filter on one column with a dictionary:
+	coded   bool    // the last batch was tested by passes
+	passes  []uint8 // by code: 1 if the value passes; empty: the row group's dictionary has not been tested
+	passing int     // how many do
+}
+
+// A filter that only saves work rests for restBatches after a batch in which it has rejected less than one of worthwhile rows.
+const (
+	worthwhile  = 8
+	restBatches = 7
+)
+
+// addConditions turns the scan's conditions into row filters, one for those that read the same columns. Volatile ones stay.
+func (p *parquetScan) addConditions() {
+	p.written, p.filters = p.filters, nil
+	var columns [][]int
+	var conditions [][]expr.Expr
+	for _, e := range expr.Conjuncts(p.written...) {
+		var read []int
+		expr.Walk(e, func(x expr.Expr) bool {
+			if c, ok := x.(*expr.Column); ok {
+				read = append(read, c.Index)
+			}
+			return true
+		})
+		slices.Sort(read)
+		read = slices.Compact(read)
+		switch at := slices.IndexFunc(columns, func(c []int) bool { return slices.Equal(c, read) }); {
+		case len(read) == 0 || expr.IsVolatile(e):
+			p.filters = append(p.filters, e)
+		case at < 0:
+			columns, conditions = append(columns, read), append(conditions, []expr.Expr{e})
+		default:
+			conditions[at] = append(conditions[at], e)
+		}
+	}
+	for i, read := range columns {
+		p.rowFilters = append(p.rowFilters, p.conditionFilter(read, expr.All(conditions[i])))
+	}
+}
+
+// conditionFilter returns the filter of a condition that reads these columns.
+func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFilter {
+	f := &rowFilter{columns: columns}
+	condition = expr.Rewrite(condition, func(x expr.Expr) expr.Expr {
+		switch x := x.(type) {
+		case *expr.Column:
+			moved := *x
+			moved.Index = slices.Index(columns, x.Index)
+			return &moved
+		case *expr.Call:
+			f.calls++
+		}
+		return x
+	})
+	fields := make([]arrow.Field, len(columns))
+	for i, c := range columns {
+		fields[i] = p.schema.Field(c)
+	}
+	schema := arrow.NewSchema(fields, nil)
+	f.test = func(cols []arrow.Array, _ []int32) ([]int32, error) {
+		rec := array.NewRecord(schema, cols, int64(cols[0].Len()))
+		defer rec.Release()
+		return expr.EvalBool(p.env.Funcs, condition, rec)
+	}
+	return f
+}
+
+// PushFilter implements op.FilterTarget. A filter on a partition column skips files, and one on a data column row groups and rows.
+func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
+	t := p.schema.Field(column).Type
+	switch source := p.spec.Columns[column].Source; {
+	case p.spec.Limit > 0:
+	case source == winnowpb.ScanColumn_PARTITION:
+		return p.files.addFilter(p.spec.Columns[column], t, f)
+	case source == winnowpb.ScanColumn_DATA && f.Keys != nil && datatype.Equal(f.Keys.Type, t):
+		p.addGroupFilter(column, func(b parquet.Bounds) bool { return b.Nulls < b.Rows && f.Keys.Overlaps(b.Min, b.Max) })
+		p.rowFilters = append(p.rowFilters, &rowFilter{
+			columns: []int{column}, calls: 1, ready: func() bool { return true },
+			test: func(cols []arrow.Array, buf []int32) ([]int32, error) { return f.Keys.Keep(cols[0], buf), nil },
+		})
+	}
+	return nil
+}
+
+// PushTopKey implements op.TopKeyTarget.
+func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
+	t := p.schema.Field(column).Type
+	if p.spec.Limit > 0 || datatype.IsNested(t) {
+		return
+	}
+	null := datatype.Nulls(p.env.Mem, t, 1)
+	p.owned = append(p.owned, null)
+	p.addGroupFilter(column, func(b parquet.Bounds) bool {
+		best := b.Min
+		if f.Descending() {
+			best = b.Max
+		}
+		return !f.Bounded() || best == nil || len(f.Candidates(best)) > 0 || b.Nulls != 0 && len(f.Candidates(null)) > 0
+	})
+	p.rowFilters = append(p.rowFilters, &rowFilter{
+		columns: []int{column}, calls: 4, ready: f.Bounded,
+		test: func(cols []arrow.Array, _ []int32) ([]int32, error) { return f.Candidates(cols[0]), nil },
+	})
+}
+
+// filterRows returns those of rows, of the reader's batch, that pass the row filters. The filter that rejects a row at the least cost is first.
+func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
+	for _, f := range p.rowFilters {
+		f.rank = p.cost(f) * (f.asked + 2) / (f.asked - f.kept + 1)
+	}
+	slices.SortStableFunc(p.rowFilters, func(a, b *rowFilter) int { return cmp.Compare(a.rank, b.rank) })
+	for _, f := range p.rowFilters {
+		if f.rest > 0 || f.failed || f.ready != nil && !f.ready() {
+			f.rest = max(0, f.rest-1)
+			continue
+		}
+		kept, err := p.apply(f, rows)
+		if err != nil {
+			return nil, err
+		}
+		f.asked, f.kept = f.asked+float64(len(rows)), f.kept+float64(len(kept))
+		if f.ready != nil && len(rows)-len(kept) < len(rows)/worthwhile {
+			f.rest = restBatches
+		}
+		if rows = kept; len(rows) == 0 {
+			break
+		}
+	}
+	return rows, nil
+}
+
+// cost estimates the work of f for a row, in bytes that are decoded.
+func (p *parquetScan) cost(f *rowFilter) float64 {
+	width := 1.0
+	for _, c := range f.columns {
+		if at := p.columns.from[c].decoded; at >= 0 {
+			width += p.open.rows.Width(at)
+		}
+	}
+	if f.coded {
+		return width
+	}
+	return width + f.calls*(2+width/4)
+}
+
+// apply returns those of rows that pass f.
+func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
+	f.rows = vec.Sized(f.rows, len(rows))
+	if kept, ok, err := p.applyToCodes(f, rows); ok || err != nil {
+		return kept, err
+	}
+	cols, err := p.arrays(f.columns, rows)
+	if err != nil {
+		return nil, err
+	}
+	defer vec.ReleaseAll(cols)
+	passed, ok := p.test(f, cols, f.rows)
+	if !ok || len(passed) == len(rows) {
+		return rows, nil
+	}
+	kept := f.rows[:len(passed)]
+	for k, i := range passed {
+		kept[k] = rows[i]
+	}
+	return kept, nil
+}
+
+// test calls f.test and reports whether it succeeded. The error of a condition may be about a value that the conditions before it would have
+// rejected, as in x <> 0 and 1 / x > y. So from then on the rows that remain are tested as the query has it, which finds the errors that count.
+func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int32, bool) {
+	passed, err := f.test(cols, buf)
+	if f.failed = err != nil; f.failed {
+		p.filters = p.written
+	}
+	return passed, !f.failed
+}
+
+// applyToCodes is apply by the dictionary of the filter's column. ok is false if there is none, or if testing it would be more work.
+func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok bool, err error) {
+	f.coded = false
+	if _, whole := p.columns.wholeColumn(f.columns[0]); !whole || len(f.columns) > 1 {
+		return nil, false, nil
+	}
+	reader, column := p.open.rows, p.columns.from[f.columns[0]].decoded
+	coded, err := reader.Codes(column, rows)
+	if coded.Codes == nil {
+		return nil, false, err
+	}
+	if len(f.passes) != coded.Size {
+		if expected := int64(len(rows)) * (1 + reader.Left()/int64(p.open.batch)); expected < int64(coded.Size-1) {
+			return nil, false, nil
+		}
+		if ok, err := p.testDictionary(f, column); !ok {
+			return nil, false, err
+		}
+	}
+	f.coded = true
+	switch f.passing {
+	case 0:
+		return nil, true, reader.SkipCoded(column)
+	case len(f.passes):
+		return rows, true, nil
+	}
+	if kept, ok = keepCodes(f.rows, rows, coded.Codes, f.passes); !ok {
+		return nil, false, diag.Errorf(diag.BadFile, "%s: column %s: a value is not in the dictionary", p.open.rng.Path, p.want[column].Name)
+	}
+	return kept, true, nil
+}
+
+// testDictionary sets which values in the dictionary of a column pass f, and reports whether it could.
+func (p *parquetScan) testDictionary(f *rowFilter, column int) (bool, error) {
+	values, err := p.open.rows.Dictionary(column)
+	if values == nil {
+		return false, err
+	}
+	defer values.Release()
+	f.rows = slices.Grow(f.rows, max(0, values.Len()-len(f.rows)))
+	passed, ok := p.test(f, []arrow.Array{values}, f.rows[:values.Len()])
+	f.passes, f.passing = vec.Sized(f.passes, values.Len()), len(passed)
+	clear(f.passes)
+	for _, code := range passed {
+		f.passes[code] = 1
+	}
+	return ok, nil
+}
+
+// keepCodes returns, in out, the rows whose codes pass. ok is false if a code is unknown. It writes every row and moves on only if it passes: a
+// branch would be mispredicted too often.
+func keepCodes(out, rows []int32, codes []uint32, passes []uint8) (kept []int32, ok bool) {
+	n := 0
+	for _, row := range rows {
+		code := codes[row]
+		if uint(code) >= uint(len(passes)) {
+			return nil, false
+		}
+		out[n] = row
+		n += int(passes[code])
+	}
+	return out[:n], true
+}

@@ -1,0 +1,306 @@
+package parquet
+
+import (
+	"bytes"
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// Coded is rows of a column whose pages have places in a dictionary. A condition can then be tested once for each value of the dictionary.
+type Coded struct {
+	// Codes has the code of each row that was asked for, at its position in the batch. It is an index in the array that Dictionary returns,
+	// unless the file is damaged. nil: the rows have no codes.
+	Codes []uint32
+	Size  int // of the dictionary, which is the same for the whole row group
+}
+
+// Codes returns the codes of column i in these rows. They are valid until Next.
+func (r *Reader) Codes(i int, rows []int32) (Coded, error) {
+	c := r.cols[i]
+	if c == nil || !c.leaves[0].flat {
+		return Coded{}, nil
+	}
+	if err := r.reading(i, func() error { return r.read(c, rows) }); err != nil || !c.coded {
+		return Coded{}, err
+	}
+	return Coded{Codes: c.codes, Size: c.leaves[0].known + 1}, nil
+}
+
+// Dictionary returns the values of all codes of column i, which has codes in this batch. The first one is NULL. The caller releases the array.
+// It is nil if it would be too large.
+func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
+	c := r.cols[i]
+	if t, ok := c.leaves[0].values.(*texts); ok && len(t.dict.data)+copied*c.leaves[0].known > mostText {
+		return nil, nil
+	}
+	r.picked = vec.Sized(r.picked, c.leaves[0].known+1)
+	for k := range r.picked {
+		r.picked[k] = uint32(k)
+	}
+	err = r.reading(i, func() (err error) {
+		out, err = r.decode(c, r.picked, true)
+		return err
+	})
+	return out, err
+}
+
+// SkipCoded makes Next leave out the rows after the batch as far as column i, which has codes in this batch, has them in the same dictionary.
+// Nothing more of the batch can be read.
+func (r *Reader) SkipCoded(i int) error {
+	c := r.cols[i]
+	l := c.leaves[0]
+	return r.reading(i, func() error {
+		c.row, l.left = c.row+int64(l.left), 0
+		for l.pages.left > 0 {
+			p, err := l.pages.peek()
+			if err != nil {
+				return err
+			}
+			if p.kind == dictionaryPage || !p.indexed() {
+				break
+			}
+			if err := l.pages.skip(); err != nil {
+				return err
+			}
+			c.row += int64(p.entries)
+		}
+		r.to = max(r.to, min(c.row, r.groupRows))
+		return nil
+	})
+}
+
+// scratch is memory that the columns of a reader use in turns.
+type scratch struct {
+	picked    []uint32
+	positions []int32
+	valid     bitmap // of the array under way
+}
+
+// among returns the positions in all of the rows some.
+func (s *scratch) among(all, some []int32) []int32 {
+	s.positions = vec.Sized(s.positions, int(all[len(all)-1])+1+len(some))
+	out, position := s.positions[:len(some)], s.positions[len(some):]
+	for i, row := range all {
+		position[row] = int32(i)
+	}
+	gather(out, position, some)
+	return out
+}
+
+// span returns the number of rows from the first of rows to the last.
+func span(rows []int32) int { return int(rows[len(rows)-1]-rows[0]) + 1 }
+
+// codesOf returns the codes of rows of c, one after the other.
+func (s *scratch) codesOf(c *column, rows []int32) []uint32 {
+	if span(rows) == len(rows) {
+		return c.codes[rows[0]:][:len(rows)]
+	}
+	s.picked = vec.Sized(s.picked, len(rows))
+	gather(s.picked, c.codes, rows)
+	return s.picked
+}
+
+// decode returns the values of codes. nulls is whether some may be NULL.
+func (s *scratch) decode(c *column, codes []uint32, nulls bool) (arrow.Array, error) {
+	if err := c.leaves[0].values.pick(codes); err != nil {
+		return nil, err
+	}
+	if s.valid.begin(len(codes)); nulls {
+		s.valid.addCodes(codes)
+	}
+	return s.finish(c, len(codes)), nil
+}
+
+// finish returns the n values that have been collected for c. valid is empty or has a bit for each.
+func (s *scratch) finish(c *column, n int) arrow.Array {
+	var valid []byte
+	if countBits(s.valid.b, 0, s.valid.n) < s.valid.n {
+		valid = bytes.Clone(s.valid.b[:(n+7)/8])
+	}
+	d := c.leaves[0].values.finish(c.bound.typ, valid, n)
+	defer d.Release()
+	return array.MakeFromData(d)
+}
+
+// readFlat reads rows of a column that is not nested: their codes if all have them in one dictionary, else their values.
+func (r *Reader) readFlat(c *column, rows []int32) error {
+	l := c.leaves[0]
+	r.valid.begin(len(rows))
+	coded := 0 // the rows before done whose codes have not become values
+	pick := func(done int) error {
+		if coded == 0 {
+			return nil
+		}
+		codes := r.codesOf(c, rows[done-coded:done])
+		coded = 0
+		r.valid.addCodes(codes)
+		return l.values.pick(codes)
+	}
+	for done := 0; done < len(rows); {
+		if err := c.seek(r.from + int64(rows[done])); err != nil {
+			return err
+		}
+		part := rows[done:]
+		if l.left < span(part) {
+			n, _ := slices.BinarySearch(part, part[0]+int32(l.left))
+			part = part[:n]
+		}
+		var err error
+		if l.indexed {
+			c.codes, c.nulls = grow(r.opts.Mem, c.codes, max(0, int(r.to-r.from)-len(c.codes))), c.nulls || l.valid != nil
+			c.codes = c.codes[:cap(c.codes)]
+			err = r.takeCodes(l, part, c.codes)
+			coded += len(part)
+		} else if err = pick(done); err == nil {
+			err = r.takeValues(l, part)
+		}
+		if err != nil {
+			return err
+		}
+		c.advance(span(part))
+		done += len(part)
+	}
+	if c.coded = coded == len(rows); c.coded {
+		return nil
+	}
+	if err := pick(len(rows)); err != nil {
+		return err
+	}
+	c.values = r.finish(c, len(rows))
+	return nil
+}
+
+// advance notes that n entries of the open page have been consumed.
+func (c *column) advance(n int) {
+	l := c.leaves[0]
+	c.row, l.left, l.at = c.row+int64(n), l.left-n, l.at+n
+}
+
+// seek makes row the next entry of the open page.
+func (c *column) seek(row int64) (err error) {
+	l := c.leaves[0]
+	for c.row+int64(l.left) <= row {
+		c.advance(l.left)
+		p, err := l.nextHeader()
+		switch {
+		case err != nil:
+		case p == nil:
+			err = errCut
+		case c.row+int64(p.entries) <= row:
+			c.row += int64(p.entries)
+			err = l.pages.skip()
+		default:
+			err = l.openPage(p)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	n := int(row - c.row)
+	if there := l.valuesIn(n); l.indexed {
+		err = l.places.fillSome(nil, nil, there)
+	} else {
+		l.data, err = l.values.some(l.data, there, nil)
+	}
+	c.advance(n)
+	return err
+}
+
+// valuesIn returns how many of the next n entries of a flat column have a value.
+func (l *leaf) valuesIn(n int) int {
+	if l.valid == nil {
+		return n
+	}
+	return countBits(l.valid, l.at, n)
+}
+
+// valuePositions returns the positions among the next values of the open page of those rows that are not NULL. The first row is the next entry.
+func (s *scratch) valuePositions(l *leaf, rows []int32) []int32 {
+	s.positions = vec.Sized(s.positions, len(rows))
+	out, first := s.positions, rows[0]
+	if l.valid == nil {
+		for k, row := range rows {
+			out[k] = row - first
+		}
+		return out
+	}
+	n, start, before := 0, first, 0 // w has the bits of the rows from start on, and before counts the values in front of them
+	w := bitsAt(l.valid, l.at) & lowBits(wordBits)
+	for _, row := range rows {
+		for row-start >= wordBits {
+			before, start = before+bits.OnesCount64(w), start+wordBits
+			w = bitsAt(l.valid, l.at+int(start-first)) & lowBits(wordBits)
+		}
+		out[n] = int32(before + bits.OnesCount64(w&lowBits(int(row-start))))
+		n += int(w >> ((row - start) & 63) & 1)
+	}
+	return out[:n]
+}
+
+// sparse is how many times more entries than wanted rows there must be for it to pay to unpack single codes.
+const sparse = 12
+
+// takeCodes sets the codes of rows, which are in the open page and begin with its next entry.
+func (s *scratch) takeCodes(l *leaf, rows []int32, codes []uint32) error {
+	n := span(rows)
+	there := l.valuesIn(n)
+	if len(rows)*sparse > n {
+		all := codes[rows[0]:][:n]
+		err := l.places.fill(all[:there])
+		if there < n {
+			spreadCodes(all, there, l.valid, l.at)
+		}
+		return err
+	}
+	s.picked = vec.Sized(s.picked, len(rows))
+	if err := l.places.fillSome(s.picked, s.valuePositions(l, rows), there); err != nil {
+		return err
+	}
+	k := 0
+	for _, row := range rows {
+		if bit := l.at + int(row-rows[0]); l.valid != nil && l.valid[bit>>3]>>(bit&7)&1 == 0 {
+			codes[row] = 0
+			continue
+		}
+		codes[row] = s.picked[k]
+		k++
+	}
+	return nil
+}
+
+// takeValues adds the values of rows, which are in the open page and begin with its next entry.
+func (s *scratch) takeValues(l *leaf, rows []int32) (err error) {
+	n, from := span(rows), s.valid.n
+	there := l.valuesIn(n)
+	switch {
+	case there == n:
+		s.valid.addRun(^uint64(0), len(rows))
+	case len(rows) == n:
+		s.valid.addFrom(l.valid, l.at, n)
+	default:
+		for some := range slices.Chunk(rows, wordBits) {
+			w := uint64(0)
+			for k, row := range some {
+				bit := l.at + int(row-rows[0])
+				w |= uint64(l.valid[bit>>3]>>(bit&7)&1) << (k & 63)
+			}
+			s.valid.add(w, len(some))
+		}
+	}
+	if len(rows) == n {
+		l.data, err = l.values.plain(l.data, there)
+	} else {
+		at := s.valuePositions(l, rows)
+		l.data, err = l.values.some(l.data, there, at)
+		there = len(at)
+	}
+	if err == nil && there < len(rows) {
+		l.values.spread(s.valid.b, from, there, len(rows))
+	}
+	return err
+}

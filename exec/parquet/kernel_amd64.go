@@ -1,0 +1,43 @@
+//go:build !purego
+
+package parquet
+
+import "golang.org/x/sys/cpu"
+
+func hasVectors() bool { return cpu.X86.HasAVX2 && cpu.X86.HasBMI2 && cpu.X86.HasPOPCNT }
+
+// unpackWide is unpack for as many of the first numbers as vector instructions can read. It returns how many that are.
+func unpackWide(b []byte, bit, width int, dst []uint32) int {
+	const (
+		widest  = 25 // with seven bits in front, such a number is within four bytes
+		touched = 32 // bytes from the start of eight numbers
+	)
+	groups := len(dst) / 8
+	if room := len(b) - bit>>3 - touched; groups*width > room {
+		groups = room / max(width, 1)
+	}
+	if groups <= 0 || width > widest || !hasVectors() {
+		return 0
+	}
+	unpackAVX2(&dst[0], &b[bit>>3], bit&7, width, groups)
+	return groups * 8
+}
+
+// spreadCodes is spread. valid has wordPad bytes after its bits.
+func spreadCodes(v []uint32, there int, valid []byte, from int) {
+	if groups := len(v) / 8; groups > 0 && hasVectors() {
+		head := len(v) % 8
+		_ = valid[(from+len(v))>>3+1]
+		there = spreadAVX2(&v[0], there, len(v), &valid[0], from)
+		v = v[:head]
+	}
+	spread(v, there, valid, from)
+}
+
+//go:noescape
+func unpackAVX2(dst *uint32, src *byte, bit, width, groups int)
+
+// spreadAVX2 fills v from its end, n, eight at a time. It returns the number of values that belong to the fewer than eight before them.
+//
+//go:noescape
+func spreadAVX2(v *uint32, there, n int, valid *byte, from int) (left int)

@@ -1,0 +1,244 @@
+package parquet
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
+
+// mostText bounds the text of one column in a batch of several rows, in bytes.
+const mostText = 2 * mostBatch
+
+var errLong = errors.New("a column has more than 2 GB of text in one batch")
+
+// texts is text or bytes.
+type texts struct {
+	allocated
+	width int                        // as in fixed
+	show  func(dst, b []byte) []byte // what becomes of a value; nil: it stays
+	runes int                        // values are cut to so many characters; 0: they are not
+	trim  bool                       // and lose the blanks at their end
+	textList
+	dict    textList // by code
+	longest int      // of dict
+	rows    int      // values and bytes of the batch before, as a guess at those of the next
+	bytes   int
+}
+
+// textList is texts as Arrow has them.
+type textList struct {
+	ends []int32
+	data []byte
+}
+
+// cutText returns the first value of b, which has its length in front, and the rest.
+func cutText(b []byte) (value, rest []byte, err error) {
+	if rest, err = skipTexts(b, 1); err != nil {
+		return nil, nil, err
+	}
+	return b[4 : len(b)-len(rest)], rest, nil
+}
+
+// skipTexts returns what follows the first n values of b, which have their lengths in front.
+func skipTexts(b []byte, n int) ([]byte, error) {
+	pos, end := uint64(0), uint64(len(b))
+	for ; n > 0 && pos+4 <= end; n-- {
+		pos += 4 + uint64(binary.LittleEndian.Uint32(b[pos:pos+4]))
+	}
+	if n > 0 || pos > end {
+		return nil, errCut
+	}
+	return b[pos:], nil
+}
+
+func (t *texts) plain(b []byte, n int) (rest []byte, err error) {
+	t.begin(n)
+	return t.append(&t.textList, b, n, t.most())
+}
+
+func (t *texts) some(b []byte, n int, at []int32) (rest []byte, err error) {
+	t.begin(len(at))
+	next := 0
+	for len(at) > 0 {
+		run := 1
+		for run < len(at) && at[run] == at[run-1]+1 {
+			run++
+		}
+		if b, err = t.skip(b, int(at[0])-next); err != nil {
+			return nil, err
+		}
+		if b, err = t.append(&t.textList, b, run, t.most()); err != nil {
+			return nil, err
+		}
+		next, at = int(at[0])+run, at[run:]
+	}
+	return t.skip(b, n-next)
+}
+
+func (t *texts) skip(b []byte, n int) ([]byte, error) {
+	if t.width == 0 {
+		return skipTexts(b, n)
+	}
+	if len(b)/t.width < n {
+		return nil, errCut
+	}
+	return b[n*t.width:], nil
+}
+
+// most returns the bytes that the batch may have.
+func (t *texts) most() int {
+	if t.limited {
+		return mostText
+	}
+	return math.MaxInt32
+}
+
+// begin makes room for n more values.
+func (t *texts) begin(n int) {
+	if len(t.ends) > 0 {
+		t.ends = grow(t.mem, t.ends, n)
+		return
+	}
+	t.ends = append(grow(t.mem, t.ends, n+1), 0)
+	if t.rows > 0 {
+		t.data = grow(t.mem, t.data, min(t.bytes*n/t.rows, mostBatch)+copied)
+	}
+}
+
+// copied is the number of bytes that are copied for each short value. That is faster than to copy the exact length. The next value overwrites the
+// surplus.
+const copied = 32
+
+// append adds n values of b to l, which has room for their ends and may grow to most bytes. It returns the rest of b.
+func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
+	at, pos, data := len(l.data), 0, l.data[:cap(l.data)]
+	ends := l.ends[len(l.ends):][:n]
+	for i := range ends {
+		size := t.width
+		if size == 0 {
+			if len(b)-pos < 4 {
+				return nil, errCut
+			}
+			size = int(binary.LittleEndian.Uint32(b[pos : pos+4]))
+			pos += 4
+		}
+		if uint(size) > uint(len(b)-pos) {
+			return nil, errCut
+		}
+		if at+size+2*copied > len(data) { // that is also room for what show makes
+			if at+size > most {
+				return nil, errLong
+			}
+			l.data = grow(t.mem, data[:at], size+2*copied)
+			data = l.data[:cap(l.data)]
+		}
+		switch value := b[pos : pos+size]; {
+		case t.show != nil:
+			at = len(t.show(data[:at], value))
+		case t.runes > 0 && (size > t.runes || t.trim):
+			if value = firstRunes(value, t.runes); t.trim {
+				value = trimBlanks(value)
+			}
+			at += copy(data[at:], value)
+		case size <= copied && pos+copied <= len(b):
+			*(*[copied]byte)(data[at : at+copied]) = [copied]byte(b[pos : pos+copied])
+			at += size
+		default:
+			at += copy(data[at:], value)
+		}
+		pos += size
+		ends[i] = int32(at)
+	}
+	if at > most {
+		return nil, errLong
+	}
+	l.ends, l.data = l.ends[:len(l.ends)+n], data[:at]
+	return b[pos:], nil
+}
+
+func (t *texts) dictionary(b []byte, n int) error {
+	if n > len(b) {
+		return errCut
+	}
+	d := &t.dict
+	d.ends, d.data = append(resize(t.mem, d.ends, n+2)[:0], 0, 0), resize(t.mem, d.data, len(b)+2*copied)[:0]
+	_, err := t.append(d, b, n, math.MaxInt32)
+	d.data, t.longest = grow(t.mem, d.data, copied), 0
+	for i, end := range d.ends[1:] {
+		t.longest = max(t.longest, int(end-d.ends[i]))
+	}
+	return err
+}
+
+func (t *texts) pick(codes []uint32) error {
+	if len(t.dict.ends) == 0 { // a column of NULLs needs none
+		if err := t.dictionary(nil, 0); err != nil {
+			return err
+		}
+	}
+	starts := t.dict.ends
+	size := len(codes) * t.longest
+	if t.longest > copied/2 { // else too little room is wasted to count
+		size = 0
+		for _, c := range codes {
+			if int(c)+1 >= len(starts) {
+				return errPlace
+			}
+			size += int(starts[c+1] - starts[c])
+		}
+	}
+	if len(t.data)+size > t.most() {
+		return errLong
+	}
+	t.rows = 0 // the size is known
+	t.begin(len(codes))
+	t.data = grow(t.mem, t.data, size+copied)
+	at, data, dict := len(t.data), t.data[:cap(t.data)], t.dict.data[:cap(t.dict.data)]
+	ends := t.ends[len(t.ends):][:len(codes)]
+	for i, c := range codes {
+		if int(c)+1 >= len(starts) {
+			return errPlace
+		}
+		from, to := int(starts[c]), int(starts[c+1])
+		if to-from <= copied {
+			*(*[copied]byte)(data[at : at+copied]) = [copied]byte(dict[from : from+copied])
+		} else {
+			copy(data[at:], dict[from:to])
+		}
+		at += to - from
+		ends[i] = int32(at)
+	}
+	t.ends, t.data = t.ends[:len(t.ends)+len(codes)], data[:at]
+	return nil
+}
+
+func (t *texts) spread(valid []byte, from, there, n int) {
+	t.begin(n - there)
+	t.ends = t.ends[:len(t.ends)+n-there]
+	ends := t.ends[len(t.ends)-n-1:]
+	for i := n; i > there; i-- {
+		ends[i] = ends[there]
+		bit := from + i - 1
+		there -= int(valid[bit>>3] >> (bit & 7) & 1)
+	}
+}
+
+func (t *texts) finish(typ arrow.DataType, valid []byte, n int) arrow.ArrayData {
+	t.begin(0)
+	t.rows, t.bytes = n, len(t.data)+len(t.data)/8
+	data := newData(typ, n, valid, bufferOf(t.mem, t.ends), bufferOf(t.mem, t.data))
+	t.textList = textList{}
+	return data
+}
+
+func (t *texts) reset() { t.ends, t.data, t.dict.ends = t.ends[:0], t.data[:0], t.dict.ends[:0] }
+
+func (t *texts) release() {
+	for _, l := range []*textList{&t.textList, &t.dict} {
+		free(t.mem, l.ends)
+		free(t.mem, l.data)
+		*l = textList{}
+	}
+}
