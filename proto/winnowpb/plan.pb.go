@@ -264,6 +264,55 @@ func (Join_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_plan_proto_rawDescGZIP(), []int{28, 0}
 }
 
+type Window_Ranking int32
+
+const (
+	Window_ROW_NUMBER Window_Ranking = 0
+	Window_RANK       Window_Ranking = 1
+	Window_DENSE_RANK Window_Ranking = 2
+)
+
+// Enum value maps for Window_Ranking.
+var (
+	Window_Ranking_name = map[int32]string{
+		0: "ROW_NUMBER",
+		1: "RANK",
+		2: "DENSE_RANK",
+	}
+	Window_Ranking_value = map[string]int32{
+		"ROW_NUMBER": 0,
+		"RANK":       1,
+		"DENSE_RANK": 2,
+	}
+)
+
+func (x Window_Ranking) Enum() *Window_Ranking {
+	p := new(Window_Ranking)
+	*p = x
+	return p
+}
+
+func (x Window_Ranking) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Window_Ranking) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[4].Descriptor()
+}
+
+func (Window_Ranking) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[4]
+}
+
+func (x Window_Ranking) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Window_Ranking.Descriptor instead.
+func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{32, 0}
+}
+
 type Frame_Unit int32
 
 const (
@@ -297,11 +346,11 @@ func (x Frame_Unit) String() string {
 }
 
 func (Frame_Unit) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[4].Descriptor()
+	return file_plan_proto_enumTypes[5].Descriptor()
 }
 
 func (Frame_Unit) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[4]
+	return &file_plan_proto_enumTypes[5]
 }
 
 func (x Frame_Unit) Number() protoreflect.EnumNumber {
@@ -350,11 +399,11 @@ func (x Frame_Exclude) String() string {
 }
 
 func (Frame_Exclude) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[5].Descriptor()
+	return file_plan_proto_enumTypes[6].Descriptor()
 }
 
 func (Frame_Exclude) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[5]
+	return &file_plan_proto_enumTypes[6]
 }
 
 func (x Frame_Exclude) Number() protoreflect.EnumNumber {
@@ -405,11 +454,11 @@ func (x Frame_Bound_Kind) String() string {
 }
 
 func (Frame_Bound_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[6].Descriptor()
+	return file_plan_proto_enumTypes[7].Descriptor()
 }
 
 func (Frame_Bound_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[6]
+	return &file_plan_proto_enumTypes[7]
 }
 
 func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
@@ -3069,8 +3118,9 @@ type Window struct {
 	PartitionBy []*Expr                `protobuf:"bytes,1,rep,name=partition_by,json=partitionBy,proto3" json:"partition_by,omitempty"`
 	OrderBy     []*SortKey             `protobuf:"bytes,2,rep,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	Calls       []*WindowCall          `protobuf:"bytes,3,rep,name=calls,proto3" json:"calls,omitempty"`
-	// Without calls: only this many rows from the start of each partition are needed, and others can be left out.
-	First         int64 `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`
+	// Only the rows of each partition with a number up to this are needed, and others can be left out; 0: all. A node without calls does nothing else.
+	First         int64          `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"`
+	FirstBy       Window_Ranking `protobuf:"varint,5,opt,name=first_by,json=firstBy,proto3,enum=winnow.v1.Window_Ranking" json:"first_by,omitempty"` // how rows are numbered for first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3131,6 +3181,13 @@ func (x *Window) GetFirst() int64 {
 		return x.First
 	}
 	return 0
+}
+
+func (x *Window) GetFirstBy() Window_Ranking {
+	if x != nil {
+		return x.FirstBy
+	}
+	return Window_ROW_NUMBER
 }
 
 type WindowCall struct {
@@ -4627,12 +4684,19 @@ const file_plan_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\"5\n" +
 	"\x05Limit\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x03R\x05count\"\xae\x01\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\"\x99\x02\n" +
 	"\x06Window\x122\n" +
 	"\fpartition_by\x18\x01 \x03(\v2\x0f.winnow.v1.ExprR\vpartitionBy\x12-\n" +
 	"\border_by\x18\x02 \x03(\v2\x12.winnow.v1.SortKeyR\aorderBy\x12+\n" +
 	"\x05calls\x18\x03 \x03(\v2\x15.winnow.v1.WindowCallR\x05calls\x12\x14\n" +
-	"\x05first\x18\x04 \x01(\x03R\x05first\"\xe9\x01\n" +
+	"\x05first\x18\x04 \x01(\x03R\x05first\x124\n" +
+	"\bfirst_by\x18\x05 \x01(\x0e2\x19.winnow.v1.Window.RankingR\afirstBy\"3\n" +
+	"\aRanking\x12\x0e\n" +
+	"\n" +
+	"ROW_NUMBER\x10\x00\x12\b\n" +
+	"\x04RANK\x10\x01\x12\x0e\n" +
+	"\n" +
+	"DENSE_RANK\x10\x02\"\xe9\x01\n" +
 	"\n" +
 	"WindowCall\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
@@ -4780,180 +4844,182 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
 var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(ScanColumn_Source)(0),   // 1: winnow.v1.ScanColumn.Source
 	(Aggregate_Phase)(0),     // 2: winnow.v1.Aggregate.Phase
 	(Join_Kind)(0),           // 3: winnow.v1.Join.Kind
-	(Frame_Unit)(0),          // 4: winnow.v1.Frame.Unit
-	(Frame_Exclude)(0),       // 5: winnow.v1.Frame.Exclude
-	(Frame_Bound_Kind)(0),    // 6: winnow.v1.Frame.Bound.Kind
-	(*Field)(nil),            // 7: winnow.v1.Field
-	(*Expr)(nil),             // 8: winnow.v1.Expr
-	(*Literal)(nil),          // 9: winnow.v1.Literal
-	(*Call)(nil),             // 10: winnow.v1.Call
-	(*Lambda)(nil),           // 11: winnow.v1.Lambda
-	(*Case)(nil),             // 12: winnow.v1.Case
-	(*When)(nil),             // 13: winnow.v1.When
-	(*Session)(nil),          // 14: winnow.v1.Session
-	(*Plan)(nil),             // 15: winnow.v1.Plan
-	(*Stage)(nil),            // 16: winnow.v1.Stage
-	(*Output)(nil),           // 17: winnow.v1.Output
-	(*ScanSource)(nil),       // 18: winnow.v1.ScanSource
-	(*PartitionDir)(nil),     // 19: winnow.v1.PartitionDir
-	(*PartitionValue)(nil),   // 20: winnow.v1.PartitionValue
-	(*Split)(nil),            // 21: winnow.v1.Split
-	(*FileRange)(nil),        // 22: winnow.v1.FileRange
-	(*Task)(nil),             // 23: winnow.v1.Task
-	(*Node)(nil),             // 24: winnow.v1.Node
-	(*Scan)(nil),             // 25: winnow.v1.Scan
-	(*ScanColumn)(nil),       // 26: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),      // 27: winnow.v1.HandlerScan
-	(*Values)(nil),           // 28: winnow.v1.Values
-	(*Row)(nil),              // 29: winnow.v1.Row
-	(*Filter)(nil),           // 30: winnow.v1.Filter
-	(*Project)(nil),          // 31: winnow.v1.Project
-	(*Aggregate)(nil),        // 32: winnow.v1.Aggregate
-	(*AggCall)(nil),          // 33: winnow.v1.AggCall
-	(*GroupingSets)(nil),     // 34: winnow.v1.GroupingSets
-	(*Join)(nil),             // 35: winnow.v1.Join
-	(*SortKey)(nil),          // 36: winnow.v1.SortKey
-	(*Sort)(nil),             // 37: winnow.v1.Sort
-	(*Limit)(nil),            // 38: winnow.v1.Limit
-	(*Window)(nil),           // 39: winnow.v1.Window
-	(*WindowCall)(nil),       // 40: winnow.v1.WindowCall
-	(*Frame)(nil),            // 41: winnow.v1.Frame
-	(*Union)(nil),            // 42: winnow.v1.Union
-	(*SetOp)(nil),            // 43: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil), // 44: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),         // 45: winnow.v1.Generate
-	(*Sample)(nil),           // 46: winnow.v1.Sample
-	(*Transform)(nil),        // 47: winnow.v1.Transform
-	(*Exchange)(nil),         // 48: winnow.v1.Exchange
-	(*Write)(nil),            // 49: winnow.v1.Write
-	(*Run)(nil),              // 50: winnow.v1.Run
-	(*Stats)(nil),            // 51: winnow.v1.Stats
-	(*BadValues)(nil),        // 52: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 53: winnow.v1.NodeStats
-	nil,                      // 54: winnow.v1.Session.SettingsEntry
-	nil,                      // 55: winnow.v1.Task.InputTasksEntry
-	nil,                      // 56: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 57: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 58: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 59: winnow.v1.Frame.Bound
-	nil,                      // 60: winnow.v1.Transform.InFormatEntry
-	nil,                      // 61: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 62: winnow.v1.Write.PropertiesEntry
-	nil,                      // 63: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 64: winnow.v1.Stats.BadTextsEntry
+	(Window_Ranking)(0),      // 4: winnow.v1.Window.Ranking
+	(Frame_Unit)(0),          // 5: winnow.v1.Frame.Unit
+	(Frame_Exclude)(0),       // 6: winnow.v1.Frame.Exclude
+	(Frame_Bound_Kind)(0),    // 7: winnow.v1.Frame.Bound.Kind
+	(*Field)(nil),            // 8: winnow.v1.Field
+	(*Expr)(nil),             // 9: winnow.v1.Expr
+	(*Literal)(nil),          // 10: winnow.v1.Literal
+	(*Call)(nil),             // 11: winnow.v1.Call
+	(*Lambda)(nil),           // 12: winnow.v1.Lambda
+	(*Case)(nil),             // 13: winnow.v1.Case
+	(*When)(nil),             // 14: winnow.v1.When
+	(*Session)(nil),          // 15: winnow.v1.Session
+	(*Plan)(nil),             // 16: winnow.v1.Plan
+	(*Stage)(nil),            // 17: winnow.v1.Stage
+	(*Output)(nil),           // 18: winnow.v1.Output
+	(*ScanSource)(nil),       // 19: winnow.v1.ScanSource
+	(*PartitionDir)(nil),     // 20: winnow.v1.PartitionDir
+	(*PartitionValue)(nil),   // 21: winnow.v1.PartitionValue
+	(*Split)(nil),            // 22: winnow.v1.Split
+	(*FileRange)(nil),        // 23: winnow.v1.FileRange
+	(*Task)(nil),             // 24: winnow.v1.Task
+	(*Node)(nil),             // 25: winnow.v1.Node
+	(*Scan)(nil),             // 26: winnow.v1.Scan
+	(*ScanColumn)(nil),       // 27: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),      // 28: winnow.v1.HandlerScan
+	(*Values)(nil),           // 29: winnow.v1.Values
+	(*Row)(nil),              // 30: winnow.v1.Row
+	(*Filter)(nil),           // 31: winnow.v1.Filter
+	(*Project)(nil),          // 32: winnow.v1.Project
+	(*Aggregate)(nil),        // 33: winnow.v1.Aggregate
+	(*AggCall)(nil),          // 34: winnow.v1.AggCall
+	(*GroupingSets)(nil),     // 35: winnow.v1.GroupingSets
+	(*Join)(nil),             // 36: winnow.v1.Join
+	(*SortKey)(nil),          // 37: winnow.v1.SortKey
+	(*Sort)(nil),             // 38: winnow.v1.Sort
+	(*Limit)(nil),            // 39: winnow.v1.Limit
+	(*Window)(nil),           // 40: winnow.v1.Window
+	(*WindowCall)(nil),       // 41: winnow.v1.WindowCall
+	(*Frame)(nil),            // 42: winnow.v1.Frame
+	(*Union)(nil),            // 43: winnow.v1.Union
+	(*SetOp)(nil),            // 44: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil), // 45: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),         // 46: winnow.v1.Generate
+	(*Sample)(nil),           // 47: winnow.v1.Sample
+	(*Transform)(nil),        // 48: winnow.v1.Transform
+	(*Exchange)(nil),         // 49: winnow.v1.Exchange
+	(*Write)(nil),            // 50: winnow.v1.Write
+	(*Run)(nil),              // 51: winnow.v1.Run
+	(*Stats)(nil),            // 52: winnow.v1.Stats
+	(*BadValues)(nil),        // 53: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 54: winnow.v1.NodeStats
+	nil,                      // 55: winnow.v1.Session.SettingsEntry
+	nil,                      // 56: winnow.v1.Task.InputTasksEntry
+	nil,                      // 57: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 58: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 59: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 60: winnow.v1.Frame.Bound
+	nil,                      // 61: winnow.v1.Transform.InFormatEntry
+	nil,                      // 62: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 63: winnow.v1.Write.PropertiesEntry
+	nil,                      // 64: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 65: winnow.v1.Stats.BadTextsEntry
 }
 var file_plan_proto_depIdxs = []int32{
-	9,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
-	10, // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
-	12, // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
-	8,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
-	11, // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
-	7,  // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
-	8,  // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
-	13, // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
-	8,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
-	8,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
-	8,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	54, // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
-	16, // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
-	14, // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	24, // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
-	7,  // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
-	17, // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
-	18, // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
-	0,  // 18: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
-	8,  // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
-	19, // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
-	20, // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
-	22, // 22: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	20, // 23: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	16, // 24: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	21, // 25: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	14, // 26: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	55, // 27: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
-	24, // 28: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	7,  // 29: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	25, // 30: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	28, // 31: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	30, // 32: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	31, // 33: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	32, // 34: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	35, // 35: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	37, // 36: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	38, // 37: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	39, // 38: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	42, // 39: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	45, // 40: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	47, // 41: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	48, // 42: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	49, // 43: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	34, // 44: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	27, // 45: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	43, // 46: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	44, // 47: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	46, // 48: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	56, // 49: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	7,  // 50: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	7,  // 51: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	26, // 52: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	8,  // 53: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	1,  // 54: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	57, // 55: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	29, // 56: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	8,  // 57: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	8,  // 58: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	8,  // 59: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	2,  // 60: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	8,  // 61: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	33, // 62: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	8,  // 63: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	8,  // 64: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	8,  // 65: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	8,  // 66: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	58, // 67: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	3,  // 68: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	8,  // 69: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	8,  // 70: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	8,  // 71: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	8,  // 72: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	36, // 73: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	8,  // 74: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	36, // 75: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	40, // 76: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	8,  // 77: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	41, // 78: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	8,  // 79: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	4,  // 80: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	59, // 81: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	59, // 82: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	5,  // 83: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	8,  // 84: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	8,  // 85: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	8,  // 86: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	60, // 87: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	61, // 88: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	36, // 89: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	62, // 90: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	7,  // 91: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	63, // 92: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	50, // 93: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	52, // 94: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	53, // 95: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	64, // 96: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	6,  // 97: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	8,  // 98: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	10,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
+	11,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
+	13,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
+	9,   // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
+	12,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
+	8,   // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
+	9,   // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
+	14,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
+	9,   // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
+	9,   // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
+	9,   // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
+	55,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	17,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
+	15,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
+	25,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	8,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
+	18,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
+	19,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
+	0,   // 18: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
+	9,   // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
+	20,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
+	21,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
+	23,  // 22: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	21,  // 23: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	17,  // 24: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	22,  // 25: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	15,  // 26: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	56,  // 27: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
+	25,  // 28: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	8,   // 29: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	26,  // 30: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	29,  // 31: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	31,  // 32: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	32,  // 33: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	33,  // 34: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	36,  // 35: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	38,  // 36: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	39,  // 37: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	40,  // 38: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	43,  // 39: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	46,  // 40: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	48,  // 41: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	49,  // 42: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	50,  // 43: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	35,  // 44: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	28,  // 45: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	44,  // 46: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	45,  // 47: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	47,  // 48: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	57,  // 49: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	8,   // 50: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	8,   // 51: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	27,  // 52: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	9,   // 53: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	1,   // 54: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	58,  // 55: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	30,  // 56: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	9,   // 57: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	9,   // 58: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	9,   // 59: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	2,   // 60: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	9,   // 61: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	34,  // 62: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	9,   // 63: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	9,   // 64: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	9,   // 65: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	9,   // 66: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	59,  // 67: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	3,   // 68: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	9,   // 69: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	9,   // 70: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	9,   // 71: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	9,   // 72: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	37,  // 73: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	9,   // 74: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	37,  // 75: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	41,  // 76: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	4,   // 77: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	9,   // 78: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	42,  // 79: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	9,   // 80: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	5,   // 81: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	60,  // 82: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	60,  // 83: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	6,   // 84: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	9,   // 85: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	9,   // 86: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	9,   // 87: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	61,  // 88: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	62,  // 89: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	37,  // 90: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	63,  // 91: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	8,   // 92: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	64,  // 93: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	51,  // 94: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	53,  // 95: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	54,  // 96: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	65,  // 97: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	7,   // 98: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	9,   // 99: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5001,7 +5067,7 @@ func file_plan_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
-			NumEnums:      7,
+			NumEnums:      8,
 			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
