@@ -43,7 +43,7 @@ func (p *decompressor) decompress(codec codecKind, dst, src []byte) error {
 	switch codec {
 	case snappyPages:
 		if n, err = s2.DecodedLen(src); err == nil && n == len(dst) {
-			_, err = s2.Decode(dst, src)
+			err = unsnap(dst, src)
 		}
 	case gzipPages:
 		if p.gunzip == nil {

@@ -1,0 +1,60 @@
+//go:build !purego
+
+package parquet
+
+import (
+	"encoding/binary"
+
+	"github.com/klauspost/compress/s2"
+)
+
+// unsnap decompresses a block of snappy into dst, which has exactly its length. Columns of numbers are literals and copies of a few bytes in no
+// order that a processor could predict, so the loop for them does not branch on the kind, unlike that of the library.
+func unsnap(dst, src []byte) error {
+	const slack = 96 // bytes that one step of the loop may touch
+	_, s := binary.Uvarint(src)
+	d := 0
+	for s < len(src) {
+		if d < len(dst)-slack && s < len(src)-slack {
+			d, s = unsnapShort(&dst[0], d, len(dst)-slack, &src[0], s, len(src)-slack)
+		}
+		tag := int(src[s])
+		size, extra := tag>>2+1, 1<<(tag&3)/2 // the bytes after the tag: an offset, or the length of a long literal
+		if tag&3 == 0 {
+			extra = max(0, size-60)
+		}
+		if s += 1 + extra; s > len(src) {
+			return s2.ErrCorrupt
+		}
+		number := int(bitsAt(src, 8*(s-extra)) & lowBits(8*extra))
+		switch {
+		case tag&3 == 1:
+			size, number = 4+tag>>2&7, tag>>5<<8|number
+		case tag&3 == 0 && extra > 0:
+			size = number + 1
+		}
+		switch {
+		case size > len(dst)-d:
+			return s2.ErrCorrupt
+		case tag&3 == 0 && size <= len(src)-s:
+			s += copy(dst[d:d+size], src[s:])
+		case tag&3 != 0 && number > 0 && number <= d:
+			for n := 0; n < size; {
+				n += copy(dst[d+n:d+size], dst[d-number:d+n])
+			}
+		default:
+			return s2.ErrCorrupt
+		}
+		d += size
+	}
+	if d != len(dst) {
+		return s2.ErrCorrupt
+	}
+	return nil
+}
+
+// unsnapShort decodes from src[s] to dst[d] until one of them reaches its end, or before a long literal, a copy with an offset of four bytes or
+// an invalid one. It returns the new d and s.
+//
+//go:noescape
+func unsnapShort(dst *byte, d, dEnd int, src *byte, s, sEnd int) (newD, newS int)
