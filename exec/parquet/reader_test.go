@@ -166,3 +166,40 @@ func TestLongDictionaryValues(t *testing.T) {
 		t.Errorf("%d rows are read", read)
 	}
 }
+
+// TestWrittenPages writes columns of several pages whose dictionaries are kept, overflow, or are dropped at once.
+func TestWrittenPages(t *testing.T) {
+	const rows, batch = 60000, 2000
+	r := rand.New(rand.NewPCG(9, 9))
+	var cols []Column
+	var fields []arrow.Field
+	var want []arrow.Array
+	for _, value := range []func(i int) int{func(i int) int { return i / 100 }, func(i int) int { return r.IntN(1 + i) }, func(i int) int { return i }} {
+		texts, numbers := array.NewStringBuilder(memory.DefaultAllocator), array.NewInt32Builder(memory.DefaultAllocator)
+		for i := range rows {
+			valid := []bool{r.IntN(50) > 0 && i/25000 != 1}
+			texts.AppendValues([]string{fmt.Sprintf("%070d", value(i))}, valid)
+			numbers.AppendValues([]int32{int32(value(i))}, valid)
+		}
+		want = append(want, texts.NewArray(), numbers.NewArray())
+	}
+	for i, a := range want {
+		cols, fields = append(cols, Column{Name: fmt.Sprint("c", i), Type: a.DataType()}), append(fields, arrow.Field{Type: a.DataType()})
+	}
+	format, err := NewFormat(cols, nil)
+	check(t, err)
+	var out bytes.Buffer
+	w, err := format.NewWriter(&out)
+	check(t, err)
+	for rec, at := array.NewRecord(arrow.NewSchema(fields, nil), want, rows), int64(0); at < rows; at += batch {
+		check(t, w.Write(rec.NewSlice(at, at+batch)))
+	}
+	check(t, w.Close())
+	f, err := Open("x", memorySource(out.Bytes()), int64(out.Len()))
+	check(t, err)
+	for i, got := range readAll(t, f, out.Bytes(), cols, rows)[0] {
+		if b := f.Bounds(0, cols[i]); !array.Equal(got, want[i]) || b.Nulls != int64(want[i].NullN()) {
+			t.Errorf("column %d differs, or has not %d NULLs", i, b.Nulls)
+		}
+	}
+}

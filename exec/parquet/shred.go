@@ -1,18 +1,17 @@
 package parquet
 
 import (
-	"bytes"
 	"encoding/binary"
-	"fmt"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/parquet"
-	"github.com/apache/arrow/go/v15/parquet/file"
+	"github.com/apache/arrow/go/v15/parquet/schema"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -31,8 +30,8 @@ func everyRow(n int) entries {
 	return e
 }
 
-// write writes the entries of a. Its leaves are the next leaves of the row group.
-func (c *outColumn) write(group file.BufferedRowGroupWriter, a arrow.Array, e entries, leaf *int) error {
+// write writes the entries of a.
+func (c *outColumn) write(a arrow.Array, e entries) error {
 	e, err := c.nulls(a, e)
 	if err != nil {
 		return err
@@ -40,31 +39,30 @@ func (c *outColumn) write(group file.BufferedRowGroupWriter, a arrow.Array, e en
 	switch a := a.(type) {
 	case *array.Map:
 		items := c.items(a, e)
-		if err := c.kids[0].write(group, a.Keys(), items, leaf); err != nil {
+		if err := c.kids[0].write(a.Keys(), items); err != nil {
 			return err
 		}
-		return c.kids[1].write(group, a.Items(), items, leaf)
+		return c.kids[1].write(a.Items(), items)
 	case *array.List:
-		return c.kids[0].write(group, a.ListValues(), c.items(a, e), leaf)
+		return c.kids[0].write(a.ListValues(), c.items(a, e))
 	case *array.Struct:
 		for i, k := range c.kids {
-			if err := k.write(group, a.Field(i), e, leaf); err != nil {
+			if err := k.write(a.Field(i), e); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	w, err := group.Column(*leaf)
-	if err != nil {
+	if err := c.writeValues(a, e); err != nil {
 		return err
 	}
-	*leaf++
-	return c.writeLeaf(w, a, e)
+	return c.out.endBatch(e)
 }
 
 // nulls ends the entries that are NULL in a, and raises the definition level of the others.
 func (c *outColumn) nulls(a arrow.Array, e entries) (entries, error) {
-	out := entries{at: make([]int32, len(e.at)), def: make([]int16, len(e.at)), rep: e.rep}
+	c.buf.at, c.buf.def = vec.Sized(c.buf.at, len(e.at)), vec.Sized(c.buf.def, len(e.at))
+	out := entries{at: c.buf.at, def: c.buf.def, rep: e.rep}
 	none := a.NullN() > 0 || a.DataType().ID() == arrow.NULL
 	for i, at := range e.at {
 		out.at[i], out.def[i] = at, e.def[i]
@@ -105,16 +103,16 @@ func (c *outColumn) items(a array.ListLike, e entries) entries {
 	return out
 }
 
-// buffers is the memory of values on their way to the library.
+// buffers is the memory of entries and values on their way to the encoder.
 type buffers struct {
-	i32   []int32
-	i64   []int64
-	bools []bool
-	f32   []float32
-	f64   []float64
-	i96   []parquet.Int96
-	texts []parquet.ByteArray
-	fixed []parquet.FixedLenByteArray
+	at  []int32
+	def []int16
+	i32 []int32
+	i64 []int64
+	f32 []float32
+	f64 []float64
+	i96 []parquet.Int96
+	raw []byte
 }
 
 // pickAll returns the values that entries have, made by f, in the memory of buf.
@@ -131,60 +129,48 @@ func pickAll[S, T any](buf *[]T, values []S, e entries, f func(S) T) []T {
 
 func same[T any](v T) T { return v }
 
-func (c *outColumn) writeLeaf(w file.ColumnChunkWriter, a arrow.Array, e entries) (err error) {
-	def, rep := e.def, e.rep
-	if c.def == 0 {
-		def = nil
-	}
-	if c.rep == 0 {
-		rep = nil
-	}
-	b := &c.buf
-	switch w := w.(type) {
-	case *file.BooleanColumnChunkWriter:
-		b.bools = b.bools[:0]
+// writeValues adds the values of a leaf to its encoder.
+func (c *outColumn) writeValues(a arrow.Array, e entries) error {
+	b, stored := &c.buf, c.schema.(*schema.PrimitiveNode)
+	switch stored.PhysicalType() {
+	case parquet.Types.Boolean:
+		b.raw = b.raw[:0]
 		for _, at := range e.at {
-			if at >= 0 {
-				b.bools = append(b.bools, a.(*array.Boolean).Value(int(at)))
+			if at < 0 {
+				continue
+			}
+			if b.raw = append(b.raw, 0); a.(*array.Boolean).Value(int(at)) {
+				b.raw[len(b.raw)-1] = 1
 			}
 		}
-		_, err = w.WriteBatch(b.bools, def, rep)
-	case *file.Int32ColumnChunkWriter:
-		_, err = w.WriteBatch(c.int32s(a, e), def, rep)
-	case *file.Int64ColumnChunkWriter:
-		var v []int64
-		if v, err = c.int64s(a, e); err == nil {
-			_, err = w.WriteBatch(v, def, rep)
+		addNumbers(c.out, b.raw)
+	case parquet.Types.Int32:
+		addNumbers(c.out, c.int32s(a, e))
+	case parquet.Types.Int64:
+		v, err := c.int64s(a, e)
+		if err != nil {
+			return err
 		}
-	case *file.Int96ColumnChunkWriter:
-		_, err = w.WriteBatch(pickAll(&b.i96, a.(*array.Decimal128).Values(), e, toInt96), def, rep)
-	case *file.Float32ColumnChunkWriter:
-		_, err = w.WriteBatch(pickAll(&b.f32, a.(*array.Float32).Float32Values(), e, same), def, rep)
-	case *file.Float64ColumnChunkWriter:
-		_, err = w.WriteBatch(pickAll(&b.f64, a.(*array.Float64).Float64Values(), e, same), def, rep)
-	case *file.ByteArrayColumnChunkWriter:
-		b.texts = b.texts[:0]
-		if a.Len() > 0 {
-			ends := arrow.GetOffsets[int32](a.Data(), 1)
-			// The library keeps the least and the largest value for its statistics, while the memory of the batch can be reused.
-			from := ends[0]
-			var data []byte
-			if buf := a.Data().Buffers()[2]; buf != nil {
-				data = bytes.Clone(buf.Bytes()[from:ends[a.Len()]])
-			}
-			for _, at := range e.at {
-				if at >= 0 {
-					b.texts = append(b.texts, data[ends[at]-from:ends[at+1]-from])
-				}
-			}
+		addNumbers(c.out, v)
+	case parquet.Types.Int96:
+		c.out.addFixed(bytesOf(pickAll(&b.i96, a.(*array.Decimal128).Values(), e, toInt96)), parquet.Int96SizeBytes)
+	case parquet.Types.Float:
+		addNumbers(c.out, pickAll(&b.f32, a.(*array.Float32).Float32Values(), e, same))
+	case parquet.Types.Double:
+		addNumbers(c.out, pickAll(&b.f64, a.(*array.Float64).Float64Values(), e, same))
+	case parquet.Types.ByteArray:
+		if a.Len() == a.NullN() {
+			break
 		}
-		_, err = w.WriteBatch(b.texts, def, rep)
-	case *file.FixedLenByteArrayColumnChunkWriter:
-		_, err = w.WriteBatch(c.bigEndians(a.(*array.Decimal128).Values(), e, w.Descr().TypeLength()), def, rep)
+		var data []byte
+		if buf := a.Data().Buffers()[2]; buf != nil {
+			data = buf.Bytes()
+		}
+		c.out.addTexts(arrow.GetOffsets[int32](a.Data(), 1), data, e.at)
 	default:
-		err = fmt.Errorf("no writer of %s", w.Type())
+		c.addBigEndians(a.(*array.Decimal128).Values(), e, stored.TypeLength())
 	}
-	return err
+	return nil
 }
 
 func (c *outColumn) int32s(a arrow.Array, e entries) []int32 {
@@ -219,7 +205,7 @@ func (c *outColumn) int64s(a arrow.Array, e entries) ([]int64, error) {
 		sec, nano := datatype.SplitTimestamp(v)
 		n := sec*(1_000_000_000/int64(unit)) + int64(nano/unit)
 		if nano%unit != 0 || unit == 1 && (v.HighBits() != 0 || n < 0) && (v.HighBits() != -1 || n >= 0) {
-			odd = &v
+			odd = new(v)
 		}
 		return n
 	})
@@ -258,8 +244,9 @@ func toInt96(v decimal128.Num) (out parquet.Int96) {
 	return out
 }
 
-func (c *outColumn) bigEndians(values []decimal128.Num, e entries, size int) []parquet.FixedLenByteArray {
-	all, out := make([]byte, 0, len(e.at)*size), c.buf.fixed[:0] // the library keeps some, as of text
+// addBigEndians adds decimals as numbers of size bytes.
+func (c *outColumn) addBigEndians(values []decimal128.Num, e entries, size int) {
+	all := c.buf.raw[:0]
 	for _, at := range e.at {
 		if at < 0 {
 			continue
@@ -268,8 +255,8 @@ func (c *outColumn) bigEndians(values []decimal128.Num, e entries, size int) []p
 		binary.BigEndian.PutUint64(raw[:], uint64(values[at].HighBits()))
 		binary.BigEndian.PutUint64(raw[8:], values[at].LowBits())
 		all = append(all, raw[16-size:]...)
-		out = append(out, all[len(all)-size:])
+		c.out.bounds.add(all[len(all)-size:], compareSigned)
 	}
-	c.buf.fixed = out
-	return out
+	c.buf.raw = all
+	c.out.addFixed(all, size)
 }

@@ -1,104 +1,35 @@
 package parquet
 
 import (
-	"errors"
-	"fmt"
+	"bufio"
+	"context"
+	"encoding/binary"
 	"io"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/parquet"
-	"github.com/apache/arrow/go/v15/parquet/compress"
-	"github.com/apache/arrow/go/v15/parquet/file"
+	"github.com/apache/arrow/go/v15/parquet/metadata"
 	"github.com/apache/arrow/go/v15/parquet/schema"
 
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Properties of tables, in lower case.
 const (
-	CompressionKey = "parquet.compression"
-	// TimestampKey says how timestamps are written: as microseconds (the default), nanoseconds or INT96.
-	TimestampKey = "parquet.timestamp"
+	groupBytes = 128 << 20 // how large the values of a row group become, before they are compressed
+	mostBound  = 4096      // bytes of a value in the statistics
 )
 
-// groupBytes is how large the values of a row group become, before they are compressed.
-const groupBytes = 128 << 20
-
-// Format is how files of a table are written.
-type Format struct {
-	columns []Column
-	codec   compress.Compression
-	times   string
-}
-
-// NewFormat checks the columns and properties of a table, whose keys are in lower case.
-func NewFormat(columns []Column, props map[string]string) (*Format, error) {
-	f := &Format{columns: columns}
-	for _, name := range []string{props[CompressionKey], props["write.compression"], props["compression"], "snappy"} {
-		if name == "" || strings.HasPrefix(name, "org.apache.") { // a class of settings for text
-			continue
-		}
-		var ok bool
-		if f.codec, ok = codec(name); !ok {
-			return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
-				WithHint("use snappy, gzip, zstd, brotli or none")
-		}
-		break
-	}
-	switch f.times = strings.ToLower(props[TimestampKey]); f.times {
-	case "":
-		f.times = "micros"
-	case "micros", "nanos", "int96":
-	default:
-		return nil, diag.Errorf(diag.Config, "property %q is %q, and may be micros, nanos or int96", TimestampKey, props[TimestampKey])
-	}
-	_, err := f.schema()
-	return f, err
-}
-
-func codec(name string) (compress.Compression, bool) {
-	switch strings.ToLower(name) {
-	case "snappy":
-		return compress.Codecs.Snappy, true
-	case "gzip":
-		return compress.Codecs.Gzip, true
-	case "zstd":
-		return compress.Codecs.Zstd, true
-	case "brotli":
-		return compress.Codecs.Brotli, true
-	case "none", "uncompressed":
-		return compress.Codecs.Uncompressed, true
-	}
-	return 0, false
-}
-
-// Writer writes the rows of one file.
+// Writer writes the rows of one file. The library has a writer too, which costs several times as much; only its footer is used.
 type Writer struct {
-	format *Format
-	sink   *sink
-	out    *file.Writer
-	group  file.BufferedRowGroupWriter // nil: none is open
+	compressor
+	out    *bufio.Writer // it keeps the first error for Flush
+	offset int64
+	meta   *metadata.FileMetaData
+	schema *schema.Schema
 	cols   []*outColumn
+	leaves []*outColumn
+	rows   int64 // of the open row group
 	held   int64
-}
-
-// sink stores the first write error, because the library does not always return it.
-type sink struct {
-	w   io.Writer
-	err error
-}
-
-// Write implements io.Writer.
-func (s *sink) Write(b []byte) (int, error) {
-	if s.err != nil {
-		return 0, s.err
-	}
-	n, err := s.w.Write(b)
-	s.err = err
-	return n, err
 }
 
 // NewWriter returns a writer of a file to w, which the caller closes after the Writer.
@@ -107,64 +38,57 @@ func (f *Format) NewWriter(w io.Writer) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Writer{format: f, sink: &sink{w: w}, cols: cols}
-	props := []parquet.WriterProperty{
-		parquet.WithCompression(f.codec), parquet.WithCreatedBy("winnow"), parquet.WithVersion(parquet.V2_LATEST),
-		parquet.WithDataPageVersion(parquet.DataPageV1),
-	}
+	out := &Writer{compressor: compressor{codec: f.codec}, out: bufio.NewWriter(w), cols: cols}
 	fields := make(schema.FieldList, len(cols))
 	for i, c := range cols {
 		fields[i] = c.schema
+		c.each(func(l *outColumn) { out.leaves = append(out.leaves, l) })
 	}
-	err = out.do(func() error {
-		root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, fields, -1)
-		if err != nil {
-			return err
-		}
-		// Paths are known only below the root.
-		for _, c := range cols {
-			c.each(func(l *outColumn) {
-				if !l.repeats() {
-					props = append(props, parquet.WithDictionaryFor(l.schema.Path(), false))
-				}
-			})
-		}
-		out.out = file.NewParquetWriter(out.sink, root, file.WithWriterProps(parquet.NewWriterProperties(props...)))
-		return out.out.AppendKeyValueMetadata(prolepticKey, "true")
-	})
-	return out, err
+	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, fields, -1)
+	if err != nil {
+		return nil, err
+	}
+	out.schema = schema.NewSchema(root)
+	props := parquet.NewWriterProperties(parquet.WithCreatedBy("winnow"), parquet.WithVersion(parquet.V2_LATEST))
+	footer := metadata.NewFileMetadataBuilder(out.schema, props, nil)
+	if err := footer.AppendKeyValueMetadata(prolepticKey, "true"); err != nil {
+		return nil, err
+	}
+	if out.meta, err = footer.Finish(); err != nil {
+		return nil, err
+	}
+	out.beginGroup()
+	return out, out.write([]byte(Magic))
 }
 
-// do calls f, which uses the library, and turns its panics into errors. It also returns errors that the library ignores.
-func (w *Writer) do(f func() error) (err error) {
-	defer func() {
-		if r := recover(); r != nil {
-			err = fmt.Errorf("write Parquet: %v", r)
+func (w *Writer) write(parts ...[]byte) error {
+	for _, b := range parts {
+		if _, err := w.out.Write(b); err != nil {
+			return err
 		}
-		if w.sink.err != nil {
-			err = w.sink.err
-		}
-	}()
-	return f()
+		w.offset += int64(len(b))
+	}
+	return nil
+}
+
+func (w *Writer) beginGroup() {
+	w.rows, w.held, w.body, w.packed = 0, 0, nil, nil
+	for _, l := range w.leaves {
+		l.out = &encoder{compressor: &w.compressor, maxDef: l.def, maxRep: l.rep, booleans: l.typ.ID() == arrow.BOOL, indexed: l.repeats()}
+		l.buf = buffers{}
+	}
 }
 
 // Write writes the rows of rec, which has the table's columns.
 func (w *Writer) Write(rec arrow.Record) error {
-	err := w.do(func() error {
-		if w.group == nil {
-			w.group = w.out.AppendBufferedRowGroup()
+	rows := everyRow(int(rec.NumRows()))
+	for i, c := range w.cols {
+		if err := c.write(rec.Column(i), rows); err != nil {
+			w.beginGroup() // its columns no longer have the same rows
+			return err
 		}
-		leaf := 0
-		for i, c := range w.cols {
-			if err := c.write(w.group, rec.Column(i), everyRow(int(rec.NumRows())), &leaf); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return err
 	}
+	w.rows += rec.NumRows()
 	if w.held += vec.Size(rec); w.held >= groupBytes {
 		return w.Flush()
 	}
@@ -176,175 +100,77 @@ func (w *Writer) Held() int64 { return w.held }
 
 // Flush ends the open row group.
 func (w *Writer) Flush() error {
-	if w.group == nil {
+	defer w.beginGroup()
+	if w.rows == 0 {
 		return nil
 	}
-	group := w.group
-	w.group, w.held = nil, 0
-	return w.do(group.Close)
+	start := w.offset
+	group := appendNew(&w.meta.RowGroups)
+	for i, l := range w.leaves {
+		e := l.out
+		if err := e.endPage(); err != nil {
+			return err
+		}
+		chunk := appendNew(&group.Columns)
+		m := newLike(chunk.MetaData)
+		chunk.MetaData, chunk.FileOffset = m, w.offset
+		appendAs(&m.Encodings, parquet.Encodings.RLE)
+		appendAs(&m.Encodings, parquet.Encodings.Plain)
+		if len(e.dictionary.values) > 0 {
+			appendAs(&m.Encodings, parquet.Encodings.RLEDict)
+			m.DictionaryPageOffset = new(w.offset)
+			page, err := e.page(dictionaryPage, e.dictionary.plain, len(e.dictionary.values), int(parquet.Encodings.Plain))
+			if err != nil {
+				return err
+			}
+			if err := w.write(page); err != nil {
+				return err
+			}
+		}
+		m.DataPageOffset = w.offset
+		if err := w.write(e.pages...); err != nil {
+			return err
+		}
+		column := w.schema.Column(i)
+		setAs(&m.Type, column.PhysicalType())
+		setAs(&m.Codec, w.codec)
+		m.PathInSchema, m.NumValues = column.ColumnPath(), e.entries
+		m.TotalUncompressedSize, m.TotalCompressedSize = e.size, w.offset-chunk.FileOffset
+		s := newLike(m.Statistics)
+		m.Statistics, s.NullCount = s, new(e.entries-e.values)
+		if b := e.bounds; !b.unordered && max(len(b.least), len(b.most)) <= mostBound {
+			if s.MinValue, s.MaxValue = b.least, b.most; ordered(column.PhysicalType()) {
+				s.Min, s.Max = b.least, b.most // for old readers
+			}
+		}
+		group.TotalByteSize += e.size
+	}
+	group.NumRows, group.FileOffset, group.TotalCompressedSize = w.rows, &start, new(w.offset-start)
+	w.meta.NumRows += w.rows
+	return w.out.Flush()
 }
 
 // Close writes the end of the file.
 func (w *Writer) Close() error {
-	return errors.Join(w.Flush(), w.do(w.out.Close))
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	footer, err := w.meta.Serialize(context.Background())
+	if err != nil {
+		return err
+	}
+	if err := w.write(footer, binary.LittleEndian.AppendUint32(nil, uint32(len(footer))), []byte(Magic)); err != nil {
+		return err
+	}
+	return w.out.Flush()
 }
 
-// outColumn is a column, or a part of one, that is written.
-type outColumn struct {
-	name     string // for messages: with what it is in
-	typ      arrow.DataType
-	schema   schema.Node
-	def, rep int16 // levels of values in it
-	required bool
-	kids     []*outColumn
-	times    string
-	buf      buffers
+// appendNew appends a new value of a type that is internal to the library, and returns it.
+func appendNew[T any](list *[]*T) *T {
+	*list = append(*list, new(T))
+	return (*list)[len(*list)-1]
 }
 
-func (f *Format) schema() ([]*outColumn, error) {
-	out := make([]*outColumn, len(f.columns))
-	for i, c := range f.columns {
-		var err error
-		if out[i], err = f.column(c.Name, c.Name, c.Type, 0, 0, false); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
-}
-
-// column returns how values of t are written below nodes of these levels. name is its own name, path the one for messages.
-func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, required bool) (*outColumn, error) {
-	repetition := parquet.Repetitions.Required
-	if !required {
-		repetition = parquet.Repetitions.Optional
-		def++
-	}
-	c := &outColumn{name: path, typ: t, def: def, rep: rep, required: required, times: f.times}
-	var err error
-	switch t := t.(type) {
-	case *arrow.ListType:
-		item, err := f.column("element", path, t.Elem(), def+1, rep+1, false)
-		if err != nil {
-			return nil, err
-		}
-		c.kids = []*outColumn{item}
-		c.schema, err = schema.ListOfWithName(name, item.schema, repetition, -1)
-		return c, err
-	case *arrow.MapType:
-		key, err := f.column("key", path, t.KeyType(), def+1, rep+1, true)
-		if err != nil {
-			return nil, err
-		}
-		value, err := f.column("value", path, t.ItemType(), def+1, rep+1, false)
-		if err != nil {
-			return nil, err
-		}
-		c.kids = []*outColumn{key, value}
-		c.schema, err = schema.MapOf(name, key.schema, value.schema, repetition, -1)
-		return c, err
-	case *arrow.StructType:
-		if _, union := datatype.UnionMembers(t); union {
-			return nil, unwritten(path, t)
-		}
-		fields := make(schema.FieldList, len(t.Fields()))
-		for i, k := range t.Fields() {
-			lower := strings.ToLower(k.Name)
-			kid, err := f.column(lower, path+"."+lower, k.Type, def, rep, false)
-			if err != nil {
-				return nil, err
-			}
-			c.kids = append(c.kids, kid)
-			fields[i] = kid.schema
-		}
-		c.schema, err = schema.NewGroupNode(name, repetition, fields, -1)
-		return c, err
-	}
-	physical, logical, length := f.leaf(t)
-	if logical == nil {
-		return nil, unwritten(path, t)
-	}
-	c.schema, err = schema.NewPrimitiveNodeLogical(name, repetition, logical, physical, length, -1)
-	return c, err
-}
-
-func unwritten(path string, t arrow.DataType) error {
-	return diag.Errorf(diag.Unsupported, "column %s of type %s is not written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
-}
-
-// leaf returns how Parquet stores a type without parts. The logical type is nil if it cannot.
-func (f *Format) leaf(t arrow.DataType) (parquet.Type, schema.LogicalType, int) {
-	none := schema.NoLogicalType{}
-	switch t := t.(type) {
-	case *datatype.TimestampType, *datatype.TimestampLTZType:
-		if f.times == "int96" {
-			return parquet.Types.Int96, none, -1
-		}
-		unit := schema.TimeUnitMicros
-		if f.times == "nanos" {
-			unit = schema.TimeUnitNanos
-		}
-		_, point := t.(*datatype.TimestampLTZType)
-		return parquet.Types.Int64, schema.NewTimestampLogicalType(point, unit), -1
-	case *datatype.DayTimeType:
-		return 0, nil, 0
-	case *arrow.Decimal128Type:
-		logical := schema.NewDecimalLogicalType(t.Precision, t.Scale)
-		switch {
-		case t.Precision <= 9:
-			return parquet.Types.Int32, logical, -1
-		case t.Precision <= 18:
-			return parquet.Types.Int64, logical, -1
-		}
-		return parquet.Types.FixedLenByteArray, logical, decimalBytes(int(t.Precision))
-	}
-	switch t.ID() {
-	case arrow.BOOL:
-		return parquet.Types.Boolean, none, -1
-	case arrow.INT8:
-		return parquet.Types.Int32, schema.NewIntLogicalType(8, true), -1
-	case arrow.INT16:
-		return parquet.Types.Int32, schema.NewIntLogicalType(16, true), -1
-	case arrow.INT32:
-		return parquet.Types.Int32, none, -1
-	case arrow.INT64:
-		return parquet.Types.Int64, none, -1
-	case arrow.FLOAT32:
-		return parquet.Types.Float, none, -1
-	case arrow.FLOAT64:
-		return parquet.Types.Double, none, -1
-	case arrow.DATE32:
-		return parquet.Types.Int32, schema.DateLogicalType{}, -1
-	case arrow.STRING:
-		return parquet.Types.ByteArray, schema.StringLogicalType{}, -1
-	case arrow.BINARY:
-		return parquet.Types.ByteArray, none, -1
-	}
-	return 0, nil, 0
-}
-
-// decimalBytes returns the number of bytes for p digits and a sign.
-func decimalBytes(p int) int {
-	n := 1
-	for limit := datatype.Pow10(p).BigInt(); limit.BitLen() >= 8*n; n++ {
-	}
-	return n
-}
-
-// each calls f with the leaves.
-func (c *outColumn) each(f func(*outColumn)) {
-	if len(c.kids) == 0 {
-		f(c)
-	}
-	for _, k := range c.kids {
-		k.each(f)
-	}
-}
-
-// repeats reports whether the values of a leaf are so similar that a dictionary could save much space.
-func (c *outColumn) repeats() bool {
-	switch c.typ.ID() {
-	case arrow.STRING, arrow.BINARY, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32:
-		return true
-	}
-	return false
-}
+// setAs sets a number of a type that is internal to the library, and appendAs appends one.
+func setAs[T, V ~int32 | ~int64](to *T, v V)      { *to = T(v) }
+func appendAs[T, V ~int32 | ~int64](to *[]T, v V) { *to = append(*to, T(v)) }

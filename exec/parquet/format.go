@@ -1,0 +1,229 @@
+package parquet
+
+import (
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/parquet"
+	"github.com/apache/arrow/go/v15/parquet/compress"
+	"github.com/apache/arrow/go/v15/parquet/schema"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Properties of tables, in lower case.
+const (
+	CompressionKey = "parquet.compression"
+	// TimestampKey says how timestamps are written: as microseconds (the default), nanoseconds or INT96.
+	TimestampKey = "parquet.timestamp"
+)
+
+// Format is how files of a table are written.
+type Format struct {
+	columns []Column
+	codec   compress.Compression
+	times   string
+}
+
+// NewFormat checks the columns and properties of a table, whose keys are in lower case.
+func NewFormat(columns []Column, props map[string]string) (*Format, error) {
+	f := &Format{columns: columns}
+	for _, name := range []string{props[CompressionKey], props["write.compression"], props["compression"], "snappy"} {
+		if name == "" || strings.HasPrefix(name, "org.apache.") { // a class of settings for text
+			continue
+		}
+		var ok bool
+		if f.codec, ok = codec(name); !ok {
+			return nil, diag.Errorf(diag.Unsupported, "compression %q is not supported for Parquet files", name).
+				WithHint("use snappy, gzip, zstd, brotli or none")
+		}
+		break
+	}
+	switch f.times = strings.ToLower(props[TimestampKey]); f.times {
+	case "":
+		f.times = "micros"
+	case "micros", "nanos", "int96":
+	default:
+		return nil, diag.Errorf(diag.Config, "property %q is %q, and may be micros, nanos or int96", TimestampKey, props[TimestampKey])
+	}
+	_, err := f.schema()
+	return f, err
+}
+
+func codec(name string) (compress.Compression, bool) {
+	switch strings.ToLower(name) {
+	case "snappy":
+		return compress.Codecs.Snappy, true
+	case "gzip":
+		return compress.Codecs.Gzip, true
+	case "zstd":
+		return compress.Codecs.Zstd, true
+	case "brotli":
+		return compress.Codecs.Brotli, true
+	case "none", "uncompressed":
+		return compress.Codecs.Uncompressed, true
+	}
+	return 0, false
+}
+
+// outColumn is a column, or a part of one, that is written.
+type outColumn struct {
+	name     string // for messages: with what it is in
+	typ      arrow.DataType
+	schema   schema.Node
+	def, rep int16 // levels of values in it
+	required bool
+	kids     []*outColumn
+	times    string
+	buf      buffers
+	out      *encoder // of a leaf, in the open row group
+}
+
+func (f *Format) schema() ([]*outColumn, error) {
+	out := make([]*outColumn, len(f.columns))
+	for i, c := range f.columns {
+		var err error
+		if out[i], err = f.column(c.Name, c.Name, c.Type, 0, 0, false); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// column returns how values of t are written below nodes of these levels. name is its own name, path the one for messages.
+func (f *Format) column(name, path string, t arrow.DataType, def, rep int16, required bool) (*outColumn, error) {
+	repetition := parquet.Repetitions.Required
+	if !required {
+		repetition = parquet.Repetitions.Optional
+		def++
+	}
+	c := &outColumn{name: path, typ: t, def: def, rep: rep, required: required, times: f.times}
+	var err error
+	switch t := t.(type) {
+	case *arrow.ListType:
+		item, err := f.column("element", path, t.Elem(), def+1, rep+1, false)
+		if err != nil {
+			return nil, err
+		}
+		c.kids = []*outColumn{item}
+		c.schema, err = schema.ListOfWithName(name, item.schema, repetition, -1)
+		return c, err
+	case *arrow.MapType:
+		key, err := f.column("key", path, t.KeyType(), def+1, rep+1, true)
+		if err != nil {
+			return nil, err
+		}
+		value, err := f.column("value", path, t.ItemType(), def+1, rep+1, false)
+		if err != nil {
+			return nil, err
+		}
+		c.kids = []*outColumn{key, value}
+		c.schema, err = schema.MapOf(name, key.schema, value.schema, repetition, -1)
+		return c, err
+	case *arrow.StructType:
+		if _, union := datatype.UnionMembers(t); union {
+			return nil, unwritten(path, t)
+		}
+		fields := make(schema.FieldList, len(t.Fields()))
+		for i, k := range t.Fields() {
+			lower := strings.ToLower(k.Name)
+			kid, err := f.column(lower, path+"."+lower, k.Type, def, rep, false)
+			if err != nil {
+				return nil, err
+			}
+			c.kids = append(c.kids, kid)
+			fields[i] = kid.schema
+		}
+		c.schema, err = schema.NewGroupNode(name, repetition, fields, -1)
+		return c, err
+	}
+	physical, logical, length := f.leaf(t)
+	if logical == nil {
+		return nil, unwritten(path, t)
+	}
+	c.schema, err = schema.NewPrimitiveNodeLogical(name, repetition, logical, physical, length, -1)
+	return c, err
+}
+
+func unwritten(path string, t arrow.DataType) error {
+	return diag.Errorf(diag.Unsupported, "column %s of type %s is not written to Parquet", path, datatype.Name(t)).WithHint("cast it to string")
+}
+
+// leaf returns how Parquet stores a type without parts. The logical type is nil if it cannot.
+func (f *Format) leaf(t arrow.DataType) (parquet.Type, schema.LogicalType, int) {
+	none := schema.NoLogicalType{}
+	switch t := t.(type) {
+	case *datatype.TimestampType, *datatype.TimestampLTZType:
+		if f.times == "int96" {
+			return parquet.Types.Int96, none, -1
+		}
+		unit := schema.TimeUnitMicros
+		if f.times == "nanos" {
+			unit = schema.TimeUnitNanos
+		}
+		_, point := t.(*datatype.TimestampLTZType)
+		return parquet.Types.Int64, schema.NewTimestampLogicalType(point, unit), -1
+	case *datatype.DayTimeType:
+		return 0, nil, 0
+	case *arrow.Decimal128Type:
+		logical := schema.NewDecimalLogicalType(t.Precision, t.Scale)
+		switch {
+		case t.Precision <= 9:
+			return parquet.Types.Int32, logical, -1
+		case t.Precision <= 18:
+			return parquet.Types.Int64, logical, -1
+		}
+		return parquet.Types.FixedLenByteArray, logical, decimalBytes(int(t.Precision))
+	}
+	switch t.ID() {
+	case arrow.BOOL:
+		return parquet.Types.Boolean, none, -1
+	case arrow.INT8:
+		return parquet.Types.Int32, schema.NewIntLogicalType(8, true), -1
+	case arrow.INT16:
+		return parquet.Types.Int32, schema.NewIntLogicalType(16, true), -1
+	case arrow.INT32:
+		return parquet.Types.Int32, none, -1
+	case arrow.INT64:
+		return parquet.Types.Int64, none, -1
+	case arrow.FLOAT32:
+		return parquet.Types.Float, none, -1
+	case arrow.FLOAT64:
+		return parquet.Types.Double, none, -1
+	case arrow.DATE32:
+		return parquet.Types.Int32, schema.DateLogicalType{}, -1
+	case arrow.STRING:
+		return parquet.Types.ByteArray, schema.StringLogicalType{}, -1
+	case arrow.BINARY:
+		return parquet.Types.ByteArray, none, -1
+	}
+	return 0, nil, 0
+}
+
+// decimalBytes returns the number of bytes for p digits and a sign.
+func decimalBytes(p int) int {
+	n := 1
+	for limit := datatype.Pow10(p).BigInt(); limit.BitLen() >= 8*n; n++ {
+	}
+	return n
+}
+
+// each calls f with the leaves.
+func (c *outColumn) each(f func(*outColumn)) {
+	if len(c.kids) == 0 {
+		f(c)
+	}
+	for _, k := range c.kids {
+		k.each(f)
+	}
+}
+
+// repeats reports whether the values of a leaf are so similar that a dictionary could save much space.
+func (c *outColumn) repeats() bool {
+	switch c.typ.ID() {
+	case arrow.STRING, arrow.BINARY, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32:
+		return true
+	}
+	return false
+}
