@@ -1,56 +1,49 @@
 package hashtable
 
-// arena stores entries one after another in chunks that never move, so it grows without copying. The position of an entry is the number of its
-// chunk and its offset there, in units of 8 bytes.
+import "github.com/winnowdb/winnow/exec/vec"
+
+// arena stores strings one after another in chunks that never move, so it grows without copying. The position of a string is the number of
+// its chunk and its offset there.
 type arena struct {
 	chunks [][]byte
-	last   int   // the chunk for new entries
-	used   int   // bytes used in it
-	bytes  int64 // in all chunks so far
+	next   int    // the number of chunks in use
+	free   []byte // the rest of the last of them
+	place  uint64 // the position of free
+	bytes  int64  // in the chunks in use
 }
 
 const (
-	arenaUnit  = 8
-	placeBits  = 16                     // of a place hold the offset
-	maxChunk   = arenaUnit << placeBits // bytes
-	firstChunk = maxChunk / (1 << 7)    // each later chunk is twice as large
+	firstChunk = 4 << 10
+	doublings  = 7 // so many chunks are twice as large as the one before
 )
 
-// allocate reserves n bytes and returns their position.
-func (a *arena) allocate(n int) (place uint32, entry []byte) {
-	if len(a.chunks) == 0 || a.used+n > len(a.chunks[a.last]) {
-		a.nextChunk(n)
+// add stores s and returns its position.
+func (a *arena) add(s []byte) uint64 {
+	if len(s) > len(a.free) {
+		a.nextChunk(len(s))
 	}
-	at := a.used
-	a.used = (at + n + arenaUnit - 1) &^ (arenaUnit - 1)
-	return uint32(a.last)<<placeBits | uint32(at/arenaUnit), a.chunks[a.last][at : at+n]
+	place := a.place
+	a.free, a.place = a.free[copy(a.free, s):], place+uint64(len(s))
+	return place
 }
 
-// nextChunk moves to the next chunk with room for n bytes, and allocates one if necessary.
+// nextChunk moves to the next chunk, and allocates it unless it has room for n bytes.
 func (a *arena) nextChunk(n int) {
-	if len(a.chunks) > 0 {
-		a.last++
+	if a.next == len(a.chunks) {
+		a.chunks = append(a.chunks, nil)
 	}
-	switch {
-	case a.last == len(a.chunks):
-		size := maxChunk
-		if a.last < 7 {
-			size = firstChunk << a.last
-		}
-		a.chunks = append(a.chunks, make([]byte, max(size, n)))
-	case len(a.chunks[a.last]) < n: // it was made for a smaller entry
-		a.chunks[a.last] = make([]byte, n)
+	if len(a.chunks[a.next]) < n {
+		a.chunks[a.next] = vec.UninitializedAllocator{}.Allocate(max(n, firstChunk<<min(a.next, doublings)))
 	}
-	a.used = 0
-	a.bytes += int64(len(a.chunks[a.last]))
+	a.free, a.place = a.chunks[a.next], uint64(a.next)<<32
+	a.next++
+	a.bytes += int64(len(a.free))
 }
 
-// reset removes all entries and keeps the memory.
-func (a *arena) reset() {
-	a.last, a.used, a.bytes = 0, 0, int64(len(a.chunks[0]))
-}
+// reset removes all strings and keeps the memory.
+func (a *arena) reset() { *a = arena{chunks: a.chunks} }
 
-// at returns the memory from a position on.
-func (a *arena) at(place uint32) []byte {
-	return a.chunks[place>>placeBits][place&(1<<placeBits-1)*arenaUnit:]
+// at returns the long string of a stored pair.
+func (a *arena) at(p pair) []byte {
+	return a.chunks[p.a>>32][uint32(p.a):][:uint32(p.b)]
 }

@@ -1,136 +1,223 @@
 package hashtable
 
 import (
-	"encoding/binary"
-	"math/bits"
+	"math"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Keys has the keys of a batch of rows and their hashes. The hashes are the same on all machines, because nodes exchange rows by them.
+// Keys uses the memory of the columns, so they must not be released before the last Insert or Find.
 type Keys struct {
-	buf    vec.KeyBuffer
-	hashes []uint64
-	texts  []textHash // one for each of buf.Texts
+	rows    int
+	columns []keyColumn
+	hashes  []uint64
+	hashed  bool
 }
 
-// textHash has the texts of one column of packed keys, and their numbers in a table.
-type textHash struct {
-	Keys
-	codes []uint32
+// keyColumn is a column in a form in which equal values have equal bytes. The value of a NULL is zero or the empty string.
+type keyColumn struct {
+	width   int     // bytes of a value, or stringWidth
+	data    []byte  // the values
+	offsets []int32 // of strings in data
+	null    []int8  // 1 for each NULL; empty: there is none
+
+	// Memory for values that cannot be used as they are.
+	ownData    []byte
+	ownOffsets []int32
+	nested     vec.KeyBuffer
 }
 
-// Hash encodes and hashes the keys of the n rows of cols. The hashes are valid until the next call.
+// stringWidth is the width of a column of strings.
+const stringWidth = 0
+
+type integer interface{ int8 | int16 | int32 | int64 }
+
+// pair is a value of 16 bytes.
+type pair struct{ a, b uint64 }
+
+const pairBytes = 16
+
+// as returns the memory of b as values of type T.
+func as[T integer | pair](b []byte) []T {
+	var v T
+	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(v)))
+}
+
+// Set makes the n rows of cols the keys. They are hashed only if a table needs that.
+func (k *Keys) Set(cols []arrow.Array, n int) {
+	k.rows, k.hashed, k.columns = n, false, vec.Sized(k.columns, len(cols))
+	if n == 0 {
+		return
+	}
+	for c, col := range cols {
+		k.columns[c].set(col, n)
+	}
+}
+
+// Hash makes the n rows of cols the keys and returns their hashes.
 func (k *Keys) Hash(cols []arrow.Array, n int) []uint64 {
-	vec.AppendKeys(cols, n, &k.buf)
-	k.hashes = vec.Sized(k.hashes, n)
-	if k.buf.Packed == nil {
-		k.hashBytes()
+	k.Set(cols, n)
+	return k.Hashes()
+}
+
+// Hashes returns the hash of each key. They are valid until other keys are set.
+func (k *Keys) Hashes() []uint64 {
+	if k.hashed {
 		return k.hashes
 	}
-	for i, p := range k.buf.Packed {
-		k.hashes[i] = packedHash(p)
-	}
-	for len(k.texts) < len(k.buf.Texts) {
-		k.texts = append(k.texts, textHash{})
-	}
-	for c := range k.buf.Texts {
-		t, column := &k.texts[c], &k.buf.Texts[c]
-		t.buf = column.KeyBuffer
-		t.hashes = vec.Sized(t.hashes, column.Len())
-		t.codes = vec.Sized(t.codes, column.Len())
-		if column.Len() == 0 {
-			continue
-		}
-		t.hashBytes()
-		for i, o := range column.Of {
-			if o >= 0 {
-				k.hashes[i] = combineHash(k.hashes[i], t.hashes[o])
-			}
-		}
+	k.hashes, k.hashed = vec.Zeroed(k.hashes, k.rows), true
+	for c := 0; c < len(k.columns) && k.rows > 0; c++ {
+		k.columns[c].hash(k.hashes)
 	}
 	return k.hashes
 }
 
-// hashBytes hashes keys that are not packed.
-func (k *Keys) hashBytes() {
-	for i := range k.hashes {
-		k.hashes[i] = bytesHash(k.buf.Key(i))
+// hash continues the hash of each row with its value.
+func (c *keyColumn) hash(hashes []uint64) {
+	switch c.width {
+	case stringWidth:
+		hashStrings(hashes, c.offsets, c.data)
+	case 1:
+		hashNumbers(hashes, as[int8](c.data))
+	case 2:
+		hashNumbers(hashes, as[int16](c.data))
+	case 4:
+		hashNumbers(hashes, as[int32](c.data))
+	case 8:
+		hashNumbers(hashes, as[int64](c.data))
+	default:
+		hashPairs(hashes, as[pair](c.data))
 	}
-	if k.buf.NullTexts() {
-		for i := range k.hashes {
-			if k.buf.NullText(i) {
-				k.hashes[i] = nullHash
-			}
+	for i, is := range c.null {
+		hashes[i] ^= nullHash & uint64(-int64(is))
+	}
+}
+
+func (c *keyColumn) set(col arrow.Array, n int) {
+	d := col.Data()
+	if c.null = vec.NullFlags(col, c.null); len(c.null) > n {
+		c.null = c.null[:n]
+	}
+	switch a := col.(type) {
+	case *array.String, *array.Binary:
+		c.setStrings(d, n)
+		return
+	case array.ListLike, *array.Struct:
+		c.setNested(col, n)
+		return
+	case *array.Null:
+		clear(c.own(1, n))
+	case *array.Boolean:
+		for i := range c.own(1, n) {
+			c.data[i] = byte(one(a.Value(i)))
+		}
+	case *array.Float32:
+		for i, keys := 0, as[int32](c.own(4, n)); i < n; i++ {
+			keys[i] = int32(vec.FloatKey32(a.Value(i)))
+		}
+	case *array.Float64:
+		for i, keys := 0, as[int64](c.own(8, n)); i < n; i++ {
+			keys[i] = int64(vec.FloatKey64(a.Value(i)))
+		}
+	default:
+		c.width = d.DataType().(arrow.FixedWidthDataType).Bytes()
+		if d.NullN() == d.Len() { // an array of NULLs may lack values
+			clear(c.own(c.width, n))
+			return
+		}
+		c.data = d.Buffers()[1].Bytes()[d.Offset()*c.width:][:n*c.width]
+	}
+	if len(c.null) > 0 {
+		c.zeroNulls(n)
+	}
+}
+
+// own makes memory of c the n values, and returns it.
+func (c *keyColumn) own(width, n int) []byte {
+	c.ownData = vec.Sized(c.ownData, (n*width+pairBytes)&^(pairBytes-1)) // the allocator aligns such sizes
+	c.width, c.data = width, c.ownData[:n*width]
+	return c.data
+}
+
+// zeroNulls replaces the values by a copy with zero for each NULL.
+func (c *keyColumn) zeroNulls(n int) {
+	from := c.data
+	switch to := c.own(c.width, n); c.width {
+	case 1:
+		zeroNulls(as[int8](to), as[int8](from), c.null)
+	case 2:
+		zeroNulls(as[int16](to), as[int16](from), c.null)
+	case 4:
+		zeroNulls(as[int32](to), as[int32](from), c.null)
+	case 8:
+		zeroNulls(as[int64](to), as[int64](from), c.null)
+	default:
+		out := as[pair](to)
+		for i, v := range as[pair](from) {
+			keep := uint64(int64(c.null[i]) - 1)
+			out[i] = pair{v.a & keep, v.b & keep}
 		}
 	}
 }
 
-// nullHash is the hash of a text key that is NULL.
-const nullHash = 0x9e3779b97f4a7c15
-
-// packedHash hashes a packed key. It mixes the two words by multiplications to 128 bits, as wyhash does.
-func packedHash(p [2]uint64) uint64 {
-	return mix(mix(p[0]^oddWord, p[1]^otherWord)^0x8ebc6af09c88c6e3, 0x589965cc75374cc3)
-}
-
-// These constants of bytesHash are odd and have half of their bits set.
-const (
-	oddWord   = 0xa0761d6478bd642f
-	otherWord = 0xe7037ed1a0b428db
-)
-
-// bytesHash hashes 16 bytes at a time by a multiplication to 128 bits, as wyhash does (Wang Yi, version 4). It is inlined, and takes half
-// the time of xxh3 on keys as long as a URL. The last block may overlap the one before: keys of similar length then take the same branches,
-// which the processor predicts well. A loop over the blocks would end at a different turn for each key.
-func bytesHash(b []byte) uint64 {
-	n, h := uint64(len(b)), uint64(oddWord)
-	var first, last uint64
-	switch {
-	case n > 16:
-		ends := b[n-16:]
-		switch {
-		case n > 128:
-			for len(b) > 16 {
-				h = blockHash(h, b)
-				b = b[16:]
-			}
-		case n > 64:
-			head, tail := b[:64], b[n-64:]
-			h = blockHash(blockHash(blockHash(blockHash(h, head), head[16:]), head[32:]), head[48:])
-			h = blockHash(blockHash(blockHash(h, tail), tail[16:]), tail[32:])
-		case n > 32:
-			head, tail := b[:32], b[n-32:]
-			h = blockHash(blockHash(blockHash(h, head), head[16:]), tail)
-		default:
-			h = blockHash(h, b)
-		}
-		first, last = binary.LittleEndian.Uint64(ends), binary.LittleEndian.Uint64(ends[8:])
-	case n >= 8:
-		first, last = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
-	case n >= 4:
-		first, last = uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
-	case n > 0:
-		first = uint64(b[0])<<16 | uint64(b[n/2])<<8 | uint64(b[n-1])
+func zeroNulls[T integer](to, from []T, null []int8) {
+	to, from = to[:len(null)], from[:len(null)]
+	for i, is := range null {
+		to[i] = from[i] & T(is-1)
 	}
-	hi, lo := bits.Mul64(first^otherWord, last^h)
-	return mix(hi^oddWord^n, lo^otherWord)
 }
 
-// blockHash continues hash h with the first 16 bytes of b.
-func blockHash(h uint64, b []byte) uint64 {
-	return mix(binary.LittleEndian.Uint64(b)^otherWord, binary.LittleEndian.Uint64(b[8:])^h)
+func (c *keyColumn) setStrings(d arrow.ArrayData, n int) {
+	c.width, c.data = stringWidth, nil
+	if d.NullN() == d.Len() { // an array of NULLs may lack offsets
+		c.ownOffsets = vec.Zeroed(c.ownOffsets, n+1)
+		c.offsets = c.ownOffsets
+		return
+	}
+	if b := d.Buffers()[2]; b != nil {
+		c.data = b.Bytes()
+	}
+	c.offsets = arrow.GetOffsets[int32](d, 1)[:n+1]
+	hidden := int32(0) // bytes of NULLs
+	for i, is := range c.null {
+		hidden += (c.offsets[i+1] - c.offsets[i]) * int32(is)
+	}
+	if hidden == 0 {
+		return
+	}
+	c.ownData, c.ownOffsets = c.ownData[:0], append(c.ownOffsets[:0], 0)
+	for i, is := range c.null {
+		if is == 0 {
+			c.ownData = append(c.ownData, c.data[c.offsets[i]:c.offsets[i+1]]...)
+		}
+		c.ownOffsets = append(c.ownOffsets, int32(len(c.ownData)))
+	}
+	c.data, c.offsets = c.ownData, c.ownOffsets
 }
 
-// mix multiplies two words and folds the product.
-func mix(a, b uint64) uint64 {
-	hi, lo := bits.Mul64(a, b)
-	return hi ^ lo
+// setNested makes a string of each array, map or struct. That of a NULL is different from all others.
+func (c *keyColumn) setNested(col arrow.Array, n int) {
+	vec.AppendKeyBytes([]arrow.Array{col}, n, &c.nested)
+	if len(c.nested.Data) > math.MaxInt32 {
+		panic(diag.Errorf(diag.Limit, "the keys of one batch do not fit 2 GiB"))
+	}
+	c.ownOffsets = vec.Sized(c.ownOffsets, n+1)
+	for i, end := range c.nested.Ends {
+		c.ownOffsets[i] = int32(end)
+	}
+	c.width, c.data, c.offsets, c.null = stringWidth, c.nested.Data, c.ownOffsets, c.null[:0]
 }
 
-// combineHash adds the hash of a text to h, the hash of the packed key that the text belongs to.
-func combineHash(h, text uint64) uint64 {
-	return mix(h^0x1d8e4e27c47d124f, text|1)
+// one returns 1 for true and 0 for false, without a branch.
+func one(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }

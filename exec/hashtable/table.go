@@ -5,109 +5,133 @@
 package hashtable
 
 import (
-	"bytes"
-	"encoding/binary"
+	"math/bits"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Table is a hash table from keys to their numbers, with open addressing. A slot holds the upper half of the key's hash. Its lower half is
-// the number of a packed key plus one, or the place of a byte key.
+// Table is a hash table from keys to their numbers, with open addressing. A slot holds the upper half of the key's hash, its tag, and below
+// that the key's number plus one. The keys are stored column by column. If they are single integers that lie close together, a denseIndex
+// takes the place of the slots.
 //
-// Insert and Find take many rows through each step before the next step, without branches that depend on keys. While one row waits for
-// memory, others are worked on. Several goroutines may call Find once nothing is inserted any more.
+// Insert and Find take many rows through each loop before the next loop, without branches that depend on keys: they find slots by tags
+// alone, and then compare one column after the other. While one row waits for memory, others are worked on. Several goroutines may call Find
+// once nothing is inserted any more.
 type Table struct {
-	slots  []uint64
-	shift  uint // 32 minus the number of bits of a slot's index
-	count  int
-	packed [][2]uint64 // packed[i+1] is the packed key with number i
-	texts  []*Table    // per text column of packed keys: a table of the texts, whose numbers are in the packed keys
-	// An entry for a byte key has its number and length (4 bytes each), its hash, and its bytes. Position 0 marks a free slot.
-	arena  arena
-	places []uint32 // by key number
+	slots    []uint64 // empty while dense is used
+	shift    uint     // 32 minus the number of bits of a slot's index
+	dense    denseIndex
+	count    int
+	expected int // keys
+	columns  []column
+	long     arena // the long strings of all columns
 
-	fresh []int32  // the result of Insert
-	bytes [][]byte // buffer of Columns
+	fresh []int32 // the result of Insert
 }
 
 const (
-	firstSlotBits = 10
-	entryHead     = 16
-	// stepRows is how many rows take a step together.
+	minSlots = 1 << 10
+	// Up to sparseSlots a table uses at most a quarter of its slots, so that few keys collide. A larger one uses half.
+	sparseSlots = 1 << 15
+	// stepRows is how many rows are looked up together. Their indexes are bytes, which need no check of bounds.
 	stepRows = 256
-	// lengthOfNull marks a text key that is NULL.
-	lengthOfNull = 1<<32 - 1
 )
 
 // New returns a table without keys.
-func New() *Table {
-	t := &Table{slots: make([]uint64, 1<<firstSlotBits), shift: 32 - firstSlotBits}
-	t.packed = append(t.packed, [2]uint64{})
-	t.arena.allocate(entryHead) // place 0 is no key's
-	return t
-}
+func New() *Table { return &Table{} }
 
 // NewSized returns a table without keys that has room for about n.
-func NewSized(n int) *Table {
-	t := New()
-	for 3*n > 2<<(32-t.shift) && t.shift > 1 {
-		t.shift--
-	}
-	t.slots = make([]uint64, 1<<(32-t.shift))
-	return t
-}
+func NewSized(n int) *Table { return &Table{expected: n} }
 
 // Len returns the number of keys.
 func (t *Table) Len() int { return t.count }
 
-// Reset removes all keys and keeps the memory.
+// Reset removes all keys and keeps the memory. The next keys may have other types.
 func (t *Table) Reset() {
-	clear(t.slots)
-	t.count, t.packed, t.places = 0, t.packed[:1], t.places[:0]
-	t.arena.reset()
-	t.arena.allocate(entryHead)
-	for _, text := range t.texts {
-		text.Reset()
+	t.count, t.slots = 0, t.slots[:0]
+	t.dense = denseIndex{numbers: t.dense.numbers[:0]}
+	t.long.reset()
+	for c := range t.columns {
+		col := &t.columns[c]
+		col.data, col.null = col.data[:0], col.null[:0]
 	}
+}
+
+// Size returns the memory of the table in bytes.
+func (t *Table) Size() int64 {
+	n := int64(cap(t.slots))*8 + int64(cap(t.dense.numbers)+cap(t.fresh))*4 + t.long.bytes
+	for _, c := range t.columns {
+		n += int64(cap(c.data) + cap(c.null))
+	}
+	return n
 }
 
 // slotOf returns the first slot for hash h. It mixes the upper half again, since the rows of one task or spilled part share some bits of
 // their hashes.
-func (t *Table) slotOf(h uint64) uint32 { return uint32(h>>32) * 0x9e3779b1 >> t.shift }
+func slotOf(h uint64, shift uint) uint32 { return uint32(h>>32) * 0x9e3779b1 >> (shift & 31) }
 
-// tagOf returns the part of a hash that a slot stores.
-func tagOf(h uint64) uint64 { return h &^ 0xffffffff }
+// step has the state of the rows that are looked up together.
+type step struct {
+	from     int // the first row
+	hashes   []uint64
+	at       [stepRows]uint32 // the slot that each row has reached
+	slots    [stepRows]uint64 // its contents
+	numbers  [stepRows]int32  // the number in it, or -1 if it is free
+	pending  rowList          // rows whose search goes on
+	matched  rowList          // rows at a slot with their tag
+	rejected [stepRows]bool   // matched rows whose key is another
+	anyOther bool
+	pairs    [stepRows]pair // buffer of compareStrings
+	touched  byte           // keeps the compiler from dropping loads that only fetch memory
+}
 
-// Insert sets ids to the number of each row's key and adds new keys. It returns the rows with new keys; they are valid until the next call.
+// rowList has some rows of a step.
+type rowList struct {
+	rows [stepRows]uint8
+	n    int
+}
+
+func (l *rowList) all() []uint8 { return l.rows[:l.n] }
+
+func (l *rowList) add(i uint8) {
+	l.rows[uint8(l.n)] = i
+	l.n++
+}
+
+func (s *step) reject(i uint8) { s.rejected[i], s.anyOther = true, true }
+
+// Insert sets ids to the number of each row's key and adds new keys. It returns the rows with new keys, in the order of their numbers; they
+// are valid until the next call.
 func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
-	var numbers, others [stepRows]int32
-	for c := range k.buf.Texts {
-		if c == len(t.texts) {
-			t.texts = append(t.texts, New())
-		}
-		if text := &k.texts[c]; len(text.codes) > 0 {
-			t.texts[c].Insert(&text.Keys, text.codes)
-			k.buf.Texts[c].SetCodes(k.buf.Packed, text.codes)
-		}
+	t.fresh = vec.Sized(t.fresh, k.rows+1)[:0]
+	if k.rows == 0 {
+		return t.fresh
 	}
-	t.fresh = t.fresh[:0]
-	for from := 0; from < len(k.hashes); from += stepRows {
-		to := min(from+stepRows, len(k.hashes))
-		for 3*(t.count+to-from) > 2*len(t.slots) {
-			t.grow()
-		}
-		some := numbers[:to-from]
-		for _, i := range others[:t.probeSlots(k, from, some, &others)] {
-			known := t.count
-			if some[i] = t.probe(k, from+int(i), true); t.count > known {
-				t.fresh = append(t.fresh, int32(from)+i)
+	if t.count == 0 {
+		t.columns = vec.Sized(t.columns, len(k.columns))
+	}
+	if t.insertDense(k, ids[:k.rows]) {
+		return t.fresh
+	}
+	var s step
+	hashes := k.Hashes()
+	for s.from = 0; s.from < k.rows; s.from += stepRows {
+		s.hashes = hashes[s.from:min(s.from+stepRows, k.rows)]
+		t.reserve(t.count + len(s.hashes))
+		for t.begin(&s); ; t.resume(&s) {
+			if t.search(&s) > 0 {
+				t.claim(&s, k)
+			}
+			if t.verify(&s, k) {
+				break
 			}
 		}
-		for i, number := range some {
-			ids[from+i] = uint32(number)
+		to := ids[s.from:][:len(s.hashes)]
+		for i := range to {
+			to[i] = uint32(s.numbers[uint8(i)])
 		}
 	}
 	return t.fresh
@@ -115,233 +139,170 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 
 // Find sets ids to the number of each row's key, or -1 if the table does not have the key.
 func (t *Table) Find(k *Keys, ids []int32) {
-	var others [stepRows]int32
-	for c := range k.buf.Texts {
-		if text := &k.texts[c]; len(text.codes) > 0 {
-			found := arrow.GetData[int32](arrow.GetBytes(text.codes)) // -1 for unknown texts
-			t.text(c).Find(&text.Keys, found)
-			k.buf.Texts[c].SetCodes(k.buf.Packed, text.codes)
+	ids = ids[:k.rows]
+	switch {
+	case t.count == 0 || k.rows == 0:
+		for i := range ids {
+			ids[i] = -1
 		}
+		return
+	case len(t.slots) == 0:
+		t.dense.find(&k.columns[0], ids)
+		return
 	}
-	for from := 0; from < len(k.hashes); from += stepRows {
-		some := ids[from:min(from+stepRows, len(k.hashes))]
-		for _, i := range others[:t.probeSlots(k, from, some, &others)] {
-			some[i] = t.probe(k, from+int(i), false)
-		}
-	}
-}
-
-// text returns the table of the texts of a column.
-func (t *Table) text(column int) *Table {
-	if column < len(t.texts) {
-		return t.texts[column]
-	}
-	return New() // the table is empty
-}
-
-// probeSlots looks for the keys of rows in the first two slots of their hashes, starting at row from. It sets the numbers of the keys found
-// there and lists all other rows, relative to from. It returns how many others there are.
-func (t *Table) probeSlots(k *Keys, from int, numbers []int32, others *[stepRows]int32) int {
-	var slots, heads [stepRows]uint64 // heads holds the second slots at first
-	hashes, mask := k.hashes[from:from+len(numbers)], uint32(len(t.slots)-1)
-	for i, h := range hashes {
-		at := t.slotOf(h)
-		slots[i], heads[i] = t.slots[at], t.slots[(at+1)&mask]
-	}
-	for i, h := range hashes {
-		s, next := slots[i], heads[i]
-		if tagOf(next) != tagOf(h) {
-			next = 0
-		}
-		if tagOf(s) != tagOf(h) {
-			s = next
-		}
-		slots[i] = s
-	}
-	missed := 0
-	if k.buf.Packed != nil {
-		keys := k.buf.Packed[from : from+len(numbers)]
-		for i, s := range slots[:len(numbers)] {
-			have := &t.packed[uint32(s)]
-			differ := (have[0] ^ keys[i][0]) | (have[1] ^ keys[i][1])
-			numbers[i] = int32(uint32(s) - 1)
-			others[missed] = int32(i)
-			if differ != 0 || s == 0 {
-				missed++
+	var s step
+	hashes := k.Hashes()
+	for s.from = 0; s.from < k.rows; s.from += stepRows {
+		s.hashes = hashes[s.from:min(s.from+stepRows, k.rows)]
+		for t.begin(&s); ; t.resume(&s) {
+			if t.search(&s); t.verify(&s, k) {
+				break
 			}
 		}
-		return missed
+		copy(ids[s.from:], s.numbers[:len(s.hashes)])
 	}
-	return t.compare(k, from, &slots, numbers, others)
 }
 
-// compare returns the last step of probeSlots for byte keys. It reads an entry only if the slot's tag matches.
-func (t *Table) compare(k *Keys, from int, slots *[stepRows]uint64, numbers []int32, others *[stepRows]int32) int {
-	var some [stepRows]int32
-	n, missed := 0, 0
-	for i, s := range slots[:len(numbers)] {
-		some[n], others[missed] = int32(i), int32(i)
-		taken := int((uint64(uint32(s)) + 1<<32 - 1) >> 32) // 1, or 0 for a free slot
-		n += taken
-		missed += 1 - taken
+// begin moves all rows of s to their first slots.
+func (t *Table) begin(s *step) {
+	slots, shift := t.slots, t.shift
+	for i, h := range s.hashes {
+		at := slotOf(h, shift)
+		s.at[uint8(i)], s.slots[uint8(i)], s.pending.rows[uint8(i)] = at, slots[at], uint8(i)
 	}
-	var heads [stepRows]uint64
-	for j, i := range some[:n] {
-		heads[j] = binary.LittleEndian.Uint64(t.arena.at(uint32(slots[i])))
-	}
-	nulls := k.buf.NullTexts()
-	for j, i := range some[:n] {
-		numbers[i] = int32(uint32(heads[j]))
-		var known bool
-		if nulls && k.buf.NullText(from+int(i)) {
-			known = heads[j]>>32 == lengthOfNull
-		} else {
-			known = t.holds(uint32(slots[i]), heads[j], k.buf.Key(from+int(i)))
-		}
-		others[missed] = i
-		if !known {
-			missed++
+	s.pending.n = len(s.hashes)
+}
+
+// resume makes the rejected rows search on after their slots.
+func (t *Table) resume(s *step) {
+	for i := range s.hashes {
+		if s.rejected[i] {
+			s.pending.add(uint8(i))
 		}
 	}
-	return missed
+	clear(s.rejected[:])
+	s.anyOther = false
+	t.advance(s)
 }
 
-// holds reports whether the entry at place, which begins with head, has the given key.
-func (t *Table) holds(place uint32, head uint64, key []byte) bool {
-	n := head >> 32
-	return n == uint64(len(key)) && bytes.Equal(t.arena.at(place)[entryHead:entryHead+n], key)
+// advance moves the pending rows to their next slots.
+func (t *Table) advance(s *step) {
+	slots, mask := t.slots, uint32(len(t.slots)-1)
+	for _, i := range s.pending.all() {
+		at := (s.at[i] + 1) & mask
+		s.at[i], s.slots[i] = at, slots[at]
+	}
 }
 
-// probe returns the number of row i's key. If the table does not have the key, it returns -1 or, with insert, adds the key.
-func (t *Table) probe(k *Keys, i int, insert bool) int32 {
-	h := k.hashes[i]
-	null := k.buf.Packed == nil && k.buf.NullText(i)
-	mask := uint32(len(t.slots) - 1)
-	for at := t.slotOf(h); ; at = (at + 1) & mask {
-		s := t.slots[at]
-		switch {
-		case s == 0 && insert:
-			number := int32(t.count)
-			t.slots[at] = tagOf(h) | uint64(t.store(k, i, null))
-			return number
-		case s == 0:
-			return -1
-		case tagOf(s) != tagOf(h):
-		case k.buf.Packed != nil:
-			if t.packed[uint32(s)] == k.buf.Packed[i] {
-				return int32(uint32(s) - 1)
-			}
-		default:
-			head := binary.LittleEndian.Uint64(t.arena.at(uint32(s)))
-			if null && head>>32 == lengthOfNull || !null && t.holds(uint32(s), head, k.buf.Key(i)) {
-				return int32(uint32(head))
-			}
+// search moves the pending rows on to a slot that has their tag or is free. It returns how many are at a free one.
+func (t *Table) search(s *step) (free int) {
+	rows, matched, hashes := s.pending.n, 0, s.hashes
+	for s.pending.n > 0 {
+		left := 0
+		for _, i := range s.pending.all() {
+			slot := s.slots[i]
+			taken, same := one(slot != 0), one((slot^hashes[i])>>32 == 0)
+			s.numbers[i] = int32(slot) - 1
+			s.matched.rows[uint8(matched)], s.pending.rows[uint8(left)] = i, i
+			matched += taken & same
+			left += taken &^ same
 		}
+		s.pending.n = left
+		t.advance(s)
 	}
+	s.matched.n = matched
+	return rows - matched
 }
 
-// store saves the key of row i under the next number. It returns the reference for the key's slot.
-func (t *Table) store(k *Keys, i int, null bool) uint32 {
-	number := uint32(t.count)
-	t.count++
-	if k.buf.Packed != nil {
-		t.packed = append(t.packed, k.buf.Packed[i])
-		return number + 1
+// claim adds the keys of the rows at free slots. A row is matched instead if an earlier one has taken a slot with its tag.
+func (t *Table) claim(s *step, k *Keys) {
+	var free [stepRows]uint8
+	n := 0
+	for i := range s.hashes {
+		free[uint8(n)] = uint8(i)
+		n += one(s.numbers[uint8(i)] < 0)
 	}
-	key, length := k.buf.Key(i), uint64(lengthOfNull)
-	if null {
-		key = nil
-	} else {
-		length = uint64(len(key))
-	}
-	place, entry := t.arena.allocate(entryHead + len(key))
-	binary.LittleEndian.PutUint64(entry, length<<32|uint64(number))
-	binary.LittleEndian.PutUint64(entry[8:], k.hashes[i])
-	copy(entry[entryHead:], key)
-	t.places = append(t.places, place)
-	return place
-}
-
-// grow doubles the slots.
-func (t *Table) grow() {
-	old := t.slots
-	t.slots = make([]uint64, 2*len(old))
-	t.shift--
-	mask := uint32(len(t.slots) - 1)
-	for _, s := range old {
-		if s == 0 {
-			continue
-		}
-		at := t.slotOf(s)
-		for t.slots[at] != 0 {
+	slots, mask, fresh, count := t.slots, uint32(len(t.slots)-1), t.fresh, t.count
+	for _, i := range free[:n] {
+		tag, at := s.hashes[i]>>32, s.at[i]
+		for slots[at] != 0 && slots[at]>>32 != tag {
 			at = (at + 1) & mask
 		}
-		t.slots[at] = s
-	}
-}
-
-// keyOf returns the bytes of a byte key, or nil for a NULL text.
-func (t *Table) keyOf(number uint32) []byte {
-	entry := t.arena.at(t.places[number])
-	n := binary.LittleEndian.Uint32(entry[4:])
-	if n == lengthOfNull {
-		return nil
-	}
-	return entry[entryHead : entryHead+n]
-}
-
-// hashOf returns the hash of a byte key.
-func (t *Table) hashOf(number uint32) uint64 {
-	return binary.LittleEndian.Uint64(t.arena.at(t.places[number])[8:])
-}
-
-// Hashes returns the hashes of the keys with the given numbers. It uses the memory of to.
-func (t *Table) Hashes(types []arrow.DataType, numbers []uint32, to []uint64) []uint64 {
-	to = vec.Sized(to, len(numbers))
-	if !vec.Fixed(types) {
-		for i, number := range numbers {
-			to[i] = t.hashOf(number)
+		if slots[at] == 0 {
+			count++
+			slots[at], fresh = tag<<32|uint64(count), append(fresh, int32(s.from+int(i)))
+		} else {
+			s.matched.add(i)
 		}
-		return to
+		s.at[i], s.numbers[i] = at, int32(slots[at])-1
 	}
-	codes := vec.TextCodesOf(types)
-	var texts []uint64
-	add := func(column int, code uint32) { texts = append(texts, t.texts[column].hashOf(code)) }
-	for i, number := range numbers {
-		texts = texts[:0]
-		h := packedHash(codes.Take(t.packed[number+1], add))
-		for _, text := range texts {
-			h = combineHash(h, text)
-		}
-		to[i] = h
-	}
-	return to
+	t.store(k, fresh[len(t.fresh):])
+	t.fresh = fresh
 }
 
-// Columns returns the keys with the given numbers as columns. All types must be vec.Decodable.
-func (t *Table) Columns(mem memory.Allocator, types []arrow.DataType, numbers []uint32) []arrow.Array {
-	if vec.Fixed(types) {
-		keys := make([][2]uint64, len(numbers))
-		for i, number := range numbers {
-			keys[i] = t.packed[number+1]
-		}
-		return vec.UnpackKeys(mem, types, keys, func(column int, code uint32) []byte { return t.texts[column].keyOf(code) })
+// store appends the keys of the given rows.
+func (t *Table) store(k *Keys, rows []int32) {
+	if len(rows) == 0 {
+		return
 	}
-	if vec.Text(types) {
-		return []arrow.Array{vec.TextColumn(mem, types[0], len(numbers), func(i int) []byte { return t.keyOf(numbers[i]) })}
+	for c := range t.columns {
+		t.columns[c].add(&k.columns[c], rows, t.count, t.expected, &t.long)
 	}
-	t.bytes = t.bytes[:0]
-	for _, number := range numbers {
-		t.bytes = append(t.bytes, t.keyOf(number))
-	}
-	return vec.DecodeKeys(mem, types, t.bytes)
+	t.count += len(rows)
 }
 
-// Size returns the memory of the table in bytes.
-func (t *Table) Size() int64 {
-	n := int64(len(t.slots))*8 + int64(cap(t.packed))*16 + t.arena.bytes + int64(cap(t.places)+cap(t.fresh))*4 + int64(cap(t.bytes))*24
-	for _, text := range t.texts {
-		n += text.Size()
+// verify reports whether all matched rows have the keys of their slots. It rejects the others.
+func (t *Table) verify(s *step, k *Keys) bool {
+	for c := 0; c < len(t.columns) && s.matched.n > 0; c++ {
+		t.columns[c].compare(s, &k.columns[c], &t.long)
 	}
-	return n
+	return !s.anyOther
+}
+
+// room returns how many keys fit the slots.
+func (t *Table) room() int {
+	return max(min(len(t.slots), sparseSlots)/4, len(t.slots)/2*one(len(t.slots) > sparseSlots))
+}
+
+// reserve makes room for n keys in the slots.
+func (t *Table) reserve(n int) {
+	if n <= t.room() {
+		return
+	}
+	n = max(n, t.expected)
+	size := max(minSlots, 1<<bits.Len(uint(max(2*n, min(4*n, sparseSlots))-1)))
+	old := t.slots
+	if len(old) == 0 && cap(old) >= size { // memory from before a Reset: there will be about as many keys again
+		t.slots = zeroed(old, cap(old))
+	} else {
+		t.slots = zeroed[uint64](nil, size)
+	}
+	t.shift = uint(32 - bits.TrailingZeros(uint(len(t.slots))))
+	used := 0
+	for _, slot := range old {
+		old[used] = slot
+		used += one(slot != 0)
+	}
+	t.place(old[:used])
+}
+
+// zeroed returns n zeros, in the memory of s if it has room. It writes them even to new memory: a page that is read first is mapped twice.
+func zeroed[T uint32 | uint64](s []T, n int) []T {
+	if cap(s) < n {
+		s = arrow.GetData[T](extend(nil, n*int(unsafe.Sizeof(s[0])), 0))[:n:n]
+	}
+	clear(s[:n])
+	return s[:n]
+}
+
+// place puts entries, the contents of slots, into free slots.
+func (t *Table) place(entries []uint64) {
+	slots, shift, mask := t.slots, t.shift, uint32(len(t.slots)-1)
+	for _, e := range entries {
+		at := slotOf(e, shift)
+		for slots[at] != 0 {
+			at = (at + 1) & mask
+		}
+		slots[at] = e
+	}
 }

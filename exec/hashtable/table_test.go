@@ -1,8 +1,11 @@
 package hashtable
 
 import (
+	"bytes"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // keyBatch makes n rows of an int and two text columns, with NULLs, of about different keys. The last column has runs.
@@ -34,79 +38,96 @@ func keyBatch(r *rand.Rand, n, different int) []arrow.Array {
 	return []arrow.Array{ints.NewArray(), texts.NewArray(), runs.NewArray()}
 }
 
-// TestKeyTable compares the numbers with those of a Go map, and the columns made of the numbers with the rows. What hashed keys of some
-// columns and a table that was emptied are like new ones for others: aggregations of one query use the same, one after the other.
-func TestKeyTable(t *testing.T) {
-	r := rand.New(rand.NewPCG(21, 22))
-	table, k := New(), &Keys{}
-	cases := []struct {
-		name    string
-		columns []int
-		types   []arrow.DataType
-	}{
-		{"packed", []int{0}, []arrow.DataType{datatype.BigInt}},
-		{"text", []int{1}, []arrow.DataType{datatype.String}},
-		{"both", []int{0, 1}, []arrow.DataType{datatype.BigInt, datatype.String}},
-		{"texts", []int{1, 2, 1}, []arrow.DataType{datatype.String, datatype.String, datatype.String}},
-		{"wide", []int{1, 0, 2, 0}, []arrow.DataType{datatype.String, datatype.BigInt, datatype.String, datatype.BigInt}},
+// typedColumn makes a slice of n values of a type, with NULLs if nulls is set. value returns a number from which a value is made.
+func typedColumn(t *testing.T, typ arrow.DataType, n int, nulls bool, value func() int64) arrow.Array {
+	b := array.NewBuilder(memory.DefaultAllocator, typ)
+	for range n + 3 {
+		v := value()
+		text := fmt.Sprint(v)
+		switch typ.ID() {
+		case arrow.BOOL:
+			text = fmt.Sprint(v&1 == 0)
+		case arrow.INT8:
+			text = fmt.Sprint(int8(v))
+		case arrow.INT32, arrow.DECIMAL128:
+			text = fmt.Sprint(int32(v))
+		case arrow.FLOAT64:
+			text = []string{"NaN", "0", "-0", text}[min(3, v&15)]
+		case arrow.STRING:
+			text = strings.Repeat("é\xff\x00", int(v&7)) + text[:v>>3&1*int64(len(text))]
+		case arrow.LIST:
+			text = "[" + fmt.Sprint(int32(v)) + "]"
+		}
+		if err := b.AppendValueFromString(text); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for range 40 {
-		c := cases[r.IntN(len(cases))]
-		t.Run(c.name, func(t *testing.T) {
-			numbers, texts := map[string]uint32{}, map[uint32]string{}
-			row := func(cols []arrow.Array, i int) string {
-				s := ""
-				for _, col := range cols {
-					s += "|" + col.ValueStr(i)
-				}
-				return s
+	d := b.NewArray().Data()
+	if buffers := slices.Clone(d.Buffers()); nulls { // the NULLs hide values
+		buffers[0] = memory.NewBufferBytes(bytes.Repeat([]byte{0xdb}, n/8+2))
+		d = array.NewData(typ, n+3, buffers, d.Children(), array.UnknownNullCount, 0)
+	}
+	return array.NewSlice(array.MakeFromData(d), 3, int64(n+3))
+}
+
+// TestSet compares the numbers with those of a Go map, and the columns made of the numbers with the rows. The set is emptied and used for
+// other types, as the aggregations of one query do. Integers move between the dense index and the slots, and some rounds have few hashes.
+func TestSet(t *testing.T) {
+	r := rand.New(rand.NewPCG(21, 22))
+	all := []arrow.DataType{
+		datatype.BigInt, datatype.Int, datatype.String, arrow.PrimitiveTypes.Int8, datatype.Bool, datatype.Double, datatype.Decimal(20, 0), datatype.Array(datatype.Int),
+	}
+	var set Set
+	for round := range 80 {
+		types := []arrow.DataType{all[r.IntN(3)]}
+		for range r.IntN(2) * r.IntN(4) {
+			types = append(types, all[r.IntN(len(all))])
+		}
+		numbers, base := map[string]uint32{}, []int64{0, -500, math.MaxInt64 - 2000, math.MinInt64}[r.IntN(4)]
+		for _, n := range []int{1, 0, 5, stepRows, 1500, 100} {
+			var cols []arrow.Array
+			span := []int64{3, 1000, 20_000, math.MaxInt64}[r.IntN(4)]
+			for _, typ := range types {
+				cols = append(cols, typedColumn(t, typ, n, r.IntN(3) == 0, func() int64 { return base + r.Int64N(span) }))
 			}
-			for _, n := range []int{1, 5, stepRows, 3000, 100} {
-				cols := []arrow.Array{}
-				all := keyBatch(r, n, 1+2*n)
-				for _, at := range c.columns {
-					cols = append(cols, all[at])
+			var k Keys
+			var want, got vec.KeyBuffer
+			vec.AppendKeyBytes(cols, n, &want)
+			found, ids, known := make([]int32, n), make([]uint32, n), set.Len()
+			k.Set(cols, n)
+			collide := round%5 == 0 && len(types) > 1 && !slices.ContainsFunc(types, func(t arrow.DataType) bool { return !isExact(t) })
+			for i := 0; collide && i < n; i++ {
+				k.Hashes()[i] &= 63 << 40
+			}
+			set.table.Find(&k, found)
+			var fresh []int32
+			if collide {
+				fresh = set.table.Insert(&k, ids)
+			} else {
+				fresh = set.Add(cols, ids)
+			}
+			for j, i := range fresh {
+				if _, ok := numbers[string(want.Key(int(i)))]; ok {
+					t.Fatalf("%v: row %d is not new", types, i)
 				}
-				k.Hash(cols, n)
-				found := make([]int32, n)
-				table.Find(k, found)
-				ids := make([]uint32, n)
-				fresh := map[int32]bool{}
-				for _, i := range table.Insert(k, ids) {
-					fresh[i] = true
+				numbers[string(want.Key(int(i)))] = uint32(known + j)
+			}
+			vec.AppendKeyBytes(set.Columns(memory.DefaultAllocator, types, ids), n, &got)
+			for i, id := range ids {
+				number, ok := numbers[string(want.Key(i))]
+				before := int32(number)
+				if int(number) >= known {
+					before = -1
 				}
-				for i := range n {
-					key := row(cols, i)
-					want, ok := numbers[key]
-					if !ok {
-						want = ids[i]
-						numbers[key], texts[want] = want, key
-					}
-					if ids[i] != want || fresh[int32(i)] == ok || texts[want] != key {
-						t.Fatalf("row %d %q has number %d, want %d, which is of %q; fresh %v", i, key, ids[i], want, texts[want], !ok)
-					}
-					if found[i] >= 0 && uint32(found[i]) != want {
-						t.Fatalf("row %d %q found as %d, want %d", i, key, found[i], want)
-					}
-				}
-				hashes := table.Hashes(c.types, ids, nil)
-				for i, h := range k.Hash(cols, n) {
-					if hashes[i] != h {
-						t.Fatalf("row %d has another hash than its key", i)
-					}
-				}
-				back := table.Columns(memory.DefaultAllocator, c.types, ids)
-				for j, col := range back {
-					if !array.Equal(col, cols[j]) {
-						t.Fatalf("column %d is not what was put in", j)
-					}
+				if !ok || id != number || found[i] != before || !bytes.Equal(got.Key(i), want.Key(i)) {
+					t.Fatalf("%v: row %d %q has number %d, found %d, key %q; want %d, found %d", types, i, want.Key(i), id, found[i], got.Key(i), number, before)
 				}
 			}
-			if table.count != len(numbers) {
-				t.Errorf("%d keys, want %d", table.count, len(numbers))
-			}
-			table.Reset()
-		})
+		}
+		if set.Len() != len(numbers) {
+			t.Errorf("%v: %d keys, want %d", types, set.Len(), len(numbers))
+		}
+		set.Reset()
 	}
 }
 
@@ -126,8 +147,8 @@ func TestKeyTableAllocs(t *testing.T) {
 	}
 }
 
-// keyColumn makes 16384 integers (0) or texts (1) of different values.
-func keyColumn(r *rand.Rand, kind, different int) arrow.Array {
+// benchColumn makes 16384 integers (0) or texts (1) of different values.
+func benchColumn(r *rand.Rand, kind, different int) arrow.Array {
 	ints, texts := array.NewInt64Builder(memory.DefaultAllocator), array.NewStringBuilder(memory.DefaultAllocator)
 	for range 16384 {
 		k := r.IntN(different)
@@ -148,7 +169,7 @@ func BenchmarkKeyTable(b *testing.B) {
 				const rows = 1 << 20
 				var batches []arrow.Array
 				for range rows / 16384 {
-					batches = append(batches, keyColumn(r, c, different))
+					batches = append(batches, benchColumn(r, c, different))
 				}
 				b.ReportAllocs()
 				for b.Loop() {

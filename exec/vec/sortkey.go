@@ -103,7 +103,7 @@ func appendSorted(dst []byte, a arrow.Array, i int) []byte {
 
 // floatSort64 returns an unsigned integer with the order of doubles.
 func floatSort64(v float64) uint64 {
-	b := floatKey64(v)
+	b := FloatKey64(v)
 	if b>>63 != 0 {
 		return ^b
 	}
@@ -111,7 +111,7 @@ func floatSort64(v float64) uint64 {
 }
 
 func floatSort32(v float32) uint32 {
-	b := floatKey32(v)
+	b := FloatKey32(v)
 	if b>>31 != 0 {
 		return ^b
 	}
@@ -137,7 +137,6 @@ func appendEscaped[T ~string | ~[]byte](dst []byte, v T) []byte {
 // AppendSortKeys sets buf to the sort keys of the n rows of cols, always as bytes. They sort the rows by the first column, then by the second, and
 // so on.
 func AppendSortKeys(cols []arrow.Array, orders []Order, n int, buf *KeyBuffer) {
-	buf.Packed = nil
 	buf.fill(cols, n, (*KeyBuffer).sortLengths, func(b *KeyBuffer, c int, col arrow.Array) { b.sortColumn(orders[c], col) })
 }
 

@@ -179,10 +179,8 @@ func TestKeysAgreeWithCompare(t *testing.T) {
 		const n = 60
 		a := random(r, mem, typ, n)
 		defer a.Release()
-		var keys, packed KeyBuffer
+		var keys KeyBuffer
 		AppendKeyBytes([]arrow.Array{a}, n, &keys)
-		AppendKeys([]arrow.Array{a, a}, n, &packed)
-		numberTexts(&packed)
 		for i := range n {
 			if one := AppendKey(nil, a, i); !bytes.Equal(one, keys.Key(i)) {
 				t.Fatalf("column key %x, value key %x", keys.Key(i), one)
@@ -194,15 +192,6 @@ func TestKeysAgreeWithCompare(t *testing.T) {
 				}
 				if bytes.Equal(keys.Key(i), keys.Key(j)) != (want == 0) {
 					t.Fatalf("keys of %v and %v against Compare %d", a.GetOneForMarshal(i), a.GetOneForMarshal(j), want)
-				}
-				same := false
-				if packed.Packed != nil {
-					same = packed.Packed[i] == packed.Packed[j]
-				} else {
-					same = bytes.Equal(packed.Key(i), packed.Key(j))
-				}
-				if same != (want == 0) {
-					t.Fatalf("double keys of %d and %d against Compare %d", i, j, want)
 				}
 			}
 		}
@@ -301,7 +290,7 @@ func BenchmarkAppendKeys(b *testing.B) {
 			var keys KeyBuffer
 			b.ReportAllocs()
 			for b.Loop() {
-				AppendKeys(c.cols, rows, &keys)
+				AppendKeyBytes(c.cols, rows, &keys)
 			}
 		})
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/op/sorting"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -31,16 +30,16 @@ type aggregate struct {
 
 	table        *groupTable // nil: returned, and no row has come since
 	memory       op.Reservation
-	unmeasured   int               // rows since the last check of the memory
-	reader       *groupReader      // returns the current table; nil: none
-	spilled      *op.SpilledParts  // spilled partial states; nil: none
-	distinctArgs []*sorting.Sorter // per DISTINCT call: its spilled arguments
-	topKey       *topKeyFilter     // the groups that a sort above still wants; nil: all
-	rec          arrow.Record      // the input's current batch; nil: none
-	at           int64             // its next row
-	keyBatch     op.BatchSize      // of the rows whose keys are computed at once
-	ended        bool              // the input is at its end
-	hasRows      bool              // there was at least one row
+	unmeasured   int                // rows since the last check of the memory
+	reader       *groupReader       // returns the current table; nil: none
+	spilled      *op.SpilledParts   // spilled partial states; nil: none
+	distinctArgs []*op.SpilledParts // per DISTINCT call: its spilled arguments
+	topKey       *topKeyFilter      // the groups that a sort above still wants; nil: all
+	rec          arrow.Record       // the input's current batch; nil: none
+	at           int64              // its next row
+	keyBatch     op.BatchSize       // of the rows whose keys are computed at once
+	ended        bool               // the input is at its end
+	hasRows      bool               // there was at least one row
 }
 
 // aggSpec describes an aggregation.
@@ -53,6 +52,7 @@ type aggSpec struct {
 	emptyGroup    []expr.Expr   // keys of the group that exists even without rows; nil: there is none
 	partitions    uint32        // one for each task; the one with the hash of emptyGroup returns that group. 0: there is one task
 	common        expr.Common   // evaluates the keys and the arguments of all calls, shared parts once
+	outputParts   int           // partitions of the output if the keys decide them, otherwise 0
 }
 
 // boundCall is a call of an aggregate function.
@@ -100,6 +100,9 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		return nil, err
 	}
 	spec.partitions = pb.Partitions
+	if spec.partialOutput {
+		spec.outputParts = partitionsByKeys(env.Task.GetStage().GetOutput(), len(spec.keys))
+	}
 	if want := len(spec.keys) + len(spec.calls); want != len(schema.Fields()) {
 		return nil, diag.Errorf(diag.Internal, "plan: an aggregate of %d columns has a schema of %d", want, len(schema.Fields()))
 	}
@@ -240,7 +243,7 @@ func (a *aggregate) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := a.checkMemory(ctx, rows); err != nil {
+		if err := a.checkMemory(rows); err != nil {
 			return err
 		}
 	}
@@ -281,7 +284,7 @@ func (a *aggregate) drop() {
 }
 
 // checkMemory spills or returns the table if it has outgrown the budget. rows were added.
-func (a *aggregate) checkMemory(ctx context.Context, rows int) error {
+func (a *aggregate) checkMemory(rows int) error {
 	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < a.Env.Budget.BatchBytes() {
 		return nil
 	}
@@ -294,7 +297,7 @@ func (a *aggregate) checkMemory(ctx context.Context, rows int) error {
 	case a.partialOutput && len(a.keys) > 0:
 		return a.output(partialOf)
 	case a.depth < op.MaxSpillDepth && (len(a.keys) > 0 || a.table.hasDistinct()):
-		return a.spill(ctx)
+		return a.spill()
 	}
 	return a.memory.LimitError("an aggregation")
 }
@@ -302,9 +305,6 @@ func (a *aggregate) checkMemory(ctx context.Context, rows int) error {
 // output starts returning the table.
 func (a *aggregate) output(f stateColumn) (err error) {
 	a.reader, err = a.table.read(a.OutSchema, f)
-	if err == nil && a.partialOutput {
-		a.reader.byPartition(a.Env.Task.GetStage().GetOutput())
-	}
 	if err == nil {
 		a.reader.topKey = a.topKey
 		a.memory.Set(a.reader.size())
@@ -347,9 +347,7 @@ func (a *aggregate) Close() error {
 	a.memory.Free()
 	errs := []error{a.Input.Close(), a.spilled.Close()}
 	for _, s := range a.distinctArgs {
-		if s != nil {
-			errs = append(errs, s.Close())
-		}
+		errs = append(errs, s.Close())
 	}
 	a.spilled, a.distinctArgs = nil, nil
 	return errors.Join(errs...)

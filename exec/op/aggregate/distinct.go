@@ -13,56 +13,57 @@ import (
 // distinctArgs holds the distinct arguments of a DISTINCT call for each group. The call's state gets them at the end: a state must not
 // count arguments that are spilled and counted again.
 type distinctArgs struct {
-	env   *op.Env
-	index *hashtable.Table
-	rows  *op.RowStore
-	ids   []uint32 // the group of each row
-	hash  hashtable.Keys
-	row   []uint32
+	env     *op.Env
+	types   []arrow.DataType // of the arguments
+	grouped bool             // there are keys, and each row of the set has its group after the arguments
+	set     hashtable.Set
+	numbers []uint32
 }
 
-func newDistinctArgs(env *op.Env, c *boundCall) *distinctArgs {
-	types := make([]arrow.DataType, len(c.args))
-	for i, e := range c.args {
-		types[i] = e.Type()
+func newDistinctArgs(env *op.Env, c *boundCall, grouped bool) *distinctArgs {
+	s := &distinctArgs{env: env, grouped: grouped}
+	for _, e := range c.args {
+		s.types = append(s.types, e.Type())
 	}
-	return &distinctArgs{env: env, index: hashtable.New(), rows: op.NewRowStore(env, op.SchemaOfTypes(types))}
+	return s
 }
 
 // add adds arguments: row i belongs to group ids[i]. It includes NULLs, which the state can ignore.
 func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
-	n := len(ids)
-	cols := make([]arrow.Array, 1, 1+len(args))
-	cols[0] = vec.IDColumn(ids)
+	cols := make([]arrow.Array, 0, len(args)+1)
 	defer func() { vec.ReleaseAll(cols) }()
 	for _, v := range args {
-		a, err := expr.Expand(&funcs.Ctx{Mem: s.env.Mem}, v, n)
+		a, err := expr.Expand(&funcs.Ctx{Mem: s.env.Mem}, v, len(ids))
 		if err != nil {
 			return err
 		}
 		cols = append(cols, a)
 	}
-	s.hash.Hash(cols, n)
-	s.row = vec.Sized(s.row, n)
-	fresh := s.index.Insert(&s.hash, s.row)
-	if len(fresh) == 0 {
-		return nil
+	if s.grouped {
+		cols = append(cols, vec.IDColumn(ids))
 	}
-	s.ids = append(s.ids, vec.Pick(ids, fresh)...)
-	return s.rows.Add(vec.TakeAll(s.env.Mem, cols[1:], fresh), len(fresh))
+	s.numbers = vec.Sized(s.numbers, len(ids))
+	s.set.Add(cols, s.numbers)
+	return nil
 }
 
-// apply passes the arguments to state, and releases each batch after that.
-func (s *distinctArgs) apply(state funcs.State) error {
-	defer s.rows.Release()
-	for at := 0; len(s.rows.Records) > 0; s.rows.Records = s.rows.Records[1:] {
-		r := s.rows.Records[0]
-		n := int(r.NumRows())
-		if err := state.Update(s.ids[at:at+n], vecsOf(r.Columns())); err != nil {
+// each calls f with batches of the distinct arguments and their groups.
+func (s *distinctArgs) each(f func(ids []uint32, args []arrow.Array) error) error {
+	var ids []uint32
+	total := s.set.Len()
+	for at, most := 0, s.env.RowsPerBatch(int64(total), s.size()); at < total; at += most {
+		s.numbers = inSequence(s.numbers, at, min(most, total-at))
+		if ids = vec.Zeroed(ids, len(s.numbers)); s.grouped {
+			groups := s.set.Column(s.env.Mem, len(s.types), arrow.PrimitiveTypes.Int32, s.numbers)
+			copy(ids, arrow.GetValues[uint32](groups.Data(), 1))
+			groups.Release()
+		}
+		args := s.set.Columns(s.env.Mem, s.types, s.numbers)
+		err := f(ids, args)
+		vec.ReleaseAll(args)
+		if err != nil {
 			return err
 		}
-		at += n
-		r.Release()
 	}
 	return nil
 }
@@ -75,4 +76,4 @@ func vecsOf(cols []arrow.Array) []funcs.Vec {
 	return out
 }
 
-func (s *distinctArgs) size() int64 { return s.index.Size() + s.rows.Bytes + 4*int64(cap(s.ids)) }
+func (s *distinctArgs) size() int64 { return s.set.Size() }

@@ -26,7 +26,6 @@ func finalOf(c *boundCall, s funcs.State, mem memory.Allocator) (arrow.Array, er
 type groupReader struct {
 	table  *groupTable
 	schema *arrow.Schema
-	keys   func(numbers []uint32) []arrow.Array
 	states []arrow.Array
 	topKey *topKeyFilter // excludes groups that a sort does not want; nil: none
 	at     int
@@ -41,7 +40,8 @@ type groupReader struct {
 
 // read returns a reader of g, which takes over g. f returns the column of a call.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
-	o := &groupReader{table: g, schema: schema, keys: g.keyReader(), batch: g.env.RowsPerBatch(int64(g.n), g.size())}
+	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size())}
+	o.partitions, g.order = g.spec.outputParts, g.order[:0]
 	if g.n == 0 {
 		return o, nil
 	}
@@ -58,20 +58,18 @@ func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, er
 	return o, nil
 }
 
-// byPartition makes the reader return batches of one partition each, if out is partitioned by the keys, as between the phases of an aggregation.
-// The table has the hashes of the keys, so the batches need not be hashed or copied again.
-func (o *groupReader) byPartition(out *winnowpb.Output) {
-	types := o.table.types
-	if out.GetKind() != winnowpb.Output_HASH || len(out.Keys) != len(types) || len(types) == 0 {
-		return
+// partitionsByKeys returns the number of partitions of out if it is partitioned by its first n columns, as between the phases of an
+// aggregation, and otherwise 0. A table hashes its keys anyway, so batches of one partition each need not be hashed or copied again.
+func partitionsByKeys(out *winnowpb.Output, n int) int {
+	if out.GetKind() != winnowpb.Output_HASH || len(out.Keys) != n || n == 0 {
+		return 0
 	}
 	for i, k := range out.Keys {
 		if c, ok := k.Kind.(*winnowpb.Expr_Column); !ok || c.Column != uint32(i) {
-			return
+			return 0
 		}
 	}
-	o.partitions = int(out.Partitions)
-	o.table.order = o.table.order[:0]
+	return int(out.Partitions)
 }
 
 // partitionRows is how many groups of each partition are sorted together. The keys of the groups are in the order of the table. With few
@@ -82,18 +80,16 @@ const partitionRows = 2 << 10
 func (o *groupReader) nextPartitions() {
 	m := o.table.groupMemory
 	n := min(o.table.n-o.at, partitionRows*o.partitions)
-	m.hashes = m.index.Hashes(o.table.types, o.inSequence(o.at, n), m.hashes)
+	of := m.partitionOf[o.at : o.at+n]
 	o.partitionEnds = vec.Zeroed(o.partitionEnds, o.partitions+1)
-	for i, hash := range m.hashes {
-		part := hash % uint64(o.partitions)
-		m.hashes[i] = part
+	for _, part := range of {
 		o.partitionEnds[part+1]++
 	}
 	for p := range o.partitions {
 		o.partitionEnds[p+1] += o.partitionEnds[p]
 	}
 	m.order = vec.Sized(m.order, n)
-	for i, p := range m.hashes {
+	for i, p := range of {
 		m.order[o.partitionEnds[p]] = uint32(o.at + i)
 		o.partitionEnds[p]++
 	}
@@ -101,14 +97,13 @@ func (o *groupReader) nextPartitions() {
 	o.partition, o.cutAt = 0, o.at
 }
 
-// inSequence returns the numbers from, from+1, … The slice is valid until the next call.
-func (o *groupReader) inSequence(from, n int) []uint32 {
-	m := o.table.groupMemory
-	m.ids = vec.Sized(m.ids, n)
-	for i := range m.ids {
-		m.ids[i] = uint32(from + i)
+// inSequence returns the n numbers from, from+1, … in the memory of to.
+func inSequence(to []uint32, from, n int) []uint32 {
+	to = vec.Sized(to, n)
+	for i := range to {
+		to[i] = uint32(from + i)
 	}
-	return m.ids
+	return to
 }
 
 // next returns the next batch, or nil at the end.
@@ -120,7 +115,8 @@ func (o *groupReader) next() (arrow.Record, error) {
 		}
 		var ids []uint32
 		if o.partitions == 0 {
-			ids = o.inSequence(o.at, n)
+			o.table.ids = inSequence(o.table.ids, o.at, n)
+			ids = o.table.ids
 		} else {
 			if o.at == o.cutAt+len(o.table.order) {
 				o.nextPartitions()
@@ -139,7 +135,7 @@ func (o *groupReader) next() (arrow.Record, error) {
 		if o.at += n; len(ids) == 0 {
 			continue
 		}
-		cols := o.keys(ids)
+		cols := o.table.keysOf(ids)
 		for _, s := range o.states {
 			if len(ids) == n && o.partitions == 0 {
 				cols = append(cols, array.NewSlice(s, int64(from), int64(o.at)))

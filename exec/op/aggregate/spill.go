@@ -1,22 +1,23 @@
 package aggregate
 
 import (
-	"bytes"
 	"context"
+	"errors"
+	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
-	"github.com/winnowdb/winnow/exec/op/sorting"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // spill writes the table to disk. Partial states are split by the hash of their keys. DISTINCT calls have no partial state: their arguments
-// are sorted by key and argument.
-func (a *aggregate) spill(ctx context.Context) error {
+// are split by the hash of keys and arguments.
+func (a *aggregate) spill() error {
 	for i := range a.calls {
-		if err := a.spillDistinct(ctx, i); err != nil {
+		if err := a.spillDistinct(i); err != nil {
 			return err
 		}
 	}
@@ -54,70 +55,49 @@ func (a *aggregate) spillTable(table *groupTable) error {
 }
 
 // keyColumns returns the keys as columns of partial.
-func (a *aggregate) keyColumns() []expr.Expr {
-	out := make([]expr.Expr, len(a.keys))
-	for i, k := range a.keys {
-		out[i] = &expr.Column{Index: i, Name: a.partial.Field(i).Name, T: k.Type()}
+func (a *aggregate) keyColumns() []expr.Expr { return columnsOf(a.partial)[:len(a.keys)] }
+
+// columnsOf returns an expression for each column of a schema.
+func columnsOf(s *arrow.Schema) []expr.Expr {
+	out := make([]expr.Expr, s.NumFields())
+	for i, f := range s.Fields() {
+		out[i] = &expr.Column{Index: i, Name: f.Name, T: f.Type}
 	}
 	return out
 }
 
-// spillDistinct moves the arguments of DISTINCT call i to its sorter, as rows of keys and arguments.
-func (a *aggregate) spillDistinct(ctx context.Context, i int) error {
+// spillDistinct writes the arguments of DISTINCT call i to disk, as rows of keys and arguments. An aggregation without calls removes the
+// duplicates from each part of them later.
+func (a *aggregate) spillDistinct(i int) error {
 	set := a.table.distinct[i]
 	if set == nil {
 		return nil
 	}
 	if a.distinctArgs == nil {
-		a.distinctArgs = make([]*sorting.Sorter, len(a.calls))
+		a.distinctArgs = make([]*op.SpilledParts, len(a.calls))
 	}
+	schema := op.SchemaOfTypes(slices.Concat(a.table.types, set.types))
+	columns := columnsOf(schema)
 	if a.distinctArgs[i] == nil {
-		types := make([]arrow.DataType, 0, len(a.keys)+len(a.calls[i].args))
-		for _, e := range a.keys {
-			types = append(types, e.Type())
-		}
-		for _, e := range a.calls[i].args {
-			types = append(types, e.Type())
-		}
-		var o sorting.Keys
-		for c, t := range types {
-			o.Exprs = append(o.Exprs, &expr.Column{Index: c, T: t})
-			o.Orders = append(o.Orders, vec.Order{})
-		}
-		a.distinctArgs[i] = sorting.NewSorter(a.Env, op.SchemaOfTypes(types), o, 0)
+		a.distinctArgs[i] = op.NewSpilledParts(a.Env, a.depth, func(inputs []op.Operator) op.Operator {
+			return open(a.Env, schema, aggSpec{keys: columns, partialInput: true, partial: schema}, inputs[0], a.depth+1)
+		}, schema)
 	}
-	keys := a.table.keyReader()
-	at := 0
-	for _, r := range set.rows.Records {
-		n := int(r.NumRows())
-		cols := keys(set.ids[at : at+n])
-		at += n
-		for _, c := range r.Columns() {
-			c.Retain()
-			cols = append(cols, c)
-		}
-		rec, err := op.NewRecord(a.distinctArgs[i].Schema(), cols, n)
+	a.table.distinct[i] = newDistinctArgs(a.Env, a.calls[i], set.grouped)
+	return set.each(func(ids []uint32, args []arrow.Array) error {
+		rec, err := op.NewRecord(schema, append(a.table.keysOf(ids), vec.RetainAll(args)...), len(ids))
 		if err != nil {
 			return err
 		}
-		err = a.distinctArgs[i].Add(ctx, rec)
-		rec.Release()
-		if err != nil {
-			return err
-		}
-	}
-	if err := a.distinctArgs[i].Spill(ctx); err != nil {
-		return err
-	}
-	set.rows.Release()
-	a.table.distinct[i] = newDistinctArgs(a.Env, a.calls[i])
-	return nil
+		defer rec.Release()
+		return a.distinctArgs[i].Add(0, columns, rec)
+	})
 }
 
-// finishSpilled ends an aggregation that has spilled. It spills the rest and turns sorted arguments into partial states. After that the
+// finishSpilled ends an aggregation that has spilled. It spills the rest and turns distinct arguments into partial states. After that the
 // parts can be merged.
 func (a *aggregate) finishSpilled(ctx context.Context) error {
-	if err := a.spill(ctx); err != nil {
+	if err := a.spill(); err != nil {
 		return err
 	}
 	for i, s := range a.distinctArgs {
@@ -137,60 +117,42 @@ func (a *aggregate) finishSpilled(ctx context.Context) error {
 	return nil
 }
 
-// countDistinct updates states with the distinct arguments of call i, which s has sorted. Without keys these are the states of the table.
-// With keys they are in small tables, which are spilled.
-func (a *aggregate) countDistinct(ctx context.Context, i int, s *sorting.Sorter) error {
-	sorted, err := s.Finish(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	defer sorted.Close()
+// countDistinct updates states with the distinct arguments of call i, which parts returns. Without keys these are the states of the table.
+// With keys they are in other tables, which are spilled.
+func (a *aggregate) countDistinct(ctx context.Context, i int, parts *op.SpilledParts) error {
 	spec := a.aggSpec
 	spec.keys = a.keyColumns()
 	table := a.table
 	if len(a.keys) > 0 {
 		table = newGroupTable(a.Env, &spec)
+		defer func() { table.release() }()
 	}
-	var buf vec.KeyBuffer
-	var last []byte
-	first := true
-	err = op.Drain(ctx, sorted, func(rec arrow.Record) error {
-		vec.AppendKeyBytes(rec.Columns(), int(rec.NumRows()), &buf)
-		var keep []int32
-		for r := range int(rec.NumRows()) {
-			if k := buf.Key(r); first || !bytes.Equal(k, last) {
-				first = false
-				keep = append(keep, int32(r))
-				last = append(last[:0], k...)
-			}
+	for {
+		rec, err := parts.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			break
 		}
-		if len(keep) == 0 {
-			return nil
-		}
-		some := vec.TakeRecord(a.Env.Mem, rec, keep)
-		defer some.Release()
-		if err := table.assignGroups(some); err != nil {
+		if err != nil {
 			return err
 		}
-		if err := table.states[i].Update(table.ids, vecsOf(some.Columns()[len(a.keys):])); err != nil {
+		if err = table.assignGroups(rec); err == nil {
+			err = table.states[i].Update(table.ids, vecsOf(rec.Columns()[len(a.keys):]))
+		}
+		if rec.Release(); err != nil {
 			return err
 		}
-		if a.memory.Set(table.size()); len(a.keys) == 0 {
-			return a.memory.LimitError("an aggregate with DISTINCT")
+		switch a.memory.Set(table.size()); {
+		case len(a.keys) == 0:
+			err = a.memory.LimitError("an aggregate with DISTINCT")
+		case a.memory.ShouldSpill():
+			err = a.spillTable(table)
+			table = newGroupTable(a.Env, &spec)
 		}
-		if table.n < a.Env.BatchRows && !a.memory.ShouldSpill() {
-			return nil
+		if err != nil {
+			return err
 		}
-		err := a.spillTable(table)
-		table = newGroupTable(a.Env, &spec)
-		return err
-	})
-	switch {
-	case len(a.keys) == 0:
-		return err
-	case err != nil:
-		table.release()
+	}
+	if err := parts.Close(); err != nil || len(a.keys) == 0 {
 		return err
 	}
 	return a.spillTable(table)

@@ -19,7 +19,6 @@ type groupTable struct {
 	env        *op.Env
 	spec       *aggSpec
 	types      []arrow.DataType // types of the keys
-	keys       *op.RowStore     // keys by group number; nil: the index can return them
 	n          int
 	keyBytes   int64           // size of the keys of the last rows
 	unmeasured int64           // bytes of keys and arguments since the last check of the memory
@@ -29,15 +28,14 @@ type groupTable struct {
 
 // groupMemory is the memory of a group table. A task leaves it, without keys, for the next one.
 type groupMemory struct {
-	index *hashtable.Table
-	hash  hashtable.Keys
+	keys  hashtable.Set
 	cache groupCache
 	ids   []uint32
 	some  []uint32 // the groups of some rows
 
-	// For a partitioned output: the groups in the order of their partitions, and the hash or partition of each.
-	order  []uint32
-	hashes []uint64
+	// For a partitioned output: the partition of each group, and some groups in the order of their partitions.
+	partitionOf []uint32
+	order       []uint32
 }
 
 // groupMemoryKey is the key of the free list of group memory in Env.Shared.
@@ -48,7 +46,7 @@ func acquireMemory(env *op.Env) *groupMemory {
 	if m, ok := env.Shared.Pool(groupMemoryKey{}).Get().(*groupMemory); ok {
 		return m
 	}
-	return &groupMemory{index: hashtable.New()}
+	return &groupMemory{}
 }
 
 // A table larger than maxKept bytes, or larger than this part of the query's memory, is not kept for the next task.
@@ -59,10 +57,11 @@ const (
 
 // releaseMemory leaves m for the next task.
 func releaseMemory(env *op.Env, m *groupMemory) {
-	if n := m.index.Size(); n > maxKept || env.Budget != nil && env.Budget.Limit() > 0 && n > env.Budget.Limit()/keptPart {
-		m.index = hashtable.New()
+	if n := m.keys.Size(); n > maxKept || env.Budget != nil && env.Budget.Limit() > 0 && n > env.Budget.Limit()/keptPart {
+		m.keys, m.partitionOf = hashtable.Set{}, nil
 	} else {
-		m.index.Reset()
+		m.keys.Reset()
+		m.partitionOf = m.partitionOf[:0]
 	}
 	m.cache.clear()
 	env.Shared.Pool(groupMemoryKey{}).Put(m)
@@ -70,13 +69,8 @@ func releaseMemory(env *op.Env, m *groupMemory) {
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 	g := &groupTable{groupMemory: acquireMemory(env), env: env, spec: spec, distinct: make([]*distinctArgs, len(spec.calls))}
-	told := true
 	for _, e := range spec.keys {
 		g.types = append(g.types, e.Type())
-		told = told && vec.Decodable(e.Type())
-	}
-	if !told {
-		g.keys = op.NewRowStore(env, arrow.NewSchema(spec.partial.Fields()[:len(spec.keys)], nil))
 	}
 	for i, c := range spec.calls {
 		if c.sharedState < i {
@@ -85,7 +79,7 @@ func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 		}
 		g.states = append(g.states, c.bound.New(env.Funcs))
 		if c.distinct {
-			g.distinct[i] = newDistinctArgs(env, c)
+			g.distinct[i] = newDistinctArgs(env, c, len(spec.keys) > 0)
 		}
 	}
 	if len(spec.keys) == 0 {
@@ -150,25 +144,31 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 		g.keyBytes += vec.ArraySize(c)
 	}
 	g.unmeasured += g.keyBytes
-	if n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }) {
-		return g.assignSame(cols)
+	g.assign(cols)
+	return nil
+}
+
+// assign is assignGroups for the columns of the keys.
+func (g *groupTable) assign(cols []arrow.Array) {
+	switch n := len(g.ids); {
+	case n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }):
+		g.assignSame(cols)
+	case g.n <= maxCachedGroups && g.cache.encode(cols, n):
+		g.assignCached(cols)
+	default:
+		g.insertKeys(cols, g.ids)
 	}
-	if g.n <= maxCachedGroups && g.cache.encode(cols, n) {
-		return g.assignCached(cols)
-	}
-	g.hash.Hash(cols, n)
-	return g.insertKeys(cols, g.ids)
 }
 
 // assignCached sets ids to the groups of rows with short keys. It hashes only keys that are not in the cache. It looks up a few rows first,
 // since most other rows have the same keys.
-func (g *groupTable) assignCached(cols []arrow.Array) error {
+func (g *groupTable) assignCached(cols []arrow.Array) {
 	for from, n := 0, firstProbe; from < len(g.ids); from, n = from+n, 2*n {
 		if g.n > maxCachedGroups {
 			rest := vec.SliceAll(cols, from, len(g.ids))
 			defer vec.ReleaseAll(rest)
-			g.hash.Hash(rest, len(g.ids)-from)
-			return g.insertKeys(rest, g.ids[from:])
+			g.insertKeys(rest, g.ids[from:])
+			return
 		}
 		missed := g.cache.find(g.ids, from, min(from+n, len(g.ids)))
 		if len(missed) == 0 {
@@ -176,43 +176,38 @@ func (g *groupTable) assignCached(cols []arrow.Array) error {
 		}
 		others := vec.TakeAll(g.env.Mem, cols, missed)
 		g.some = vec.Sized(g.some, len(missed))
-		g.hash.Hash(others, len(missed))
-		err := g.insertKeys(others, g.some)
+		g.insertKeys(others, g.some)
 		vec.ReleaseAll(others)
-		if err != nil {
-			return err
-		}
 		for k, i := range missed {
 			g.ids[i] = g.some[k]
 			g.cache.store(i, g.some[k])
 		}
 	}
-	return nil
 }
 
 // assignSame sets ids for rows that all have the same keys, such as the rows of a file that are grouped by its partition.
-func (g *groupTable) assignSame(cols []arrow.Array) error {
+func (g *groupTable) assignSame(cols []arrow.Array) {
 	first := vec.SliceAll(cols, 0, 1)
 	defer vec.ReleaseAll(first)
-	g.hash.Hash(first, 1)
-	err := g.insertKeys(first, g.ids[:1])
+	g.insertKeys(first, g.ids[:1])
 	for i := range g.ids {
 		g.ids[i] = g.ids[0]
 	}
-	return err
 }
 
-// insertKeys sets ids to the groups of the keys in cols and adds new groups. The keys must be hashed already.
-func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) error {
-	fresh := g.index.Insert(&g.hash, ids)
+// insertKeys sets ids to the groups of the keys in cols and adds new groups.
+func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) {
+	fresh := g.keys.Add(cols, ids)
 	if len(fresh) == 0 {
-		return nil
+		return
 	}
-	g.grow(g.index.Len())
-	if g.keys == nil {
-		return nil
+	g.grow(g.keys.Len())
+	if parts := uint64(g.spec.outputParts); parts > 0 {
+		hashes := g.keys.Hashes()
+		for _, i := range fresh {
+			g.partitionOf = append(g.partitionOf, uint32(hashes[i]%parts))
+		}
 	}
-	return g.keys.Add(vec.TakeAll(g.env.Mem, cols, fresh), len(fresh))
 }
 
 // addEmptyGroup adds the group that exists without rows, such as a grand total. Only the task with the partition of its keys adds it.
@@ -222,36 +217,18 @@ func (g *groupTable) addEmptyGroup() error {
 		return err
 	}
 	defer vec.ReleaseAll(cols)
-	hash := g.hash.Hash(cols, 1)[0]
+	hash := new(hashtable.Keys).Hash(cols, 1)[0]
 	if parts := uint64(g.spec.partitions); parts > 0 && hash%parts != uint64(g.env.Task.Index) {
 		return nil
 	}
 	g.ids = append(g.ids[:0], 0)
-	return g.insertKeys(cols, g.ids)
+	g.insertKeys(cols, g.ids)
+	return nil
 }
 
-// keyReader returns a function from group numbers to columns of their keys.
-func (g *groupTable) keyReader() func(numbers []uint32) []arrow.Array {
-	if g.keys == nil {
-		return func(numbers []uint32) []arrow.Array {
-			if len(g.types) == 0 {
-				return nil
-			}
-			return g.index.Columns(g.env.Mem, g.types, numbers)
-		}
-	}
-	places := g.keys.Refs()
-	return func(numbers []uint32) []arrow.Array {
-		refs := make([]vec.Ref, len(numbers))
-		for i, number := range numbers {
-			refs[i] = places[number]
-		}
-		cols := make([]arrow.Array, len(g.types))
-		for c := range cols {
-			cols[c] = g.keys.Column(c, refs)
-		}
-		return cols
-	}
+// keysOf returns the keys of the groups with the given numbers. The caller releases them.
+func (g *groupTable) keysOf(numbers []uint32) []arrow.Array {
+	return g.keys.Columns(g.env.Mem, g.types, numbers)
 }
 
 func (g *groupTable) merge(s funcs.State, c *boundCall, rec arrow.Record) error {
@@ -342,11 +319,8 @@ type evaluator = func(*funcs.Ctx, expr.Expr, arrow.Record) (funcs.Vec, error)
 // size returns about how many bytes the table uses until all results are returned. States count twice, because they are copied then.
 func (g *groupTable) size() int64 {
 	n := int64(0)
-	if g.keys != nil {
-		n += g.keys.Bytes
-	}
 	if g.n > 0 && len(g.spec.keys) > 0 {
-		n += g.index.Size()
+		n += g.keys.Size() + 4*int64(cap(g.partitionOf))
 	}
 	for i, s := range g.states {
 		if g.spec.calls[i].sharedState == i {
@@ -367,9 +341,11 @@ func (g *groupTable) applyDistinct() error {
 		if s == nil {
 			continue
 		}
-		if err := s.apply(g.states[i]); err != nil {
+		err := s.each(func(ids []uint32, args []arrow.Array) error { return g.states[i].Update(ids, vecsOf(args)) })
+		if err != nil {
 			return err
 		}
+		g.distinct[i] = nil
 	}
 	return nil
 }
@@ -379,12 +355,5 @@ func (g *groupTable) release() {
 		releaseMemory(g.env, g.groupMemory)
 		g.groupMemory = nil
 	}
-	if g.keys != nil {
-		g.keys.Release()
-	}
-	for _, s := range g.distinct {
-		if s != nil {
-			s.rows.Release()
-		}
-	}
+	clear(g.distinct)
 }

@@ -1,0 +1,155 @@
+package hashtable
+
+import (
+	"math"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
+
+// denseIndex finds the number of an integer key by its distance from the least one. It needs no hashes and no comparisons, and keys that come
+// in order read its memory in order.
+type denseIndex struct {
+	// numbers has the number of each key plus one, or 0. The last two entries are for keys outside of the range, always 0, and for NULL.
+	numbers []uint32
+	base    int64 // the key of the first entry
+	retryAt int   // a table that uses slots considers the index again when it has so many keys
+}
+
+const (
+	// The range of the keys may be minDense, or densePerKey for each key, but not over maxDense.
+	minDense    = 1 << 12
+	densePerKey = 16
+	maxDense    = 1 << 28
+)
+
+// insertDense is Insert by the dense index. It returns false if the keys must go to the slots.
+func (t *Table) insertDense(k *Keys, ids []uint32) bool {
+	if len(k.columns) != 1 || k.columns[0].width == stringWidth || k.columns[0].width > 8 {
+		return false
+	}
+	d, c := &t.dense, &k.columns[0]
+	if len(d.numbers) == 0 && t.count < d.retryAt {
+		return false
+	}
+	if len(d.numbers) == 0 || !d.locate(c, ids) {
+		if !t.reindex(c, k.rows) {
+			return false
+		}
+		d.locate(c, ids)
+	}
+	numbers, fresh, count, n := d.numbers, t.fresh[:len(ids)+1], uint32(t.count), 0
+	for i, at := range ids {
+		number := numbers[at]
+		if number == 0 {
+			fresh[n] = int32(i)
+			n++
+			number = count + uint32(n)
+			numbers[at] = number
+		}
+		ids[i] = number - 1
+	}
+	t.fresh = fresh[:n]
+	t.store(k, t.fresh)
+	return true
+}
+
+// reindex builds the dense index for the table's keys and those of the rows of c. If they are too far apart it builds the slots instead, and
+// returns false.
+func (t *Table) reindex(c *keyColumn, rows int) bool {
+	d, stored := &t.dense, keyColumn{width: c.width, data: t.columns[0].data, null: as[int8](t.columns[0].null)}
+	least, most := stored.bounds(c.bounds(math.MaxInt64, math.MinInt64))
+	if least > most { // only NULLs
+		least, most = 0, 0
+	}
+	span := uint64(most - least)
+	if span >= uint64(min(maxDense, max(minDense, densePerKey*max(t.count+rows, t.expected)))) {
+		d.retryAt = 2 * (t.count + rows)
+		if len(d.numbers) > 0 {
+			d.numbers = nil
+			t.hashStored(&stored)
+		}
+		return false
+	}
+	// Spare entries on both sides make the range grow by a factor each time. The base may wrap around, as the distances from it do.
+	below, above := span/4+1, span/2+1
+	d.base, d.numbers = least-int64(below), zeroed(d.numbers, int(below+span+above+2))
+	if t.count == 0 {
+		return true
+	}
+	t.slots = nil
+	entries := make([]uint32, t.count)
+	d.locate(&stored, entries)
+	for number, at := range entries {
+		d.numbers[at] = uint32(number + 1)
+	}
+	return true
+}
+
+// hashStored puts the table's keys, whose only column is c, into the slots.
+func (t *Table) hashStored(c *keyColumn) {
+	entries := make([]uint64, t.count)
+	c.hash(entries)
+	for number, h := range entries {
+		entries[number] = h>>32<<32 | uint64(number+1)
+	}
+	t.reserve(t.count)
+	t.place(entries)
+}
+
+// find is Table.Find.
+func (d *denseIndex) find(c *keyColumn, ids []int32) {
+	entries := arrow.GetData[uint32](arrow.GetBytes(ids))
+	d.locate(c, entries)
+	numbers := d.numbers
+	for i, at := range entries {
+		entries[i] = numbers[at] - 1
+	}
+}
+
+// locate sets entries to the index in numbers for each row of c. It reports whether all keys are in the range.
+func (d *denseIndex) locate(c *keyColumn, entries []uint32) bool {
+	outside := uint32(len(d.numbers) - 2)
+	switch c.width {
+	case 1:
+		distances(entries, as[int8](c.data), d.base, outside)
+	case 2:
+		distances(entries, as[int16](c.data), d.base, outside)
+	case 4:
+		distances(entries, as[int32](c.data), d.base, outside)
+	default:
+		distances(entries, as[int64](c.data), d.base, outside)
+	}
+	for i, is := range c.null {
+		entries[i] = max(entries[i], (outside+1)*uint32(is))
+	}
+	return !slices.Contains(entries, outside)
+}
+
+func distances[T integer](to []uint32, keys []T, base int64, most uint32) {
+	for i, v := range keys[:len(to)] {
+		to[i] = uint32(min(uint64(int64(v)-base), uint64(most)))
+	}
+}
+
+// bounds returns the range from least to most, widened to the values of c that are not NULL.
+func (c *keyColumn) bounds(least, most int64) (int64, int64) {
+	switch c.width {
+	case 1:
+		return bounds(as[int8](c.data), c.null, least, most)
+	case 2:
+		return bounds(as[int16](c.data), c.null, least, most)
+	case 4:
+		return bounds(as[int32](c.data), c.null, least, most)
+	}
+	return bounds(as[int64](c.data), c.null, least, most)
+}
+
+func bounds[T integer](keys []T, null []int8, least, most int64) (int64, int64) {
+	for i, v := range keys {
+		if len(null) == 0 || null[i] == 0 {
+			least, most = min(least, int64(v)), max(most, int64(v))
+		}
+	}
+	return least, most
+}

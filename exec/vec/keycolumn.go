@@ -1,0 +1,64 @@
+package vec
+
+import (
+	"math"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+)
+
+// FixedColumn returns a column of type t with n values of a fixed width, whose size bytes fill writes. null has a 1 for each NULL and a 0
+// for other rows; it may be nil. The caller releases the column.
+func FixedColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []int8, fill func(values []byte)) arrow.Array {
+	values := newBuffer(mem, size)
+	fill(values.Bytes())
+	return columnOf(mem, t, n, null, values)
+}
+
+// StringColumn is FixedColumn for n strings of size bytes in all. fill writes n+1 offsets and the bytes.
+func StringColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []int8, fill func(offsets []int32, data []byte)) arrow.Array {
+	if size > math.MaxInt32 {
+		panic(tooLong(t))
+	}
+	offsets, data := newBuffer(mem, (n+1)*4), newBuffer(mem, size)
+	fill(arrow.GetData[int32](offsets.Bytes())[:n+1], data.Bytes())
+	return columnOf(mem, t, n, null, offsets, data)
+}
+
+// columnOf returns the column with the given NULLs and buffers, which it takes over.
+func columnOf(mem memory.Allocator, t arrow.DataType, n int, null []int8, buffers ...*memory.Buffer) arrow.Array {
+	all, count := append([]*memory.Buffer{nil}, buffers...), 0
+	for _, is := range null {
+		count += int(is)
+	}
+	if count > 0 {
+		all[0] = newBuffer(mem, int(bitutil.BytesForBits(int64(n))))
+		bits := all[0].Bytes()
+		clear(bits)
+		for i, is := range null {
+			bits[i>>3] |= byte(1-is) << (i & 7)
+		}
+		defer all[0].Release()
+	}
+	d := array.NewData(t, n, all, nil, count, 0)
+	defer d.Release()
+	for _, b := range buffers {
+		b.Release()
+	}
+	return array.MakeFromData(d)
+}
+
+// NullFlags returns a 1 for each row of a that is NULL and a 0 for the others, in the memory of to. It is empty if a has no NULL.
+func NullFlags(a arrow.Array, to []int8) []int8 {
+	null := nullsOf(a.Data())
+	if null.none() {
+		return to[:0]
+	}
+	to = Sized(to, a.Len())
+	for i := range to {
+		to[i] = int8(null.bit(i))
+	}
+	return to
+}
