@@ -2792,6 +2792,7 @@ type GroupingSets struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Keys          []uint32               `protobuf:"varint,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // columns of the input
 	Sets          []*GroupingSets_Set    `protobuf:"bytes,2,rep,name=sets,proto3" json:"sets,omitempty"`
+	Merge         *Aggregate             `protobuf:"bytes,3,opt,name=merge,proto3" json:"merge,omitempty"` // if set, the input has its keys and partial states, and the rows of a set with equal keys may be merged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2836,6 +2837,13 @@ func (x *GroupingSets) GetKeys() []uint32 {
 func (x *GroupingSets) GetSets() []*GroupingSets_Set {
 	if x != nil {
 		return x.Sets
+	}
+	return nil
+}
+
+func (x *GroupingSets) GetMerge() *Aggregate {
+	if x != nil {
+		return x.Merge
 	}
 	return nil
 }
@@ -4635,10 +4643,11 @@ const file_plan_proto_rawDesc = "" +
 	"\targ_types\x18\x05 \x03(\tR\bargTypes\x12.\n" +
 	"\n" +
 	"const_args\x18\x06 \x03(\v2\x0f.winnow.v1.ExprR\tconstArgs\x12\x12\n" +
-	"\x04type\x18\a \x01(\tR\x04type\"\x8f\x01\n" +
+	"\x04type\x18\a \x01(\tR\x04type\"\xbb\x01\n" +
 	"\fGroupingSets\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\rR\x04keys\x12/\n" +
-	"\x04sets\x18\x02 \x03(\v2\x1b.winnow.v1.GroupingSets.SetR\x04sets\x1a:\n" +
+	"\x04sets\x18\x02 \x03(\v2\x1b.winnow.v1.GroupingSets.SetR\x04sets\x12*\n" +
+	"\x05merge\x18\x03 \x01(\v2\x14.winnow.v1.AggregateR\x05merge\x1a:\n" +
 	"\x03Set\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\rR\x04keys\x12\x1f\n" +
 	"\vgrouping_id\x18\x02 \x01(\x03R\n" +
@@ -4983,43 +4992,44 @@ var file_plan_proto_depIdxs = []int32{
 	9,   // 65: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
 	9,   // 66: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
 	59,  // 67: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	3,   // 68: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	9,   // 69: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	9,   // 70: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	9,   // 71: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	9,   // 72: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	37,  // 73: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	9,   // 74: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	37,  // 75: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	41,  // 76: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	4,   // 77: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	9,   // 78: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	42,  // 79: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	9,   // 80: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	5,   // 81: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	60,  // 82: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	60,  // 83: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	6,   // 84: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	9,   // 85: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	9,   // 86: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	9,   // 87: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	61,  // 88: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	62,  // 89: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	37,  // 90: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	63,  // 91: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	8,   // 92: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	64,  // 93: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	51,  // 94: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	53,  // 95: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	54,  // 96: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	65,  // 97: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	7,   // 98: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	9,   // 99: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	100, // [100:100] is the sub-list for method output_type
-	100, // [100:100] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	33,  // 68: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	3,   // 69: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	9,   // 70: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	9,   // 71: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	9,   // 72: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	9,   // 73: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	37,  // 74: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	9,   // 75: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	37,  // 76: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	41,  // 77: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	4,   // 78: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	9,   // 79: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	42,  // 80: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	9,   // 81: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	5,   // 82: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	60,  // 83: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	60,  // 84: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	6,   // 85: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	9,   // 86: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	9,   // 87: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	9,   // 88: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	61,  // 89: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	62,  // 90: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	37,  // 91: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	63,  // 92: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	8,   // 93: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	64,  // 94: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	51,  // 95: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	53,  // 96: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	54,  // 97: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	65,  // 98: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	7,   // 99: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	9,   // 100: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	101, // [101:101] is the sub-list for method output_type
+	101, // [101:101] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
