@@ -259,18 +259,23 @@ func (t *Table) verify(s *step, k *Keys) bool {
 	return !s.anyOther
 }
 
-// room returns how many keys fit the slots.
-func (t *Table) room() int {
-	return max(min(len(t.slots), sparseSlots)/4, len(t.slots)/2*one(len(t.slots) > sparseSlots))
+// room returns how many keys fit a number of slots.
+func room(slots int) int {
+	if slots <= sparseSlots {
+		return slots / 4
+	}
+	return slots / 2
 }
 
 // reserve makes room for n keys in the slots.
 func (t *Table) reserve(n int) {
-	if n <= t.room() {
+	if n <= room(len(t.slots)) {
 		return
 	}
-	n = max(n, t.expected)
-	size := max(minSlots, 1<<bits.Len(uint(max(2*n, min(4*n, sparseSlots))-1)))
+	size := minSlots
+	for room(size) < max(n, t.expected) {
+		size *= 2
+	}
 	old := t.slots
 	if len(old) == 0 && cap(old) >= size { // memory from before a Reset: there will be about as many keys again
 		t.slots = zeroed(old, cap(old))
