@@ -80,8 +80,10 @@ func (m *bitmap) addCodes(codes []uint32) {
 func (m *bitmap) readLevels(b []byte, n int) error {
 	m.begin(n)
 	for h := newHybrid(b, 1); m.n < n; h.left, h.count = 0, 0 {
-		if err := h.next(); err != nil {
-			return err
+		if h.left, h.value, h.data = shortRun(h.data, 1); h.left == 0 {
+			if err := h.next(); err != nil {
+				return err
+			}
 		}
 		m.addRun(-uint64(min(h.value, 1)), min(h.left, n-m.n))
 		m.addFrom(h.packed, 0, min(h.count, n-m.n))

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
+	"unsafe"
 )
 
 // errCut is the error of a page that ends before its values.
@@ -53,6 +54,37 @@ func (h *hybrid) next() error {
 	return nil
 }
 
+// shortRun returns the length and value of the run at the start of b, if its length is one byte, and what follows it. n is 0 otherwise. Columns
+// whose neighbours are often equal consist of such runs, so this is small enough to be inlined. size is the bytes of a value.
+func shortRun(b []byte, size int) (n int, value uint32, rest []byte) {
+	if len(b) < 5 || b[0]&0x81 != 0 {
+		return 0, 0, b
+	}
+	return int(b[0] >> 1), binary.LittleEndian.Uint32(b[1:]) & uint32(lowBits(8*size)), b[1+size:]
+}
+
+// longestShortRun is more than the numbers of a short run.
+const longestShortRun = 64
+
+// fillShortRuns is fill for the short runs that come next, as long as dst has room for the longest. It returns the rest of dst.
+func (h *hybrid) fillShortRuns(dst []uint32) []uint32 {
+	data, size := h.data, (h.width+7)/8
+	for len(dst) > longestShortRun {
+		n, v, rest := shortRun(data, size)
+		if n == 0 {
+			break
+		}
+		two := uint64(v+1) * (1<<32 + 1)
+		for at := 0; at < n; at += 16 { // the next run overwrites the surplus
+			d := (*[8]uint64)(unsafe.Pointer(&dst[at]))
+			d[0], d[1], d[2], d[3], d[4], d[5], d[6], d[7] = two, two, two, two, two, two, two, two
+		}
+		data, dst = rest, dst[n:]
+	}
+	h.data = data
+	return dst
+}
+
 // run consumes the next run of at least n equal numbers and returns its value. ok is false if there is no such run.
 func (h *hybrid) run(n int) (value uint32, ok bool, err error) {
 	if h.left == 0 && h.count == 0 {
@@ -83,6 +115,7 @@ func (h *hybrid) fill(dst []uint32) error {
 			h.count -= n
 			dst = dst[n:]
 		default:
+			dst = h.fillShortRuns(dst)
 			if err := h.next(); err != nil {
 				return err
 			}
@@ -120,6 +153,17 @@ func (h *hybrid) fillSome(dst []uint32, at []int32, n int) error {
 			h.bit += take * h.width
 			h.count -= take
 		default:
+			data, size := h.data, (h.width+7)/8
+			for done+longestShortRun < n {
+				run, v, rest := shortRun(data, size)
+				if run == 0 {
+					break
+				}
+				for data, done = rest, done+run; k < len(at) && int(at[k]) < done; k++ {
+					dst[k] = v + 1
+				}
+			}
+			h.data = data
 			if err := h.next(); err != nil {
 				return err
 			}

@@ -39,7 +39,7 @@ func paged(t *testing.T, r *rand.Rand, rows, nulls int) ([]Column, []arrow.Array
 			texts.AppendNull()
 			continue
 		}
-		v := int64(i / 40 % 3)
+		v := int64(i / (9 + i/1000*20) % 3)
 		if i/300%2 == 0 {
 			v = r.Int64N(int64(20 + max(0, i-rows/2)))
 		}
