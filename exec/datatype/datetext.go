@@ -17,11 +17,13 @@ func appendYMD(dst []byte, y, m, d int) []byte {
 	if y < 0 {
 		dst, y = append(dst, '-'), -y
 	}
-	dst = appendPadded(dst, y, 4)
-	dst = append(dst, '-')
-	dst = appendPadded(dst, m, 2)
-	dst = append(dst, '-')
-	return appendPadded(dst, d, 2)
+	dst = appendPadded(dst, y/100, 2)
+	return appendThree(dst, uint32(y%100), uint32(m), uint32(d), '-')
+}
+
+// appendThree appends three numbers of two digits with sep between them.
+func appendThree(dst []byte, a, b, c uint32, sep byte) []byte {
+	return append(dst, byte('0'+a/10), byte('0'+a%10), sep, byte('0'+b/10), byte('0'+b%10), sep, byte('0'+c/10), byte('0'+c%10))
 }
 
 // appendPadded appends v ≥ 0 with at least width digits.
@@ -50,18 +52,13 @@ func AppendTimestamp(dst []byte, ts decimal128.Num) []byte {
 func appendClock(dst []byte, sec int64, nano int32) []byte {
 	days, s := SplitSecond(sec)
 	dst = append(AppendDate(dst, days), ' ')
-	dst = appendPadded(dst, s/3600, 2)
-	dst = append(dst, ':')
-	dst = appendPadded(dst, s/60%60, 2)
-	dst = append(dst, ':')
-	dst = appendPadded(dst, s%60, 2)
+	dst = appendThree(dst, uint32(s)/3600, uint32(s)/60%60, uint32(s)%60, ':')
 	if nano == 0 {
 		return dst
 	}
 	dst = append(dst, '.')
-	for width := int32(100_000_000); nano > 0; width /= 10 {
-		dst = append(dst, byte('0'+nano/width))
-		nano %= width
+	for rest := uint32(nano); rest > 0; rest = rest % 100_000_000 * 10 {
+		dst = append(dst, byte('0'+rest/100_000_000))
 	}
 	return dst
 }
@@ -87,11 +84,7 @@ func AppendDayTime(dst []byte, v decimal128.Num) []byte {
 	dst = strconv.AppendInt(dst, sec/secondsPerDay, 10)
 	s := int(sec % secondsPerDay)
 	dst = append(dst, ' ')
-	dst = appendPadded(dst, s/3600, 2)
-	dst = append(dst, ':')
-	dst = appendPadded(dst, s/60%60, 2)
-	dst = append(dst, ':')
-	dst = appendPadded(dst, s%60, 2)
+	dst = appendThree(dst, uint32(s)/3600, uint32(s)/60%60, uint32(s)%60, ':')
 	dst = append(dst, '.')
 	return appendPadded(dst, int(nano), 9)
 }

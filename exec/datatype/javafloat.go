@@ -26,6 +26,19 @@ func appendJavaFloat(dst []byte, v float64, bits int) []byte {
 		return appendSmallest(dst, v, bits)
 	}
 	if abs == 0 || (abs >= 1e-3 && abs < 1e7) {
+		// Measurements have few decimal places. No two numbers of up to 15 digits are the same double, so these digits are the fewest.
+		if millionths := uint64(abs*1e6 + 0.5); bits == 64 && abs > 0 && float64(millionths)/1e6 == abs {
+			if v < 0 {
+				dst = append(dst, '-')
+			}
+			dst = append(strconv.AppendUint(dst, millionths/1e6, 10), '.')
+			for rest := uint32(millionths % 1e6); ; {
+				dst = append(dst, byte('0'+rest/1e5))
+				if rest = rest % 1e5 * 10; rest == 0 {
+					return dst
+				}
+			}
+		}
 		start := len(dst)
 		dst = strconv.AppendFloat(dst, v, 'f', -1, bits)
 		for _, c := range dst[start:] {

@@ -32,6 +32,23 @@ func AppendTextIn(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	return appendScalar(dst, a, i, zone)
 }
 
+// TextAppender returns AppendTextIn for the values of a that are not NULL. It looks at the type only once.
+func TextAppender(a arrow.Array, zone *time.Location) func(dst []byte, i int) []byte {
+	switch v := a.(type) {
+	case *array.Int32:
+		return func(dst []byte, i int) []byte { return strconv.AppendInt(dst, int64(v.Value(i)), 10) }
+	case *array.Int64:
+		return func(dst []byte, i int) []byte { return strconv.AppendInt(dst, v.Value(i), 10) }
+	case *array.Float64:
+		return func(dst []byte, i int) []byte { return AppendDouble(dst, v.Value(i)) }
+	case *array.Decimal128:
+		if _, ok := v.DataType().(*TimestampType); ok {
+			return func(dst []byte, i int) []byte { return AppendTimestamp(dst, v.Value(i)) }
+		}
+	}
+	return func(dst []byte, i int) []byte { return AppendTextIn(dst, a, i, zone) }
+}
+
 // Padded returns value i of a, padded with blanks if it is a char.
 func Padded(a *array.String, i int) string {
 	v := a.Value(i)

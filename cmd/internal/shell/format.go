@@ -2,7 +2,6 @@ package shell
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"html"
 	"io"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -31,10 +29,10 @@ type writer interface {
 var formats = map[string]func(*bufio.Writer, *arrow.Schema, Options, cells) writer{
 	"table":    newTable,
 	"vertical": newVertical,
-	"csv":      separated(',', true),
-	"tsv":      separated('\t', true),
-	"csv2":     separated(',', false),
-	"tsv2":     separated('\t', false),
+	"csv":      separated(','),
+	"tsv":      separated('\t'),
+	"csv2":     separated(','),
+	"tsv2":     separated('\t'),
 	"json":     newJSON,
 	"jsonl":    newJSONLines,
 	"markdown": newMarkdown,
@@ -149,73 +147,6 @@ type nullWriter struct{}
 func (nullWriter) rows(arrow.Record) error { return nil }
 func (nullWriter) end() error              { return nil }
 
-// separatedWriter writes CSV and TSV, with quotes by RFC 4180 or, like beeline's csv2 and tsv2, only around values with a separator, a quote or a
-// line end.
-type separatedWriter struct {
-	w     *bufio.Writer
-	sep   byte
-	quote bool
-	guard []bool // columns whose texts a spreadsheet program could compute; nil: nobody opens it with one
-	cells cells
-	buf   []byte
-}
-
-func separated(sep byte, quote bool) func(*bufio.Writer, *arrow.Schema, Options, cells) writer {
-	return func(w *bufio.Writer, schema *arrow.Schema, o Options, c cells) writer {
-		s := &separatedWriter{w: w, sep: sep, quote: quote, cells: c}
-		if o.Guard {
-			s.guard = make([]bool, len(schema.Fields()))
-			for i, f := range schema.Fields() {
-				s.guard[i] = !datatype.IsNumeric(f.Type)
-			}
-		}
-		if o.Header {
-			for i, f := range schema.Fields() {
-				if o.Guard {
-					f.Name = sheet.Guard(f.Name)
-				}
-				s.add(i, f.Name)
-			}
-			w.WriteByte('\n') // a failed write shows in the next Flush
-		}
-		return s
-	}
-}
-
-func (s *separatedWriter) add(i int, text string) {
-	if i > 0 {
-		s.w.WriteByte(s.sep)
-	}
-	if !strings.ContainsAny(text, "\"\n\r"+string(s.sep)) && (s.guard == nil || !sheet.Splits(text)) {
-		s.w.WriteString(text)
-		return
-	}
-	s.w.WriteString(`"` + strings.ReplaceAll(text, `"`, `""`) + `"`)
-}
-
-func (s *separatedWriter) rows(rec arrow.Record) error {
-	for i := range int(rec.NumRows()) {
-		for j, col := range rec.Columns() {
-			if isNull(col, i) {
-				s.add(j, s.cells.null)
-				continue
-			}
-			s.buf = datatype.AppendTextIn(s.buf[:0], col, i, s.cells.zone)
-			if text := string(s.buf); s.guard == nil || !s.guard[j] {
-				s.add(j, text)
-			} else {
-				s.add(j, sheet.Guard(text))
-			}
-		}
-		if err := s.w.WriteByte('\n'); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *separatedWriter) end() error { return nil }
-
 // verticalWriter writes a line per value.
 type verticalWriter struct {
 	w      *bufio.Writer
@@ -270,101 +201,6 @@ func grouped(n int64) string {
 		text = text[:i] + "," + text[i:]
 	}
 	return text
-}
-
-// jsonWriter writes objects: an array of them, or one per line.
-type jsonWriter struct {
-	w     *bufio.Writer
-	cells cells
-	names [][]byte
-	array bool
-	n     int
-}
-
-func newJSON(w *bufio.Writer, schema *arrow.Schema, _ Options, c cells) writer {
-	return &jsonWriter{w: w, cells: c, names: jsonNames(schema), array: true}
-}
-
-func newJSONLines(w *bufio.Writer, schema *arrow.Schema, _ Options, c cells) writer {
-	return &jsonWriter{w: w, cells: c, names: jsonNames(schema)}
-}
-
-// jsonNames returns the keys of an object, which are different for columns of the same name, because readers keep only one value per key.
-func jsonNames(schema *arrow.Schema) [][]byte {
-	var out [][]byte
-	taken := map[string]bool{}
-	for _, f := range schema.Fields() {
-		name := f.Name
-		for i := 1; taken[name]; i++ {
-			name = f.Name + "_" + strconv.Itoa(i)
-		}
-		taken[name] = true
-		out = append(out, quoteJSON(name))
-	}
-	return out
-}
-
-// quoteJSON returns text as a JSON string. Bytes that are not UTF-8 become U+FFFD.
-func quoteJSON(text string) []byte {
-	b, err := json.Marshal(text)
-	if err != nil {
-		return []byte(`""`)
-	}
-	return b
-}
-
-func (j *jsonWriter) rows(rec arrow.Record) error {
-	for i := range int(rec.NumRows()) {
-		if j.array {
-			sep := ",\n"
-			if j.n == 0 {
-				sep = "[\n"
-			}
-			j.w.WriteString(sep)
-		}
-		j.n++
-		j.w.WriteByte('{')
-		for c, col := range rec.Columns() {
-			if c > 0 {
-				j.w.WriteByte(',')
-			}
-			j.w.Write(j.names[c])
-			j.w.WriteByte(':')
-			j.w.Write(j.value(col, i))
-		}
-		j.w.WriteByte('}')
-		if !j.array {
-			if err := j.w.WriteByte('\n'); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// value returns numbers, booleans and nested values as JSON, and other values as text, including NaN and infinities.
-func (j *jsonWriter) value(a arrow.Array, i int) []byte {
-	if isNull(a, i) {
-		return []byte("null")
-	}
-	text := j.cells.text(a, i)
-	t := a.DataType()
-	plain := datatype.IsNumeric(t) && !strings.ContainsAny(text, "NI")
-	if plain || datatype.IsNested(t) || t.ID() == arrow.BOOL {
-		return []byte(text)
-	}
-	return quoteJSON(text)
-}
-
-func (j *jsonWriter) end() error {
-	if !j.array {
-		return nil
-	}
-	if j.n == 0 {
-		j.w.WriteString("[")
-	}
-	_, err := j.w.WriteString("\n]\n")
-	return err
 }
 
 type markdownWriter struct {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -60,7 +61,7 @@ func appendAnswer(ctx context.Context, dst []byte, c Client, request []byte) []b
 		dst, err = appendResult(ctx, dst, c, req.SQL)
 	}
 	if err != nil {
-		dst = append(append(append(dst[:start], `{"error":`...), quoteJSON(err.Error())...), '}')
+		dst = append(appendJSONString(append(dst[:start], `{"error":`...), []byte(err.Error())), '}')
 	}
 	return append(dst, '\n')
 }
@@ -135,7 +136,7 @@ func closeText(dst []byte, from int) []byte {
 	case utf8.Valid(text):
 		return datatype.AppendQuoted(dst[:from], string(text))
 	default:
-		return append(dst[:from], quoteJSON(string(text))...)
+		return appendJSONString(dst[:from], slices.Clone(text))
 	}
 }
 
