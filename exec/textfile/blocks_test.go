@@ -96,3 +96,32 @@ func TestDamagedBzip2(t *testing.T) {
 		}
 	}
 }
+
+// The library takes over the blocks that decodeBzip2 refuses, so only this test sees that it accepts any.
+func TestDecodeBzip2(t *testing.T) {
+	data := blocksOfBzip2(t)
+	want, err := io.ReadAll(bzip2.NewReader(bytes.NewReader(data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := rand.New(rand.NewPCG(1, 2))
+	var got []byte
+	split := newBzip2Splitter(bytes.NewReader(data))
+	for b, err := split.next(); err == nil; b, err = split.next() {
+		text, ok := decodeBzip2(b.packed, b.bits)
+		if !ok {
+			t.Fatalf("the block after %d bytes is refused", len(got))
+		}
+		got = append(got, text...)
+		for i := range 40 {
+			bad := bytes.Clone(b.packed)
+			bad[4+r.IntN(min(len(bad)-4, 20<<(i%12)))] ^= 1 << r.IntN(8)
+			if other, ok := decodeBzip2(bad, b.bits); ok && !bytes.Equal(other, text) {
+				t.Fatalf("the damaged block before byte %d is accepted", len(got))
+			}
+		}
+	}
+	if !bytes.Equal(got, want) {
+		t.Errorf("%d bytes differ from the library's %d", len(got), len(want))
+	}
+}

@@ -188,10 +188,14 @@ func (s *bzip2Splitter) join(a, b *block) *block {
 	return both
 }
 
-// unbzip2 decompresses a block after the header of its stream.
+// unbzip2 decompresses a block after the header of its stream. For a block that decodeBzip2 refuses, the library finds the text
+// before the damage and names the error.
 func unbzip2(b *block) ([]byte, error) {
 	stream := b.packed
 	if b.whole {
+		if text, ok := decodeBzip2(stream, b.bits); ok {
+			return text, nil
+		}
 		var end [10]byte
 		binary.BigEndian.PutUint64(end[:], bzip2End<<16)
 		copy(end[6:], b.packed[10:14]) // its checksum is then the stream's
