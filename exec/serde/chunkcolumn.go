@@ -52,13 +52,6 @@ func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T,
 		if r = c.N - start; r == len(d.from) {
 			return
 		}
-		if from := d.from[r]; from != missing {
-			if v, ok := textscan.Int(b[from:d.to[r]]); ok && int64(T(v)) == v {
-				*values = append(*values, T(v))
-				c.AddedMany(1)
-				continue
-			}
-		}
 		d.slow(c, b, r)
 	}
 }

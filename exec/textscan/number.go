@@ -1,9 +1,12 @@
 package textscan
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
+)
 
-// Ints appends to dst the values of the fields of b from from[i] to to[i]. It stops at the first field that is not one to eight digits, or that
-// ends within the first eight bytes of b. dst has room for all fields. Eight digits are parsed at once, so different lengths cause no branch
+// Ints appends to dst the values of the fields of b from from[i] to to[i]. It stops at the first field that is Missing, that Int refuses, or
+// that does not fit T. dst has room for all fields. Eight digits are parsed at once, so different lengths cause no branch
 // mispredictions.
 func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
 	out := dst[len(dst) : len(dst)+len(from)]
@@ -11,15 +14,20 @@ func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
 	for i, begin := range from {
 		end := to[i]
 		n := end - begin
-		if n-1 > 7 || end < 8 || int(end) > len(b) {
+		if n-1 <= 7 && end >= 8 && int(end) <= len(b) {
+			x := binary.LittleEndian.Uint64(b[end-8:]) ^ '0'*ones
+			if x &= ^uint64(0) << (64 - 8*n); !notDigits(x) {
+				out[i] = T(ofDigits(x))
+				continue
+			}
+		}
+		if begin == Missing {
 			return dst[:len(dst)+i]
 		}
-		x := binary.LittleEndian.Uint64(b[end-8:]) ^ '0'*ones
-		x &= ^uint64(0) << (64 - 8*n)
-		if notDigits(x) {
+		v, ok := Int(b[begin:end])
+		if out[i] = T(v); !ok || int64(T(v)) != v {
 			return dst[:len(dst)+i]
 		}
-		out[i] = T(ofDigits(x))
 	}
 	return dst[:len(dst)+len(from)]
 }
@@ -35,7 +43,7 @@ func ofDigits(x uint64) uint64 {
 	return x * (10000<<32 + 1) >> 32
 }
 
-// Int parses the canonical form of a whole number: an optional minus and 1 to 18 digits. ok is false for other forms, which the caller parses with
+// Int parses the canonical form of a whole number: an optional minus and 1 to 19 digits. ok is false for other forms and beyond ±(2^63-1), which the caller parses with
 // datatype.ParseInt.
 func Int(b []byte) (v int64, ok bool) {
 	if len(b) == 0 {
@@ -45,18 +53,35 @@ func Int(b []byte) (v int64, ok bool) {
 	if neg {
 		b = b[1:]
 	}
-	if len(b) == 0 || len(b) > 18 {
+	if len(b) == 0 || len(b) > 19 {
 		return 0, false
 	}
-	for _, c := range b {
-		c -= '0'
-		if c > 9 {
-			return 0, false
+	var u uint64
+	if len(b) < 8 {
+		for _, c := range b {
+			if c -= '0'; c > 9 {
+				return 0, false
+			}
+			u = u*10 + uint64(c)
 		}
-		v = v*10 + int64(c)
+	} else {
+		first := (len(b)-1)%8 + 1 // digits before the groups of eight
+		x := (binary.LittleEndian.Uint64(b) ^ '0'*ones) << (64 - 8*first)
+		for b = b[first:]; ; b = b[8:] {
+			if notDigits(x) {
+				return 0, false
+			}
+			if u = u*1e8 + ofDigits(x); len(b) < 8 {
+				break
+			}
+			x = binary.LittleEndian.Uint64(b) ^ '0'*ones
+		}
+	}
+	if u > math.MaxInt64 {
+		return 0, false
 	}
 	if neg {
-		return -v, true
+		return -int64(u), true
 	}
-	return v, true
+	return int64(u), true
 }

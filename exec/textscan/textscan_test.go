@@ -140,7 +140,8 @@ func FuzzLiteral(f *testing.F) {
 }
 
 func FuzzInt(f *testing.F) {
-	for _, s := range []string{"0", "-0", "123", "-999999999999999999", "1234567890123456789", "+1", "1.5", "", "-", "12a"} {
+	for _, s := range []string{"0", "-0", "123", "-999999999999999999", "1234567890123456789", "9223372036854775807", "-9223372036854775807", "9223372036854775808", "12345678", "123456789",
+		"1234567890123456", "12345678x", "x23456789", "+1", "1.5", "", "-", "12a"} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -149,7 +150,7 @@ func FuzzInt(f *testing.F) {
 		if ok && (err != nil || v != want) {
 			t.Fatalf("%q: %d, want %d, %v", b, v, want, err)
 		}
-		if !ok && err == nil && len(b) < 18 && b[0] != '+' {
+		if !ok && err == nil && len(b) <= 19 && b[0] != '+' {
 			t.Fatalf("%q is refused", b)
 		}
 	})
@@ -167,7 +168,7 @@ func textFields(b []byte) (from, to []uint32) {
 
 // FuzzInts holds Ints to Int.
 func FuzzInts(f *testing.F) {
-	f.Add([]byte("12345678,1,,99999999,123456789,-1,7"))
+	f.Add([]byte("12345678,1,,99999999,123456789,-1,7,2147483648,1234567890123456789,1"))
 	f.Add([]byte("00000000 0 00000001,1:,/,12345678"))
 	f.Add([]byte("\x801,1\x80,\xb0,\x39\x3a,0,9999\xff999,1234"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -178,8 +179,8 @@ func FuzzInts(f *testing.F) {
 			for k := range min(len(got)+1, len(from)-i) {
 				text := b[from[i+k]:to[i+k]]
 				want, ok := Int(text)
-				ok = ok && text[0] != '-' && len(text) <= 8 && to[i+k] >= 8
-				if ok != (k < len(got)) || ok && (got[k] != want || int64(short[k]) != want) {
+				fits := ok && int64(int32(want)) == want
+				if ok != (k < len(got)) || ok && got[k] != want || k <= len(short) && (fits != (k < len(short)) || fits && int64(short[k]) != want) {
 					t.Fatalf("%q in %q: %v", text, b, got)
 				}
 			}
