@@ -78,7 +78,11 @@ func (in *input) harmless(e Expr) bool {
 	}
 	switch call.Name {
 	case "and", "or", "not", "isnull", "isnotnull":
-	case "=", "<>", "<", "<=", ">", ">=", "in":
+	case CastName:
+		if !datatype.IsDecimal(call.T) || !datatype.IsDecimal(call.Args[0].Type()) {
+			return false
+		}
+	case "=", dialect.Athena.Functions + "=", "<>", "<", "<=", ">", ">=", "in":
 		if datatype.IsText(call.Args[0].Type()) != datatype.IsText(call.Args[1].Type()) || datatype.IsNested(call.Args[0].Type()) {
 			return false
 		}

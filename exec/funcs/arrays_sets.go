@@ -25,15 +25,17 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 			var key []byte
 			return takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
 				clear(seen)
-				clear(second)
-				if count == 2 {
+				if count == 2 && (!args[1].Const || len(second) == 0) {
+					clear(second)
 					addKeys(second, args[1], i)
 				}
 				from, to := offset(args[0].At(i))
 				for j := from; j < to; j++ {
 					key = vec.AppendKey(key[:0], values, j)
-					_, in := second[string(key)]
-					if _, dup := seen[string(key)]; !dup && keep(in) {
+					if _, in := second[string(key)]; !keep(in) {
+						continue
+					}
+					if _, dup := seen[string(key)]; !dup {
 						seen[string(key)] = struct{}{}
 						take = append(take, int32(j))
 					}

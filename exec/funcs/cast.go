@@ -57,7 +57,7 @@ func castKernel(from, to arrow.DataType) Kernel {
 	return castToTime(from, to)
 }
 
-// relabelKernel returns the bytes of a text or binary argument as type t.
+// relabelKernel returns the stored values of its argument as type t.
 func relabelKernel(t arrow.DataType) Kernel {
 	return func(_ *Ctx, args []Vec, _ int) (arrow.Array, error) { return datatype.Relabel(args[0].Array, t), nil }
 }
@@ -228,6 +228,13 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 	switch t := from.(type) {
 	case *arrow.Decimal128Type:
 		scale := int(t.Scale)
+		if s == scale && p >= int(t.Precision) {
+			return relabelKernel(to)
+		}
+		if s > scale && p-s >= int(t.Precision)-scale {
+			by := datatype.Pow10(s - scale)
+			return mapFixed(to, func(v decimal128.Num) decimal128.Num { return times128(v, by) })
+		}
 		return tryFixed(to, func(v decimal128.Num) (decimal128.Num, bool) { return datatype.RescaleDecimal(v, scale, p, s) })
 	case *datatype.TimestampType:
 		// allowed in strict sessions too, unlike the casts to other numbers (asked of Hive 4.0.1)

@@ -2,6 +2,8 @@ package funcs
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -123,7 +125,14 @@ func equalBits(dst []byte, a, b Vec, n int) {
 	case arrow.DECIMAL128:
 		equalLoop(dst, operand[decimal128.Num](a), operand[decimal128.Num](b), n)
 	case arrow.STRING, arrow.BINARY:
+		if a.Const {
+			a, b = b, a
+		}
 		x, y := bytesOf(a), bytesOf(b)
+		if b.Const && !a.Const {
+			markText(dst, x, y.at(0), n)
+			return
+		}
 		for i := range n {
 			dst[i>>3] |= bit(bytes.Equal(x.at(i), y.at(i))) << (i & 7)
 		}
@@ -150,10 +159,7 @@ func lessBits(dst []byte, a, b Vec, n int) {
 	case arrow.FLOAT64:
 		lessLoop(dst, floatKeys(operand[float64](a)), floatKeys(operand[float64](b)), n)
 	case arrow.DECIMAL128:
-		x, y := fixedOf[decimal128.Num](a), fixedOf[decimal128.Num](b)
-		for i := range n {
-			dst[i>>3] |= bit(x.at(i).Less(y.at(i))) << (i & 7)
-		}
+		lessDecimals(dst, operand[decimal128.Num](a), operand[decimal128.Num](b), n)
 	case arrow.STRING, arrow.BINARY:
 		x, y := bytesOf(a), bytesOf(b)
 		for i := range n {
@@ -217,6 +223,43 @@ func lessLoop[T integer](dst []byte, a, b []T, n int) {
 		for i, v := range b {
 			dst[0] |= bit(c < v) << i
 		}
+	}
+}
+
+// lessDecimals is lessLoop for 128 bits. A difference has no branches, which data without an order would mispredict.
+func lessDecimals(dst []byte, a, b []decimal128.Num, n int) {
+	ma, mb := maskOf(a), maskOf(b)
+	for from := 0; from < n; from += 8 {
+		var eight uint64
+		for i := min(from+8, n) - 1; i >= from; i-- {
+			x, y := a[i&ma], b[i&mb]
+			_, less := bits.Sub64(x.LowBits(), y.LowBits(), 0)
+			_, less = bits.Sub64(uint64(x.HighBits())^1<<63, uint64(y.HighBits())^1<<63, less)
+			eight = eight<<1 | less
+		}
+		dst[from>>3] = byte(eight)
+	}
+}
+
+// markText sets the bits of dst for those of the n texts that are equal to want. The lengths and first eight bytes are compared without branches.
+func markText(dst []byte, texts byteView, want []byte, n int) {
+	var padded [8]byte
+	mask := uint64(1)<<(8*copy(padded[:], want)) - 1
+	head, offsets, data := binary.LittleEndian.Uint64(padded[:]), texts.offsets, texts.data
+	for from := 0; from < n; from += 8 {
+		var eight byte
+		for i := min(from+8, n) - 1; i >= from; i-- {
+			at, end := int(offsets[i]), int(offsets[i+1])
+			var same bool
+			if at+8 <= len(data) {
+				same = (binary.LittleEndian.Uint64(data[at:])^head)&mask|uint64((end-at)^len(want)) == 0
+			}
+			if at+8 > len(data) || len(want) > 8 && same {
+				same = bytes.Equal(data[at:end], want)
+			}
+			eight = eight<<1 | bit(same)
+		}
+		dst[from>>3] |= eight
 	}
 }
 

@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -90,8 +89,7 @@ type inSet struct {
 	once    sync.Once
 	keys    map[string]struct{}
 	ints    map[int64]struct{}
-	few     []int64 // the same, if few enough that looking at all is faster
-	null    bool    // a constant is NULL
+	null    bool // a constant is NULL
 	varia   []int
 }
 
@@ -104,9 +102,7 @@ func (s *inSet) collect(args []Vec) {
 		case vec.IsNull(a.Array, 0):
 			s.null = true
 		case datatype.IsInteger(a.DataType()):
-			v := int64At(a.Array, 0)
-			s.ints[v] = struct{}{}
-			s.few = append(s.few, v)
+			s.ints[int64At(a.Array, 0)] = struct{}{}
 		case a.DataType().ID() == arrow.STRING:
 			s.keys[a.Array.(*array.String).Value(0)] = struct{}{}
 		default:
@@ -115,8 +111,14 @@ func (s *inSet) collect(args []Vec) {
 	}
 }
 
-// fewInts is how many integers are searched one by one.
-const fewInts = 8
+// fewValues is how many constants are compared one by one.
+const fewValues = 8
+
+// comparesInBulk reports whether comparing x with a constant costs much less than a lookup for each row.
+func comparesInBulk(x Vec) bool {
+	t := x.DataType()
+	return !x.Const && (datatype.IsInteger(t) || t.ID() == arrow.STRING || t.ID() == arrow.DATE32 || t.ID() == arrow.DECIMAL128)
+}
 
 func (s *inSet) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s.once.Do(func() { s.collect(args) })
@@ -129,6 +131,17 @@ func (s *inSet) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		}
 		defer converted.Release()
 		x.Array = converted
+	}
+	if len(args)-1 <= fewValues && len(s.varia) == 0 && !s.null && s.convert == nil && comparesInBulk(x) {
+		one := make([]byte, len(o.bits))
+		for _, value := range args[1:] {
+			clear(one)
+			equalBits(one, x, value, n)
+			for i, b := range one {
+				o.bits[i] |= b
+			}
+		}
+		return o.finish(), nil
 	}
 	find := s.finder(x)
 	for i := range n {
@@ -184,8 +197,5 @@ func (s *inSet) finder(x Vec) func(i int) bool {
 
 func findInt[T integer](s *inSet, x Vec) func(i int) bool {
 	f := fixedOf[T](x)
-	if len(s.few) > 0 && len(s.few) <= fewInts {
-		return func(i int) bool { return slices.Contains(s.few, int64(f.at(i))) }
-	}
 	return func(i int) bool { _, ok := s.ints[int64(f.at(i))]; return ok }
 }

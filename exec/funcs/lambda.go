@@ -104,6 +104,7 @@ func explodeLists(list Vec, n int) exploded {
 	x := exploded{ends: make([]int32, n), valid: make([]bool, n)}
 	nulls := nullsOf(list)
 	if l, ok := list.Array.(array.ListLike); ok {
+		x.elem, x.row = make([]int32, 0, storedElements(list)), make([]int32, 0, storedElements(list))
 		for i := range n {
 			if x.valid[i] = !nulls.at(i); x.valid[i] {
 				from, to := l.ValueOffsets(list.At(i))
@@ -117,9 +118,29 @@ func explodeLists(list Vec, n int) exploded {
 	return x
 }
 
+// storedElements returns the number of elements from the first to the last of the lists or maps of v.
+func storedElements(v Vec) int {
+	if v.Len() == 0 {
+		return 0
+	}
+	_, offset := listOf(v.Array)
+	from, _ := offset(0)
+	_, to := offset(v.Len() - 1)
+	return to - from
+}
+
 // take returns values at the elements of x; the caller releases it.
 func (x exploded) take(c *Ctx, values arrow.Array) Vec {
-	return Vec{Array: vec.Take(c.Mem, values, x.elem)}
+	return Vec{Array: takeElements(c, values, x.elem)}
+}
+
+// takeElements is vec.Take, but does not copy if elem are all values.
+func takeElements(c *Ctx, values arrow.Array, elem []int32) arrow.Array {
+	if len(elem) == values.Len() && vec.InSequence(elem) {
+		values.Retain()
+		return values
+	}
+	return vec.Take(c.Mem, values, elem)
 }
 
 // index returns the index of each element in its row, from 0.
@@ -188,7 +209,7 @@ func isTrue(a arrow.Array) func(i int) bool {
 func (x exploded) kept(cond arrow.Array) exploded {
 	defer cond.Release()
 	yes := isTrue(cond)
-	out := exploded{ends: make([]int32, len(x.ends)), valid: x.valid}
+	out := exploded{ends: make([]int32, len(x.ends)), valid: x.valid, elem: make([]int32, 0, len(x.elem)), row: make([]int32, 0, len(x.elem))}
 	from := int32(0)
 	for i, end := range x.ends {
 		for j := from; j < end; j++ {

@@ -60,17 +60,18 @@ func explode(c *Ctx, v Vec, n int, place bool) (row []int32, cols []arrow.Array,
 		cols = append(cols, fixedArray(c.Mem, datatype.Int, pos, allValid(len(pos))))
 	}
 	if m, ok := v.Array.(*array.Map); ok {
-		return row, append(cols, vec.Take(c.Mem, m.Keys(), take), vec.Take(c.Mem, m.Items(), take)), nil
+		return row, append(cols, takeElements(c, m.Keys(), take), takeElements(c, m.Items(), take)), nil
 	}
 	values, _ := listOf(v.Array)
-	return row, append(cols, vec.Take(c.Mem, values, take)), nil
+	return row, append(cols, takeElements(c, values, take)), nil
 }
 
 // elementsOf returns, for each element of the lists of v, its row and its index among all elements.
 func elementsOf(c *Ctx, v Vec, n int) (row, take []int32) {
 	_, offset := listOf(v.Array)
 	nulls := nullsOf(v)
-	counted := 0 // of their capacity, as scratch
+	counted := c.scratch(0, storedElements(v), 8) // of their capacity, as scratch
+	row, take = make([]int32, 0, counted), make([]int32, 0, counted)
 	for i := range n {
 		if nulls.at(i) {
 			continue

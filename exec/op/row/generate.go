@@ -75,6 +75,9 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 			a.Release()
 		}
 	}
+	if len(rows) == n && vec.InSequence(rows) {
+		return op.NewRecord(g.OutSchema, append(vec.RetainAll(rec.Columns()), made...), n)
+	}
 	return op.NewRecord(g.OutSchema, append(vec.TakeAll(g.Env.Funcs.Mem, rec.Columns(), rows), made...), len(rows))
 }
 
