@@ -80,7 +80,7 @@ func TestWindowInPartsLaw(t *testing.T) {
 	}
 	if want, _ := ask(0, 50, p, nil, calls[:3]...); len(want) != len(rows) {
 		t.Fatal(len(want))
-	} else if got, _ := ask(2000, 50, p, nil, calls[:3]...); !slices.Equal(got, want) {
+	} else if got, _ := ask(2000, 50, p, nil, calls[:3]...); !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
 		t.Errorf("without ORDER BY: got\n%.600q, want\n%.600q", got, want)
 	}
 }

@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // exactPercentiles are the exact percentiles. They count every different value.
@@ -79,21 +79,32 @@ func tallyBound(args []Arg, ps []float64, many, desc bool, pick pickFunc) AggBou
 	if many {
 		b.Type = datatype.Array(datatype.Double)
 	}
-	if datatype.IsInteger(args[0].Type) || isVoid(args[0].Type) {
-		b.Casts[0] = datatype.BigInt
-		b.Partial = tallyType(datatype.BigInt)
-		b.New = func(*Ctx) State {
-			return &percentileState[int64]{tally[int64]{elem: datatype.BigInt, limit: compactAt}, ps, many, desc, pick}
+	doubles := !datatype.IsInteger(args[0].Type) && !isVoid(args[0].Type)
+	if b.Casts[0] = datatype.BigInt; doubles {
+		b.Casts[0] = datatype.Double
+	}
+	ofSorted := func(mem memory.Allocator, groups int, open func(int) int64, at func(int64) float64) arrow.Array {
+		var n int64
+		ordered := at
+		if desc {
+			ordered = func(i int64) float64 { return at(n - 1 - i) }
 		}
-		return b
+		percentile := func(p float64) float64 { return pick(p, n, ordered) }
+		return percentileArray(mem, groups, ps, many, func(g int) func(float64) float64 {
+			if n = open(g); n == 0 {
+				return nil
+			}
+			return percentile
+		})
 	}
-	b.Casts[0] = datatype.Double
-	b.Partial = tallyType(datatype.Double)
-	b.New = func(*Ctx) State {
-		return &percentileState[float64]{tally[float64]{elem: datatype.Double, limit: compactAt}, ps, many, desc, pick}
-	}
+	b.Partial, b.Core, b.OfSorted = tallyType, "distinct values and their counts", ofSorted
+	b.New = func(*Ctx) State { return &tally{doubles: doubles, limit: compactAt, result: ofSorted} }
+	b.Read = func(s State, mem memory.Allocator) (arrow.Array, error) { return s.(*tally).read(mem, ofSorted), nil }
 	return b
 }
+
+// sortedFunc is the type of AggBound.OfSorted.
+type sortedFunc func(mem memory.Allocator, groups int, open func(int) int64, at func(int64) float64) arrow.Array
 
 // pickFunc returns the percentile p, from 0 to 1, of n sorted values. at(i) returns value i, from 0.
 type pickFunc func(p float64, n int64, at func(i int64) float64) float64
@@ -118,78 +129,101 @@ func least(p float64, n int64, at func(i int64) float64) float64 {
 	return at(int64(math.Ceil(p * float64(n-1))))
 }
 
-// tallyType returns the type of a list of different values with their counts.
-func tallyType(elem arrow.DataType) arrow.DataType {
-	return datatype.Array(datatype.Struct(arrow.Field{Name: "v", Type: elem}, arrow.Field{Name: "n", Type: datatype.BigInt}))
-}
+// tallyType is a list of the words of distinct values with their counts.
+var tallyType = datatype.Array(datatype.Struct(arrow.Field{Name: "v", Type: datatype.BigInt}, arrow.Field{Name: "n", Type: datatype.BigInt}))
 
 // compactAt is the number of rows of a tally after which it first searches for equal ones.
-const compactAt = 1 << 16
+const compactAt = 1 << 17
 
-// number is the type of the values that a tally counts.
-type number interface{ int64 | float64 }
+// counted says how often a value occurs in a group. A value that occurs more often than fits has several of these.
+type counted struct{ group, n uint32 }
 
-type counted[T number] struct {
-	v T
-	n int64
-	g uint32
+// tally counts the distinct values of each group, as words with the order of the values. It stores rows in order of arrival. Whenever their number
+// has tripled, it sorts them and joins equal ones, so that its memory depends on the distinct values.
+type tally struct {
+	doubles bool // else the values are integers
+	rows    []vec.Keyed[counted]
+	sorted  int // the number of rows after the last compaction
+	limit   int
+	groups  int
+	result  sortedFunc
 }
 
-// tally counts the distinct values of each group. It stores rows in order of arrival. Whenever their number has doubled, it sorts them and joins
-// equal ones, so that its memory depends on the distinct values.
-type tally[T number] struct {
-	elem   arrow.DataType // how T is stored
-	rows   []counted[T]
-	limit  int
-	groups int
-}
+const signBit = 1 << 63
 
-func (t *tally[T]) Grow(n int) { t.groups = max(t.groups, n) }
+func (t *tally) Grow(n int) { t.groups = max(t.groups, n) }
 
-func (t *tally[T]) Update(groups []uint32, args []Vec) error {
-	in := fixedOf[T](args[0])
+func (t *tally) Update(groups []uint32, args []Vec) error {
+	in := fixedOf[uint64](args[0])
+	t.reserve(len(groups))
 	for i, g := range groups {
 		if !in.nulls.at(i) {
-			t.rows = append(t.rows, counted[T]{in.at(i), 1, g})
+			t.rows = append(t.rows, vec.Keyed[counted]{Word: t.word(in.at(i)), Of: counted{g, 1}})
 		}
-	}
-	if len(t.rows) >= t.limit {
-		t.compact()
-		t.limit = max(compactAt, 2*len(t.rows))
 	}
 	return nil
 }
 
-// compact sorts by group and value (NaN last) and joins equal values.
-func (t *tally[T]) compact() {
-	slices.SortFunc(t.rows, func(a, b counted[T]) int {
-		if a.g != b.g {
-			return cmp.Compare(a.g, b.g)
-		}
-		return compareNumbers(a.v, b.v)
-	})
-	out := t.rows[:0]
-	for _, r := range t.rows {
-		if n := len(out); n > 0 && out[n-1].g == r.g && compareNumbers(out[n-1].v, r.v) == 0 {
-			out[n-1].n += r.n
-			continue
-		}
-		out = append(out, r)
+// word returns the word of the value with the given bits. NaN comes after all numbers.
+func (t *tally) word(bits uint64) uint64 {
+	switch {
+	case !t.doubles:
+		return bits ^ signBit
+	case math.IsNaN(math.Float64frombits(bits)):
+		return math.MaxUint64
 	}
-	t.rows = out
+	return bits ^ (uint64(int64(bits)>>63) | signBit)
 }
 
-// compareNumbers orders NaN after all numbers.
-func compareNumbers[T number](a, b T) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	case a == b:
-		return 0
+// value is the reverse of word.
+func (t *tally) value(word uint64) float64 {
+	if !t.doubles {
+		return float64(int64(word ^ signBit))
 	}
-	return cmp.Compare(b2i(a != a), b2i(b != b))
+	return math.Float64frombits(word ^ (uint64(int64(^word)>>63) | signBit))
+}
+
+// reserve makes room for n more rows.
+func (t *tally) reserve(n int) {
+	if len(t.rows) >= t.limit {
+		t.compact()
+		t.limit = max(compactAt, 3*len(t.rows))
+	}
+	t.rows = grow(t.rows, len(t.rows)+n)[:len(t.rows)]
+}
+
+// compact sorts by group and value and joins equal values.
+func (t *tally) compact() {
+	if t.sorted == len(t.rows) {
+		return
+	}
+	ends := make([]int, t.groups+1)
+	for _, r := range t.rows {
+		ends[r.Of.group+1]++
+	}
+	for g := range t.groups {
+		ends[g+1] += ends[g]
+	}
+	grouped := make([]vec.Keyed[counted], len(t.rows))
+	for _, r := range t.rows {
+		grouped[ends[r.Of.group]] = r
+		ends[r.Of.group]++
+	}
+	var radix vec.Radix[counted]
+	from := 0
+	for _, to := range ends[:t.groups] {
+		radix.Sort(grouped[from:to], to-from)
+		from = to
+	}
+	out := append(t.rows[:0], grouped[0])
+	for _, r := range grouped[1:] {
+		if last := &out[len(out)-1]; last.Word == r.Word && last.Of.group == r.Of.group && last.Of.n <= math.MaxUint32-r.Of.n {
+			last.Of.n += r.Of.n
+		} else {
+			out = append(out, r)
+		}
+	}
+	t.rows, t.sorted = out, len(out)
 }
 
 func b2i(b bool) int {
@@ -199,79 +233,53 @@ func b2i(b bool) int {
 	return 0
 }
 
-func (t *tally[T]) Merge(groups []uint32, partial arrow.Array) error {
+func (t *tally) Merge(groups []uint32, partial arrow.Array) error {
 	values, offset := listOf(partial)
-	v := arrow.GetValues[T](values.(*array.Struct).Field(0).Data(), 1)
+	words := arrow.GetValues[uint64](values.(*array.Struct).Field(0).Data(), 1)
 	n := values.(*array.Struct).Field(1).(*array.Int64).Int64Values()
 	for i, g := range groups {
 		from, to := offset(i)
+		t.reserve(to - from)
 		for j := from; j < to; j++ {
-			t.rows = append(t.rows, counted[T]{v[j], n[j], g})
+			t.rows = append(t.rows, vec.Keyed[counted]{Word: words[j], Of: counted{g, uint32(n[j])}})
 		}
-	}
-	if len(t.rows) >= t.limit {
-		t.compact()
-		t.limit = max(compactAt, 2*len(t.rows))
 	}
 	return nil
 }
 
-func (t *tally[T]) Partial(mem memory.Allocator) (arrow.Array, error) {
+func (t *tally) Partial(mem memory.Allocator) (arrow.Array, error) {
 	t.compact()
-	v, n, ends := make([]T, len(t.rows)), make([]int64, len(t.rows)), make([]int32, t.groups)
+	words, n, ends := make([]uint64, len(t.rows)), make([]int64, len(t.rows)), make([]int32, t.groups)
 	for i, r := range t.rows {
-		v[i], n[i] = r.v, r.n
-		ends[r.g] = int32(i + 1)
+		words[i], n[i] = r.Word, int64(r.Of.n)
+		ends[r.Of.group] = int32(i + 1)
 	}
 	for g := 1; g < len(ends); g++ {
 		ends[g] = max(ends[g], ends[g-1])
 	}
-	typ := tallyType(t.elem)
-	pairs := structArray(typ.(*arrow.ListType).Elem(), len(v),
-		fixedArray(mem, t.elem, v, nil), fixedArray(mem, datatype.BigInt, n, nil))
-	return listArray(mem, typ, ends, nil, pairs), nil
+	pairs := structArray(tallyType.(*arrow.ListType).Elem(), len(words),
+		fixedArray(mem, datatype.BigInt, words, nil), fixedArray(mem, datatype.BigInt, n, nil))
+	return listArray(mem, tallyType, ends, nil, pairs), nil
 }
 
-func (t *tally[T]) Size() int64 { return sizeOf(t.rows) }
+func (t *tally) Size() int64 { return sizeOf(t.rows) }
 
-// percentileState reads percentiles from a tally.
-type percentileState[T number] struct {
-	tally[T]
-	ps   []float64
-	many bool
-	desc bool
-	pick pickFunc
-}
+func (t *tally) Final(mem memory.Allocator) (arrow.Array, error) { return t.read(mem, t.result), nil }
 
-func (s *percentileState[T]) Final(mem memory.Allocator) (arrow.Array, error) {
-	s.compact()
-	next := 0
-	return percentileArray(mem, s.groups, s.ps, s.many, func(g int) func(float64) float64 {
-		from := next
-		for next < len(s.rows) && s.rows[next].g == uint32(g) {
-			next++
+// read returns the results that f computes from the sorted values of each group.
+func (t *tally) read(mem memory.Allocator, f sortedFunc) arrow.Array {
+	t.compact()
+	var upTo []int64 // the rows of the current group up to and with each of its values
+	rows := t.rows   // from the current group on
+	return f(mem, t.groups, func(g int) (total int64) {
+		rows, upTo = rows[len(upTo):], upTo[:0]
+		for i := 0; i < len(rows) && rows[i].Of.group == uint32(g); i++ {
+			total += int64(rows[i].Of.n)
+			upTo = append(upTo, total)
 		}
-		if from == next {
-			return nil
-		}
-		return s.percentileOf(s.rows[from:next])
-	}), nil
-}
-
-// percentileOf returns the function from p to the percentile of rows, which are sorted.
-func (s *percentileState[T]) percentileOf(rows []counted[T]) func(float64) float64 {
-	upTo := make([]int64, len(rows)) // rows up to and with each value
-	total := int64(0)
-	for i, r := range rows {
-		total += r.n
-		upTo[i] = total
-	}
-	at := func(i int64) float64 {
-		if s.desc {
-			i = total - 1 - i
-		}
+		return total
+	}, func(i int64) float64 {
 		k, _ := slices.BinarySearch(upTo, i+1)
-		return float64(rows[k].v)
-	}
-	return func(p float64) float64 { return s.pick(p, total, at) }
+		return t.value(rows[k].Word)
+	})
 }

@@ -142,6 +142,9 @@ type AggBound struct {
 	Core string
 	// Read is Final for a state that was made by another call with the same Core; nil if there is no Core.
 	Read func(s State, mem memory.Allocator) (arrow.Array, error)
+	// OfSorted is set if the result depends only on the sorted values of the first argument, which is BIGINT or DOUBLE. It returns the results of
+	// n groups. For each in turn it calls open, which returns the group's number of values, and then at(i) for the i-th least value, from 0.
+	OfSorted func(mem memory.Allocator, n int, open func(group int) int64, at func(i int64) float64) arrow.Array
 }
 
 // Result returns the call's value per group of s, a state of the call or of one with the same Core.
@@ -162,25 +165,21 @@ type Aggregate struct {
 	Bind            func(args []Arg) (AggBound, error)
 }
 
-// WindowState computes a pure window function (rank, lag, …) over one partition of ordered rows.
+// WindowState computes a pure window function (rank, lag, …) over partitions of ordered rows.
 type WindowState interface {
 	// Eval returns the values of the rows [at.From, at.To). args are the evaluated arguments of all rows at hand. The ranges of one state follow each
 	// other, but the last one may be repeated.
 	Eval(args []Vec, at WindowRows) (arrow.Array, error)
 }
 
-// WindowRows are rows of a partition. A partition that is too large for memory is computed in parts, and then only some of its rows are at hand.
+// WindowRows are rows of partitions. A partition that is too large for memory is computed in parts, and then only some of its rows are at hand.
 type WindowRows struct {
+	Starts   []int32 // partition k has the rows [Starts[k], Starts[k+1])
 	Peers    []int32 // per row at hand: the first row that ties with it in the ORDER BY
 	From, To int     // the rows whose values are wanted
-	Total    int     // number of rows in the partition; only set in parts if WindowPart has Total
+	Total    int     // number of rows in the partition; only set in parts, and only if WindowPart has Total
 	// First is the first row at hand that belongs to the part. Before it are Rows rows of the partition, with Groups different ORDER BY values.
 	First, Rows, Groups int
-}
-
-// WholePartition returns all rows of a partition that is at hand.
-func WholePartition(peers []int32) WindowRows {
-	return WindowRows{Peers: peers, To: len(peers), Total: len(peers)}
 }
 
 // WindowBound is a window function bound to argument types.

@@ -95,12 +95,15 @@ func (s *matchState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
 		s.evalConds(args, n)
 	}
 	ends, valid, rows := make([]int32, at.To-at.From), make([]bool, at.To-at.From), []int32(nil)
-	x := args[len(args)-1]
-	for k := range ends {
-		i := at.From + k
-		if size := s.match(i, n); size > 0 {
-			if len(rows)+size > maxPathRows {
-				return nil, diag.Errorf(diag.Limit, "the paths of matchpath in a partition of %d rows have more than %d rows", n, maxPathRows).
+	x, before := args[len(args)-1], 0 // so many of rows belong to earlier partitions
+	for i, p := range at.each {
+		k := i - at.From
+		if i == p.from {
+			before = len(rows)
+		}
+		if size := s.match(i, p.to); size > 0 {
+			if len(rows)-before+size > maxPathRows {
+				return nil, diag.Errorf(diag.Limit, "the paths of matchpath in a partition of %d rows have more than %d rows", p.to-p.from, maxPathRows).
 					WithHint("cut the partitions smaller, or let the pattern begin at fewer rows")
 			}
 			valid[k] = true

@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -13,23 +15,23 @@ import (
 var ranking = []Window{
 	placeWindow("row_number", "row_number(): 1 for the first row of the partition, 2 for the next, …", datatype.Int, WindowPart{Parts: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
-			return placeInts(mem, at, func(i int) int32 { return int32(at.place(i) + 1) })
+			return placeInts(mem, at, func(i int, p partition) int32 { return int32(p.place(i) + 1) })
 		}),
 	placeWindow("rank", "rank(): the number of rows before this one and its ties, plus 1", datatype.Int, WindowPart{Parts: true, Ties: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
-			return placeInts(mem, at, func(i int) int32 { return int32(at.place(int(at.Peers[i])) + 1) })
+			return placeInts(mem, at, func(i int, p partition) int32 { return int32(p.place(int(at.Peers[i])) + 1) })
 		}),
 	placeWindow("dense_rank", "dense_rank(): the number of different ORDER BY values up to this row", datatype.Int, WindowPart{Parts: true, Ties: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
-			rank := int32(at.Groups)
-			for i := at.First; i < at.From; i++ {
-				if at.Peers[i] == int32(i) {
-					rank++
+			rank, next := int32(0), 0 // rank is that of the row before next
+			return placeInts(mem, at, func(i int, p partition) int32 {
+				if next <= p.from {
+					rank, next = int32(at.Groups), max(p.from, at.First)
 				}
-			}
-			return placeInts(mem, at, func(i int) int32 {
-				if at.Peers[i] == int32(i) {
-					rank++
+				for ; next <= i; next++ {
+					if at.Peers[next] == int32(next) {
+						rank++
+					}
 				}
 				return rank
 			})
@@ -37,9 +39,9 @@ var ranking = []Window{
 	placeWindow("percent_rank", "percent_rank(): (rank - 1) / (rows - 1), 0 for a single row", datatype.Double, WindowPart{Parts: true, Ties: true, Total: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
 			out := make([]float64, at.To-at.From)
-			for i := range out {
-				if at.Total > 1 {
-					out[i] = float64(at.place(int(at.Peers[at.From+i]))) / float64(at.Total-1)
+			for i, p := range at.each {
+				if p.total > 1 {
+					out[i-at.From] = float64(p.place(int(at.Peers[i]))) / float64(p.total-1)
 				}
 			}
 			return fixedArray(mem, datatype.Double, out, nil)
@@ -48,15 +50,11 @@ var ranking = []Window{
 		WindowPart{Parts: true, Ties: true, Total: true},
 		func(mem memory.Allocator, at WindowRows) arrow.Array {
 			out := make([]float64, at.To-at.From)
-			end := at.To // of the row's peers
-			for end < len(at.Peers) && int(at.Peers[end]) < at.To {
-				end++
-			}
-			for i := at.To - 1; i >= at.From; i-- {
-				out[i-at.From] = float64(at.place(end)) / float64(at.Total)
-				if int(at.Peers[i]) == i {
-					end = i
+			end := 0 // of the row's peers
+			for i, p := range at.each {
+				for end = max(end, i+1); end < p.to && at.Peers[end] == at.Peers[i]; end++ {
 				}
+				out[i-at.From] = float64(p.place(end)) / float64(p.total)
 			}
 			return fixedArray(mem, datatype.Double, out, nil)
 		}),
@@ -92,8 +90,30 @@ func bindNotNull(name string, args []Arg, sign int) (WindowBound, error) {
 	return b, nil
 }
 
+// partition is the rows [from, to) at hand of a partition with total rows.
+type partition struct {
+	from, to, total int
+	origin          int // where its first row would be if all were at hand
+}
+
 // place returns how many rows of the partition come before row i.
-func (at *WindowRows) place(i int) int { return at.Rows + i - at.First }
+func (p partition) place(i int) int { return i - p.origin }
+
+// each yields the wanted rows with their partitions.
+func (at *WindowRows) each(yield func(int, partition) bool) {
+	k, _ := slices.BinarySearch(at.Starts, int32(at.From)+1)
+	for i := at.From; i < at.To; k++ {
+		p := partition{from: int(at.Starts[k-1]), to: int(at.Starts[k]), total: at.Total}
+		if p.origin = p.from + at.First - at.Rows; p.total == 0 {
+			p.total = p.to - p.from
+		}
+		for ; i < min(p.to, at.To); i++ {
+			if !yield(i, p) {
+				return
+			}
+		}
+	}
+}
 
 // placeFunc computes a window function without arguments.
 type placeFunc func(mem memory.Allocator, at WindowRows) arrow.Array
@@ -114,10 +134,10 @@ type placeState struct {
 
 func (s placeState) Eval(_ []Vec, at WindowRows) (arrow.Array, error) { return s.f(s.mem, at), nil }
 
-func placeInts(mem memory.Allocator, at WindowRows, f func(i int) int32) arrow.Array {
+func placeInts(mem memory.Allocator, at WindowRows, f func(i int, p partition) int32) arrow.Array {
 	out := make([]int32, at.To-at.From)
-	for i := range out {
-		out[i] = f(at.From + i)
+	for i, p := range at.each {
+		out[i-at.From] = f(i, p)
 	}
 	return fixedArray(mem, datatype.Int, out, nil)
 }
@@ -135,9 +155,9 @@ func bindNtile(args []Arg) (WindowBound, error) {
 	}
 	return WindowBound{Type: datatype.Int, Part: WindowPart{Parts: true, Total: true}, New: func(c *Ctx) WindowState {
 		return placeState{c.Mem, func(mem memory.Allocator, at WindowRows) arrow.Array {
-			size, longer := int64(at.Total)/parts, int64(at.Total)%parts // the first `longer` parts have size+1 rows
-			return placeInts(mem, at, func(i int) int32 {
-				k := int64(at.place(i))
+			return placeInts(mem, at, func(i int, p partition) int32 {
+				size, longer := int64(p.total)/parts, int64(p.total)%parts // the first `longer` parts have size+1 rows
+				k := int64(p.place(i))
 				if k >= longer*(size+1) {
 					return int32(longer + (k-longer*(size+1))/size + 1)
 				}
@@ -222,20 +242,20 @@ func (s *shiftState) Eval(args []Vec, at WindowRows) (arrow.Array, error) {
 	}
 	if len(args) < 3 {
 		idx := make([]int32, at.To-at.From)
-		for i := range idx {
-			idx[i] = -1
-			if j := s.source(at.From + i); j >= 0 && j < n {
-				idx[i] = int32(x.At(j))
+		for i, p := range at.each {
+			idx[i-at.From] = -1
+			if j := s.source(i); j >= p.from && j < p.to {
+				idx[i-at.From] = int32(x.At(j))
 			}
 		}
 		return vec.Take(s.mem, x.Array, idx), nil
 	}
 	refs := make([]vec.Ref, at.To-at.From)
-	for i := range refs {
-		if j := s.source(at.From + i); j >= 0 && j < n {
-			refs[i] = vec.Ref{Batch: 0, Row: int32(x.At(j))}
+	for i, p := range at.each {
+		if j := s.source(i); j >= p.from && j < p.to {
+			refs[i-at.From] = vec.Ref{Batch: 0, Row: int32(x.At(j))}
 		} else {
-			refs[i] = vec.Ref{Batch: 1, Row: int32(args[2].At(at.From + i))}
+			refs[i-at.From] = vec.Ref{Batch: 1, Row: int32(args[2].At(i))}
 		}
 	}
 	return vec.Interleave(s.mem, x.DataType(), []arrow.Array{x.Array, args[2].Array}, refs), nil

@@ -45,7 +45,7 @@ func TestWindowFunctions(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 			continue
 		}
-		out, err := b.New(newTestCtx()).Eval(vecs, WholePartition(peers))
+		out, err := b.New(newTestCtx()).Eval(vecs, wholePartition(peers))
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 			continue
@@ -62,7 +62,7 @@ func TestWindowOfOneRow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, err := b.New(newTestCtx()).Eval(nil, WholePartition([]int32{0}))
+		out, err := b.New(newTestCtx()).Eval(nil, wholePartition([]int32{0}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,4 +83,8 @@ func TestWindowErrors(t *testing.T) {
 			t.Errorf("%s(%s): %v, want %s", c.name, c.arg, err, c.want)
 		}
 	}
+}
+
+func wholePartition(peers []int32) WindowRows {
+	return WindowRows{Starts: []int32{0, int32(len(peers))}, Peers: peers, To: len(peers)}
 }

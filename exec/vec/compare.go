@@ -146,3 +146,44 @@ func sortedEntries(m *array.Map, i int) []int {
 	slices.SortStableFunc(entries, func(x, y int) int { return Compare(m.Keys(), x, m.Keys(), y) })
 	return entries
 }
+
+// Comparator returns Compare for values of a and b that are not NULL. It looks at the type once, not for each pair.
+func Comparator(a, b arrow.Array) func(i, j int) int {
+	switch a.DataType().ID() {
+	case arrow.INT32, arrow.DATE32:
+		x, y := arrow.GetValues[int32](a.Data(), 1), arrow.GetValues[int32](b.Data(), 1)
+		return func(i, j int) int { return cmp.Compare(x[i], y[j]) }
+	case arrow.INT64:
+		x, y := arrow.GetValues[int64](a.Data(), 1), arrow.GetValues[int64](b.Data(), 1)
+		return func(i, j int) int { return cmp.Compare(x[i], y[j]) }
+	case arrow.FLOAT64:
+		x, y := arrow.GetValues[float64](a.Data(), 1), arrow.GetValues[float64](b.Data(), 1)
+		return func(i, j int) int { return compareFloat(x[i], y[j]) }
+	case arrow.DECIMAL128:
+		x, y := arrow.GetValues[decimal128.Num](a.Data(), 1), arrow.GetValues[decimal128.Num](b.Data(), 1)
+		return func(i, j int) int { return compareNum(x[i], y[j]) }
+	case arrow.STRING, arrow.BINARY:
+		x, y := textView{offsetsOf(a.Data()), bytesOf(a.Data(), 2)}, textView{offsetsOf(b.Data()), bytesOf(b.Data(), 2)}
+		return func(i, j int) int {
+			return bytes.Compare(x.data[x.offsets[i]:x.offsets[i+1]], y.data[y.offsets[j]:y.offsets[j+1]])
+		}
+	}
+	return func(i, j int) int { return Compare(a, i, b, j) }
+}
+
+// MarkChanges sets changed[i] for each row i from 1 on that differs from the row before it in one of cols, as Equal sees it. Rows that are
+// marked already are not compared.
+func MarkChanges(cols []arrow.Array, changed []bool) {
+	for _, a := range cols {
+		null, compare := nullsOf(a.Data()), Comparator(a, a)
+		for i := 1; i < len(changed); i++ {
+			switch {
+			case changed[i]:
+			case null.at(i) || null.at(i-1):
+				changed[i] = null.at(i) != null.at(i-1)
+			default:
+				changed[i] = compare(i, i-1) != 0
+			}
+		}
+	}
+}

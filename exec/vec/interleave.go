@@ -21,8 +21,11 @@ type Ref struct {
 func Interleave(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, refs []Ref) arrow.Array {
 	used := make([]int32, len(arrays)) // 1 + the place among parts, 0: not used
 	var parts []arrow.Array
+	missing := false
 	for _, r := range refs {
-		if r.Batch >= 0 && used[r.Batch] == 0 {
+		if r.Batch < 0 {
+			missing = true
+		} else if used[r.Batch] == 0 {
 			parts = append(parts, arrays[r.Batch])
 			used[r.Batch] = int32(len(parts))
 		}
@@ -42,36 +45,36 @@ func Interleave(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, re
 		defer empty.Release()
 		return Take(mem, empty, idx)
 	}
-	if d := gather(mem, t, parts, used, refs); d != nil {
+	if d := gather(mem, t, arrays, used, refs, missing); d != nil {
 		defer d.Release()
 		return array.MakeFromData(d)
 	}
 	return interleave(mem, parts, used, refs)
 }
 
-// gather interleaves values of a fixed width, text and binary directly; nil for other types.
-func gather(mem memory.Allocator, t arrow.DataType, parts []arrow.Array, used []int32, refs []Ref) *array.Data {
+// gather interleaves values of a fixed width, text and binary directly; nil for other types. It reads only those arrays that are used.
+func gather(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, used []int32, refs []Ref, missing bool) *array.Data {
 	var buffers []*memory.Buffer
 	switch t.ID() {
 	case arrow.NULL, arrow.BOOL, arrow.LIST, arrow.MAP, arrow.STRUCT:
 		return nil
 	case arrow.STRING, arrow.BINARY:
-		buffers = gatherBytes(mem, t, parts, used, refs)
+		buffers = gatherBytes(mem, t, arrays, used, refs)
 	default:
 		switch t.(arrow.FixedWidthDataType).BitWidth() {
 		case 8:
-			buffers = gatherAs[uint8](mem, 1, parts, used, refs)
+			buffers = gatherAs[uint8](mem, 1, arrays, used, refs)
 		case 16:
-			buffers = gatherAs[uint16](mem, 2, parts, used, refs)
+			buffers = gatherAs[uint16](mem, 2, arrays, used, refs)
 		case 32:
-			buffers = gatherAs[uint32](mem, 4, parts, used, refs)
+			buffers = gatherAs[uint32](mem, 4, arrays, used, refs)
 		case 64:
-			buffers = gatherAs[uint64](mem, 8, parts, used, refs)
+			buffers = gatherAs[uint64](mem, 8, arrays, used, refs)
 		default:
-			buffers = gatherAs[decimal128.Num](mem, 16, parts, used, refs)
+			buffers = gatherAs[decimal128.Num](mem, 16, arrays, used, refs)
 		}
 	}
-	valid, count := gatherValid(mem, parts, used, refs)
+	valid, count := gatherValid(mem, arrays, used, refs, missing)
 	buffers = append([]*memory.Buffer{valid}, buffers...)
 	d := array.NewData(t, len(refs), buffers, nil, count, 0)
 	for _, b := range buffers {
@@ -82,45 +85,51 @@ func gather(mem memory.Allocator, t arrow.DataType, parts []arrow.Array, used []
 	return d
 }
 
-func gatherValid(mem memory.Allocator, parts []arrow.Array, used []int32, refs []Ref) (*memory.Buffer, int) {
-	views := make([]nulls, len(parts))
-	some := false
-	for i, p := range parts {
-		views[i] = nullsOf(p.Data())
-		some = some || !views[i].none()
-	}
-	for _, r := range refs {
-		some = some || r.Batch < 0
+// gatherValid returns the bitmap of the values at refs and the number of NULLs. missing is true if a reference means NULL.
+func gatherValid(mem memory.Allocator, arrays []arrow.Array, used []int32, refs []Ref, missing bool) (*memory.Buffer, int) {
+	some := missing
+	for b, a := range arrays {
+		some = some || used[b] != 0 && a.NullN() > 0
 	}
 	if !some {
 		return nil, 0
+	}
+	views := make([]nulls, len(arrays))
+	for b, a := range arrays {
+		if used[b] != 0 {
+			views[b] = nullsOf(a.Data())
+		}
 	}
 	buf := newBuffer(mem, int(bitutil.BytesForBits(int64(len(refs)))))
 	bits := buf.Bytes()
 	clear(bits)
 	count := 0
 	for k, r := range refs {
-		if r.Batch >= 0 && !views[used[r.Batch]-1].at(int(r.Row)) {
-			bitutil.SetBit(bits, k)
-		} else {
-			count++
+		null := uint64(1)
+		if r.Batch >= 0 {
+			null = views[r.Batch].bit(int(r.Row))
 		}
+		bits[k>>3] |= byte(null^1) << (k & 7)
+		count += int(null)
 	}
 	return buf, count
 }
 
-func gatherAs[T arrow.FixedWidthType](mem memory.Allocator, width int, parts []arrow.Array, used []int32, refs []Ref) []*memory.Buffer {
-	vals := make([][]T, len(parts))
-	for i, p := range parts {
-		if vals[i] = arrow.GetValues[T](p.Data(), 1); vals[i] == nil {
-			vals[i] = make([]T, p.Len()) // an array of NULLs may lack values
+func gatherAs[T arrow.FixedWidthType](mem memory.Allocator, width int, arrays []arrow.Array, used []int32, refs []Ref) []*memory.Buffer {
+	vals := make([][]T, len(arrays))
+	for b, a := range arrays {
+		if used[b] == 0 {
+			continue
+		}
+		if vals[b] = arrow.GetValues[T](a.Data(), 1); vals[b] == nil {
+			vals[b] = make([]T, a.Len()) // an array of NULLs may lack values
 		}
 	}
 	buf := newBuffer(mem, len(refs)*width)
 	dst := arrow.GetData[T](buf.Bytes())[:len(refs)]
 	for k, r := range refs {
 		if r.Batch >= 0 {
-			dst[k] = vals[used[r.Batch]-1][r.Row]
+			dst[k] = vals[r.Batch][r.Row]
 		} else {
 			var zero T
 			dst[k] = zero
@@ -129,10 +138,12 @@ func gatherAs[T arrow.FixedWidthType](mem memory.Allocator, width int, parts []a
 	return []*memory.Buffer{buf}
 }
 
-func gatherBytes(mem memory.Allocator, t arrow.DataType, parts []arrow.Array, used []int32, refs []Ref) []*memory.Buffer {
-	offs, text := make([][]int32, len(parts)), make([][]byte, len(parts))
-	for i, p := range parts {
-		offs[i], text[i] = offsetsOf(p.Data()), bytesOf(p.Data(), 2)
+func gatherBytes(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, used []int32, refs []Ref) []*memory.Buffer {
+	texts := make([]textView, len(arrays))
+	for b, a := range arrays {
+		if used[b] != 0 {
+			texts[b] = textView{offsetsOf(a.Data()), bytesOf(a.Data(), 2)}
+		}
 	}
 	offsets := newBuffer(mem, (len(refs)+1)*4)
 	dst := arrow.GetData[int32](offsets.Bytes())[:len(refs)+1]
@@ -140,7 +151,7 @@ func gatherBytes(mem memory.Allocator, t arrow.DataType, parts []arrow.Array, us
 	total := int64(0)
 	for k, r := range refs {
 		if r.Batch >= 0 {
-			o := offs[used[r.Batch]-1]
+			o := texts[r.Batch].offsets
 			total += int64(o[r.Row+1] - o[r.Row])
 		}
 		dst[k+1] = int32(total)
@@ -150,14 +161,31 @@ func gatherBytes(mem memory.Allocator, t arrow.DataType, parts []arrow.Array, us
 		panic(tooLong(t))
 	}
 	data := newBuffer(mem, int(total))
-	out, n := data.Bytes(), 0
-	for _, r := range refs {
-		if r.Batch >= 0 {
-			p := used[r.Batch] - 1
-			n += copy(out[n:], text[p][offs[p][r.Row]:offs[p][r.Row+1]])
-		}
+	for from := 0; from < len(refs); from += copyStep {
+		copyTexts(data.Bytes(), dst[from:], texts, refs[from:min(from+copyStep, len(refs))])
 	}
 	return []*memory.Buffer{offsets, data}
+}
+
+// copyStep is how many strings copyTexts takes at once.
+const copyStep = 128
+
+// copyTexts copies the string of refs[k] to out[offsets[k]:offsets[k+1]]. A first loop copies only the first and last bytes: without branches on
+// the length, the processor fetches many strings from memory at the same time.
+func copyTexts(out []byte, offsets []int32, texts []textView, refs []Ref) {
+	var starts [copyStep]int32
+	for k, r := range refs {
+		if from, to := offsets[k], offsets[k+1]; from < to {
+			t := &texts[r.Batch]
+			start := t.offsets[r.Row]
+			starts[k], out[from], out[to-1] = start, t.data[start], t.data[start+to-from-1]
+		}
+	}
+	for k, r := range refs {
+		if from, to := offsets[k], offsets[k+1]; from < to {
+			copy(out[from:to], texts[r.Batch].data[starts[k]:])
+		}
+	}
 }
 
 // interleave first takes the needed values of each part, in the order of refs, and then merges them. The cost therefore does not depend on the size

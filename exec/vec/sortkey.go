@@ -146,11 +146,14 @@ func (b *KeyBuffer) sortLengths(c int, col arrow.Array) {
 	switch d.DataType().ID() {
 	case arrow.STRING, arrow.BINARY:
 		off, text := offsetsOf(d), bytesOf(d, 2)
+		zeros := hasZeroByte(off, text)
 		for i := range lens {
 			lens[i]++
-			if !null.at(i) {
-				v := text[off[i]:off[i+1]]
-				lens[i] += 2 + len(v) + bytes.Count(v, []byte{0})
+			if null.at(i) {
+				continue
+			}
+			if lens[i] += 2 + int(off[i+1]-off[i]); zeros {
+				lens[i] += bytes.Count(text[off[i]:off[i+1]], []byte{0})
 			}
 		}
 	case arrow.LIST, arrow.MAP, arrow.STRUCT:
@@ -220,15 +223,26 @@ func putSorted[T any](b *KeyBuffer, o Order, vals []T, null nulls, width int, wr
 
 func (b *KeyBuffer) sortText(o Order, d arrow.ArrayData, null nulls) {
 	off, text := offsetsOf(d), bytesOf(d, 2)
+	zeros := hasZeroByte(off, text)
 	for i := range b.pos {
 		if !b.sortValueAt(i, o, null) {
 			continue
 		}
 		p := b.pos[i]
-		out := appendEscaped(b.Data[p:p], text[off[i]:off[i+1]])
+		out, v := b.Data[p:p], text[off[i]:off[i+1]]
+		if zeros {
+			out = appendEscaped(out, v)
+		} else {
+			out = append(append(out, v...), 0, 0)
+		}
 		if o.Desc {
 			invert(out)
 		}
 		b.pos[i] = p + len(out)
 	}
+}
+
+// hasZeroByte reports whether one of the strings with the given offsets has a byte that appendEscaped escapes.
+func hasZeroByte(offsets []int32, text []byte) bool {
+	return bytes.IndexByte(text[offsets[0]:offsets[len(offsets)-1]], 0) >= 0
 }

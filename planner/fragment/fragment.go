@@ -154,7 +154,7 @@ func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
 	case *logical.Limit:
 		return c.limit(n)
 	case *logical.Window:
-		return c.window(n, 0)
+		return c.window(n, nil)
 	case *logical.Union:
 		return c.union(n)
 	case *logical.SetOp:

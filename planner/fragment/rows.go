@@ -26,7 +26,7 @@ func (c *cutter) filter(n *logical.Filter) (*stageBuilder, error) {
 	var in *stageBuilder
 	var err error
 	if w, ok := n.Input.(*logical.Window); ok {
-		in, err = c.window(w, firstRows(w, n.Conds))
+		in, err = c.window(w, n.Conds)
 	} else {
 		in, err = c.cut(n.Input)
 	}

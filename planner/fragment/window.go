@@ -6,9 +6,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// window sends the rows of a partition to the same task. first > 0: only the first rows of each partition are needed, so tasks drop the
-// others before the exchange.
-func (c *cutter) window(n *logical.Window, first int64) (*stageBuilder, error) {
+// window sends the rows of a partition to the same task. conds filter its output: if only the first rows of each partition can
+// meet them, tasks drop the others before the exchange, and the window does not sort them.
+func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, error) {
 	in, err := c.cut(n.Input)
 	if err != nil {
 		return nil, err
@@ -21,10 +21,11 @@ func (c *cutter) window(n *logical.Window, first int64) (*stageBuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	if first > 0 {
+	first, by := firstRows(n, conds)
+	if first > 0 && in.distribution != single && !in.satisfies(parts) {
 		var node *winnowpb.Node
 		in, node = c.on(in, in.fields)
-		node.Op = &winnowpb.Node_Window{Window: &winnowpb.Window{PartitionBy: parts, OrderBy: order, First: first}}
+		node.Op = &winnowpb.Node_Window{Window: &winnowpb.Window{PartitionBy: parts, OrderBy: order, First: first, FirstBy: by}}
 	}
 	if in.distribution != single {
 		if len(parts) > 0 {
@@ -33,7 +34,7 @@ func (c *cutter) window(n *logical.Window, first int64) (*stageBuilder, error) {
 			in = c.gather(in, nil)
 		}
 	}
-	w := &winnowpb.Window{PartitionBy: parts, OrderBy: order}
+	w := &winnowpb.Window{PartitionBy: parts, OrderBy: order, First: first, FirstBy: by}
 	fields := append([]logical.Field{}, in.fields...)
 	for _, call := range n.Calls {
 		pb, err := windowCall(call, in.fields)
@@ -48,12 +49,28 @@ func (c *cutter) window(n *logical.Window, first int64) (*stageBuilder, error) {
 	return p, nil
 }
 
-// firstRows returns how many rows of each partition of n can meet conds, or 0 if that is not known. It is known if n computes only
-// row_number() and a condition compares it with a constant.
-func firstRows(n *logical.Window, conds []expr.Expr) int64 {
-	if len(n.Calls) != 1 || n.Calls[0].Name != "row_number" {
-		return 0
+// rankings are the window functions whose value depends only on earlier rows, and never falls within a partition.
+var rankings = map[string]winnowpb.Window_Ranking{
+	"row_number": winnowpb.Window_ROW_NUMBER, "rank": winnowpb.Window_RANK, "dense_rank": winnowpb.Window_DENSE_RANK,
+}
+
+// firstRows returns the highest number that a row of n can have if it meets conds, and how rows are numbered; 0 if that is not known. It is known
+// if n computes only rankings and a condition compares one of them with a constant.
+func firstRows(n *logical.Window, conds []expr.Expr) (first int64, by winnowpb.Window_Ranking) {
+	for _, call := range n.Calls {
+		ranking, ok := rankings[call.Name]
+		if !ok {
+			return 0, 0
+		}
+		if most := upperBound(call.Out.ID, conds); most > 0 && (first == 0 || most < first) {
+			first, by = most, ranking
+		}
 	}
+	return first, by
+}
+
+// upperBound returns the greatest positive value that conds allow for an integer column, or 0 if none is known.
+func upperBound(id uint32, conds []expr.Expr) int64 {
 	first := int64(0)
 	for _, cond := range conds {
 		c, ok := cond.(*expr.Call)
@@ -61,7 +78,7 @@ func firstRows(n *logical.Window, conds []expr.Expr) int64 {
 			continue
 		}
 		col, ok := c.Args[0].(*expr.Column)
-		if !ok || col.ID != n.Calls[0].Out.ID {
+		if !ok || col.ID != id {
 			continue
 		}
 		most, ok := expr.IntOf(c.Args[1])

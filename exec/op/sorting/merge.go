@@ -1,10 +1,11 @@
 package sorting
 
 import (
-	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -13,24 +14,28 @@ import (
 )
 
 // Merge merges sorted inputs. Rows with equal keys come in the order of the inputs.
+//
+// It is a tournament tree with offset-value codes (Conner, 1977). Each node has the loser of its match, with a code that says where and how the
+// loser's key differs from the winner's. Most matches compare only these codes, however long the keys are.
 type Merge struct {
 	env     *op.Env
 	schema  *arrow.Schema
 	order   Keys
 	inputs  []op.Operator
 	limit   int64     // rows left to return; 0: all
-	cursors []*cursor // a heap: cursors[0] has the next row
+	cursors []cursor  // per input
+	tree    []player  // tree[0] has the next row; the nodes below node i are 2i and 2i+1, and the inputs follow the last node
+	last    []byte    // the key before the batch that is being loaded
+	refs    []vec.Ref // of the current output
 	started bool
 }
 
 // cursor is the position in one input.
 type cursor struct {
-	index int
-	input op.Operator
-	rec   arrow.Record
-	slot  int32 // of rec among the batches of the current output; -1: not there yet
-	row   int
-	keys  vec.KeyBuffer
+	rec  arrow.Record // nil: the input has ended
+	slot int32        // of rec among the batches of the current output; -1: not there yet
+	row  int
+	keys vec.KeyBuffer
 }
 
 // NewMerge returns the merge of inputs that are each sorted by order.
@@ -40,44 +45,130 @@ func NewMerge(env *op.Env, schema *arrow.Schema, order Keys, in []op.Operator) *
 
 func (m *Merge) Schema() *arrow.Schema { return m.schema }
 
-func (h *cursor) less(o *cursor) bool {
-	if c := bytes.Compare(h.keys.Key(h.row), o.keys.Key(o.row)); c != 0 {
-		return c < 0
-	}
-	return h.index < o.index
+// player is the current row of an input.
+type player struct {
+	code  uint64
+	input int
 }
 
-// load reads the next batch of h. It returns false at the end of the input.
-func (m *Merge) load(ctx context.Context, h *cursor) (bool, error) {
+// The code of a key relative to an earlier key has, in its upper half, the inverted number of the first unit of four bytes in which they differ,
+// and in its lower half the key's unit. Of two keys with different codes relative to the same key, that with the lower code comes first.
+const (
+	codeUnit  = 4
+	sameKey   = 0
+	endOfRows = math.MaxUint64
+	lastUnit  = math.MaxUint32 - 1
+)
+
+// codeAt returns the code of a key that first differs from an earlier one in byte i.
+func codeAt(key []byte, i int) uint64 {
+	unit := i / codeUnit
+	rest := key[unit*codeUnit:]
+	if len(rest) < codeUnit {
+		var padded [codeUnit]byte
+		copy(padded[:], rest)
+		rest = padded[:]
+	}
+	return uint64(lastUnit-uint32(unit))<<32 | uint64(binary.BigEndian.Uint32(rest))
+}
+
+// codeAfter returns the code of key relative to the earlier key before. No key is a prefix of another.
+func codeAfter(key, before []byte) uint64 {
+	i := vec.CommonPrefix(key, before)
+	if i == len(key) {
+		return sameKey
+	}
+	return codeAt(key, i)
+}
+
+func (h *cursor) key() []byte { return h.keys.Key(h.row) }
+
+// match returns the winner and the loser of a and b, whose codes are relative to the same key. The loser's code is then relative to the winner.
+func (m *Merge) match(a, b player) (winner, loser player) {
+	if b.code < a.code || b.code == a.code && b.input < a.input {
+		a, b = b, a
+	}
+	if a.code != b.code || a.code == sameKey || a.code == endOfRows {
+		return a, b
+	}
+	x, y := m.cursors[a.input].key(), m.cursors[b.input].key()
+	i := codeUnit * int(lastUnit-a.code>>32)
+	switch i += vec.CommonPrefix(x[i:], y[i:]); {
+	case i == len(x):
+		return a, player{sameKey, b.input}
+	case x[i] < y[i]:
+		return a, player{codeAt(y, i), b.input}
+	}
+	return b, player{codeAt(x, i), a.input}
+}
+
+// load reads the next batch of an input, if it has one.
+func (m *Merge) load(ctx context.Context, input int) error {
+	h := &m.cursors[input]
 	if h.rec != nil {
 		h.rec.Release()
 		h.rec = nil
 	}
-	rec, err := h.input.Next(ctx)
+	rec, err := m.inputs[input].Next(ctx)
 	if errors.Is(err, io.EOF) {
-		return false, nil
+		h.keys = vec.KeyBuffer{}
+		return nil
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
 	h.rec, h.row, h.slot = rec, 0, -1
-	return true, m.order.Encode(m.env, rec, &h.keys)
+	return m.order.Encode(m.env, rec, &h.keys)
 }
 
+// start reads the first batch of each input and plays all matches.
 func (m *Merge) start(ctx context.Context) error {
-	m.started = true
-	for i, in := range m.inputs {
-		h := &cursor{index: i, input: in}
-		m.cursors = append(m.cursors, h)
-		ok, err := m.load(ctx, h)
-		if err != nil {
+	n := len(m.inputs)
+	m.started, m.cursors = true, make([]cursor, n)
+	winners := make([]player, 2*n)
+	for i := range n {
+		if err := m.load(ctx, i); err != nil {
 			return err
 		}
-		if !ok {
-			m.cursors = m.cursors[:len(m.cursors)-1]
+		if winners[n+i] = (player{endOfRows, i}); m.cursors[i].rec != nil {
+			winners[n+i].code = codeAt(m.cursors[i].key(), 0)
 		}
 	}
-	Heapify(m.cursors, (*cursor).less)
+	if n == 0 {
+		return nil
+	}
+	m.tree = make([]player, n)
+	for i := n - 1; i > 0; i-- {
+		winners[i], m.tree[i] = m.match(winners[2*i], winners[2*i+1])
+	}
+	m.tree[0] = winners[1]
+	return nil
+}
+
+// advance moves the input of the winner to its next row, which then plays the losers on its way to the root.
+func (m *Merge) advance(ctx context.Context) error {
+	p := m.tree[0]
+	h := &m.cursors[p.input]
+	before := h.key()
+	if h.row++; h.row == len(h.keys.Ends)-1 {
+		m.last = append(m.last[:0], before...)
+		before = m.last
+		if err := m.load(ctx, p.input); err != nil {
+			return err
+		}
+	}
+	if p.code = endOfRows; h.rec != nil {
+		p.code = codeAfter(h.key(), before)
+	}
+	for i := (len(m.tree) + p.input) / 2; i > 0; i /= 2 {
+		switch other := m.tree[i]; {
+		case other.code < p.code:
+			p, m.tree[i] = other, p
+		case other.code == p.code:
+			p, m.tree[i] = m.match(p, other)
+		}
+	}
+	m.tree[0] = p
 	return nil
 }
 
@@ -90,62 +181,50 @@ func (m *Merge) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, err
 		}
 	}
-	for _, h := range m.cursors {
-		h.slot = -1
+	if len(m.tree) == 0 || m.tree[0].code == endOfRows {
+		return nil, io.EOF
 	}
 	var recs []arrow.Record
 	defer func() { vec.ReleaseRecords(recs) }()
 	rows, size := int64(0), int64(0)
-	for _, h := range m.cursors {
-		rows, size = rows+h.rec.NumRows(), size+vec.Size(h.rec)
+	for i := range m.cursors {
+		if h := &m.cursors[i]; h.rec != nil {
+			h.slot, rows, size = -1, rows+h.rec.NumRows(), size+vec.Size(h.rec)
+		}
 	}
 	batch := m.env.RowsPerBatch(rows, size)
 	if m.limit > 0 {
 		batch = int(min(int64(batch), m.limit))
 	}
-	refs := make([]vec.Ref, 0, batch)
-	for len(m.cursors) > 0 && len(refs) < batch {
-		h := m.cursors[0]
+	m.refs = m.refs[:0]
+	for m.tree[0].code != endOfRows && len(m.refs) < batch {
+		h := &m.cursors[m.tree[0].input]
 		if h.slot < 0 {
 			h.rec.Retain()
 			recs = append(recs, h.rec)
 			h.slot = int32(len(recs) - 1)
 		}
-		refs = append(refs, vec.Ref{Batch: h.slot, Row: int32(h.row)})
-		if h.row++; int64(h.row) == h.rec.NumRows() {
-			ok, err := m.load(ctx, h)
-			if err != nil {
-				return nil, err
-			}
-			if !ok {
-				last := len(m.cursors) - 1
-				m.cursors[0] = m.cursors[last]
-				m.cursors = m.cursors[:last]
-			}
+		m.refs = append(m.refs, vec.Ref{Batch: h.slot, Row: int32(h.row)})
+		if err := m.advance(ctx); err != nil {
+			return nil, err
 		}
-		if len(m.cursors) > 0 {
-			SiftDown(m.cursors, 0, (*cursor).less)
-		}
-	}
-	if len(refs) == 0 {
-		return nil, io.EOF
 	}
 	if m.limit > 0 {
-		if m.limit -= int64(len(refs)); m.limit == 0 {
+		if m.limit -= int64(len(m.refs)); m.limit == 0 {
 			m.drop()
 		}
 	}
-	return vec.InterleaveRecords(m.env.Mem, m.schema, recs, refs), nil
+	return vec.InterleaveRecords(m.env.Mem, m.schema, recs, m.refs), nil
 }
 
 // drop ends the merge.
 func (m *Merge) drop() {
-	for _, h := range m.cursors {
-		if h.rec != nil {
-			h.rec.Release()
+	for i := range m.cursors {
+		if rec := m.cursors[i].rec; rec != nil {
+			rec.Release()
 		}
 	}
-	m.cursors, m.started = nil, true
+	m.cursors, m.tree, m.started = nil, nil, true
 }
 
 func (m *Merge) Close() error {

@@ -15,7 +15,7 @@ import (
 // maxRuns is how many runs are merged at once. Each needs an open file and a batch of up to spillBatchRows rows.
 const (
 	maxRuns        = 64
-	spillBatchRows = 512
+	spillBatchRows = 2048
 	spillBatchPart = 8 // and this part of the bytes of a usual batch
 )
 
@@ -27,7 +27,7 @@ func (s *Sorter) Spill(ctx context.Context) error {
 	batch := min(spillBatchRows, s.env.RowsPerBatch(s.rows, spillBatchPart*s.memory.Bytes()))
 	p := s.rowsOf(s.sort())
 	defer p.Close()
-	p.batch = batch
+	p.batch, s.kept = batch, 0
 	if err := s.write(ctx, p); err != nil {
 		return err
 	}
@@ -56,7 +56,8 @@ func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 		return err
 	}
 	s.runs = append(s.runs, r)
-	left := s.limit
+	limit := s.limit()
+	left := limit
 	for {
 		rec, err := from.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -65,7 +66,7 @@ func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 		if err != nil {
 			return err
 		}
-		if s.limit > 0 && rec.NumRows() > left {
+		if limit > 0 && rec.NumRows() > left {
 			cut := rec.NewSlice(0, left)
 			rec.Release()
 			rec = cut
@@ -73,7 +74,7 @@ func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 		left -= rec.NumRows()
 		err = r.Write(rec)
 		rec.Release()
-		if err != nil || s.limit > 0 && left == 0 {
+		if err != nil || limit > 0 && left == 0 {
 			return err
 		}
 	}
@@ -82,7 +83,7 @@ func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 // Finish returns all rows in order and leaves the sorter empty. The caller closes the operator.
 func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
 	if len(s.runs) == 0 {
-		return s.rowsOf(s.sort()), nil
+		return s.inMemory(), nil
 	}
 	if len(s.runs) >= maxRuns {
 		if err := s.Spill(ctx); err != nil {
@@ -96,14 +97,31 @@ func (s *Sorter) Finish(ctx context.Context) (op.Operator, error) {
 	s.runs = nil
 	inputs = append(inputs, s.rowsOf(s.sort()))
 	m := NewMerge(s.env, s.schema, s.keys, inputs)
-	m.limit = s.limit
+	m.limit = s.limit()
 	return m, nil
+}
+
+// inMemory returns the rows in memory in order. If they came in order, as they do from a window with the same keys, they are not copied.
+func (s *Sorter) inMemory() op.Operator {
+	refs := s.sort()
+	if int64(len(refs)) < s.rows || !slices.IsSortedFunc(refs, compareRefs) {
+		return s.rowsOf(refs)
+	}
+	return batches{s.rowsOf(nil)}
+}
+
+func compareRefs(a, b vec.Ref) int {
+	if a.Batch != b.Batch {
+		return int(a.Batch - b.Batch)
+	}
+	return int(a.Row - b.Row)
 }
 
 // Close frees all rows that Finish has not returned.
 func (s *Sorter) Close() error {
 	vec.ReleaseRecords(s.recs)
-	s.recs, s.encoded, s.rows = nil, nil, 0
+	s.recs = nil
+	s.dropKeys()
 	s.memory.Free()
 	var errs []error
 	for _, r := range s.runs {
@@ -141,4 +159,18 @@ func (p *sortedRows) Close() error {
 	p.recs, p.refs = nil, nil
 	p.memory.Free()
 	return nil
+}
+
+// batches returns the batches of sortedRows as they are.
+type batches struct{ *sortedRows }
+
+func (p batches) Next(context.Context) (arrow.Record, error) {
+	if len(p.recs) == 0 {
+		p.Close()
+		return nil, io.EOF
+	}
+	rec := p.recs[0]
+	p.recs[0], p.recs = nil, p.recs[1:]
+	p.memory.Set(max(0, p.memory.Bytes()-vec.Size(rec)-sortBytes*rec.NumRows()))
+	return rec, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -27,13 +28,14 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Open(env, in, o, n.GetSort().Limit), nil
+	return Open(env, in, o, vec.First{Count: n.GetSort().Limit}), nil
 }
 
-// Open returns an operator that sorts the rows of in and returns the first limit rows; 0: all.
-func Open(env *op.Env, in op.Operator, o Keys, limit int64) *operator {
-	s := &operator{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: NewSorter(env, in.Schema(), o, limit)}
-	if limit > 0 && len(o.Exprs) > 0 {
+// Open returns an operator that sorts the rows of in and returns the first ones. If it spills, and first is more than a number of rows, it
+// may return others too.
+func Open(env *op.Env, in op.Operator, o Keys, first vec.First) *operator {
+	s := &operator{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
+	if s.rows.limit() > 0 && len(o.Exprs) > 0 {
 		op.PushTopKey(in, o.Exprs[0], s.rows, true)
 	}
 	return s

@@ -2,10 +2,7 @@ package sorting
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/binary"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -20,62 +17,86 @@ type Sorter struct {
 	env    *op.Env
 	schema *arrow.Schema
 	keys   Keys
-	limit  int64        // 0: none
-	batch  op.BatchSize // of the rows whose keys are encoded at once
+	first  vec.First
+	batch  op.BatchSize // of the rows whose keys are computed at once
 
 	recs    []arrow.Record
-	encoded []sortedKeys // per batch
+	columns [][]arrow.Array // the keys of each of recs
 	rows    int64
+	kept    int64  // the rows that the last truncation left
 	bound   []byte // with a limit: a row with this key or a later one cannot be among the first
 	memory  op.Reservation
 	runs    []*op.SpillFile
 	buf     vec.KeyBuffer
 }
 
-// sortedKeys holds the keys of one batch: key i is data[ends[i]:ends[i+1]].
-type sortedKeys struct {
-	data []byte
-	ends []int
-}
-
-func (k *sortedKeys) key(i int32) []byte { return k.data[k.ends[i]:k.ends[i+1]] }
-
 // NewSorter returns an empty sorter that keeps the first limit rows; 0: all.
 func NewSorter(env *op.Env, schema *arrow.Schema, o Keys, limit int64) *Sorter {
-	return &Sorter{env: env, schema: schema, keys: o, limit: limit, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
+	return newSorter(env, schema, o, vec.First{Count: limit})
+}
+
+func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sorter {
+	if len(o.Exprs) == 0 {
+		o = Keys{[]expr.Expr{expr.Bool(true)}, []vec.Order{{}}} // all rows tie
+	}
+	return &Sorter{env: env, schema: schema, keys: o, first: first, batch: op.NewBatchSize(env, o.Exprs), memory: op.NewReservation(env.Budget)}
 }
 
 // Schema returns the schema of the rows.
 func (s *Sorter) Schema() *arrow.Schema { return s.schema }
 
-// Add adds the rows of rec. The caller still owns rec.
-func (s *Sorter) Add(ctx context.Context, rec arrow.Record) error {
-	return s.batch.Each(rec, func(some arrow.Record) (int64, error) {
-		err := s.addBatch(some)
-		return int64(len(s.buf.Data)), err
-	}, func() error { return s.makeRoom(ctx) })
+// limit returns the most rows that are wanted in all; 0 if that depends on the rows.
+func (s *Sorter) limit() int64 {
+	if s.first.Per > 0 || s.first.By != vec.RowNumber {
+		return 0
+	}
+	return s.first.Count
 }
 
-func (s *Sorter) addBatch(rec arrow.Record) error {
+// Add adds the rows of rec. The caller still owns rec.
+func (s *Sorter) Add(ctx context.Context, rec arrow.Record) error {
+	return s.batch.Each(rec, s.addBatch, func() error { return s.makeRoom(ctx) })
+}
+
+// addBatch adds the rows of rec that may be wanted. It returns the bytes of the keys that it has computed.
+func (s *Sorter) addBatch(rec arrow.Record) (int64, error) {
 	rec.Retain()
 	if s.bound != nil {
 		var err error
 		if rec, err = s.belowBound(rec); rec == nil {
-			return err
+			return int64(len(s.buf.Data)), err
 		}
 	}
-	if err := s.keys.Encode(s.env, rec, &s.buf); err != nil {
+	return s.keep(rec)
+}
+
+// sortBytes is the memory for each row during a sort: its word and position twice, and its position in the result.
+const sortBytes = 40
+
+// keep adds all rows of rec, which it takes over. It returns the bytes of the keys that it has computed.
+func (s *Sorter) keep(rec arrow.Record) (int64, error) {
+	cols, err := op.EvalAll(s.env, s.keys.Exprs, rec)
+	if err != nil {
 		rec.Release()
-		return err
+		return 0, err
 	}
-	s.keep(rec, sortedKeys{slices.Clone(s.buf.Data), slices.Clone(s.buf.Ends)})
-	return nil
+	computed := int64(0)
+	for k, e := range s.keys.Exprs {
+		_, shared := e.(*expr.Column)
+		if _, nested := e.Type().(arrow.NestedType); nested || !shared { // the sort encodes nested values
+			computed += vec.ArraySize(cols[k])
+		}
+	}
+	s.recs, s.columns = append(s.recs, rec), append(s.columns, cols)
+	s.rows += rec.NumRows()
+	s.memory.Add(vec.Size(rec) + computed + sortBytes*rec.NumRows())
+	return computed, nil
 }
 
 // makeRoom drops rows beyond the limit, and spills if there is too little memory.
 func (s *Sorter) makeRoom(ctx context.Context) error {
-	if s.limit > 0 && s.rows > 2*s.limit+int64(min(s.env.BatchRows, spareRows)) {
-		if err := s.truncate(ctx); err != nil {
+	if s.shouldTruncate() {
+		if err := s.truncate(ctx, s.sort()); err != nil {
 			return err
 		}
 	}
@@ -85,10 +106,21 @@ func (s *Sorter) makeRoom(ctx context.Context) error {
 	return nil
 }
 
-func (s *Sorter) keep(rec arrow.Record, k sortedKeys) {
-	s.recs, s.encoded = append(s.recs, rec), append(s.encoded, k)
-	s.rows += rec.NumRows()
-	s.memory.Add(vec.Size(rec) + int64(len(k.data)) + 8*int64(len(k.ends)) + 24*rec.NumRows())
+const (
+	// spareRows is how many more rows than twice its limit a sort collects before it truncates.
+	spareRows = 1024
+	// Without a limit on all rows it is not known how many a truncation leaves. The next one waits for keptGrowth times the rows that the last
+	// one left, so that rows are seldom sorted again, and for spareBatches batches.
+	keptGrowth   = 4
+	spareBatches = 4
+)
+
+// shouldTruncate reports whether there are enough rows for a truncation to be worth its time.
+func (s *Sorter) shouldTruncate() bool {
+	if limit := s.limit(); limit > 0 {
+		return (s.rows-int64(min(s.env.BatchRows, spareRows)))/2 > limit
+	}
+	return s.first.Count > 0 && s.rows >= max(keptGrowth*s.kept, spareBatches*int64(s.env.BatchRows))
 }
 
 // belowBound returns the rows of rec that can still be among the first, or nil if there are none. It takes over rec. It looks at the first
@@ -118,7 +150,7 @@ func (s *Sorter) belowBound(rec arrow.Record) (arrow.Record, error) {
 }
 
 // Limit implements TopKeyFilter.
-func (s *Sorter) Limit() int64 { return s.limit }
+func (s *Sorter) Limit() int64 { return s.first.Count }
 
 // Descending implements TopKeyFilter.
 func (s *Sorter) Descending() bool { return s.keys.Orders[0].Desc }
@@ -143,111 +175,38 @@ func (s *Sorter) Candidates(first arrow.Array) []int32 {
 	return rows
 }
 
-// truncate drops all rows beyond the limit.
-func (s *Sorter) truncate(ctx context.Context) error {
-	refs := s.sort()
-	if last := refs[len(refs)-1]; int64(len(refs)) == s.limit {
-		s.bound = bytes.Clone(s.encoded[last.Batch].key(last.Row))
-	}
-	return op.Drain(ctx, s.rowsOf(refs), func(rec arrow.Record) error {
-		if err := s.keys.Encode(s.env, rec, &s.buf); err != nil {
-			return err
-		}
-		rec.Retain()
-		s.keep(rec, sortedKeys{slices.Clone(s.buf.Data), slices.Clone(s.buf.Ends)})
+// truncate drops all rows but refs, which are the first.
+func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
+	if s.kept = int64(len(refs)); s.kept == s.rows {
 		return nil
+	}
+	if s.kept == s.limit() {
+		last := refs[len(refs)-1]
+		s.bound = s.keys.appendKey(nil, s.columns[last.Batch], int(last.Row))
+	}
+	rows := s.rowsOf(refs)
+	defer rows.Close()
+	return op.Drain(ctx, rows, func(rec arrow.Record) error {
+		rec.Retain()
+		_, err := s.keep(rec)
+		return err
 	})
 }
 
-// spareRows is how many more rows than twice its limit a sort collects before it truncates.
-const spareRows = 1024
-
-// sortEntry is the position of a row and a prefix of its key: the first 8 bytes after those that all keys share.
-type sortEntry struct {
-	prefix uint64
-	ref    vec.Ref
-}
-
-// sort returns the positions of the rows in order, up to the limit.
-func (s *Sorter) sort() []vec.Ref {
-	list := make([]sortEntry, 0, s.rows)
-	skip := s.commonPrefix()
-	for b := range s.encoded {
-		k := &s.encoded[b]
-		for i := range int32(len(k.ends) - 1) {
-			list = append(list, sortEntry{prefixOf(k.key(i)[skip:]), vec.Ref{Batch: int32(b), Row: i}})
-		}
-	}
-	compare := func(a, b sortEntry) int {
-		if a.prefix != b.prefix {
-			return cmp.Compare(a.prefix, b.prefix)
-		}
-		if c := bytes.Compare(s.encoded[a.ref.Batch].key(a.ref.Row)[skip:], s.encoded[b.ref.Batch].key(b.ref.Row)[skip:]); c != 0 {
-			return c
-		}
-		if a.ref.Batch != b.ref.Batch {
-			return cmp.Compare(a.ref.Batch, b.ref.Batch)
-		}
-		return cmp.Compare(a.ref.Row, b.ref.Row)
-	}
-	if s.limit > 0 && int64(len(list)) > s.limit {
-		list = leastOf(list, int(s.limit), compare)
-	}
-	slices.SortFunc(list, compare)
-	refs := make([]vec.Ref, len(list))
-	for i, e := range list {
-		refs[i] = e.ref
-	}
-	return refs
-}
-
-// leastOf returns the n first elements of list in any order. It changes list, which must have more than n elements.
-func leastOf[T any](list []T, n int, compare func(a, b T) int) []T {
-	least, after := list[:n], func(a, b T) bool { return compare(a, b) > 0 }
-	Heapify(least, after) // the last of them is least[0]
-	for _, e := range list[n:] {
-		if compare(e, least[0]) < 0 {
-			least[0] = e
-			SiftDown(least, 0, after)
-		}
-	}
-	return least
-}
-
-// commonPrefix returns how many first bytes all keys share.
-func (s *Sorter) commonPrefix() int {
-	if s.rows == 0 {
-		return 0
-	}
-	first := s.encoded[0].key(0)
-	n := len(first)
-	for b := range s.encoded {
-		k := &s.encoded[b]
-		for i := range int32(len(k.ends) - 1) {
-			key := k.key(i)
-			if len(key) >= n && bytes.Equal(key[:n], first[:n]) {
-				continue
-			}
-			for n = min(n, len(key)); !bytes.Equal(key[:n], first[:n]); n-- {
-			}
-		}
-	}
-	return n
-}
-
-// prefixOf returns the first 8 bytes of key as a number with the same order.
-func prefixOf(key []byte) uint64 {
-	if len(key) >= 8 {
-		return binary.BigEndian.Uint64(key)
-	}
-	var b [8]byte
-	copy(b[:], key)
-	return binary.BigEndian.Uint64(b[:])
-}
+// sort returns the positions of the first rows in order.
+func (s *Sorter) sort() []vec.Ref { return vec.SortRows(s.columns, s.keys.Orders, s.first) }
 
 // rowsOf returns the rows refs as an operator, which takes over all memory of the sorter.
 func (s *Sorter) rowsOf(refs []vec.Ref) *sortedRows {
 	p := &sortedRows{env: s.env, schema: s.schema, recs: s.recs, refs: refs, batch: s.env.RowsPerBatch(s.rows, s.memory.Bytes()), memory: s.memory}
-	s.recs, s.encoded, s.rows, s.memory = nil, nil, 0, op.NewReservation(s.env.Budget)
+	s.recs, s.memory = nil, op.NewReservation(s.env.Budget)
+	s.dropKeys()
 	return p
+}
+
+func (s *Sorter) dropKeys() {
+	for _, cols := range s.columns {
+		vec.ReleaseAll(cols)
+	}
+	s.columns, s.rows = nil, 0
 }

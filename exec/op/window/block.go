@@ -1,7 +1,6 @@
 package window
 
 import (
-	"bytes"
 	"context"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -49,14 +48,12 @@ func (p *block) findPeers(o sorting.Keys) error {
 	if p.orders, err = op.EvalAll(p.env, o.Exprs, p.rec); err != nil {
 		return err
 	}
-	var keys vec.KeyBuffer
-	if len(p.orders) > 0 {
-		vec.AppendSortKeys(p.orders, o.Orders, p.n, &keys)
-	}
+	changed := make([]bool, p.n)
+	vec.MarkChanges(p.orders, changed)
 	p.partitions(func(from, to int32) {
 		first := from
 		for i := from; i < to; i++ {
-			if i > from && len(p.orders) > 0 && !bytes.Equal(keys.Key(int(i)), keys.Key(int(i-1))) {
+			if changed[i] {
 				first = i
 			}
 			p.peers[i] = first
@@ -143,7 +140,7 @@ func (p *block) call(c *boundCall) (values, error) {
 
 func (p *block) callWith(c *boundCall, args []funcs.Vec) (values, error) {
 	if c.function != nil {
-		return &placed{p: p, c: c, args: args, k: -1}, nil
+		return placed{p, args, c.function.New(p.env.Funcs)}, nil
 	}
 	from, to, err := p.bounds(c.frame)
 	if err != nil {
@@ -160,6 +157,9 @@ func (p *block) callWith(c *boundCall, args []funcs.Vec) (values, error) {
 	}
 	if p.chunk != nil && c.needs.partialState() {
 		return p.aggregateChunk(c, args, from, to, skip)
+	}
+	if v := p.slide(c, args, from, to, skip); v != nil {
+		return v, nil
 	}
 	return p.aggregate(c, args, from, to, skip)
 }

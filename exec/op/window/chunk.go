@@ -277,12 +277,7 @@ func (p *block) aggregateChunk(c *boundCall, args []funcs.Vec, from, to []int32,
 
 // skipEarlier returns the rows to skip for DISTINCT: skip, those whose arguments occurred before in the partition, and those from end on.
 func (p *block) skipEarlier(c *boundCall, args []funcs.Vec, end int32, skip []bool) ([]bool, error) {
-	var rows []int32
-	for i := p.from; i < end; i++ {
-		if skip == nil || !skip[i] {
-			rows = append(rows, i)
-		}
-	}
+	rows := rowsBut(skip, p.from, end)
 	p.added = true
 	rows, _, err := p.distinctRows(p.chunk.seen[c], args, rows, make([]uint32, len(rows)))
 	if err != nil {
@@ -309,13 +304,19 @@ func (p *block) allBut(rows []int32) []bool {
 
 // addRows adds the rows [from, to) to the only group of state.
 func (p *block) addRows(state funcs.State, args []funcs.Vec, from, to int32, skip []bool) error {
-	var rows []int32
+	rows := rowsBut(skip, from, to)
+	return p.update(state, args, rows, make([]uint32, len(rows)))
+}
+
+// rowsBut returns the rows [from, to) without those to skip. skip may be nil.
+func rowsBut(skip []bool, from, to int32) []int32 {
+	rows := make([]int32, 0, max(0, to-from))
 	for i := from; i < to; i++ {
 		if skip == nil || !skip[i] {
 			rows = append(rows, i)
 		}
 	}
-	return p.update(state, args, rows, make([]uint32, len(rows)))
+	return rows
 }
 
 // computeTotals reads the first partition of the block to compute what calls need to know of all of its rows. Unless the partition is complete in the
@@ -373,7 +374,7 @@ func (w *window) eachOfPartition(ctx context.Context, add func(arrow.Record) err
 	w.block, w.rows, w.starts = nil, 0, []int32{0}
 	w.memory.Free()
 	for len(w.starts) == 1 {
-		rec, err := w.sorted.in.Next(ctx)
+		rec, err := w.sorted.unspilled(ctx)
 		if errors.Is(err, io.EOF) {
 			w.sorted.ended = true
 			break
@@ -384,14 +385,14 @@ func (w *window) eachOfPartition(ctx context.Context, add func(arrow.Record) err
 		n := rec.NumRows()
 		if err = w.findStarts(rec); err == nil && len(w.starts) > 1 {
 			n = int64(w.starts[1])
-			w.sorted.rest = rec.NewSlice(n, rec.NumRows())
+			w.sorted.rest = slices.Insert(w.sorted.rest, 0, rec.NewSlice(n, rec.NumRows()))
 		}
 		mine := rec.NewSlice(0, n)
 		rec.Release()
-		if err == nil {
+		if err == nil && n > 0 {
 			err = add(mine)
 		}
-		if err == nil {
+		if err == nil && n > 0 {
 			err = spilled.Write(mine)
 		}
 		mine.Release()
@@ -475,11 +476,11 @@ func (p *block) addAllRows(c *boundCall, state funcs.State) error {
 	return p.addRows(state, args, 0, int32(p.n), skip)
 }
 
-// replay returns the spilled batches, then the rest of a batch, then the remaining input.
+// replay returns the spilled batches, then those in rest, then the remaining input.
 type replay struct {
 	in      op.Operator
 	spilled *op.SpillFile
-	rest    arrow.Record
+	rest    []arrow.Record
 	ended   bool // the input is at its end
 }
 
@@ -496,9 +497,15 @@ func (a *replay) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, op.SpillError(err)
 		}
 	}
-	if rest := a.rest; rest != nil {
-		a.rest = nil
-		return rest, nil
+	return a.unspilled(ctx)
+}
+
+// unspilled returns the next batch after the spilled ones.
+func (a *replay) unspilled(ctx context.Context) (arrow.Record, error) {
+	if len(a.rest) > 0 {
+		rec := a.rest[0]
+		a.rest[0], a.rest = nil, a.rest[1:]
+		return rec, nil
 	}
 	if a.ended {
 		return nil, io.EOF
@@ -512,9 +519,7 @@ func (a *replay) Close() error {
 		err = a.spilled.Close()
 		a.spilled = nil
 	}
-	if a.rest != nil {
-		a.rest.Release()
-		a.rest = nil
-	}
+	vec.ReleaseRecords(a.rest)
+	a.rest = nil
 	return errors.Join(err, a.in.Close())
 }

@@ -1,9 +1,7 @@
 package window
 
 import (
-	"bytes"
-	"sort"
-
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -232,18 +230,32 @@ func (p *block) rangeBound(kind winnowpb.Frame_Bound_Kind, offset expr.Expr, sta
 		return err
 	}
 	defer vec.ReleaseAll(cols)
-	var want, have vec.KeyBuffer
-	vec.AppendSortKeys(cols[:1], p.order.Orders, p.n, &want)
-	vec.AppendSortKeys(cols[1:], p.order.Orders, p.n, &have)
+	want, have, order := cols[0], cols[1], p.order.Orders[0]
+	compare, nulls := vec.Comparator(have, want), have.NullN()+want.NullN()+p.orders[0].NullN() > 0
+	// beyond reports whether row j is at or after the bound of row i.
+	beyond := func(j, i int32) bool {
+		if nulls && (have.IsNull(int(j)) || want.IsNull(int(i))) {
+			if have.IsNull(int(j)) == want.IsNull(int(i)) {
+				return start
+			}
+			return have.IsNull(int(j)) != order.NullsFirst
+		}
+		c := compare(int(j), int(i))
+		return c == 0 && start || c != 0 && c < 0 == order.Desc
+	}
+	void := p.orders[0].DataType().ID() == arrow.NULL
 	p.partitions(func(from, to int32) {
+		at := from // the bound of the row before, which is near
 		for i := from; i < to; i++ {
 			switch {
-			case !vec.IsNull(p.orders[0], int(i)):
-				target := want.Key(int(i))
-				out[i] = from + int32(sort.Search(int(to-from), func(j int) bool {
-					c := bytes.Compare(have.Key(int(from)+j), target)
-					return c > 0 || start && c == 0
-				}))
+			case !void && !(nulls && p.orders[0].IsNull(int(i))):
+				for at > from && beyond(at-1, i) {
+					at--
+				}
+				for at < to && !beyond(at, i) {
+					at++
+				}
+				out[i] = at
 			case start:
 				out[i] = p.peers[i]
 			default:

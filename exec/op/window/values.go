@@ -2,7 +2,6 @@ package window
 
 import (
 	"context"
-	"sort"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -106,69 +105,23 @@ func (c *boundCall) picks(x funcs.Vec, i int) bool {
 	return !c.ignoreNulls || !vec.IsNull(x.Array, x.At(i))
 }
 
-// placed are the values of a window function such as rank. It is computed for one partition at a time.
+// placed are the values of a window function such as rank.
 type placed struct {
 	p     *block
-	c     *boundCall
 	args  []funcs.Vec
-	k     int // the partition of what follows; -1: none
 	state funcs.WindowState
-	mine  []funcs.Vec
-	peers []int32
 }
 
-func (v *placed) release() {
-	for i, a := range v.mine {
-		if !v.args[i].Const {
-			a.Release()
-		}
-	}
-	v.mine = nil
-}
+func (placed) release() {}
 
-// open prepares partition k.
-func (v *placed) open(k int) {
-	v.release()
-	from, to := v.p.starts[k], v.p.starts[k+1]
-	v.k, v.state = k, v.c.function.New(v.p.env.Funcs)
-	if v.peers = v.p.peers[from:to]; from > 0 {
-		v.peers = make([]int32, to-from)
-		for i := range v.peers {
-			v.peers[i] = v.p.peers[from+int32(i)] - from
-		}
-	}
-	v.mine = make([]funcs.Vec, len(v.args))
-	for i, a := range v.args {
-		v.mine[i] = a
-		if !a.Const {
-			v.mine[i].Array = array.NewSlice(a.Array, int64(from), int64(to))
-		}
-	}
-}
-
-func (v *placed) rows(from, to int32) (arrow.Array, error) {
+func (v placed) rows(from, to int32) (arrow.Array, error) {
 	p := v.p
-	var parts []arrow.Array
-	defer func() { vec.ReleaseAll(parts) }()
-	for k := sort.Search(len(p.starts), func(k int) bool { return p.starts[k] > from }) - 1; from < to; k++ {
-		if p.ctx.Err() != nil {
-			return nil, context.Cause(p.ctx)
-		}
-		if v.k != k {
-			v.open(k)
-		}
-		start, end := p.starts[k], min(to, p.starts[k+1])
-		at := funcs.WholePartition(v.peers)
-		at.From, at.To = int(from-start), int(end-start)
-		if c := p.chunk; c != nil {
-			at.First, at.Rows, at.Groups, at.Total = int(p.from), int(c.rows), int(c.groups), int(c.total)
-		}
-		a, err := v.state.Eval(v.mine, at)
-		if err != nil {
-			return nil, err
-		}
-		parts = append(parts, a)
-		from = end
+	if p.ctx.Err() != nil {
+		return nil, context.Cause(p.ctx)
 	}
-	return vec.Concat(p.env.Funcs.Mem, parts), nil
+	at := funcs.WindowRows{Starts: p.starts, Peers: p.peers, From: int(from), To: int(to)}
+	if c := p.chunk; c != nil {
+		at.First, at.Rows, at.Groups, at.Total = int(p.from), int(c.rows), int(c.groups), int(c.total)
+	}
+	return v.state.Eval(v.args, at)
 }

@@ -32,11 +32,10 @@ type window struct {
 	calls  []*boundCall
 	sorted *replay
 
-	block  []arrow.Record // the next rows to compute
-	rows   int            // number of rows in block
-	starts []int32        // where the partitions of block begin
-	key    []byte         // key of the last partition
-	keys   vec.KeyBuffer
+	block  []arrow.Record  // the next rows to compute
+	rows   int             // number of rows in block
+	starts []int32         // where the partitions of block begin
+	key    []byte          // key of the last partition
 	chunk  *partitionChunk // the state of a partition that is computed in chunks; nil: none
 	memory op.Reservation
 	ended  bool // the input is at its end
@@ -67,9 +66,6 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		return nil, err
 	}
 	pb := n.GetWindow()
-	if len(pb.Calls) == 0 {
-		return newTopN(env, n, in)
-	}
 	w := &window{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, memory: op.NewReservation(env.Budget), batch: op.NewBatchSize(env, nil)}
 	if w.partBy, err = expr.AllFromProto(pb.PartitionBy); err != nil {
 		return nil, err
@@ -97,9 +93,16 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		all.Exprs, all.Orders = append(all.Exprs, e), append(all.Orders, vec.Order{NullsFirst: true})
 	}
 	all.Exprs, all.Orders = append(all.Exprs, w.order.Exprs...), append(all.Orders, w.order.Orders...)
-	w.sorted = &replay{in: in}
-	if len(all.Exprs) > 0 {
-		w.sorted.in = sorting.Open(env, in, all, 0)
+	first := vec.First{Count: pb.First, By: vec.Ranking(pb.FirstBy), Per: len(w.partBy)}
+	if len(pb.Calls) == 0 {
+		return sorting.NewPrefilter(env, in, all, first), nil
+	}
+	rows := &replay{in: in}
+	if w.sorted = rows; len(all.Exprs) > 0 {
+		w.sorted = &replay{in: sorting.Open(env, rows, all, first)}
+	}
+	if w.needsNoOrder() {
+		return &unordered{w: w, rows: rows, memory: op.NewReservation(env.Budget)}, nil
 	}
 	return w, nil
 }
@@ -181,7 +184,7 @@ func (w *window) step(ctx context.Context) error {
 			return w.computeChunk(ctx, w.endOf(0), true)
 		case whole > 0 && (w.ended || w.rows >= w.Env.BatchRows || w.memory.ShouldSpill()):
 			return w.compute(ctx, w.endOf(whole-1))
-		case whole == 0 && w.memory.ShouldSpill() && w.chunkable():
+		case whole == 0 && (w.memory.ShouldSpill() && w.chunkable() || w.rows >= streamBatches*w.Env.BatchRows && w.streams()):
 			if w.chunk == nil {
 				return w.startChunks(ctx)
 			}
@@ -209,6 +212,16 @@ func (w *window) step(ctx context.Context) error {
 	}
 }
 
+// streamBatches is the number of batches from which a partition is computed in chunks although it fits in memory, if that costs nothing.
+const streamBatches = 4
+
+// streams reports whether all calls need only a fixed number of rows around each row, and its peers.
+func (w *window) streams() bool {
+	return !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
+		return c.needs.partition || c.needs.partialState() || c.needs.count || c.needs.reach
+	})
+}
+
 // endOf returns the end of partition k of the block.
 func (w *window) endOf(k int) int {
 	if k+1 < len(w.starts) {
@@ -230,14 +243,24 @@ func (w *window) findStarts(rec arrow.Record) error {
 		return err
 	}
 	defer vec.ReleaseAll(cols)
-	vec.AppendKeyBytes(cols, int(rec.NumRows()), &w.keys)
-	for i := range int(rec.NumRows()) {
-		if k := w.keys.Key(i); len(w.starts) == 0 || !bytes.Equal(k, w.key) {
+	changed := make([]bool, rec.NumRows())
+	vec.MarkChanges(cols, changed)
+	changed[0] = len(w.starts) == 0 || !bytes.Equal(keyOf(cols, 0), w.key)
+	for i, starts := range changed {
+		if starts {
 			w.starts = append(w.starts, int32(w.rows+i))
-			w.key = append(w.key[:0], k...)
 		}
 	}
+	w.key = keyOf(cols, len(changed)-1)
 	return nil
+}
+
+// keyOf returns bytes that are equal for rows that are equal in cols.
+func keyOf(cols []arrow.Array, row int) (key []byte) {
+	for _, a := range cols {
+		key = vec.AppendSortKey(key, a, row, false, true)
+	}
+	return key
 }
 
 // takeRows removes the first n rows from the block. It returns them, the starts of their partitions, and the end of the last one. They must be

@@ -1,0 +1,97 @@
+package sorting
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// prefilter drops rows that cannot be among the first of their partition, before they are sent to another task. It never spills: when it holds too
+// many rows it returns them and starts again. If it drops too little, it passes on the remaining input.
+type prefilter struct {
+	op.Unary
+	rows *Sorter
+	out  op.Operator // the rows that are being returned; nil: none
+	seen int64       // rows read since the last ones were returned
+
+	ended, passing bool
+}
+
+const (
+	// maxPrefilterBytes is the most bytes that a prefilter goes on with after a truncation.
+	maxPrefilterBytes = 16 << 20
+	// A prefilter stops if it drops less than one of uselessDrop rows.
+	uselessDrop = 5
+)
+
+// NewPrefilter returns an operator with the first rows of in by the order o, and maybe others, in any order.
+func NewPrefilter(env *op.Env, in op.Operator, o Keys, first vec.First) op.Operator {
+	return &prefilter{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
+}
+
+func (f *prefilter) Next(ctx context.Context) (arrow.Record, error) {
+	for {
+		switch {
+		case f.out != nil:
+			rec, err := f.out.Next(ctx)
+			if !errors.Is(err, io.EOF) {
+				return rec, err
+			}
+			f.out = nil
+		case f.ended:
+			return nil, io.EOF
+		case f.passing:
+			return f.Input.Next(ctx)
+		default:
+			if err := f.fill(ctx); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// fill reads rows until some have to be returned, and sets out.
+func (f *prefilter) fill(ctx context.Context) error {
+	s := f.rows
+	for f.out == nil {
+		rec, err := f.Input.Next(ctx)
+		if f.ended = errors.Is(err, io.EOF); f.ended {
+			f.out = s.inMemory()
+			break
+		}
+		if err != nil {
+			return err
+		}
+		f.seen += rec.NumRows()
+		err = s.batch.Each(rec, s.addBatch, func() error { return nil })
+		rec.Release()
+		if err != nil {
+			return err
+		}
+		if !s.shouldTruncate() && !s.memory.ShouldSpill() {
+			continue
+		}
+		refs := s.sort()
+		kept := int64(len(refs))
+		f.passing = (f.seen-kept)*uselessDrop < f.seen
+		if f.passing || s.memory.ShouldSpill() || s.memory.Bytes()/s.rows*kept > maxPrefilterBytes {
+			f.out, f.seen, s.kept = s.rowsOf(refs), 0, 0
+		} else if err := s.truncate(ctx, refs); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *prefilter) Close() error {
+	errs := []error{f.Input.Close(), f.rows.Close()}
+	if f.out != nil {
+		errs = append(errs, f.out.Close())
+	}
+	return errors.Join(errs...)
+}
