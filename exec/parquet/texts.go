@@ -111,6 +111,12 @@ func (t *texts) begin(n int) {
 // surplus.
 const copied = 32
 
+// copyShort copies copied bytes. The compiler calls a function for more than 16 at once.
+func copyShort(dst, src []byte) {
+	*(*[16]byte)(dst) = [16]byte(src)
+	*(*[16]byte)(dst[16:]) = [16]byte(src[16:])
+}
+
 // append adds n values of b to l, which has room for their ends and may grow to most bytes. It returns the rest of b.
 func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 	at, pos, data := len(l.data), 0, l.data[:cap(l.data)]
@@ -143,7 +149,7 @@ func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 			}
 			at += copy(data[at:], value)
 		case size <= copied && pos+copied <= len(b):
-			*(*[copied]byte)(data[at : at+copied]) = [copied]byte(b[pos : pos+copied])
+			copyShort(data[at:at+copied], b[pos:pos+copied])
 			at += size
 		default:
 			at += copy(data[at:], value)
@@ -195,23 +201,33 @@ func (t *texts) pick(codes []uint32) error {
 	t.rows = 0 // the size is known
 	t.begin(len(codes))
 	t.data = grow(t.mem, t.data, size+copied)
-	at, data, dict := len(t.data), t.data[:cap(t.data)], t.dict.data[:cap(t.dict.data)]
-	ends := t.ends[len(t.ends):][:len(codes)]
+	at := len(t.ends)
+	t.ends = t.ends[:at+len(codes)]
+	end := pickTexts(t.ends[at:], t.data[:cap(t.data)], len(t.data), codes, starts, t.dict.data[:cap(t.dict.data)])
+	if end < 0 {
+		return errPlace
+	}
+	t.data = t.data[:end]
+	return nil
+}
+
+// pickTexts copies the texts with these codes to data from at on, and sets their ends. It returns the last end, or -1 if a code is unknown.
+func pickTexts(ends []int32, data []byte, at int, codes []uint32, starts []int32, dict []byte) int {
+	ends = ends[:len(codes)]
 	for i, c := range codes {
-		if int(c)+1 >= len(starts) {
-			return errPlace
+		if uint(c)+1 >= uint(len(starts)) {
+			return -1
 		}
-		from, to := int(starts[c]), int(starts[c+1])
+		from, to := int(starts[c]), int(starts[uint(c)+1])
 		if to-from <= copied {
-			*(*[copied]byte)(data[at : at+copied]) = [copied]byte(dict[from : from+copied])
+			copyShort(data[at:at+copied:at+copied], dict[from:from+copied:from+copied])
 		} else {
 			copy(data[at:], dict[from:to])
 		}
 		at += to - from
 		ends[i] = int32(at)
 	}
-	t.ends, t.data = t.ends[:len(t.ends)+len(codes)], data[:at]
-	return nil
+	return at
 }
 
 func (t *texts) spread(valid []byte, from, there, n int) {
