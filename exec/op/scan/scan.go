@@ -57,10 +57,10 @@ type fileRun struct {
 }
 
 const (
-	scanBatchRows  = 16384    // if Env has no number
-	batchBytes     = 32 << 20 // a batch ends with this many bytes of values
-	zeroColumnRows = 1 << 16  // rows of a batch without columns
-	minRun         = 8        // with this part of its rows, a batch ends before a file with other values
+	scanBatchRows  = 16384   // if Env has no number
+	batchBytes     = 2 << 20 // a batch ends with this many bytes of values, so that it stays in the cache and its buffers are reused
+	zeroColumnRows = 1 << 16 // rows of a batch without columns
+	minRun         = 8       // with this part of its rows, a batch ends before a file with other values
 )
 
 // New returns the operator of a Scan node. It reads the task's splits for the node.
@@ -353,20 +353,20 @@ func (s *scan) batch() (arrow.Record, error) {
 
 // filterAndLimit applies the filters and the limit to rec. It takes over rec, and returns nil if no row is left.
 func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
-	for _, f := range s.filters {
-		rows, err := expr.EvalBool(s.env.Funcs, f, rec)
+	if len(s.filters) > 0 {
+		rows, err := expr.EvalBool(s.env.Funcs, expr.All(s.filters), rec)
 		if err != nil {
 			rec.Release()
 			return nil, err
 		}
-		if int64(len(rows)) == rec.NumRows() {
-			continue
-		}
-		kept := vec.TakeRecord(s.env.Mem, rec, rows)
-		rec.Release()
-		if rec = kept; rec.NumRows() == 0 {
+		if len(rows) == 0 {
 			rec.Release()
 			return nil, nil
+		}
+		if int64(len(rows)) < rec.NumRows() {
+			kept := vec.TakeRecord(s.env.Mem, rec, rows)
+			rec.Release()
+			rec = kept
 		}
 	}
 	if rec, s.done = s.limits.cut(rec); s.done {
