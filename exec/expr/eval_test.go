@@ -236,3 +236,16 @@ func TestBindErrors(t *testing.T) {
 		}
 	}
 }
+
+// A CASE whose rows all take one constant branch is constant only for that batch.
+func TestInWithCase(t *testing.T) {
+	rec, n, s := batch()
+	ok, at := must(t), diag.Span{}
+	value := ok(NewCase([]When{{ok(NewCall("=", []Expr{s, String("a")}, at)), Int(0)}}, Int(1), at))
+	in := ok(NewCall("in", []Expr{n, value, Null(datatype.Int)}, at))
+	for row := range int64(2) {
+		if rows, err := EvalBool(timeless(), in, rec.NewSlice(row, row+1)); err != nil || len(rows) != 1 {
+			t.Errorf("row %d: %v, %v", row, rows, err)
+		}
+	}
+}

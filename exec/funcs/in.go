@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -27,6 +28,11 @@ func bindIn(args []Arg) (Bound, error) {
 		return Bound{Type: datatype.Bool, Kernel: nullKernel(datatype.Bool)}, nil
 	}
 	s := &inSet{}
+	for i, a := range args[1:] {
+		if a.Const == nil { // a CASE can be constant for one batch and not for the next
+			s.varia = append(s.varia, i+1)
+		}
+	}
 	casts := castsTo(t, len(args))
 	if datatype.IsText(args[0].Type) && !datatype.IsText(t) {
 		casts[0] = nil
@@ -96,9 +102,8 @@ type inSet struct {
 func (s *inSet) collect(args []Vec) {
 	s.keys, s.ints = map[string]struct{}{}, map[int64]struct{}{}
 	for i, a := range args[1:] {
-		switch {
-		case !a.Const:
-			s.varia = append(s.varia, i+1)
+		switch _, varies := slices.BinarySearch(s.varia, i+1); {
+		case varies:
 		case vec.IsNull(a.Array, 0):
 			s.null = true
 		case datatype.IsInteger(a.DataType()):

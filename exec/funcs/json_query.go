@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -91,10 +92,16 @@ func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
 	for k, q := range r.queries {
 		outs[k] = newText(c, q.t, n, texts)
 	}
+	const sampledRows = 32
 	var s jsonScratch
 	f.begin(bytesOf(texts), n)
 	for i := range n {
 		c.everyFewRows(i)
+		if i == sampledRows && !texts.Const { // append would copy each column many times
+			for _, o := range outs {
+				o.data = slices.Grow(o.data, min(len(o.data)*n/sampledRows, int(f.texts.offsets[n]-f.texts.offsets[i])))
+			}
+		}
 		doc, regular := f.next()
 		null := f.texts.nulls.at(i)
 		for k, q := range r.queries {

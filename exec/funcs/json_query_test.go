@@ -100,21 +100,25 @@ func TestJSONReaderEqualsPlain(t *testing.T) {
 	}
 }
 
-func TestCompactJSONIsWrittenUnchanged(t *testing.T) {
+func TestCompactJSON(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	var w jsonWriter
 	compact := 0
 	for range 20_000 {
 		doc := []byte(randomJSONValue(r, 3))
 		v, ok := jsonPlace(nil).find(doc)
-		if !ok || !w.isCompact(doc) {
+		if !ok {
+			continue
+		}
+		want, ok := w.compact(nil, doc)
+		if !ok {
 			continue
 		}
 		compact++
 		spaced := []byte(strings.NewReplacer(`{"`, `{ "`, "[", "[ ").Replace(string(doc))) // no part of it is compact
 		v.to = len(spaced)
-		if got := strings.ReplaceAll(string(w.value(nil, spaced, v)), "[ ", "["); got != string(doc) {
-			t.Fatalf("%s is written as %s", doc, got)
+		if got := strings.ReplaceAll(string(w.value(nil, spaced, v)), "[ ", "["); got != string(want) {
+			t.Fatalf("%s is written as %s in one pass, but as %s by parts", doc, want, got)
 		}
 	}
 	if compact < 2000 {

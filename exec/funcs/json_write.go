@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"unsafe"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -15,7 +16,7 @@ type jsonWriter struct {
 	sorted  bool         // members are written in the order of their names
 	members []jsonMember // scratch, a stack
 	str     []byte       // scratch
-	keys    []uint64     // scratch of isCompact
+	keys    []uint64     // scratch of compact
 }
 
 type jsonMember struct {
@@ -27,8 +28,10 @@ type jsonMember struct {
 // value appends v, a valid value of doc, as JSON.
 func (w *jsonWriter) value(dst, doc []byte, v span) []byte {
 	b := doc[v.from:v.to]
-	if (b[0] == '{' || b[0] == '[') && !w.sorted && w.isCompact(b) {
-		return append(dst, b...)
+	if (b[0] == '{' || b[0] == '[') && !w.sorted {
+		if out, ok := w.compact(dst, b); ok {
+			return out
+		}
 	}
 	switch b[0] {
 	case '"':
@@ -53,32 +56,36 @@ func (w *jsonWriter) value(dst, doc []byte, v span) []byte {
 	}
 }
 
-// isCompact reports whether b, a valid object or array, is certain to be in the form that w writes.
-func (w *jsonWriter) isCompact(b []byte) bool {
+// compact is value in one pass for b, a valid object or array. It returns false if more than the escapes of its strings may have to change.
+func (w *jsonWriter) compact(dst, b []byte) ([]byte, bool) {
 	const mostKeys = 128
 	keys := w.keys[:0] // the hashes of the keys of all open objects, with 0 before those of each
 	defer func() { w.keys = keys }()
 	var seen uint64 // a bit for each hash so far
+	done := 0
 	for i := 0; i < len(b); i++ {
 		switch c := b[i]; c {
 		case '"':
 			from, escaped := i, false
-			for i = endOfPlain(b, i+1); b[i] != '"'; i = endOfPlain(b, i+2) {
-				if escaped = true; b[i] != '\\' || b[i+1] != '"' && b[i+1] != '\\' && b[i+1] != 'n' && b[i+1] != 't' && b[i+1] != 'r' {
-					return false
+			for i = endOfPlain(b, i+1); b[i] != '"'; i = endOfPlain(b, i+1) {
+				if escaped = true; b[i] == '\\' {
+					i++
 				}
 			}
 			if b[i+1] != ':' {
+				if escaped {
+					dst, done = w.quoted(append(dst, b[done:from]...), b[from+1:i]), i+1
+				}
 				continue
 			}
 			if escaped || len(keys) > mostKeys {
-				return false
+				return nil, false
 			}
 			hash := uint64(i-from)<<32 | uint64(b[from+1])<<24 | uint64(b[(from+i)/2])<<16 | uint64(b[max(from, i-2)])<<8 | uint64(b[i-1])
 			bit := uint64(1) << (hash * 0x9e3779b97f4a7c15 >> 58)
 			for k := len(keys) - 1; seen&bit != 0 && keys[k] != 0; k-- {
 				if keys[k] == hash {
-					return false
+					return nil, false
 				}
 			}
 			keys, seen = append(keys, hash), seen|bit
@@ -91,18 +98,18 @@ func (w *jsonWriter) isCompact(b []byte) bool {
 			}
 			keys = keys[:len(keys)-1]
 		case ' ', '\t', '\n', '\r', '.', 'E':
-			return false
+			return nil, false
 		case 'e':
 			if b[i-1] <= '9' {
-				return false
+				return nil, false
 			}
 		case '-':
 			if b[i+1] == '0' {
-				return false
+				return nil, false
 			}
 		}
 	}
-	return true
+	return append(dst, b[done:]...), true
 }
 
 // endOfPlain returns the index of the first quote, backslash or control character of b from i on. There is one.
@@ -130,7 +137,7 @@ func (w *jsonWriter) quoted(dst, raw []byte) []byte {
 		return append(append(append(dst, '"'), raw...), '"')
 	}
 	w.str = appendUnescaped(w.str[:0], raw)
-	return datatype.AppendQuoted(dst, string(w.str))
+	return datatype.AppendQuoted(dst, unsafe.String(unsafe.SliceData(w.str), len(w.str)))
 }
 
 func (w *jsonWriter) object(dst, doc []byte, v span) []byte {

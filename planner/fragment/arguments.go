@@ -1,0 +1,60 @@
+package fragment
+
+import (
+	"math"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// argumentsFirst returns n over a projection of its keys and arguments, if it has DISTINCT and takes texts apart. Its rows pass an exchange, which
+// would otherwise send the whole texts, and they would be parsed on both sides. Other aggregates are returned unchanged.
+func argumentsFirst(n *logical.Aggregate) *logical.Aggregate {
+	distinct, parses := false, slices.ContainsFunc(n.Keys, readsText)
+	for _, call := range n.Calls {
+		if call.Filter != nil { // it guards the arguments
+			return n
+		}
+		distinct, parses = distinct || call.Distinct, parses || slices.ContainsFunc(call.Args, readsText)
+	}
+	if !distinct || !parses || len(n.Keys) == 0 || len(n.Always) > 0 {
+		return n
+	}
+	below := &logical.Project{Input: n.Input}
+	columns := func(es []expr.Expr) []expr.Expr {
+		es = slices.Clone(es)
+		for i, e := range es {
+			if _, constant := e.(*expr.Literal); constant {
+				continue
+			}
+			at := slices.IndexFunc(below.Exprs, func(x expr.Expr) bool { return expr.Equal(x, e) })
+			if at < 0 || expr.IsVolatile(e) {
+				at = len(below.Exprs)
+				// The binder counts IDs up, so these are free.
+				below.Exprs, below.Out = append(below.Exprs, e), append(below.Out, logical.Field{ID: math.MaxUint32 - uint32(at), Name: "argument", T: e.Type()})
+			}
+			es[i] = &expr.Column{ID: below.Out[at].ID, Name: expr.Print(e), T: e.Type()}
+		}
+		return es
+	}
+	out := *n
+	out.Input, out.Keys, out.Calls = below, columns(n.Keys), slices.Clone(n.Calls)
+	for i := range out.Calls {
+		out.Calls[i].Args = columns(out.Calls[i].Args)
+	}
+	return &out
+}
+
+// readsText reports whether e is a call that reads a column of text.
+func readsText(e expr.Expr) (found bool) {
+	if _, ok := e.(*expr.Call); ok {
+		expr.Walk(e, func(x expr.Expr) bool {
+			col, ok := x.(*expr.Column)
+			found = found || ok && datatype.IsText(col.T)
+			return !found
+		})
+	}
+	return found
+}
