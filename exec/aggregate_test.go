@@ -180,7 +180,7 @@ func TestAggregateLaw(t *testing.T) {
 func TestDistinctWithoutKeysSpills(t *testing.T) {
 	var rows []string
 	for i := range 3000 {
-		rows = append(rows, fmt.Sprint(i*31%1700))
+		rows = append(rows, fmt.Sprint(i*31%1700*1009))
 	}
 	r := newRig(t, table{"a int", rows})
 	r.batch, r.budget = 100, 20_000

@@ -83,6 +83,15 @@ func Finish(b array.Builder, t arrow.DataType) arrow.Array {
 
 // Nulls returns an array of n NULLs of type t.
 func Nulls(mem memory.Allocator, t arrow.DataType, n int) arrow.Array {
+	if _, nested := t.(arrow.NestedType); !nested && t.ID() != arrow.NULL && n > 0 {
+		zeros := memory.NewResizableBuffer(mem) // the bitmap, and the values or offsets
+		defer zeros.Release()
+		zeros.Resize((n + 1) * max(1, t.Layout().Buffers[1].ByteWidth))
+		clear(zeros.Bytes())
+		d := array.NewData(t, n, []*memory.Buffer{zeros, zeros, memory.NewBufferBytes(nil)}[:len(t.Layout().Buffers)], nil, n, 0)
+		defer d.Release()
+		return array.MakeFromData(d)
+	}
 	b := NewBuilder(mem, t)
 	defer b.Release()
 	b.Reserve(n)

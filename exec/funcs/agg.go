@@ -1,14 +1,11 @@
 package funcs
 
 import (
-	"math/bits"
-	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
-	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -65,6 +62,39 @@ func fixedOf[T arrow.FixedWidthType](v Vec) fixed[T] {
 
 // at returns the value of row i, which must not be NULL.
 func (f fixed[T]) at(i int) T { return f.vals[i&f.mask] }
+
+// presentRows is how many rows eachPresent copies at a time.
+const presentRows = 512
+
+// eachPresent calls f with the groups and values of the rows of v that are not NULL, so that the loops of f need no test for NULL.
+func eachPresent[T arrow.FixedWidthType](groups []uint32, v Vec, f func(groups []uint32, values []T)) {
+	if v.NullN() == v.Len() {
+		return
+	}
+	in := fixedOf[T](v)
+	if in.nulls.bits == nil && !v.Const {
+		f(groups, in.vals[:len(groups)])
+		return
+	}
+	some, values := make([]uint32, min(len(groups), presentRows)), make([]T, min(len(groups), presentRows))
+	for from := 0; from < len(groups); from += presentRows {
+		n := 0
+		for i := from; i < min(from+presentRows, len(groups)); i++ {
+			some[n], values[n] = groups[i], in.at(i)
+			n += in.nulls.present(i)
+		}
+		f(some[:n], values[:n])
+	}
+}
+
+// present returns 1 if row i is not NULL and otherwise 0, without a branch on the row.
+func (w nullView) present(i int) int {
+	if w.bits == nil {
+		return 1
+	}
+	i = w.off + i&w.mask
+	return int(w.bits[i>>3] >> (i & 7) & 1)
+}
 
 // grow returns s with at least n elements; new ones are zero.
 func grow[T any](s []T, n int) []T {
@@ -170,32 +200,19 @@ func listOf(a arrow.Array) (values arrow.Array, offset func(i int) (int, int)) {
 // spread returns the group of each value in a list array, given the groups of the lists. The values begin with the first one that a list refers to.
 func spread(groups []uint32, lists arrow.Array) ([]uint32, Vec) {
 	values, offset := listOf(lists)
-	var out []uint32
 	if lists.Len() == 0 {
 		return nil, Vec{Array: array.NewSlice(values, 0, 0)}
 	}
 	from, _ := offset(0)
 	_, to := offset(lists.Len() - 1)
+	out := make([]uint32, 0, to-from)
 	for i, g := range groups {
-		lo, hi := offset(i)
-		out = append(out, slices.Repeat([]uint32{g}, hi-lo)...)
+		for at, end := offset(i); at < end; at++ {
+			out = append(out, g)
+		}
 	}
 	return out, Vec{Array: array.NewSlice(values, int64(from), int64(to))}
 }
-
-// int128 is a sum of 64-bit integers that cannot overflow in any real number of rows.
-type int128 struct {
-	lo uint64
-	hi int64
-}
-
-func (a *int128) add(lo uint64, hi int64) {
-	var carry uint64
-	a.lo, carry = bits.Add64(a.lo, lo, 0)
-	a.hi += hi + int64(carry)
-}
-
-func (a int128) num() decimal128.Num { return decimal128.New(a.hi, a.lo) }
 
 // wantArgs checks the number of arguments of an aggregate or window function; most < 0 means no limit.
 func wantArgs(name string, args []Arg, least, most int) error {

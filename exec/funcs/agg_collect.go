@@ -2,12 +2,14 @@ package funcs
 
 import (
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -57,9 +59,6 @@ func bindCollect(name string, args []Arg, s collectState) (AggBound, error) {
 	return AggBound{Type: t, Partial: t, New: func(*Ctx) State {
 		state := s
 		state.t = args[0].Type
-		if s.distinct {
-			state.seen = map[string]struct{}{}
-		}
 		return &state
 	}}, nil
 }
@@ -70,36 +69,31 @@ type collectState struct {
 	empty    bool // no values are [], not NULL
 	nulls    bool // NULLs count
 	distinct bool
-	seen     map[string]struct{} // keyOf the values, if distinct
-	keys     int64               // bytes of seen
+	seen     groupValues // if distinct
 	idx      []int32
-	key      []byte
 }
 
 func (s *collectState) Update(groups []uint32, args []Vec) error {
 	v := args[0]
-	nulls := nullsOf(v)
-	s.idx = s.idx[:0]
-	for i, g := range groups {
-		if !s.nulls && nulls.at(i) || s.distinct && !s.isNew(g, v, i) {
-			continue
+	if s.distinct {
+		s.idx = append(s.idx[:0], s.seen.add(groups, v)...)
+		slices.Sort(s.idx) // a table numbers a few keys out of order
+	} else {
+		s.idx = vec.Sized(s.idx, len(groups))
+		for i := range s.idx {
+			s.idx[i] = int32(i)
 		}
-		s.idx = append(s.idx, int32(i))
-		s.of = append(s.of, g)
+	}
+	if nulls := nullsOf(v); !s.nulls && nulls.bits != nil {
+		s.idx = slices.DeleteFunc(s.idx, func(i int32) bool { return nulls.at(int(i)) })
+	}
+	from := len(s.of)
+	s.of = grow(s.of, from+len(s.idx))
+	for k, i := range s.idx {
+		s.of[from+k] = groups[i]
 	}
 	s.add(v, s.idx)
 	return nil
-}
-
-// isNew reports whether value i of v is the first of its kind in group g.
-func (s *collectState) isNew(g uint32, v Vec, i int) bool {
-	s.key = keyOf(s.key[:0], g, v, i)
-	if _, ok := s.seen[string(s.key)]; ok {
-		return false
-	}
-	s.seen[string(s.key)] = struct{}{}
-	s.keys += int64(len(s.key)) + 32
-	return true
 }
 
 func (s *collectState) Merge(groups []uint32, partial arrow.Array) error {
@@ -116,7 +110,7 @@ func (s *collectState) Final(mem memory.Allocator) (arrow.Array, error) {
 	return s.lists(mem, datatype.Array(s.t), s.empty), nil
 }
 
-func (s *collectState) Size() int64 { return s.valuesByGroup.Size() + s.keys }
+func (s *collectState) Size() int64 { return s.valuesByGroup.Size() + s.seen.table.Size() }
 
 // mapState is the state of map_agg: a set of keys and their values.
 type mapState struct {
@@ -127,7 +121,7 @@ type mapState struct {
 
 func newMapState(t *arrow.MapType) *mapState {
 	s := &mapState{typ: t, values: chunkedValues{t: t.ItemType()}}
-	s.keys.t, s.keys.distinct, s.keys.seen = t.KeyType(), true, map[string]struct{}{}
+	s.keys.t, s.keys.distinct = t.KeyType(), true
 	return s
 }
 

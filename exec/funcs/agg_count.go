@@ -60,12 +60,7 @@ type countState struct{ n []int64 }
 func (s *countState) Grow(n int) { s.n = grow(s.n, n) }
 
 func (s *countState) Update(groups []uint32, args []Vec) error {
-	var views []nullView
-	for _, a := range args {
-		if w := nullsOf(a); w.bits != nil {
-			views = append(views, w)
-		}
-	}
+	views := nullViews(args)
 	switch {
 	case len(views) == 0 && len(s.n) == 1:
 		s.n[0] += int64(len(groups))
@@ -76,9 +71,7 @@ func (s *countState) Update(groups []uint32, args []Vec) error {
 	case len(views) == 1:
 		w := views[0]
 		for i, g := range groups {
-			if !w.at(i) {
-				s.n[g]++
-			}
+			s.n[g] += int64(w.present(i))
 		}
 	default:
 		for i, g := range groups {
@@ -88,6 +81,16 @@ func (s *countState) Update(groups []uint32, args []Vec) error {
 		}
 	}
 	return nil
+}
+
+// nullViews returns the views of those arguments that have NULLs.
+func nullViews(args []Vec) (views []nullView) {
+	for _, a := range args {
+		if w := nullsOf(a); w.bits != nil {
+			views = append(views, w)
+		}
+	}
+	return views
 }
 
 func anyNull(views []nullView, i int) bool {
@@ -119,11 +122,14 @@ func (s *countState) Size() int64 { return sizeOf(s.n) }
 type countIfState struct{ countState }
 
 func (s *countIfState) Update(groups []uint32, args []Vec) error {
-	nulls, vals := nullsOf(args[0]), args[0].Array.(*array.Boolean)
+	v := args[0]
+	if v.NullN() == v.Len() {
+		return nil
+	}
+	nulls := nullsOf(v)
+	isTrue := nullView{bits: v.Data().Buffers()[1].Bytes(), off: v.Data().Offset(), mask: nulls.mask}
 	for i, g := range groups {
-		if !nulls.at(i) && vals.Value(args[0].At(i)) {
-			s.n[g]++
-		}
+		s.n[g] += int64(nulls.present(i) & isTrue.present(i))
 	}
 	return nil
 }

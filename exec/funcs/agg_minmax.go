@@ -104,26 +104,22 @@ func (s *minMax[T]) Grow(n int) { s.val, s.seen = grow(s.val, n), grow(s.seen, n
 
 // v != v is true only for NaN, which is greater than every number.
 func (s *minMax[T]) Update(groups []uint32, args []Vec) error {
-	in := fixedOf[T](args[0])
-	if s.greatest {
+	eachPresent(groups, args[0], func(groups []uint32, values []T) {
+		best, seen := s.val, s.seen
+		if s.greatest {
+			for i, g := range groups {
+				if v := values[i]; !seen[g] || v > best[g] || v != v {
+					best[g], seen[g] = v, true
+				}
+			}
+			return
+		}
 		for i, g := range groups {
-			if in.nulls.at(i) {
-				continue
-			}
-			if v := in.at(i); !s.seen[g] || v > s.val[g] || v != v {
-				s.val[g], s.seen[g] = v, true
+			if v := values[i]; !seen[g] || v < best[g] || best[g] != best[g] {
+				best[g], seen[g] = v, true
 			}
 		}
-		return nil
-	}
-	for i, g := range groups {
-		if in.nulls.at(i) {
-			continue
-		}
-		if v := in.at(i); !s.seen[g] || v < s.val[g] || s.val[g] != s.val[g] {
-			s.val[g], s.seen[g] = v, true
-		}
-	}
+	})
 	return nil
 }
 

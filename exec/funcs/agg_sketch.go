@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
-	"github.com/axiomhq/hyperloglog"
 	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -56,115 +55,15 @@ var sketches = []Aggregate{
 	},
 }
 
-// hashRows calls f with every row's group and the hash of its arguments, and whether one of them is NULL.
-func hashRows(groups []uint32, args []Vec, buf *vec.KeyBuffer, f func(g uint32, hash uint64, null bool)) {
-	var cols []arrow.Array
-	var nulls []nullView
-	constant := true
-	for _, a := range args {
-		nulls = append(nulls, nullsOf(a))
-		constant = constant && a.Const
-	}
-	n := len(groups)
-	if constant {
-		n = min(n, 1)
-	}
-	for _, a := range args {
-		c := a.Array
-		if a.Const && !constant {
-			c = vec.Take(heap, a.Array, make([]int32, n))
-		}
-		cols = append(cols, c)
-	}
-	vec.AppendKeyBytes(cols, n, buf)
-	for i, g := range groups {
-		k := i
-		if constant {
-			k = 0
-		}
-		f(g, xxh3.Hash(buf.Key(k)), anyNull(nulls, i))
-	}
-}
-
-// distinctState counts different values by HyperLogLog sketches of 2^14 registers, which are lists of
-// hashes while they are few.
-type distinctState struct {
-	s    []*hyperloglog.Sketch
-	rows []int32 // values offered to each sketch, up to registers
-	buf  vec.KeyBuffer
-}
-
-// registers is the number of registers of a sketch, each a byte.
-const registers = 1 << 14
-
-func (s *distinctState) Grow(n int) { s.s, s.rows = grow(s.s, n), grow(s.rows, n) }
-
-func (s *distinctState) Update(groups []uint32, args []Vec) error {
-	hashRows(groups, args, &s.buf, func(g uint32, hash uint64, null bool) {
-		if null {
-			return
-		}
-		if s.s[g] == nil {
-			s.s[g] = hyperloglog.New14()
-		}
-		s.s[g].InsertHash(hash)
-		s.rows[g] = min(registers, s.rows[g]+1)
-	})
-	return nil
-}
-
-func (s *distinctState) Merge(groups []uint32, partial arrow.Array) error {
-	p := partial.(*array.Binary)
-	for i, g := range groups {
-		if p.IsNull(i) {
-			continue
-		}
-		other := &hyperloglog.Sketch{}
-		if err := other.UnmarshalBinary(p.Value(i)); err != nil {
-			return diag.Errorf(diag.Protocol, "read a sketch of approx_distinct: %w", err)
-		}
-		s.rows[g] = min(registers, s.rows[g]+int32(p.ValueLen(i)))
-		if s.s[g] == nil {
-			s.s[g] = other
-		} else if err := s.s[g].Merge(other); err != nil {
-			return diag.Errorf(diag.Protocol, "merge sketches of approx_distinct: %w", err)
+// columnsOfArgs returns n rows of each argument, also of constants. They need no release.
+func columnsOfArgs(args []Vec, n int) []arrow.Array {
+	cols := make([]arrow.Array, len(args))
+	for c, a := range args {
+		if cols[c] = a.Array; a.Const {
+			cols[c] = vec.Take(heap, a.Array, make([]int32, n))
 		}
 	}
-	return nil
-}
-
-func (s *distinctState) Partial(mem memory.Allocator) (arrow.Array, error) {
-	out, valid := make([][]byte, len(s.s)), make([]bool, len(s.s))
-	for g, sk := range s.s {
-		if sk == nil {
-			continue
-		}
-		b, err := sk.MarshalBinary()
-		if err != nil {
-			return nil, diag.Errorf(diag.Internal, "write a sketch of approx_distinct: %w", err)
-		}
-		out[g], valid[g] = b, true
-	}
-	return bytesArray(mem, datatype.Binary, out, valid)
-}
-
-func (s *distinctState) Final(mem memory.Allocator) (arrow.Array, error) {
-	out := make([]int64, len(s.s))
-	for g, sk := range s.s {
-		if sk != nil {
-			out[g] = int64(sk.Estimate())
-		}
-	}
-	return fixedArray(mem, datatype.BigInt, out, nil), nil
-}
-
-// Size counts a sketch as a list of four-byte hashes until its registers need less.
-func (s *distinctState) Size() int64 {
-	n := sizeOf(s.s) + sizeOf(s.rows)
-	for _, rows := range s.rows {
-		n += min(registers, 4*int64(rows))
-	}
-	return n
+	return cols
 }
 
 // checksumState adds up hashes.
@@ -177,10 +76,11 @@ type checksumState struct {
 func (s *checksumState) Grow(n int) { s.sum, s.seen = grow(s.sum, n), grow(s.seen, n) }
 
 func (s *checksumState) Update(groups []uint32, args []Vec) error {
-	hashRows(groups, args, &s.buf, func(g uint32, hash uint64, _ bool) {
-		s.sum[g] += int64(hash)
+	vec.AppendKeyBytes(columnsOfArgs(args, len(groups)), len(groups), &s.buf)
+	for i, g := range groups {
+		s.sum[g] += int64(xxh3.Hash(s.buf.Key(i)))
 		s.seen[g] = true
-	})
+	}
 	return nil
 }
 
@@ -206,17 +106,14 @@ func (s *checksumState) Size() int64 { return sizeOf(s.sum) + sizeOf(s.seen) }
 // frequency counts how often each value occurs in each group.
 type frequency struct {
 	valuesByGroup
-	n     []int64 // count of each value
-	slot  map[string]int32
-	keys  int64 // bytes of slot
-	key   []byte
-	idx   []int32
-	limit int // prune beyond so many values; 0: never
-	keep  int // values that a group keeps when pruned
+	n     []int64     // count of each value
+	seen  groupValues // numbers the values as n does
+	limit int         // prune beyond so many values; 0: never
+	keep  int         // values that a group keeps when pruned
 }
 
 func newFrequency(t arrow.DataType, keep int) frequency {
-	f := frequency{slot: map[string]int32{}, keep: keep}
+	f := frequency{keep: keep}
 	f.t = t
 	if keep > 0 {
 		f.limit = pruneAt
@@ -233,27 +130,30 @@ func (s *frequency) Update(groups []uint32, args []Vec) error {
 
 // count adds the values of v, each once or as often as times says.
 func (s *frequency) count(groups []uint32, v Vec, times []int64) error {
-	nulls := nullsOf(v)
-	s.idx = s.idx[:0]
-	for i, g := range groups {
-		if nulls.at(i) {
-			continue
+	if nulls := nullsOf(v); nulls.bits != nil {
+		var rows []int32
+		for i := range groups {
+			if !nulls.at(i) {
+				rows = append(rows, int32(i))
+			}
 		}
-		by := int64(1)
-		if times != nil {
-			by = times[i]
+		if len(rows) == 0 {
+			return nil
 		}
-		s.key = keyOf(s.key[:0], g, v, i)
-		at, ok := s.slot[string(s.key)]
-		if !ok {
-			at = int32(len(s.n))
-			s.slot[string(s.key)] = at
-			s.keys += int64(len(s.key)) + 40
-			s.n, s.of, s.idx = append(s.n, 0), append(s.of, g), append(s.idx, int32(i))
+		if groups, v = vec.Pick(groups, rows), (Vec{Array: vec.Take(heap, v.Array, rows)}); times != nil {
+			times = vec.Pick(times, rows)
 		}
-		s.n[at] += by
 	}
-	s.add(v, s.idx)
+	fresh := s.seen.add(groups, v)
+	s.n, s.of = grow(s.n, len(s.n)+len(fresh)), append(s.of, vec.Pick(groups, fresh)...)
+	s.add(v, fresh)
+	for i, at := range s.seen.numbers {
+		if times != nil {
+			s.n[at] += times[i]
+		} else {
+			s.n[at]++
+		}
+	}
 	if s.limit > 0 && len(s.n) > s.limit {
 		s.prune()
 	}
@@ -317,7 +217,7 @@ func (s *frequency) Merge(groups []uint32, partial arrow.Array) error {
 	return s.count(of, f[0], f[1].Array.(*array.Int64).Int64Values())
 }
 
-func (s *frequency) Size() int64 { return s.valuesByGroup.Size() + sizeOf(s.n) + s.keys }
+func (s *frequency) Size() int64 { return s.valuesByGroup.Size() + sizeOf(s.n) + s.seen.table.Size() }
 
 // histogramMap is histogram(x).
 type histogramMap struct {

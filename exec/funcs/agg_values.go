@@ -5,6 +5,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -221,10 +222,18 @@ func (k *valuePerGroup) array(mem memory.Allocator) arrow.Array {
 
 func (k *valuePerGroup) size() int64 { return k.bytes + sizeOf(k.refs) + sizeOf(k.idx) }
 
-// keyOf appends to dst the bytes that are the same for equal values of one group.
-func keyOf(dst []byte, g uint32, v Vec, i int) []byte {
-	dst = append(dst, byte(g), byte(g>>8), byte(g>>16), byte(g>>24))
-	return vec.AppendKey(dst, v.Array, v.At(i))
+// groupValues numbers the distinct pairs of a group and a value.
+type groupValues struct {
+	table   hashtable.Table
+	keys    hashtable.Keys
+	numbers []uint32 // of the pairs of the last rows
+}
+
+// add numbers the pairs of groups and v, NULLs too. It returns the rows with new pairs in the order of their numbers.
+func (p *groupValues) add(groups []uint32, v Vec) []int32 {
+	p.keys.Set(append(columnsOfArgs([]Vec{v}, len(groups)), vec.IDColumn(groups)), len(groups))
+	p.numbers = vec.Sized(p.numbers, len(groups))
+	return p.table.Insert(&p.keys, p.numbers)
 }
 
 // fieldsOf returns the fields of a struct array as arguments.

@@ -41,7 +41,8 @@ func keyBatch(r *rand.Rand, n, different int) []arrow.Array {
 // typedColumn makes a slice of n values of a type, with NULLs if nulls is set. value returns a number from which a value is made.
 func typedColumn(t *testing.T, typ arrow.DataType, n int, nulls bool, value func() int64) arrow.Array {
 	b := array.NewBuilder(memory.DefaultAllocator, typ)
-	for range n + 3 {
+	skip := 3 + n%2*5 // the slice begins within a byte of the bitmap, or with one
+	for range n + skip {
 		v := value()
 		text := fmt.Sprint(v)
 		switch typ.ID() {
@@ -64,10 +65,10 @@ func typedColumn(t *testing.T, typ arrow.DataType, n int, nulls bool, value func
 	}
 	d := b.NewArray().Data()
 	if buffers := slices.Clone(d.Buffers()); nulls { // the NULLs hide values
-		buffers[0] = memory.NewBufferBytes(bytes.Repeat([]byte{0xdb}, n/8+2))
-		d = array.NewData(typ, n+3, buffers, d.Children(), array.UnknownNullCount, 0)
+		buffers[0] = memory.NewBufferBytes(bytes.Repeat([]byte{0xdb}, n/8+3))
+		d = array.NewData(typ, n+skip, buffers, d.Children(), array.UnknownNullCount, 0)
 	}
-	return array.NewSlice(array.MakeFromData(d), 3, int64(n+3))
+	return array.NewSlice(array.MakeFromData(d), int64(skip), int64(n+skip))
 }
 
 // TestSet compares the numbers with those of a Go map, and the columns made of the numbers with the rows. The set is emptied and used for
@@ -84,7 +85,7 @@ func TestSet(t *testing.T) {
 			types = append(types, all[r.IntN(len(all))])
 		}
 		numbers, base := map[string]uint32{}, []int64{0, -500, math.MaxInt64 - 2000, math.MinInt64}[r.IntN(4)]
-		for _, n := range []int{1, 0, 5, stepRows, 1500, 100} {
+		for _, n := range []int{1, 0, 5, stepRows, 1501, 100} {
 			var cols []arrow.Array
 			span := []int64{3, 1000, 20_000, math.MaxInt64}[r.IntN(4)]
 			for _, typ := range types {

@@ -1,6 +1,7 @@
 package vec
 
 import (
+	"encoding/binary"
 	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -57,7 +58,16 @@ func NullFlags(a arrow.Array, to []int8) []int8 {
 		return to[:0]
 	}
 	to = Sized(to, a.Len())
-	for i := range to {
+	i := 0
+	if null.bits != nil && null.off%8 == 0 {
+		for _, valid := range null.bits[null.off/8:][:len(to)/8] {
+			// Byte k of the word keeps bit k, which the addition then carries to its top.
+			spread := uint64(^valid) * 0x0101010101010101 & 0x8040201008040201
+			binary.LittleEndian.PutUint64(arrow.GetBytes(to[i:i+8]), (spread+0x7f7f7f7f7f7f7f7f)>>7&0x0101010101010101)
+			i += 8
+		}
+	}
+	for ; i < len(to); i++ {
 		to[i] = int8(null.bit(i))
 	}
 	return to

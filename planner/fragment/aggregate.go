@@ -14,6 +14,9 @@ import (
 // aggregate runs in one step if rows with equal keys are in the same task. Otherwise each task aggregates its rows, and the partial states
 // are merged after an exchange. DISTINCT needs the exchange before the aggregation.
 func (c *cutter) aggregate(n *logical.Aggregate) (*stageBuilder, error) {
+	if sets, ok := n.Input.(*logical.GroupingSets); ok && sets.Merged {
+		return c.rollup(n, sets)
+	}
 	in, err := c.cut(n.Input)
 	if err != nil {
 		return nil, err
@@ -67,6 +70,64 @@ func (c *cutter) always(n *logical.Aggregate, in *stageBuilder, agg *winnowpb.Ag
 }
 
 func (c *cutter) twoPhase(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, error) {
+	p, final, err := c.partial(n, in, keys)
+	if err != nil {
+		return nil, err
+	}
+	return c.final(n, p, final)
+}
+
+// rollup is twoPhase for an aggregate over grouping sets. Each task groups its rows by all keys and computes the sets from these groups.
+func (c *cutter) rollup(n *logical.Aggregate, sets *logical.GroupingSets) (*stageBuilder, error) {
+	in, err := c.cut(sets.Input)
+	if err != nil {
+		return nil, err
+	}
+	position := func(id uint32) int {
+		return slices.IndexFunc(n.Keys, func(e expr.Expr) bool {
+			col, ok := e.(*expr.Column)
+			return ok && col.ID == id
+		})
+	}
+	id, all := position(sets.ID.ID), *n
+	all.Keys, all.Out = slices.Clone(n.Keys), slices.Delete(slices.Clone(n.Out), id, id+1)
+	pb := &winnowpb.GroupingSets{}
+	for k, f := range sets.Out {
+		at := position(f.ID)
+		if all.Keys[at] = (&expr.Column{ID: sets.Keys[k], Name: f.Name, T: f.T}); at > id {
+			at--
+		}
+		pb.Keys = append(pb.Keys, uint32(at))
+	}
+	for i, set := range sets.Sets {
+		s := &winnowpb.GroupingSets_Set{GroupingId: sets.GID[i]}
+		for _, k := range set {
+			s.Keys = append(s.Keys, pb.Keys[k])
+		}
+		pb.Sets = append(pb.Sets, s)
+	}
+	keys, err := toProtos(slices.Delete(all.Keys, id, id+1), in.fields)
+	if err != nil {
+		return nil, err
+	}
+	p, final, err := c.partial(&all, in, keys)
+	if err != nil {
+		return nil, err
+	}
+	pb.Merge = &winnowpb.Aggregate{Phase: winnowpb.Aggregate_MERGE, Keys: slices.Clone(final.Keys)}
+	for _, call := range final.Calls {
+		if int(call.Args[0].GetColumn()) == len(keys)+len(pb.Merge.Calls) { // the first call with this state
+			pb.Merge.Calls = append(pb.Merge.Calls, call)
+		}
+	}
+	final.Keys = slices.Insert(final.Keys, id, column(len(p.fields), n.Out[id]))
+	p, node := c.on(p, append(slices.Clone(p.fields), n.Out[id]))
+	node.Op = &winnowpb.Node_GroupingSets{GroupingSets: pb}
+	return c.final(n, p, final)
+}
+
+// partial adds the first phase of n to the stage in. It also returns the operator that merges its output.
+func (c *cutter) partial(n *logical.Aggregate, in *stageBuilder, keys []*winnowpb.Expr) (*stageBuilder, *winnowpb.Aggregate, error) {
 	partial := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_PARTIAL, Keys: keys}
 	final := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_FINAL}
 	fields := append([]logical.Field{}, n.Out...)
@@ -77,11 +138,11 @@ func (c *cutter) twoPhase(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 	for _, call := range n.Calls {
 		pb, err := aggCall(call, in.fields)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		bound, err := bindAggregate(call)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		state := partialState{call, bound.Core, column(len(fields), logical.Field{Name: call.Out.Name, T: bound.Partial})}
 		if k := slices.IndexFunc(states, state.same); k >= 0 {
@@ -106,6 +167,11 @@ func (c *cutter) twoPhase(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 	}
 	p, node := c.on(in, fields)
 	node.Op = &winnowpb.Node_Aggregate{Aggregate: partial}
+	return p, final, nil
+}
+
+// final adds the exchange of the partial states in p, and the operator that merges them.
+func (c *cutter) final(n *logical.Aggregate, p *stageBuilder, final *winnowpb.Aggregate) (*stageBuilder, error) {
 	if len(n.Keys) > 0 {
 		p = c.repartition(p, final.Keys)
 	} else {
@@ -114,7 +180,7 @@ func (c *cutter) twoPhase(n *logical.Aggregate, in *stageBuilder, keys []*winnow
 	if err := c.always(n, p, final); err != nil {
 		return nil, err
 	}
-	p, node = c.on(p, n.Fields())
+	p, node := c.on(p, n.Fields())
 	node.Op = &winnowpb.Node_Aggregate{Aggregate: final}
 	return p, nil
 }

@@ -193,6 +193,8 @@ type GroupingSets struct {
 	Sets  [][]int  // indexes into Keys
 	GID   []int64  // grouping__id of each set
 	ID    Field    // bigint
+	// Merged: the Aggregate above groups the input by all keys first, and each set merges the groups of a set with more keys.
+	Merged bool
 }
 
 // JoinKind is the kind of a join. The values are those of winnowpb.Join_Kind.

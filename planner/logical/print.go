@@ -198,6 +198,9 @@ func describeSets(n *GroupingSets) string {
 		}
 		sets[i] = "(" + names(in) + ")"
 	}
+	if n.Merged {
+		return "GroupingSets merged " + strings.Join(sets, ", ")
+	}
 	return "GroupingSets " + strings.Join(sets, ", ")
 }
 

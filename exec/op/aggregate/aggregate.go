@@ -38,6 +38,8 @@ type aggregate struct {
 	rec          arrow.Record       // the input's current batch; nil: none
 	at           int64              // its next row
 	keyBatch     op.BatchSize       // of the rows whose keys are computed at once
+	tableRows    int                // rows that were added to the table
+	passRows     int                // rows that are still to become a group each
 	ended        bool               // the input is at its end
 	hasRows      bool               // there was at least one row
 }
@@ -71,40 +73,53 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	pb := n.GetAggregate()
-	spec := aggSpec{
+	spec, err := newSpec(env, n.GetAggregate(), schema)
+	if err != nil {
+		return nil, err
+	}
+	if spec.partialOutput {
+		spec.outputParts = partitionsByKeys(env.Task.GetStage().GetOutput(), len(spec.keys))
+	}
+	return open(env, schema, spec, in, 0), nil
+}
+
+// newSpec binds an aggregation. schema has the names of its keys and calls.
+func newSpec(env *op.Env, pb *winnowpb.Aggregate, schema *arrow.Schema) (spec aggSpec, err error) {
+	spec = aggSpec{
 		partialInput:  pb.Phase == winnowpb.Aggregate_FINAL || pb.Phase == winnowpb.Aggregate_MERGE,
 		partialOutput: pb.Phase == winnowpb.Aggregate_PARTIAL || pb.Phase == winnowpb.Aggregate_MERGE,
 	}
 	if spec.keys, err = expr.AllFromProto(pb.Keys); err != nil {
-		return nil, err
+		return spec, err
 	}
+	states := map[string]int{} // calls with the same core, first argument and rows share a state
 	for i, c := range pb.Calls {
 		call, err := bindCall(c, spec.partialInput)
 		if err != nil {
-			return nil, err
+			return spec, err
 		}
 		call.sharedState, call.batch = i, op.NewBatchSize(env, call.args)
 		if call.batch.Rows < int64(env.BatchRows) { // states keep what is computed before it is measured: the first row tells how long it is
 			call.batch.Rows = 1
 		}
-		for k, first := range spec.calls {
-			if call.sharesState(first) && proto.Equal(c.Args[0], pb.Calls[k].Args[0]) && proto.Equal(c.Filter, pb.Calls[k].Filter) {
-				call.sharedState = k
-				break
+		if call.bound.Core != "" && !call.distinct && !expr.IsVolatile(call.args[0]) {
+			key, err := proto.MarshalOptions{Deterministic: true}.Marshal(&winnowpb.AggCall{Name: call.bound.Core, Args: c.Args[:1], Filter: c.Filter})
+			if err != nil {
+				return spec, diag.Errorf(diag.Internal, "plan: %w", err)
 			}
+			if first, ok := states[string(key)]; ok {
+				call.sharedState = first
+			}
+			states[string(key)] = call.sharedState
 		}
 		spec.calls = append(spec.calls, call)
 	}
 	if spec.emptyGroup, err = expr.AllFromProto(pb.Always); err != nil {
-		return nil, err
+		return spec, err
 	}
 	spec.partitions = pb.Partitions
-	if spec.partialOutput {
-		spec.outputParts = partitionsByKeys(env.Task.GetStage().GetOutput(), len(spec.keys))
-	}
 	if want := len(spec.keys) + len(spec.calls); want != len(schema.Fields()) {
-		return nil, diag.Errorf(diag.Internal, "plan: an aggregate of %d columns has a schema of %d", want, len(schema.Fields()))
+		return spec, diag.Errorf(diag.Internal, "plan: an aggregate of %d columns has a schema of %d", want, len(schema.Fields()))
 	}
 	var fields []arrow.Field
 	for i, k := range spec.keys {
@@ -121,7 +136,7 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 		}
 	}
 	expr.Prepare(args...)
-	return open(env, schema, spec, in, 0), nil
+	return spec, nil
 }
 
 func open(env *op.Env, schema *arrow.Schema, spec aggSpec, in op.Operator, depth int) *aggregate {
@@ -161,11 +176,6 @@ func bindCall(c *winnowpb.AggCall, merges bool) (*boundCall, error) {
 		call.args, err = expr.CastArgs(args, call.bound.Casts, diag.Span{})
 	}
 	return call, err
-}
-
-// sharesState reports whether c can use the state of first. Both must have the same rows and the same first argument.
-func (c *boundCall) sharesState(first *boundCall) bool {
-	return c.bound.Core != "" && c.bound.Core == first.bound.Core && !c.distinct && !first.distinct && !expr.IsVolatile(c.args[0])
 }
 
 // mergeArgs returns the arguments that a call had before its rows became partial states.
@@ -227,7 +237,8 @@ func (a *aggregate) read(ctx context.Context) error {
 		}
 		a.hasRows = true
 		if a.table == nil {
-			a.table = newGroupTable(a.Env, &a.aggSpec)
+			a.table, a.tableRows = newGroupTable(a.Env, &a.aggSpec), 0
+			a.table.passes = a.passRows > 0
 		}
 		rows := int(rec.NumRows())
 		if err = a.table.assignGroups(rec); !a.partialInput && a.keyBatch.Shrink(int64(rows), err) {
@@ -243,11 +254,36 @@ func (a *aggregate) read(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if a.givesUp(rows) {
+			return a.output(partialOf)
+		}
 		if err := a.checkMemory(rows); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// A partial aggregation gives up if at least trialRows rows, or a full batch, have made more than uselessPercent as many groups. It then passes
+// on passFactor times as many rows as groups of their own, and tries again.
+const (
+	trialRows      = 8 << 10
+	uselessPercent = 95
+	passFactor     = 16
+)
+
+// givesUp reports whether the table should be returned now because grouping does not pay. rows were added.
+func (a *aggregate) givesUp(rows int) bool {
+	if a.table.passes {
+		a.passRows -= rows
+		return true
+	}
+	a.tableRows += rows
+	if !a.partialOutput || len(a.keys) == 0 || a.tableRows < min(trialRows, a.Env.BatchRows) || 100*a.table.n <= uselessPercent*a.tableRows {
+		return false
+	}
+	a.passRows = passFactor * a.tableRows
+	return true
 }
 
 // nextRows returns the next rows of the input. Their keys and arguments are about one batch, since memory is checked only after them.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/op"
@@ -36,6 +35,9 @@ func NewGroupingSets(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator
 			return nil, diag.Errorf(diag.Internal, "plan: no column %d to group by", k)
 		}
 	}
+	if g.Merge != nil {
+		return newRollup(env, schema, g, in)
+	}
 	return &groupingSets{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, keys: g.Keys, sets: g.Sets}, nil
 }
 
@@ -64,13 +66,16 @@ func (g *groupingSets) Next(ctx context.Context) (arrow.Record, error) {
 			cols[k] = datatype.Nulls(g.Env.Mem, g.OutSchema.Field(int(k)).Type, n)
 		}
 	}
-	b := array.NewInt64Builder(g.Env.Mem)
-	defer b.Release()
-	b.Reserve(n)
-	for range n {
-		b.UnsafeAppend(set.GroupingId)
-	}
-	return op.NewRecord(g.OutSchema, append(cols, b.NewArray()), n)
+	return op.NewRecord(g.OutSchema, append(cols, groupingIDs(g.Env, set, n)), n)
+}
+
+// groupingIDs returns a column with n times the grouping__id of set.
+func groupingIDs(env *op.Env, set *winnowpb.GroupingSets_Set, n int) arrow.Array {
+	return vec.FixedColumn(env.Mem, datatype.BigInt, n, 8*n, nil, func(b []byte) {
+		for i, ids := 0, arrow.GetData[int64](b); i < n; i++ {
+			ids[i] = set.GroupingId
+		}
+	})
 }
 
 func (g *groupingSets) Close() error {

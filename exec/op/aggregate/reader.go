@@ -41,7 +41,9 @@ type groupReader struct {
 // read returns a reader of g, which takes over g. f returns the column of a call.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
 	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size())}
-	o.partitions, g.order = g.spec.outputParts, g.order[:0]
+	if !g.passes {
+		o.partitions, g.order = g.spec.outputParts, g.order[:0]
+	}
 	if g.n == 0 {
 		return o, nil
 	}

@@ -20,6 +20,8 @@ type groupTable struct {
 	spec       *aggSpec
 	types      []arrow.DataType // types of the keys
 	n          int
+	passes     bool            // the table takes one batch, and each row is a group
+	passed     []arrow.Array   // the keys of that batch
 	keyBytes   int64           // size of the keys of the last rows
 	unmeasured int64           // bytes of keys and arguments since the last check of the memory
 	states     []funcs.State   // per call; calls can share one
@@ -151,6 +153,9 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 // assign is assignGroups for the columns of the keys.
 func (g *groupTable) assign(cols []arrow.Array) {
 	switch n := len(g.ids); {
+	case g.passes:
+		g.passed, g.ids = vec.RetainAll(cols), inSequence(g.ids, 0, n)
+		g.grow(n)
 	case n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }):
 		g.assignSame(cols)
 	case g.n <= maxCachedGroups && g.cache.encode(cols, n):
@@ -228,6 +233,12 @@ func (g *groupTable) addEmptyGroup() error {
 
 // keysOf returns the keys of the groups with the given numbers. The caller releases them.
 func (g *groupTable) keysOf(numbers []uint32) []arrow.Array {
+	switch {
+	case g.passes && len(numbers) == g.n:
+		return vec.RetainAll(g.passed)
+	case g.passes:
+		return vec.TakeAll(g.env.Mem, g.passed, arrow.GetData[int32](arrow.GetBytes(numbers)))
+	}
 	return g.keys.Columns(g.env.Mem, g.types, numbers)
 }
 
@@ -319,7 +330,9 @@ type evaluator = func(*funcs.Ctx, expr.Expr, arrow.Record) (funcs.Vec, error)
 // size returns about how many bytes the table uses until all results are returned. States count twice, because they are copied then.
 func (g *groupTable) size() int64 {
 	n := int64(0)
-	if g.n > 0 && len(g.spec.keys) > 0 {
+	if g.passes {
+		n += g.keyBytes
+	} else if g.n > 0 && len(g.spec.keys) > 0 {
 		n += g.keys.Size() + 4*int64(cap(g.partitionOf))
 	}
 	for i, s := range g.states {
@@ -356,4 +369,6 @@ func (g *groupTable) release() {
 		g.groupMemory = nil
 	}
 	clear(g.distinct)
+	vec.ReleaseAll(g.passed)
+	g.passed = nil
 }

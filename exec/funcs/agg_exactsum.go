@@ -1,0 +1,262 @@
+package funcs
+
+import (
+	"encoding/binary"
+	"math/big"
+	"math/bits"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// exactSum sums and counts bigints or decimals. It adds in 64 bits, and moves what does not fit them to a sum of 192 bits. So no order of rows
+// overflows on the way to a result that fits.
+type exactSum struct {
+	groups []narrowSum
+	rest   []int192 // by group; it ends after the last group that needs it
+	read   readSums
+}
+
+type narrowSum struct{ sum, n int64 }
+
+// int192 is an integer of three words, the lowest first.
+type int192 [3]uint64
+
+const int192Bytes = 24
+
+func int192Of(lo uint64, hi int64) int192 { return int192{lo, uint64(hi), uint64(hi >> 63)} }
+
+func (a *int192) add(b int192) {
+	var c uint64
+	a[0], c = bits.Add64(a[0], b[0], 0)
+	a[1], c = bits.Add64(a[1], b[1], c)
+	a[2] += b[2] + c
+}
+
+func (a int192) big() *big.Int {
+	n := big.NewInt(int64(a[2]))
+	n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(a[1]))
+	return n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(a[0]))
+}
+
+// exactSumType carries a count and a sum between tasks. rest is an int192, or empty for zero.
+var exactSumType = datatype.Struct(
+	arrow.Field{Name: "n", Type: datatype.BigInt},
+	arrow.Field{Name: "sum", Type: datatype.BigInt},
+	arrow.Field{Name: "rest", Type: datatype.Binary},
+)
+
+// readSums computes a result from sums and counts.
+type readSums func(s *exactSum, mem memory.Allocator) (arrow.Array, error)
+
+// boundExact returns an aggregate whose state is an exactSum. out is the type of its result, and read computes the result.
+func boundExact(out arrow.DataType, casts []arrow.DataType, read readSums) AggBound {
+	return AggBound{
+		Casts: casts, Type: out, Partial: exactSumType, Core: "exact sum and count",
+		New:  func(*Ctx) State { return &exactSum{read: read} },
+		Read: func(s State, mem memory.Allocator) (arrow.Array, error) { return read(s.(*exactSum), mem) },
+	}
+}
+
+func (s *exactSum) Grow(n int) { s.groups = grow(s.groups, n) }
+
+func (s *exactSum) addRest(g uint32, v int192) {
+	s.rest = grow(s.rest, int(g)+1)
+	s.rest[g].add(v)
+}
+
+// add adds v to p if that does not overflow, and reports whether it did.
+func (p *narrowSum) add(v int64) bool {
+	sum := p.sum + v
+	if (sum^p.sum)&(sum^v) < 0 {
+		return false
+	}
+	p.sum = sum
+	return true
+}
+
+// addWide adds a value that does not fit the narrow sum of group g. It moves that sum too, to make room for the next values.
+func (s *exactSum) addWide(g uint32, lo uint64, hi int64) {
+	p := &s.groups[g]
+	s.addRest(g, int192Of(lo, hi))
+	s.addRest(g, int192Of(uint64(p.sum), p.sum>>63))
+	p.sum = 0
+}
+
+func (s *exactSum) Update(groups []uint32, args []Vec) error {
+	if args[0].DataType().ID() == arrow.INT64 {
+		eachPresent(groups, args[0], s.addIntegers)
+	} else {
+		eachPresent(groups, args[0], s.addDecimals)
+	}
+	return nil
+}
+
+func (s *exactSum) addIntegers(groups []uint32, values []int64) {
+	all := s.groups
+	if len(all) == 1 && len(values) < 1<<31 {
+		// The upper halves cannot overflow, and tell how often the whole sum has.
+		var wrapped, upper int64
+		for _, v := range values {
+			wrapped, upper = wrapped+v, upper+v>>32
+		}
+		total := int192Of(uint64(upper<<32), upper>>32)
+		total.add(int192{uint64(wrapped - upper<<32)})
+		if all[0].n += int64(len(values)); int64(total[1]) != wrapped>>63 || !all[0].add(wrapped) {
+			s.addWide(0, total[0], int64(total[1]))
+		}
+		return
+	}
+	for i, g := range groups[:len(values)] {
+		p, v := &all[g], values[i]
+		if p.n++; !p.add(v) {
+			s.addWide(g, uint64(v), v>>63)
+		}
+	}
+}
+
+func (s *exactSum) addDecimals(groups []uint32, values []decimal128.Num) {
+	all := s.groups
+	for i, g := range groups[:len(values)] {
+		p, lo, hi := &all[g], values[i].LowBits(), values[i].HighBits()
+		if p.n++; hi != int64(lo)>>63 || !p.add(int64(lo)) {
+			s.addWide(g, lo, hi)
+		}
+	}
+}
+
+func (s *exactSum) Merge(groups []uint32, partial arrow.Array) error {
+	p := partial.(*array.Struct)
+	n, sum, rest := p.Field(0).(*array.Int64).Int64Values(), p.Field(1).(*array.Int64).Int64Values(), bytesOf(Vec{Array: p.Field(2)})
+	for i, g := range groups {
+		to := &s.groups[g]
+		if to.n += n[i]; !to.add(sum[i]) {
+			s.addWide(g, uint64(sum[i]), sum[i]>>63)
+		}
+		if b := rest.at(i); len(b) == int192Bytes {
+			s.addRest(g, int192{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:]), binary.LittleEndian.Uint64(b[16:])})
+		}
+	}
+	return nil
+}
+
+// isNarrow reports whether the narrow sum of group g is all of its sum.
+func (s *exactSum) isNarrow(g int) bool { return g >= len(s.rest) || s.rest[g] == int192{} }
+
+func (s *exactSum) Partial(mem memory.Allocator) (arrow.Array, error) {
+	n, wide := len(s.groups), 0
+	for g := range s.rest {
+		if !s.isNarrow(g) {
+			wide++
+		}
+	}
+	counts := vec.FixedColumn(mem, datatype.BigInt, n, 8*n, nil, func(b []byte) {
+		for g, to := 0, arrow.GetData[int64](b); g < n; g++ {
+			to[g] = s.groups[g].n
+		}
+	})
+	sums := vec.FixedColumn(mem, datatype.BigInt, n, 8*n, nil, func(b []byte) {
+		for g, to := 0, arrow.GetData[int64](b); g < n; g++ {
+			to[g] = s.groups[g].sum
+		}
+	})
+	rest := vec.StringColumn(mem, datatype.Binary, n, wide*int192Bytes, nil, func(offsets []int32, data []byte) {
+		data, offsets[0] = data[:0], 0
+		for g := range n {
+			for w := 0; !s.isNarrow(g) && w < len(int192{}); w++ {
+				data = binary.LittleEndian.AppendUint64(data, s.rest[g][w])
+			}
+			offsets[g+1] = int32(len(data))
+		}
+	})
+	return structArray(exactSumType, n, counts, sums, rest), nil
+}
+
+func (s *exactSum) Final(mem memory.Allocator) (arrow.Array, error) { return s.read(s, mem) }
+
+func (s *exactSum) Size() int64 { return sizeOf(s.groups) + sizeOf(s.rest) }
+
+// total returns the sum of group g.
+func (s *exactSum) total(g int) int192 {
+	v := s.groups[g].sum
+	t := int192Of(uint64(v), v>>63)
+	if g < len(s.rest) {
+		t.add(s.rest[g])
+	}
+	return t
+}
+
+// bigintSum reads the sum. One that does not fit bigint is an error.
+func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
+	out, valid := make([]int64, len(s.groups)), make([]bool, len(s.groups))
+	for g, v := range s.groups {
+		out[g], valid[g] = v.sum, v.n > 0
+	}
+	for g := range s.rest {
+		t := s.total(g)
+		if out[g] = int64(t[0]); t != int192Of(t[0], out[g]>>63) {
+			return nil, diag.Errorf(diag.Type, "sum overflow: %s does not fit bigint", t.big()).WithHint("sum(cast(x as decimal(38,0))) has room")
+		}
+	}
+	return fixedArray(mem, datatype.BigInt, out, valid), nil
+}
+
+// decimalResults returns a column of type t with the value of each group that has rows. It is NULL if it has too many digits, as in Hive.
+func decimalResults(s *exactSum, mem memory.Allocator, t arrow.DataType, value func(g int) (decimal128.Num, bool)) arrow.Array {
+	limit := decimal128.GetScaleMultiplier(int(t.(*arrow.Decimal128Type).Precision))
+	below := limit.Negate()
+	out, valid := make([]decimal128.Num, len(s.groups)), make([]bool, len(s.groups))
+	for g, v := range s.groups {
+		if v.n == 0 {
+			continue
+		}
+		if n, ok := value(g); ok && n.Less(limit) && below.Less(n) {
+			out[g], valid[g] = n, true
+		}
+	}
+	return fixedArray(mem, t, out, valid)
+}
+
+// sumOf reads the sum as a decimal of type t.
+func sumOf(t arrow.DataType) readSums {
+	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
+		return decimalResults(s, mem, t, func(g int) (decimal128.Num, bool) {
+			v := s.total(g)
+			return decimal128.New(int64(v[1]), v[0]), v == int192Of(v[0], int64(v[1]))
+		}), nil
+	}
+}
+
+// meanOf divides the exact sum by the count and rounds half up. digits is the number of decimal places that t has more than the arguments.
+func meanOf(t arrow.DataType, digits int) readSums {
+	shift := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
+	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
+		return decimalResults(s, mem, t, func(g int) (decimal128.Num, bool) {
+			const small = 1 << 48 // such a sum fits 63 bits with the four digits that a mean has more
+			v := s.groups[g]
+			if s.isNarrow(g) && -small < v.sum && v.sum < small {
+				return decimal128.FromI64((v.sum*shift.Int64() + v.n/2*(v.sum>>63|1)) / v.n), true
+			}
+			q := divHalfUp(new(big.Int).Mul(s.total(g).big(), shift), big.NewInt(v.n))
+			if q.BitLen() >= 128 {
+				return decimal128.Num{}, false
+			}
+			return decimal128.FromBigInt(q), true
+		}), nil
+	}
+}
+
+// divHalfUp returns a / b (b > 0), a half rounded away from zero.
+func divHalfUp(a, b *big.Int) *big.Int {
+	q, r := new(big.Int).QuoRem(a, b, new(big.Int))
+	if r.Lsh(r.Abs(r), 1).Cmp(b) >= 0 {
+		q.Add(q, big.NewInt(int64(a.Sign())))
+	}
+	return q
+}

@@ -1,0 +1,55 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// mergeGroupingSets marks the grouping sets that can be computed from the groups of all keys, without repeating each row for each set.
+func mergeGroupingSets(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		agg, ok := n.(*logical.Aggregate)
+		if !ok {
+			return n, nil
+		}
+		sets, ok := agg.Input.(*logical.GroupingSets)
+		if !ok || len(sets.Sets) < 2 || len(sets.Keys) == 0 || !readsSetsAsKeys(agg, sets) {
+			return n, nil
+		}
+		if slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return c.Distinct || !ignoresOrder(c.Name) }) {
+			return n, nil
+		}
+		merged := *sets
+		merged.Merged = true
+		return agg.With(&merged), nil
+	})
+}
+
+// readsSetsAsKeys reports whether each column that differs between the sets is one key of agg, and agg reads it nowhere else.
+func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
+	left := append(slices.Clone(sets.Out), sets.ID)
+	var others []expr.Expr
+	for _, k := range agg.Keys {
+		if col, ok := k.(*expr.Column); ok && logical.HasField(left, col.ID) {
+			left = slices.DeleteFunc(left, func(f logical.Field) bool { return f.ID == col.ID })
+		} else {
+			others = append(others, k)
+		}
+	}
+	for _, c := range agg.Calls {
+		if others = append(others, c.Args...); c.Filter != nil {
+			others = append(others, c.Filter)
+		}
+	}
+	return len(left) == 0 && !slices.ContainsFunc(others, func(e expr.Expr) bool { return !covers(sets.Input.Fields(), e) })
+}
+
+// ignoresOrder reports whether an aggregate is known to give the same value, but for rounding, whatever the order of its rows.
+func ignoresOrder(name string) bool {
+	return mergers[name] != "" && name != "any_value" || slices.Contains([]string{"avg", "approx_distinct", "corr", "median"}, name) ||
+		slices.ContainsFunc([]string{"stddev", "var", "covar"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
