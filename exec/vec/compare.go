@@ -26,7 +26,7 @@ func Equal(a arrow.Array, i int, b arrow.Array, j int) bool { return Compare(a, 
 // has the same type. NULL is smallest and equal to NULL; NaN is largest and equal to NaN; text is ordered
 // by its bytes; arrays and structs by their first difference, element by element, then by length; maps by
 // length, then as the arrays of their entries in the order of the keys.
-// It is for a few values: columns are ordered by AppendSortKeys.
+// It is for a few values: columns are ordered by SortRows.
 func Compare(a arrow.Array, i int, b arrow.Array, j int) int {
 	if an, bn := IsNull(a, i), IsNull(b, j); an || bn {
 		switch {

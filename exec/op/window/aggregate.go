@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// framed are the values of an aggregate function over the frame of each row. Neighbours with the same frame share a result. If all frames
+// framed are the values of an aggregate function that a slider cannot compute. Neighbours with the same frame share a result. If all frames
 // together have few rows, they are computed directly. Otherwise a tree of partial states answers each frame in logarithmic time.
 type framed struct {
 	p        *block

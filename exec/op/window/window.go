@@ -1,5 +1,5 @@
-// Package window computes window functions over partitions of sorted rows. A partition that does not fit in memory is computed in chunks if
-// no function needs all of its rows at once.
+// Package window computes window functions over partitions of sorted rows, or over partitions found by hash if the order does not matter. A
+// partition that does not fit in memory is computed in chunks if no function needs all of its rows at once.
 //
 // Read New first.
 package window
