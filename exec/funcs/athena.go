@@ -246,6 +246,9 @@ func guarded(t arrow.DataType, k Kernel) Kernel {
 // splitByText cuts at a text, not at a pattern; a third argument is the most parts.
 func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, d := stringsOf(args[0]), stringsOf(args[1])
+	if len(args) == 2 && !args[0].Const && args[1].Const && !args[1].Null(0) && len(d.at(0)) == 1 {
+		return splitAtByte(c, args[0], n, d.at(0)[0]), nil
+	}
 	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 		most := int64(-1)
 		if len(args) > 2 {
@@ -261,34 +264,30 @@ func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 }
 
 // withRegex binds a kernel whose second argument is a pattern.
-func withRegex(k func(*regexCache) Kernel, params ...param) bindFunc {
+func withRegex(k regexKernel, params ...param) bindFunc {
 	return regexFunc("regexp_extract", "", datatype.String, k, params...).Bind
 }
 
 // regexpFind returns the whole match, or the group given by the third argument. Without a match it returns NULL.
-func regexpFind(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		var m []int
-		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-			r, g := re.at(c, pattern.at(i)), int64(0)
-			if r == nil {
-				return dst, false, nil
-			}
-			if len(args) > 2 {
-				g = fixedOf[int64](args[2]).at(i)
-			}
-			if err := groupInRange("regexp_extract", r, g); err != nil {
-				return nil, false, err
-			}
-			found, err := r.FindSubmatchIndex(m[:0], s.at(i))
-			if tooHard(c, err) || found == nil || found[2*g] < 0 {
-				return dst, false, nil
-			}
-			m = found
-			return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
-		})
-	}
+func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
+		r, g := re.at(c, pattern.at(i)), int64(0)
+		if r == nil {
+			return dst, false, nil
+		}
+		if len(args) > 2 {
+			g = fixedOf[int64](args[2]).at(i)
+		}
+		if err := groupInRange("regexp_extract", r.Regexp, g); err != nil {
+			return nil, false, err
+		}
+		m, err := r.Find(s.at(i))
+		if tooHard(c, err) || m == nil || m[2*g] < 0 {
+			return dst, false, nil
+		}
+		return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
+	})
 }
 
 // bindAthenaSubstr binds substr, which returns an empty text for position 0.

@@ -24,12 +24,14 @@ var athenaTexts = []Scalar{
 	{Name: "url_extract_path", Bind: ofURI(func(u *url) (string, bool) { return u.path, true })},
 	{Name: "url_extract_query", Bind: ofURI(func(u *url) (string, bool) { return u.query, u.hasQuery })},
 	{Name: "url_extract_fragment", Bind: ofURI(func(u *url) (string, bool) { return u.ref, u.hasRef })},
+	{Name: "url_extract_parameter", Bind: strictBind(datatype.String, urlParameter(parseURI), anyText, anyText)},
 	{Name: "regexp_replace", Params: func(args []Arg, i, _ int) ([]arrow.DataType, error) {
 		if i != 2 {
 			return nil, diag.Errorf(diag.Type, "regexp_replace takes a text, a pattern and one lambda, regexp_replace(s, p, x -> …)")
 		}
 		return []arrow.DataType{datatype.Array(datatype.String)}, nil
 	}, Bind: bindReplaceByLambda},
+	{Name: "regexp_groups", Bind: bindRegexGroups(false)},
 	{Name: "regexp_like", Bind: func(args []Arg) (Bound, error) { // the empty pattern is in every text
 		if p, ok := constText(args, 1); ok && p == "" && len(args) == 2 {
 			return strictBind(datatype.Bool, textToBool(func([]byte) (bool, bool) { return true, true }), onlyText, onlyText)(args)
@@ -78,24 +80,37 @@ func appendShortNumber(dst []byte, v float64) []byte {
 	return append(strconv.AppendFloat(dst, math.Round(v*scale)/scale, 'f', -1, 64), units[unit]...)
 }
 
-// ofURI binds a function of a part of a URL, which is decoded. The URL may lack its protocol and host: /a/b?x=1.
+// parseURI is parseURL for a URL that may lack its protocol and host: /a/b?x=1.
+func parseURI(s string) (u url, ok bool) {
+	s = strings.TrimSpace(s)
+	if u, ok = parseURL(s); ok {
+		return u, true
+	}
+	if strings.ContainsAny(s, " <>\"{}|\\^`") {
+		return u, false
+	}
+	s, u.ref, u.hasRef = strings.Cut(s, "#")
+	u.path, u.query, u.hasQuery = strings.Cut(s, "?")
+	return u, !strings.Contains(u.path, "://") // a query may have a URL as a value
+}
+
+// ofURI binds a function of a part of a URI, which is decoded. A + stays as it is.
 func ofURI(part func(u *url) (string, bool)) bindFunc {
-	return strictBind(datatype.String, tryText(datatype.String, func(dst, b []byte) ([]byte, bool) {
-		s := strings.TrimSpace(string(b))
-		u, ok := parseURL(s)
-		if !ok {
-			if strings.ContainsAny(s, " <>\"{}|\\^`") || strings.Contains(s, "://") {
+	return strictBind(datatype.String, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		s := stringsOf(args[0])
+		var u url
+		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+			var ok bool
+			if u, ok = parseURI(s.at(i)); !ok {
 				return dst, false
 			}
-			s, u.ref, u.hasRef = strings.Cut(s, "#")
-			u.path, u.query, u.hasQuery = strings.Cut(s, "?")
-		}
-		text, ok := part(&u)
-		if !ok {
-			return dst, false
-		}
-		return appendURLDecoded(dst, []byte(strings.ReplaceAll(text, "+", "%2B")))
-	}), onlyText)
+			text, ok := part(&u)
+			if !ok {
+				return dst, false
+			}
+			return appendPercentDecoded(dst, text, '+')
+		})
+	}, onlyText)
 }
 
 // bindReplaceByLambda binds regexp_replace(s, p, x -> …). The lambda gets the groups of each match as an array.
@@ -110,9 +125,9 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 	if !datatype.IsText(args[2].Type) {
 		return Bound{}, badArg("regexp_replace", 2, "a lambda that gives a string", args[2].Type)
 	}
-	re, err := newRegexCache(args, 1)
+	re, err := newRegexArg(args, 1)
 	l := args[2].Lambda
-	return Bound{Casts: casts, Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	return Bound{Casts: casts, Type: datatype.String, Kernel: re.kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 		s, pattern := stringsOf(args[0]), stringsOf(args[1])
 		b := array.NewListBuilder(c.Mem, datatype.String)
 		defer b.Release()
@@ -162,5 +177,5 @@ func bindReplaceByLambda(args []Arg) (Bound, error) {
 			}
 			return append(dst, text[from:]...), true
 		})
-	}}, err
+	})}, err
 }

@@ -159,7 +159,8 @@ type textOut struct {
 	t       arrow.DataType
 	offsets []int32
 	data    []byte
-	counted int // of the capacity of data, as scratch
+	guess   *memory.Buffer // has data until that outgrows it; nil: none
+	counted int            // of the capacity of data, as scratch
 	row     int
 }
 
@@ -167,7 +168,46 @@ type textOut struct {
 func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
 	o := &textOut{validity: strictValidity(c.Mem, n, args...), c: c, t: t}
 	o.offsets = make([]int32, 1, n+1)
+	if size := guessSize(n, args); size > 0 {
+		o.guess = memory.NewResizableBuffer(c.Mem)
+		o.guess.Resize(size)
+		o.data, o.counted = o.guess.Bytes()[:0:size], size
+	}
 	return o
+}
+
+// guessSize returns the size of the text arguments, which most results do not exceed. It is 0 if they are so small that growing costs nothing.
+func guessSize(n int, args []Vec) int {
+	const least, most = 1 << 14, 1 << 20
+	size := 0
+	for _, a := range args {
+		if s, ok := a.Array.(*array.String); ok && s.Len() > 0 {
+			size += len(bytesOf(a).all()) * (n / s.Len())
+		}
+	}
+	if size < least {
+		return 0
+	}
+	return min(size, most)
+}
+
+// release frees a column that will not be finished.
+func (o *textOut) release() {
+	o.validity.release()
+	if o.guess != nil {
+		o.guess.Release()
+		o.guess = nil
+	}
+}
+
+// addAll appends values that follow each other in text. Their ends count from the offset from, at which text begins.
+func (o *textOut) addAll(text []byte, from int32, ends []int32) {
+	shift := int32(len(o.data)) - from
+	for _, end := range ends[:len(ends)-1] {
+		o.offsets = append(o.offsets, end+shift)
+	}
+	o.data, o.row = append(o.data, text...), o.row+len(ends)-1
+	o.end()
 }
 
 // end completes a row. Its value is the data that was appended since the last call.
@@ -192,7 +232,15 @@ func (o *textOut) finish() (arrow.Array, error) {
 		o.release()
 		return nil, tooMuchText(len(o.data))
 	}
-	return o.validity.data(o.t, bufferOf(o.mem, arrow.GetBytes(o.offsets)), textBuffer(o.c, o.data)), nil
+	defer o.release()
+	data := o.guess
+	if data != nil && len(o.data) > data.Len()/2 && &o.data[0] == &data.Bytes()[0] {
+		o.guess = nil
+		data.ResizeNoShrink(len(o.data))
+	} else {
+		data = textBuffer(o.c, o.data)
+	}
+	return o.validity.data(o.t, bufferOf(o.mem, arrow.GetBytes(o.offsets)), data), nil
 }
 
 func tooMuchText(n int) error {

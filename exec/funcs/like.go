@@ -2,64 +2,128 @@ package funcs
 
 import (
 	"bytes"
+	"cmp"
+	"regexp"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/zeebo/xxh3"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // likes are LIKE and its forms with several patterns.
 var likes = []Scalar{
-	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether all of s fits p, in which % is any text and _ one character; 'abc' like 'a%' is true", Bind: bindLike},
+	{Name: "like", Doc: "s LIKE p [ESCAPE c]: whether all of s fits p, in which % is any text and _ one character; 'abc' like 'a%' is true", Bind: bindLike("like", false)},
 	{Name: "likeany", Aliases: []string{"like any"}, Doc: "s LIKE ANY (p, …): whether s fits one of the patterns, NULL if one is NULL", Bind: bindLikeMany("likeany", true)},
 	{Name: "likeall", Aliases: []string{"like all"}, Doc: "s LIKE ALL (p, …): whether s fits all of the patterns, NULL if one is NULL", Bind: bindLikeMany("likeall", false)},
 }
 
-// likePattern is a compiled pattern: segments of text between the %s.
+// likePattern is a compiled pattern: segments of text between the %s. It can be compiled again without allocations, so patterns may differ from row
+// to row.
 type likePattern struct {
+	source   []byte
+	escape   rune
 	segments []likeSegment
-	literal  bool // no _ in it
+	text     []byte // has those of the segments
+	holes    []int
 }
 
 // likeSegment is text with holes: sorted indexes of bytes that match any character.
 type likeSegment struct {
 	text  []byte
 	holes []int
-	runes int
 }
 
-// compileLike compiles a pattern. After the escape character, % and _ are plain text. Before any other character, the escape character itself is
-// plain text, as in Hive.
-func compileLike(p []byte, escape rune) *likePattern {
-	out := &likePattern{literal: true}
-	var seg likeSegment
-	for len(p) > 0 {
-		r, size := utf8.DecodeRune(p)
-		switch {
-		case r == escape && len(p) > size && (p[size] == '%' || p[size] == '_' || (escape != '\\' && bytes.HasPrefix(p[size:], p[:size]))):
-			p = p[size:]
-			_, size = utf8.DecodeRune(p)
-			seg.text = append(seg.text, p[:size]...)
-			seg.runes++
-		case r == '%':
-			out.segments = append(out.segments, seg)
-			seg = likeSegment{}
-		case r == '_':
-			seg.holes = append(seg.holes, len(seg.text))
-			seg.text = append(seg.text, '_')
-			seg.runes++
-			out.literal = false
-		default:
-			seg.text = append(seg.text, p[:size]...)
-			seg.runes++
-		}
-		p = p[size:]
+// compile makes p the given pattern, which it keeps. After the escape character, % and _ are plain text. Before any other character, the escape
+// character itself is plain text, as in Hive.
+func (p *likePattern) compile(source []byte, escape rune) *likePattern {
+	if p.segments != nil && p.escape == escape && bytes.Equal(p.source, source) {
+		return p
 	}
-	out.segments = append(out.segments, seg)
-	return out
+	p.source, p.escape, p.segments = source, escape, p.segments[:0]
+	text, holes := p.text[:0], p.holes[:0]
+	start, firstHole := 0, 0 // of the segment at hand
+	for rest := source; len(rest) > 0; {
+		r, size := rune(rest[0]), 1
+		if r >= utf8.RuneSelf {
+			r, size = utf8.DecodeRune(rest)
+		}
+		switch {
+		case r == escape && len(rest) > size && (rest[size] == '%' || rest[size] == '_' || (escape != '\\' && bytes.HasPrefix(rest[size:], rest[:size]))):
+			rest = rest[size:]
+			_, size = utf8.DecodeRune(rest)
+			text = append(text, rest[:size]...)
+		case r == '%':
+			p.segments = append(p.segments, likeSegment{text[start:], holes[firstHole:]})
+			start, firstHole = len(text), len(holes)
+		case r == '_':
+			text, holes = append(text, '_'), append(holes, len(text)-start)
+		case size == 1:
+			text = append(text, rest[0])
+		default:
+			text = append(text, rest[:size]...)
+		}
+		rest = rest[size:]
+	}
+	p.segments, p.text, p.holes = append(p.segments, likeSegment{text[start:], holes[firstHole:]}), text, holes
+	return p
+}
+
+// pieces returns the texts before, between and after the holes.
+func (g *likeSegment) pieces() [][]byte {
+	var out [][]byte
+	from := 0
+	for _, h := range g.holes {
+		out, from = append(out, g.text[from:h]), h+1
+	}
+	return append(out, g.text[from:])
+}
+
+// required returns the longest text that the pattern has to search for, or nil. If sufficient is true, every value that has it fits.
+func (p *likePattern) required() (literals *textsearch.Set, sufficient bool) {
+	last := len(p.segments) - 1
+	var longest []byte
+	for i := 1; i < last; i++ {
+		for _, piece := range p.segments[i].pieces() {
+			if len(piece) > len(longest) {
+				longest = piece
+			}
+		}
+	}
+	if len(longest) == 0 {
+		return nil, false
+	}
+	longest = longest[:min(len(longest), textsearch.MaxLength)]
+	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(string(longest))}), len(longest) == len(p.text)
+}
+
+// LikeRegex returns a regular expression for RLIKE that matches the values that fit a pattern of LIKE. The pattern must be valid UTF-8.
+func LikeRegex(pattern string, escape rune) string {
+	segments := new(likePattern).compile([]byte(pattern), escape).segments
+	var parts []string
+	for i, g := range segments {
+		var quoted []string
+		for _, piece := range g.pieces() {
+			quoted = append(quoted, regexp.QuoteMeta(string(piece)))
+		}
+		part := strings.Join(quoted, "(?s:.)")
+		if part == "" && len(segments) > 1 {
+			continue
+		}
+		if i == 0 {
+			part = "^" + part
+		}
+		if i == len(segments)-1 {
+			part += `\z`
+		}
+		parts = append(parts, part)
+	}
+	return cmp.Or(strings.Join(parts, "(?s:.*)"), "^")
 }
 
 // matches reports whether all of s fits.
@@ -69,12 +133,15 @@ func (p *likePattern) matches(s []byte) bool {
 		n, ok := p.segments[0].at(s)
 		return ok && n == len(s)
 	}
-	n, ok := p.segments[0].at(s)
-	if !ok {
-		return false
+	if len(p.segments[0].text) > 0 {
+		n, ok := p.segments[0].at(s)
+		if !ok {
+			return false
+		}
+		s = s[n:]
 	}
-	s = s[n:]
 	for i := 1; i < last; i++ {
+		var ok bool
 		if s, ok = p.segments[i].after(s); !ok {
 			return false
 		}
@@ -131,7 +198,7 @@ func (g *likeSegment) ends(s []byte) bool {
 		return bytes.HasSuffix(s, g.text)
 	}
 	pos := len(s)
-	for range g.runes {
+	for range utf8.RuneCount(g.text) {
 		if pos == 0 {
 			return false
 		}
@@ -142,35 +209,28 @@ func (g *likeSegment) ends(s []byte) bool {
 	return ok && pos+n == len(s)
 }
 
-// likeCache compiles patterns and keeps the last one, so that a constant is compiled at most once per batch.
-type likeCache struct {
-	text   []byte
-	escape rune
-	p      *likePattern
-}
-
-func (c *likeCache) get(text []byte, escape rune) *likePattern {
-	if c.p == nil || c.escape != escape || !bytes.Equal(c.text, text) {
-		c.p, c.escape = compileLike(text, escape), escape
-		c.text = append(c.text[:0], text...)
-	}
-	return c.p
-}
-
-func bindLike(args []Arg) (Bound, error) {
-	if err := wantArgs("like", args, 2, 3); err != nil {
-		return Bound{}, err
-	}
-	casts, err := textArgs("like", args)
-	if err != nil {
-		return Bound{}, err
-	}
-	if len(args) == 3 {
-		if esc, ok := args[2].Const.(*array.String); ok && !esc.IsNull(0) && utf8.RuneCountInString(esc.Value(0)) != 1 {
-			return Bound{}, diag.Errorf(diag.Type, "ESCAPE takes one character, not '%s'", esc.Value(0))
+// bindLike binds LIKE, or ILIKE if anyCase is set.
+func bindLike(name string, anyCase bool) func([]Arg) (Bound, error) {
+	return func(args []Arg) (Bound, error) {
+		if err := wantArgs(name, args, 2, 3); err != nil {
+			return Bound{}, err
 		}
+		casts, err := textArgs(name, args)
+		kernel := likeKernel
+		if anyCase {
+			casts, err = takes(name, args, []param{anyText, anyText, anyText.optional()})
+			kernel = ilikeKernel
+		}
+		if err != nil {
+			return Bound{}, err
+		}
+		if len(args) == 3 {
+			if esc, ok := args[2].Const.(*array.String); ok && !esc.IsNull(0) && utf8.RuneCountInString(esc.Value(0)) != 1 {
+				return Bound{}, diag.Errorf(diag.Type, "ESCAPE takes one character, not '%s'", esc.Value(0))
+			}
+		}
+		return Bound{Casts: casts, Type: datatype.Bool, Kernel: kernel}, nil
 	}
-	return Bound{Casts: casts, Type: datatype.Bool, Kernel: likeKernel}, nil
 }
 
 // textArgs returns casts to text for all arguments. It refuses arrays, maps, structs and binary.
@@ -188,24 +248,60 @@ func textArgs(name string, args []Arg) ([]arrow.DataType, error) {
 func likeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	o := newBools(c, n, args...)
 	in, pat := bytesOf(args[0]), bytesOf(args[1])
-	escape := '\\'
 	var esc byteView
 	if len(args) == 3 {
 		esc = bytesOf(args[2])
 	}
-	var cache likeCache
-	for i := range n {
-		if o.null(i) {
-			continue
-		}
+	fixed := args[1].Const && args[len(args)-1].Const
+	recent := make([]likePattern, 1) // by hash: a join repeats a few patterns in turn
+	if !fixed && n >= manyRows {
+		recent = make([]likePattern, 256)
+	}
+	var p *likePattern
+	compile := func(i int) {
+		escape := '\\'
 		if len(args) == 3 {
 			escape, _ = utf8.DecodeRune(esc.at(i))
 		}
-		if cache.get(pat.at(i), escape).matches(in.at(i)) {
-			o.set(i)
+		p = recent[xxh3.Hash(pat.at(i))&uint64(len(recent)-1)].compile(pat.at(i), escape)
+	}
+	var literals *textsearch.Set
+	sufficient := false
+	if fixed && n > 0 && !args[1].Null(0) && !args[len(args)-1].Null(0) {
+		compile(0)
+		if n >= manyRows {
+			literals, sufficient = p.required()
 		}
 	}
+	rowsWith(literals, args[0], n, func(i int, has bool) {
+		if o.null(i) {
+			return
+		}
+		if !fixed {
+			compile(i)
+		}
+		if has && sufficient || p.matches(in.at(i)) {
+			o.set(i)
+		}
+	})
 	return o.finish(), nil
+}
+
+// manyRows is the size of a batch from which it pays to prepare a search of all its rows.
+const manyRows = 64
+
+// ilikeKernel is LIKE of the arguments in one case.
+func ilikeKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	folded := make([]Vec, len(args))
+	for k, a := range args {
+		text, err := changeCase(c, a, a.Len(), textsearch.Lower, appendFolded)
+		if err != nil {
+			return nil, err
+		}
+		defer text.Release()
+		folded[k] = Vec{Array: text, Const: a.Const}
+	}
+	return likeKernel(c, folded, n)
 }
 
 // bindLikeMany binds LIKE ANY (any) and LIKE ALL.
@@ -221,7 +317,7 @@ func bindLikeMany(name string, any bool) func([]Arg) (Bound, error) {
 		kernel := func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			o := newBools(c, n, args...)
 			in := bytesOf(args[0])
-			caches, pats := make([]likeCache, len(args)), make([]byteView, len(args))
+			compiled, pats := make([]likePattern, len(args)), make([]byteView, len(args))
 			for k, a := range args {
 				pats[k] = bytesOf(a)
 			}
@@ -231,7 +327,7 @@ func bindLikeMany(name string, any bool) func([]Arg) (Bound, error) {
 				}
 				hit := !any
 				for k := 1; k < len(args) && hit != any; k++ {
-					hit = caches[k].get(pats[k].at(i), '\\').matches(in.at(i))
+					hit = compiled[k].compile(pats[k].at(i), '\\').matches(in.at(i))
 				}
 				if hit {
 					o.set(i)

@@ -174,16 +174,14 @@ func bindNamedGroups(name, pattern string) func([]Arg) (Bound, error) {
 
 // namedGroups returns the groups that matched. names[g-1] is the name of group g, or "".
 func namedGroups(re *javaregex.Regexp, names []string) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	return (&regexArg{fixed: re}).kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
 		var p pairList
-		var m []int
 		return textMapRows(c, args[:1], n, func(keys, values *textItems, i int) (bool, error) {
-			found, err := re.FindSubmatchIndex(m[:0], s.at(i))
-			if tooHard(c, err) || found == nil {
+			m, err := re.fixed.Find(s.at(i))
+			if tooHard(c, err) || m == nil {
 				return false, nil
 			}
-			m = found
 			p.reset()
 			for g, name := range names {
 				if name != "" && m[2*g+2] >= 0 {
@@ -196,7 +194,7 @@ func namedGroups(re *javaregex.Regexp, names []string) Kernel {
 			}
 			return true, nil
 		})
-	}
+	})
 }
 
 func bindGrok(args []Arg) (Bound, error) {

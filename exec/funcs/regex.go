@@ -2,14 +2,13 @@ package funcs
 
 import (
 	"slices"
-	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -25,7 +24,7 @@ var regexes = []Scalar{
 	regexFunc("regexp_count", "regexp_count(s, re): the number of matches; regexp_count('a1b22', '\\\\d+') is 2", datatype.Int, regexpCount, anyText, anyText),
 	regexFunc("regexp_position", "regexp_position(s, re[, from[, nth]]): where the nth match at or after character from begins, else -1; regexp_position('a1b2', '\\\\d', 3) is 4", datatype.Int, regexpPosition, anyText, anyText, whole.optional(), whole.optional()),
 	regexFunc("split regexp_split", "split(s, re): the pieces of s between matches of re; split('a1b22c', '[0-9]+')[1] is 'b'", datatype.Array(datatype.String), splitKernel, anyText, anyText),
-	{Name: "ilike", Doc: "s ILIKE p: LIKE without regard to case; ilike('ABC', 'a%') is true", Bind: bindILike},
+	{Name: "ilike", Doc: "s ILIKE p: LIKE without regard to case; ilike('ABC', 'a%') is true", Bind: bindLike("ilike", true)},
 	{Name: "str_to_map", Doc: "str_to_map(s[, d1 = ',', d2 = ':']): the pairs of s, separated by matches of d1, their keys ended by matches of d2; str_to_map('a:1,b:2')['b'] is '2'", Bind: bindStrToMap},
 }
 
@@ -43,7 +42,7 @@ func Engine(name, pattern string) string {
 }
 
 // regexFunc declares a function whose second argument is a pattern.
-func regexFunc(names, doc string, t arrow.DataType, k func(re *regexCache) Kernel, params ...param) Scalar {
+func regexFunc(names, doc string, t arrow.DataType, k regexKernel, params ...param) Scalar {
 	f := strict(names, doc, t, nil, params...)
 	bind := f.Bind
 	f.Bind = func(args []Arg) (Bound, error) {
@@ -51,58 +50,11 @@ func regexFunc(names, doc string, t arrow.DataType, k func(re *regexCache) Kerne
 		if err != nil {
 			return b, err
 		}
-		re, err := newRegexCache(args, 1)
-		b.Kernel = k(re)
+		re, err := newRegexArg(args, 1)
+		b.Kernel = re.kernel(k)
 		return b, err
 	}
 	return f
-}
-
-// regexCache has the compiled patterns of one bound call. A constant pattern is compiled when the call is bound. Others are compiled when they
-// occur, and the most recent ones are kept.
-type regexCache struct {
-	fixed *javaregex.Regexp
-	mu    sync.Mutex
-	byRE  map[string]*javaregex.Regexp // nil value: the pattern is bad
-}
-
-const maxCachedPatterns = 256
-
-// newRegexCache compiles argument i if it is constant. The error is that of javaregex.Compile.
-func newRegexCache(args []Arg, i int) (*regexCache, error) {
-	c := &regexCache{byRE: map[string]*javaregex.Regexp{}}
-	text, ok := constText(args, i)
-	if !ok {
-		return c, nil
-	}
-	re, err := javaregex.Compile(text, 0)
-	c.fixed = re
-	return c, err
-}
-
-// at returns the compiled pattern, or nil and a warning if it is bad.
-func (r *regexCache) at(c *Ctx, pattern string) *javaregex.Regexp {
-	c.Alive() // a match may take half a second
-	if r.fixed != nil {
-		return r.fixed
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	re, ok := r.byRE[pattern]
-	if ok {
-		return re
-	}
-	if len(r.byRE) >= maxCachedPatterns {
-		clear(r.byRE)
-	}
-	pattern = strings.Clone(pattern)
-	re, err := javaregex.Compile(pattern, 0)
-	if err != nil {
-		c.Warn(err.Error())
-		re = nil
-	}
-	r.byRE[pattern] = re
-	return re
 }
 
 // tooHard reports whether err, from a match, should make the row NULL with a warning.
@@ -113,58 +65,57 @@ func tooHard(c *Ctx, err error) bool {
 	return err != nil
 }
 
-func rlikeKernel(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		o := newBools(c, n, args...)
-		for i := range n {
-			if o.null(i) || pattern.at(i) == "" {
-				continue
-			}
+func rlikeKernel(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	o := newBools(c, n, args...)
+	var literals *textsearch.Set
+	sufficient := false
+	if re.fixed != nil {
+		literals, sufficient = re.fixed.Required()
+	}
+	rowsWith(literals, args[0], n, func(i int, has bool) {
+		switch {
+		case o.null(i) || pattern.at(i) == "":
+		case has && sufficient:
+			o.set(i)
+		default:
 			r := re.at(c, pattern.at(i))
 			if r == nil {
 				o.setNull(i)
-				continue
-			}
-			ok, err := r.MatchFind(s.at(i))
-			if tooHard(c, err) {
+			} else if ok, err := r.Match(s.at(i)); tooHard(c, err) {
 				o.setNull(i)
 			} else if ok {
 				o.set(i)
 			}
 		}
-		return o.finish(), nil
-	}
+	})
+	return o.finish(), nil
 }
 
-func regexpExtract(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		group := func(int) int64 { return 1 }
-		if len(args) > 2 {
-			group = fixedOf[int64](args[2]).at
-		}
-		var m []int
-		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-			r := re.at(c, pattern.at(i))
-			if r == nil {
-				return dst, false, nil
-			}
-			found, err := r.FindSubmatchIndex(m[:0], s.at(i))
-			if tooHard(c, err) || found == nil {
-				return dst, err == nil, nil
-			}
-			m = found
-			g := group(i)
-			if err := groupInRange("regexp_extract", r, g); err != nil {
-				return nil, false, err
-			}
-			if m[2*g] < 0 {
-				return dst, false, nil
-			}
-			return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
-		})
+func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	group := func(int) int64 { return 1 }
+	if len(args) > 2 {
+		group = fixedOf[int64](args[2]).at
 	}
+	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
+		r := re.at(c, pattern.at(i))
+		if r == nil {
+			return dst, false, nil
+		}
+		m, err := r.Find(s.at(i))
+		if tooHard(c, err) || m == nil {
+			return dst, err == nil, nil
+		}
+		g := group(i)
+		if err := groupInRange("regexp_extract", r.Regexp, g); err != nil {
+			return nil, false, err
+		}
+		if m[2*g] < 0 {
+			return dst, false, nil
+		}
+		return append(dst, s.at(i)[m[2*g]:m[2*g+1]]...), true, nil
+	})
 }
 
 func groupInRange(name string, re *javaregex.Regexp, group int64) error {
@@ -175,177 +126,133 @@ func groupInRange(name string, re *javaregex.Regexp, group int64) error {
 		WithHint("group 0 is the whole match")
 }
 
-func regexpExtractAll(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		group := func(int) int64 { return 0 }
-		if len(args) > 2 {
-			group = fixedOf[int64](args[2]).at
+func regexpExtractAll(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	group := func(int) int64 { return 0 }
+	if len(args) > 2 {
+		group = fixedOf[int64](args[2]).at
+	}
+	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
+		r := re.at(c, pattern.at(i))
+		if r == nil {
+			return false, nil
 		}
-		return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
-			r := re.at(c, pattern.at(i))
-			if r == nil {
-				return false, nil
+		g := group(i)
+		if err := groupInRange("regexp_extract_all", r.Regexp, g); err != nil {
+			return false, err
+		}
+		err := r.Each(s.at(i), func(m []int) bool {
+			if m[2*g] >= 0 {
+				items.data = append(items.data, s.at(i)[m[2*g]:m[2*g+1]]...)
 			}
-			g := group(i)
-			if err := groupInRange("regexp_extract_all", r, g); err != nil {
-				return false, err
-			}
-			err := r.Each(s.at(i), func(m []int) bool {
-				if m[2*g] >= 0 {
-					items.data = append(items.data, s.at(i)[m[2*g]:m[2*g+1]]...)
-				}
-				items.end(m[2*g] >= 0)
-				return true
-			})
-			return !tooHard(c, err), nil
+			items.end(m[2*g] >= 0)
+			return true
 		})
-	}
+		return !tooHard(c, err), nil
+	})
 }
 
-func regexpReplace(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern, text := stringsOf(args[0]), stringsOf(args[1]), stringsOf(args[2])
-		var last *javaregex.Regexp
-		var lastText string
-		var rep *javaregex.Replacement
-		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
-			r := re.at(c, pattern.at(i))
-			if r == nil {
-				return dst, false, nil
-			}
-			if rep == nil || r != last || text.at(i) != lastText {
-				// Java reads the replacement at the first match only.
-				if ok, err := r.MatchFind(s.at(i)); !ok && err == nil {
-					return append(dst, s.at(i)...), true, nil
-				}
-				var err error
-				if rep, err = r.Replacement(text.at(i)); err != nil {
-					return nil, false, err
-				}
-				last, lastText = r, text.at(i)
-			}
-			start := len(dst)
-			dst, err := r.AppendReplaceAll(dst, s.at(i), rep, c.room)
-			if tooHard(c, err) {
-				return dst[:start], false, nil
-			}
-			return dst, true, nil
-		})
-	}
-}
-
-func regexpCount(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		o := newFixed[int32](c, datatype.Int, n, args...)
-		for i := range o.vals {
-			if o.null(i) {
-				continue
-			}
-			r, count := re.at(c, pattern.at(i)), int32(0)
-			if r == nil || tooHard(c, r.Each(s.at(i), func([]int) bool { count++; return true })) {
-				o.setNull(i)
-			}
-			o.vals[i] = count
+func regexpReplace(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern, text := stringsOf(args[0]), stringsOf(args[1]), stringsOf(args[2])
+	var last *javaregex.Searcher
+	var lastText string
+	var rep *javaregex.Replacement
+	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
+		r := re.at(c, pattern.at(i))
+		if r == nil {
+			return dst, false, nil
 		}
-		return o.finish(), nil
-	}
-}
-
-func regexpPosition(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		numbers := [2]func(int) int64{func(int) int64 { return 1 }, func(int) int64 { return 1 }}
-		for k := 2; k < len(args); k++ {
-			numbers[k-2] = fixedOf[int64](args[k]).at
-		}
-		o := newFixed[int32](c, datatype.Int, n, args...)
-		for i := range o.vals {
-			if o.null(i) {
-				continue
-			}
-			text, from, nth := s.at(i), numbers[0](i), numbers[1](i)
-			if from < 1 || nth < 1 {
-				o.discard()
-				return nil, diag.Errorf(diag.BadValue, "regexp_position counts characters and matches from 1")
-			}
-			o.vals[i] = -1
-			r := re.at(c, pattern.at(i))
-			if from > int64(utf8.RuneCountInString(text)) && r != nil {
-				continue
-			}
-			start := runeOffset([]byte(text), int(from-1))
-			if r == nil || tooHard(c, r.Each(text, func(m []int) bool {
-				if m[0] < start {
-					return true
-				}
-				if nth--; nth == 0 {
-					o.vals[i] = int32(utf8.RuneCountInString(text[:m[0]])) + 1
-				}
-				return nth > 0
-			})) {
-				o.setNull(i)
-			}
-		}
-		return o.finish(), nil
-	}
-}
-
-func splitKernel(re *regexCache) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s, pattern := stringsOf(args[0]), stringsOf(args[1])
-		var pieces []string
-		return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
-			r := re.at(c, pattern.at(i))
-			if r == nil {
-				return false, nil
+		if rep == nil || r != last || text.at(i) != lastText {
+			// Java reads the replacement at the first match only.
+			if ok, err := r.Match(s.at(i)); !ok && err == nil {
+				return append(dst, s.at(i)...), true, nil
 			}
 			var err error
-			pieces, err = r.Split(pieces[:0], s.at(i))
-			for _, p := range pieces {
-				items.add(p)
+			if rep, err = r.Replacement(text.at(i)); err != nil {
+				return nil, false, err
 			}
-			return !tooHard(c, err), nil
-		})
-	}
+			last, lastText = r, text.at(i)
+		}
+		start := len(dst)
+		dst, err := r.AppendReplaceAll(dst, s.at(i), rep, c.room)
+		if tooHard(c, err) {
+			return dst[:start], false, nil
+		}
+		return dst, true, nil
+	})
 }
 
-// bindILike runs the pattern, which must be constant, as a regular expression.
-func bindILike(args []Arg) (Bound, error) {
-	casts, err := takes("ilike", args, []param{anyText, anyText})
-	if err != nil {
-		return Bound{}, err
+func regexpCount(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	o := newFixed[int32](c, datatype.Int, n, args...)
+	for i := range o.vals {
+		if o.null(i) {
+			continue
+		}
+		r, count := re.at(c, pattern.at(i)), int32(0)
+		if r == nil || tooHard(c, r.Each(s.at(i), func([]int) bool { count++; return true })) {
+			o.setNull(i)
+		}
+		o.vals[i] = count
 	}
-	pattern, ok := constText(args, 1)
-	if !ok {
-		return Bound{}, diag.Errorf(diag.Unsupported, "ilike takes a constant pattern").WithHint("lower(s) LIKE lower(p) takes any")
+	return o.finish(), nil
+}
+
+func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	numbers := [2]func(int) int64{func(int) int64 { return 1 }, func(int) int64 { return 1 }}
+	for k := 2; k < len(args); k++ {
+		numbers[k-2] = fixedOf[int64](args[k]).at
 	}
-	var b strings.Builder
-	b.WriteString(`\A`)
-	for rest := pattern; rest != ""; {
-		switch {
-		case strings.HasPrefix(rest, `\%`), strings.HasPrefix(rest, `\_`):
-			b.WriteString(rest[1:2])
-			rest = rest[2:]
-		case rest[0] == '%':
-			b.WriteString(".*")
-			rest = rest[1:]
-		case rest[0] == '_':
-			b.WriteString(".")
-			rest = rest[1:]
-		default:
-			n := 1
-			for n < len(rest) && rest[n] != '%' && rest[n] != '_' && rest[n] != '\\' {
-				n++
+	o := newFixed[int32](c, datatype.Int, n, args...)
+	for i := range o.vals {
+		if o.null(i) {
+			continue
+		}
+		text, from, nth := s.at(i), numbers[0](i), numbers[1](i)
+		if from < 1 || nth < 1 {
+			o.discard()
+			return nil, diag.Errorf(diag.BadValue, "regexp_position counts characters and matches from 1")
+		}
+		o.vals[i] = -1
+		r := re.at(c, pattern.at(i))
+		if from > int64(utf8.RuneCountInString(text)) && r != nil {
+			continue
+		}
+		start := runeOffset([]byte(text), int(from-1))
+		if r == nil || tooHard(c, r.Each(text, func(m []int) bool {
+			if m[0] < start {
+				return true
 			}
-			b.WriteString(`\Q` + strings.ReplaceAll(rest[:n], `\E`, `\E\\E\Q`) + `\E`)
-			rest = rest[n:]
+			if nth--; nth == 0 {
+				o.vals[i] = int32(utf8.RuneCountInString(text[:m[0]])) + 1
+			}
+			return nth > 0
+		})) {
+			o.setNull(i)
 		}
 	}
-	b.WriteString(`\z`)
-	re, err := javaregex.Compile(b.String(), javaregex.CaseInsensitive|javaregex.UnicodeCase|javaregex.DotAll)
-	return Bound{Casts: casts, Type: datatype.Bool, Kernel: rlikeKernel(&regexCache{fixed: re})}, err
+	return o.finish(), nil
+}
+
+func splitKernel(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+	s, pattern := stringsOf(args[0]), stringsOf(args[1])
+	if re.fixed != nil && len(re.fixed.Literal()) == 1 && !args[0].Const {
+		return splitAtByte(c, args[0], n, re.fixed.Literal()[0]), nil
+	}
+	var pieces []string
+	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
+		r := re.at(c, pattern.at(i))
+		if r == nil {
+			return false, nil
+		}
+		var err error
+		pieces, err = r.Split(pieces[:0], s.at(i))
+		for _, p := range pieces {
+			items.add(p)
+		}
+		return !tooHard(c, err), nil
+	})
 }
 
 func bindStrToMap(args []Arg) (Bound, error) {
@@ -353,12 +260,12 @@ func bindStrToMap(args []Arg) (Bound, error) {
 	if err != nil {
 		return Bound{}, err
 	}
-	var delims [2]*regexCache
+	var delims [2]*regexArg
 	for k, text := range []string{",", ":"} {
 		if len(args) > k+1 {
-			delims[k], err = newRegexCache(args, k+1)
+			delims[k], err = newRegexArg(args, k+1)
 		} else {
-			delims[k] = &regexCache{}
+			delims[k] = &regexArg{}
 			delims[k].fixed, err = javaregex.Compile(text, 0)
 		}
 		if err != nil {
@@ -368,8 +275,11 @@ func bindStrToMap(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Map(datatype.String, datatype.String), Kernel: strToMap(delims[0], delims[1])}, nil
 }
 
-func strToMap(d1, d2 *regexCache) Kernel {
+func strToMap(pairs, keyEnds *regexArg) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		d1, d2 := pairs.borrow(), keyEnds.borrow()
+		defer d1.release()
+		defer d2.release()
 		s := stringsOf(args[0])
 		delim := func(k, i int) string {
 			if len(args) > k {
@@ -377,9 +287,9 @@ func strToMap(d1, d2 *regexCache) Kernel {
 			}
 			return ""
 		}
-		var pieces []string
-		place := map[string]int{} // of a key among the pairs of one row
-		var vals []string
+		var pieces, names, vals []string
+		var found []bool
+		place := map[string]int{} // of a key among the pairs of a row that has many
 		return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
 			outer, inner := d1.at(c, delim(1, i)), d2.at(c, delim(2, i))
 			if outer == nil || inner == nil {
@@ -393,11 +303,13 @@ func strToMap(d1, d2 *regexCache) Kernel {
 			for len(pieces) > 1 && pieces[len(pieces)-1] == "" || len(pieces) == 1 && pieces[0] == "" && s.at(i) != "" {
 				pieces = pieces[:len(pieces)-1]
 			}
-			clear(place)
-			vals = vals[:0]
-			var found []bool
+			const fewPairs = 16
+			if len(place) > 0 {
+				clear(place)
+			}
+			names, vals, found = names[:0], vals[:0], found[:0]
 			for _, p := range pieces {
-				m, err := inner.FindSubmatchIndex(nil, p)
+				m, err := inner.Find(p)
 				if tooHard(c, err) {
 					return false, nil
 				}
@@ -405,12 +317,18 @@ func strToMap(d1, d2 *regexCache) Kernel {
 				if has {
 					key, value = p[:m[0]], p[m[1]:]
 				}
-				at, ok := place[key]
-				if !ok {
-					at = len(vals)
-					place[key] = at
+				at := -1
+				if len(pieces) <= fewPairs {
+					at = slices.Index(names, key)
+				} else if k, ok := place[key]; ok {
+					at = k
+				} else {
+					place[key] = len(names)
+				}
+				if at < 0 {
+					at = len(names)
 					keys.add(key)
-					vals, found = append(vals, ""), append(found, false)
+					names, vals, found = append(names, key), append(vals, ""), append(found, false)
 				}
 				vals[at], found[at] = value, has // the last of the same keys
 			}

@@ -33,7 +33,7 @@ func FuzzLike(f *testing.F) {
 	f.Add("a%b_c", "axxbyc")
 	f.Add(`\%\_\\`, "%_")
 	f.Fuzz(func(t *testing.T, pattern, text string) {
-		compileLike([]byte(pattern), '\\').matches([]byte(text))
+		new(likePattern).compile([]byte(pattern), '\\').matches([]byte(text))
 		var escaped []byte
 		for i := range len(text) {
 			if c := text[i]; c == '%' || c == '_' || c == '!' {
@@ -41,7 +41,7 @@ func FuzzLike(f *testing.F) {
 			}
 			escaped = append(escaped, text[i])
 		}
-		if !compileLike(escaped, '!').matches([]byte(text)) {
+		if !new(likePattern).compile(escaped, '!').matches([]byte(text)) {
 			t.Errorf("%q does not fit %q", text, escaped)
 		}
 	})

@@ -6,8 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"golang.org/x/text/cases"
-	"golang.org/x/text/language"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -142,10 +140,10 @@ func textListsOf(v Vec) textLists {
 
 func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s := bytesOf(args[0])
-	if args[0].DataType().ID() == arrow.BINARY {
+	if args[0].DataType().ID() == arrow.BINARY || s.isASCII() {
 		return intRows(c, args, n, func(i int) int32 { return int32(len(s.at(i))) })
 	}
-	return intRows(c, args, n, func(i int) int32 { return int32(utf8.RuneCount(s.at(i))) })
+	return intRows(c, args, n, func(i int) int32 { return int32(runeCount(s.at(i))) })
 }
 
 // slice returns the range of substr(s, pos, count) in a text of length characters. pos counts from 1, or from the end if it is negative.
@@ -169,12 +167,13 @@ func substrKernel(t arrow.DataType) Kernel {
 		if len(args) > 2 {
 			count = fixedOf[int64](args[2])
 		}
+		bytewise := t.ID() == arrow.BINARY || s.isASCII()
 		return textRows(c, t, args, n, func(dst []byte, i int) ([]byte, bool) {
 			v, want := s.at(i), int64(1)<<62
 			if len(args) > 2 {
 				want = count.at(i)
 			}
-			if t.ID() == arrow.BINARY || isASCIIBytes(v) {
+			if bytewise || isASCIIBytes(v) {
 				from, to := slice(int64(len(v)), max(pos.at(i), -1<<62), want)
 				return append(dst, v[from:to]...), true
 			}
@@ -212,32 +211,6 @@ func substringIndex(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		}
 		return append(dst, v[end+len(d):]...), true
 	})
-}
-
-// caseKernel converts to upper or lower case by Unicode's full mapping. ASCII is converted byte by byte.
-func caseKernel(up bool) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		s := bytesOf(args[0])
-		full := cases.Lower(language.Und)
-		if up {
-			full = cases.Upper(language.Und)
-		}
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-			v := s.at(i)
-			if !isASCIIBytes(v) {
-				return append(dst, full.Bytes(v)...), true
-			}
-			start := len(dst)
-			dst = append(dst, v...)
-			for j, b := range dst[start:] {
-				switch {
-				case up && 'a' <= b && b <= 'z', !up && 'A' <= b && b <= 'Z':
-					dst[start+j] = b ^ 0x20
-				}
-			}
-			return dst, true
-		})
-	}
 }
 
 func appendInitcap(dst, v []byte) []byte {
@@ -299,7 +272,7 @@ func padKernel(left bool) Kernel {
 				return nil, false, tooLong("pad")
 			}
 			dst = c.room(dst, max(len(v), int(want)))
-			have := utf8.RuneCount(v)
+			have := runeCount(v)
 			if int(want) <= have {
 				return append(dst, v[:runeOffset(v, int(max(want, 0)))]...), true, nil
 			}
@@ -307,7 +280,7 @@ func padKernel(left bool) Kernel {
 				dst = append(dst, v...)
 			}
 			more := int(want) - have
-			for width := utf8.RuneCount(fill); more >= width; more -= width {
+			for width := runeCount(fill); more >= width; more -= width {
 				dst = append(dst, fill...)
 			}
 			dst = append(dst, fill[:runeOffset(fill, more)]...)

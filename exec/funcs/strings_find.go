@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -33,6 +34,29 @@ func textTest(f func(s, t []byte) bool) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		a, b := bytesOf(args[0]), bytesOf(args[1])
 		return boolRows(c, args, n, func(i int) bool { return f(a.at(i), b.at(i)) })
+	}
+}
+
+// rowsWith calls f for the rows of v that may have one of the literals, or for all rows if literals is nil. It searches all values as one text,
+// which is faster than a search of each. If has is true, the row is known to have a literal.
+func rowsWith(literals *textsearch.Set, v Vec, n int, f func(i int, has bool)) {
+	if literals == nil || v.Const || n == 0 {
+		for i := range n {
+			f(i, false)
+		}
+		return
+	}
+	view := bytesOf(v)
+	data, ends := view.data[:view.offsets[n]], view.offsets[1:n+1]
+	for i := 0; i < n; i++ {
+		start, end := literals.Index(data, int(view.offsets[i]))
+		if start < 0 {
+			return
+		}
+		for int(ends[i]) <= start {
+			i++
+		}
+		f(i, end <= int(ends[i]))
 	}
 }
 
@@ -64,6 +88,12 @@ func instrKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 // instr returns the position, from 1, of the nth sub in s that begins at or after character pos. If pos is not positive, it searches backwards from
 // character length+1+pos. Occurrences can overlap.
 func instr(s, sub []byte, pos, nth int64) int {
+	if pos == 1 && nth == 1 && len(s) > 0 {
+		if at := bytes.Index(s, sub); at >= 0 {
+			return 1 + runeCount(s[:at])
+		}
+		return 0
+	}
 	length := int64(utf8.RuneCount(s))
 	if pos > length || length+pos < 0 {
 		return 0
@@ -119,7 +149,7 @@ func locateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if at < 0 {
 			return 0
 		}
-		return int32(1 + utf8.RuneCount(v[:from+at]))
+		return int32(1 + runeCount(v[:from+at]))
 	})
 }
 

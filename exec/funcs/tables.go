@@ -41,7 +41,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Log lines and units", slices.Concat(logLines, units)},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
-		{internal, slices.Concat(subqueryChecks, sortElements)},
+		{internal, slices.Concat(subqueryChecks, regexGroups, sortElements)},
 	}
 }
 

@@ -7,7 +7,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -210,14 +212,23 @@ func runeOffset(s []byte, k int) int {
 	return len(s)
 }
 
-func isASCIIBytes(s []byte) bool {
-	for _, b := range s {
-		if b >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
+func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
+
+// runeCount is utf8.RuneCount, but faster for ASCII.
+func runeCount(s []byte) int {
+	ascii := textsearch.ASCIIPrefix(s)
+	return ascii + utf8.RuneCountInString(colbuf.String(s[ascii:]))
 }
+
+// all returns the bytes of all values.
+func (b byteView) all() []byte {
+	if len(b.offsets) == 0 {
+		return nil
+	}
+	return b.data[b.offsets[0]:b.offsets[len(b.offsets)-1]]
+}
+
+func (b byteView) isASCII() bool { return isASCIIBytes(b.all()) }
 
 func itoa(n int) string { return strconv.Itoa(n) }
 

@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"bytes"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -32,6 +34,11 @@ type textItems struct {
 	valid   []bool
 	nulls   bool
 	counted [2]int // of the capacities of data and ends, as scratch
+}
+
+// sizedTextItems returns a column with room for the given number of items and bytes.
+func sizedTextItems(c *Ctx, items, size int) textItems {
+	return textItems{c: c, ends: make([]int32, 0, items), valid: make([]bool, 0, items), data: make([]byte, 0, size)}
 }
 
 func (t *textItems) add(s string) {
@@ -74,7 +81,7 @@ func (t *textItems) finish() (arrow.Array, error) {
 func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok bool, err error)) (arrow.Array, error) {
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
-	items := textItems{c: c}
+	items := sizedTextItems(c, n, guessSize(n, args))
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {
 		c.everyFewRows(i)
@@ -94,11 +101,49 @@ func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok
 	return listArray(c.Mem, datatype.Array(datatype.String), ends, rows, values), nil
 }
 
+// splitAtByte returns the pieces of each value of v between the bytes sep. It counts them first, and writes each once.
+func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
+	in := bytesOf(v)
+	lists := newFixed[int32](c, datatype.Int, n+1)
+	ends := newFixed[int32](c, datatype.Int, n+bytes.Count(in.all(), []byte{sep})+1)
+	data := memory.NewResizableBuffer(c.Mem)
+	data.Resize(len(in.all()))
+	out, itemEnds := data.Bytes(), ends.vals
+	size, items := 0, 0
+	lists.vals[0], itemEnds[0] = 0, 0
+	for i := range n {
+		if !in.nulls.at(i) {
+			for _, b := range in.at(i) { // without a branch: pieces are short, and their lengths vary
+				out[size], itemEnds[items+1] = b, int32(size)
+				isSep := 0
+				if b == sep {
+					isSep = 1
+				}
+				size, items = size+1-isSep, items+isSep
+			}
+			items++
+			itemEnds[items] = int32(size)
+		}
+		lists.vals[i+1] = int32(items)
+	}
+	values := (&validity{n: items}).data(datatype.String, ends.data, data)
+	defer values.Release()
+	valid := strictValidity(c.Mem, n, v)
+	mask, nulls := valid.finish()
+	if mask != nil {
+		defer mask.Release()
+	}
+	defer lists.discard()
+	d := array.NewData(datatype.Array(datatype.String), n, []*memory.Buffer{mask, lists.data}, []arrow.ArrayData{values.Data()}, nulls, 0)
+	defer d.Release()
+	return array.MakeFromData(d)
+}
+
 // textMapRows returns a map<string,string> column. f adds the same number of keys and values.
 func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i int) (ok bool, err error)) (arrow.Array, error) {
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
-	keys, values := textItems{c: c}, textItems{c: c}
+	keys, values := sizedTextItems(c, n, guessSize(n, args)/2), sizedTextItems(c, n, guessSize(n, args)/2)
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {
 		c.everyFewRows(i)

@@ -21,7 +21,7 @@ var urls = []Scalar{
 	strict("url_extract_fragment", "url_extract_fragment(url): what follows #; url_extract_fragment('http://h.com/#top') is 'top'", datatype.String, urlKernel(func(u *url) (string, bool) { return u.ref, u.hasRef }), anyText),
 	strict("url_extract_protocol", "url_extract_protocol(url): the protocol; url_extract_protocol('s3://bucket/key') is 's3'", datatype.String, urlKernel(func(u *url) (string, bool) { return strings.ToLower(u.protocol), true }), anyText),
 	strict("url_extract_port", "url_extract_port(url): the port as written, else NULL; url_extract_port('http://h.com:8080/') is 8080", datatype.BigInt, urlPort, anyText),
-	strict("url_extract_parameter", "url_extract_parameter(url, key): the decoded value of a key of the query; url_extract_parameter('http://h.com/?q=a%20b', 'q') is 'a b'", datatype.String, urlParameter, anyText, anyText),
+	strict("url_extract_parameter", "url_extract_parameter(url, key): the decoded value of a key of the query; url_extract_parameter('http://h.com/?q=a%20b', 'q') is 'a b'", datatype.String, urlParameter(parseURL), anyText, anyText),
 }
 
 // url has the parts of a URL, split like java.net.URL does: nothing is decoded, and the first # and ? separate.
@@ -34,12 +34,14 @@ type url struct {
 
 // parseURL splits s. It fails if there is no protocol or if the port is not a number.
 func parseURL(s string) (u url, ok bool) {
-	s = strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
-	if len(s) > 4 && strings.EqualFold(s[:4], "url:") {
+	if s != "" && (s[0] <= ' ' || s[len(s)-1] <= ' ') {
+		s = strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
+	}
+	if len(s) > 4 && s[3] == ':' && strings.EqualFold(s[:4], "url:") {
 		s = s[4:]
 	}
-	colon := strings.IndexAny(s, ":/?#")
-	if colon < 1 || s[colon] != ':' || !isProtocol(s[:colon]) {
+	colon := protocolLength(s)
+	if colon == 0 || colon == len(s) || s[colon] != ':' {
 		return u, false
 	}
 	u.protocol, s = s[:colon], s[colon+1:]
@@ -86,21 +88,22 @@ func parseURL(s string) (u url, ok bool) {
 	return u, len(u.port) < 10
 }
 
-func isProtocol(s string) bool {
+// protocolLength returns the length of the longest name of a protocol that s begins with.
+func protocolLength(s string) int {
 	for i := range len(s) {
 		c := s[i]
 		letter := 'a' <= c|0x20 && c|0x20 <= 'z'
 		if !letter && (i == 0 || (c < '0' || c > '9') && c != '+' && c != '-' && c != '.') {
-			return false
+			return i
 		}
 	}
-	return true
+	return len(s)
 }
 
 // javaKnows reports whether java.net.URL knows the protocol. The result of parse_url is NULL for other protocols.
 func (u *url) javaKnows() bool {
 	for _, p := range []string{"http", "https", "ftp", "file", "mailto", "jar"} {
-		if strings.EqualFold(u.protocol, p) {
+		if len(u.protocol) == len(p) && strings.EqualFold(u.protocol, p) {
 			return true
 		}
 	}
@@ -152,7 +155,7 @@ type urlParser struct {
 	ok   bool
 
 	key   string
-	keyRE *javaregex.Regexp // nil: the key is plain text
+	keyRE *javaregex.Searcher // nil: the key is plain text
 }
 
 func (p *urlParser) parse(s string) (*url, bool) {
@@ -193,17 +196,19 @@ func (p *urlParser) get(s, part, key string, keyed bool) (string, bool) {
 
 // parameter looks a key up in the query. As in Hive a key is a regular expression: (&|^)key=([^&]*).
 func (p *urlParser) parameter(u *url, key string) (string, bool) {
-	if !strings.ContainsAny(key, `.*+?|^$\()[]{}`) {
-		return u.parameter(key)
-	}
 	if key != p.key {
-		p.key = key
-		p.keyRE, _ = javaregex.Compile("(?:&|^)(?:"+key+")=([^&]*)", 0)
+		p.key, p.keyRE = key, nil
+		if !strings.ContainsAny(key, `.*+?|^$\()[]{}`) {
+			return u.parameter(key)
+		}
+		if re, err := javaregex.Compile("(?:&|^)(?:"+key+")=([^&]*)", 0); err == nil {
+			p.keyRE = re.Searcher()
+		}
 	}
 	if p.keyRE == nil {
 		return u.parameter(key)
 	}
-	m, err := p.keyRE.FindSubmatchIndex(nil, u.query)
+	m, err := p.keyRE.Find(u.query)
 	if m == nil || err != nil {
 		return "", false
 	}
@@ -214,9 +219,10 @@ func (p *urlParser) parameter(u *url, key string) (string, bool) {
 func urlKernel(f func(u *url) (string, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		s := stringsOf(args[0])
+		var u url
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-			u, ok := parseURL(s.at(i))
-			if !ok {
+			var ok bool
+			if u, ok = parseURL(s.at(i)); !ok {
 				return dst, false
 			}
 			v, ok := f(&u)
@@ -240,40 +246,50 @@ func urlPort(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return o.finish(), nil
 }
 
-func urlParameter(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	s, key := stringsOf(args[0]), stringsOf(args[1])
-	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-		u, ok := parseURL(s.at(i))
-		if !ok {
-			return dst, false
-		}
-		v, ok := u.parameter(key.at(i))
-		if !ok {
-			return dst, false
-		}
-		out, ok := appendURLDecoded(dst, []byte(v))
-		if !ok { // not percent-coded after all
-			return append(dst, v...), true
-		}
-		return out, true
-	})
+// urlParameter returns the kernel of url_extract_parameter for URLs that parse splits.
+func urlParameter(parse func(string) (url, bool)) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		s, key := stringsOf(args[0]), stringsOf(args[1])
+		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
+			if strings.IndexByte(s.at(i), '?') < 0 {
+				return dst, false
+			}
+			u, ok := parse(s.at(i))
+			if !ok {
+				return dst, false
+			}
+			v, ok := u.parameter(key.at(i))
+			if !ok {
+				return dst, false
+			}
+			out, ok := appendPercentDecoded(dst, v, ' ')
+			if !ok { // not percent-coded after all
+				return append(dst, v...), true
+			}
+			return out, true
+		})
+	}
 }
 
-func appendURLDecoded(dst, v []byte) ([]byte, bool) {
+func appendURLDecoded(dst, v []byte) ([]byte, bool) { return appendPercentDecoded(dst, v, ' ') }
+
+// appendPercentDecoded appends v with each %xx replaced by its byte, and each + by plus.
+func appendPercentDecoded[T string | []byte](dst []byte, v T, plus byte) ([]byte, bool) {
+	from := 0
 	for i := 0; i < len(v); i++ {
 		switch c := v[i]; {
 		case c == '+':
-			dst = append(dst, ' ')
+			dst, from = append(append(dst, v[from:i]...), plus), i+1
 		case c != '%':
-			dst = append(dst, c)
 		case i+2 < len(v) && unhexDigit(v[i+1]) >= 0 && unhexDigit(v[i+2]) >= 0:
-			dst = append(dst, byte(unhexDigit(v[i+1])<<4|unhexDigit(v[i+2])))
+			dst = append(append(dst, v[from:i]...), byte(unhexDigit(v[i+1])<<4|unhexDigit(v[i+2])))
 			i += 2
+			from = i + 1
 		default:
-			return dst, false
+			return append(dst, v[from:i]...), false
 		}
 	}
-	return dst, true
+	return append(dst, v[from:]...), true
 }
 
 func appendURLEncoded(dst, v []byte) []byte {

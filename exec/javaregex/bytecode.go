@@ -1,53 +1,48 @@
 package javaregex
 
-import (
-	"unicode/utf8"
+import "unicode/utf8"
 
-	"github.com/winnowdb/winnow/exec/textscan"
+// Limits of a program.
+const (
+	maxCode   = 8000 // instructions
+	maxBehind = 1000 // bytes that a look-behind may match
 )
 
-// maxCode is how many instructions a Matcher may have.
-const maxCode = 2000
-
-// byteSet has, for each byte, whether it is in a set. The sets of repetitions have either all bytes from 0x80 on or none, so the position within a
-// character does not matter.
+// byteSet has, for each byte, whether it is in a set.
 type byteSet [256]bool
 
-// bytesOf returns the bytes of s, if s can be represented by bytes.
-func bytesOf(s set) (out *byteSet, high, ok bool) {
+// bytesOf returns the ASCII members of s, and all bytes from 0x80 on if s has any other member (high). all reports whether s then has all
+// characters outside ASCII.
+func bytesOf(s set) (out *byteSet, high, all bool) {
 	out = &byteSet{}
 	for i := 0; i < len(s); i += 2 {
 		for r := s[i]; r <= min(s[i+1], utf8.RuneSelf-1); r++ {
 			out[r] = true
 		}
 		if s[i+1] >= utf8.RuneSelf {
-			if s[i] > utf8.RuneSelf || s[i+1] != anyRune[1] {
-				return out, false, false
-			}
-			high = true
+			high, all = true, s[i] <= utf8.RuneSelf && s[i+1] == anyRune[1]
 		}
 	}
-	if high {
-		for b := utf8.RuneSelf; b < 256; b++ {
-			out[b] = true
-		}
+	for b := utf8.RuneSelf; high && b < 256; b++ {
+		out[b] = true
 	}
-	return out, high, true
+	return out, high, all
 }
 
 type opcode uint8
 
 const (
 	codeText    opcode = iota // text
+	codeByte                  // one byte of set
 	codeRun                   // min to max bytes of a set
+	codeRunes                 // min to max characters of node's set, for which bytes are not enough
 	codeSplit                 // try at first, then at second
 	codeJump                  // to first
 	codeSave                  // the position in slot
-	codeStart                 // start of the text
-	codeEnd                   // end of the text
-	codeNearEnd               // end of the text, or before a line terminator there
-	codeEdge                  // between word and other characters
-	codeNoEdge                // not there
+	codeAssert                // node
+	codeInner                 // node, a look-around or an atomic group; its body follows, and the pattern goes on at first
+	codeReturn                // the end of the body of node
+	codeBackref               // the text of the group in slot
 	codeMatch
 )
 
@@ -56,19 +51,29 @@ type instruction struct {
 	text          string
 	first, second int // targets
 	slot          int
+	node          *node
 
 	// Of a run:
 	set      *byteSet
-	class    int // of set, for blocks; -1: none was left
+	class    int // of set, for blocks; -1: none
+	stop     int // the only byte that is not in set, or -1
 	all      bool
 	high     bool // set has the bytes from 0x80 on
-	one      bool // at most one character: if that is not ASCII, its bytes do not count alone
-	min, max int  // max -1: no limit
+	min, max int  // max -1: no limit; of a look-behind, the bytes that its body can match
 	greed    greed
-	sure     bool // it ends where the set does: nothing that follows begins with a byte of set
-	next     *byteSet
-	nextAt   int  // class of next; -1: none
-	endsHere bool // the text may end after the run
+	sure     bool     // it ends where the set does: nothing that follows begins with a byte of set
+	next     *byteSet // the bytes that can follow; of a split, those that its first branch can begin with
+	nextAt   int      // class of next; -1: none
+	endsHere bool     // the text may end after the run
+}
+
+// program is a pattern as instructions of a Matcher.
+type program struct {
+	code  []instruction
+	full  bool     // a match must reach the end of the text
+	first *byteSet // the bytes that a match can begin with; nil if it can be empty
+	lead  int      // the run without a limit that every match begins with, or -1
+	spare int      // budget besides that for the length of the text
 }
 
 // compiler turns a pattern into code.
@@ -78,27 +83,33 @@ type compiler struct {
 	ok   bool
 }
 
-// Matcher returns a matcher for whole texts (full, like FullMatch) or for their beginnings. It is nil if the pattern has parts that a Matcher does
-// not support: look-around, back-references, sets with some characters outside ASCII, repetitions of a part that can be empty. The matcher finds
-// the groups that want selects.
-func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
+// compile returns the program for whole texts (full) or for parts of texts, which finds the groups that want selects. It is nil if the pattern has
+// parts that a Matcher does not support, such as \G, \X and repetitions of a part that can be empty.
+func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	if re.looping {
 		return nil
 	}
-	c := &compiler{want: want, ok: true}
+	backrefs := re.root.any(func(n *node) bool { return n.op == opBackref })
+	if backrefs {
+		want = everyGroup
+	}
+	c := &compiler{want: want, ok: !re.root.any(re.unusualBackref)}
 	c.node(re.root)
 	c.add(instruction{op: codeMatch})
 	if !c.ok {
 		return nil
 	}
-	m := &Matcher{code: c.code, full: full}
-	for i := range m.code {
-		if m.code[i].op == codeRun {
-			m.follow(i)
-		}
+	p := &program{code: c.code, full: full, lead: -1}
+	p.analyse(backrefs)
+	return p
+}
+
+// unusualBackref reports whether n is a back-reference that ignores case or has no group, or a group with a reference to itself.
+func (re *Regexp) unusualBackref(n *node) bool {
+	if n.op == opCapture {
+		return n.any(func(s *node) bool { return s.op == opBackref && s.group == n.group })
 	}
-	m.classify()
-	return m
+	return n.op == opBackref && (n.foldCase || n.group > re.groups)
 }
 
 func (c *compiler) add(in instruction) int {
@@ -117,7 +128,7 @@ func (c *compiler) node(n *node) {
 	switch n.op {
 	case opEmpty:
 	case opSet:
-		c.set(n.set, 1, 1, greedy)
+		c.set(n, 1, 1, greedy)
 	case opConcat:
 		c.sequence(n.subs)
 	case opAlternate:
@@ -133,7 +144,12 @@ func (c *compiler) node(n *node) {
 		c.node(n.subs[0])
 		c.add(instruction{op: codeSave, slot: 2*n.group + 1})
 	case opAssert:
-		c.assert(n)
+		c.ok = n.assert != searchFrom
+		c.add(instruction{op: codeAssert, node: n})
+	case opLook, opAtomic:
+		c.inner(n)
+	case opBackref:
+		c.add(instruction{op: codeBackref, slot: 2 * n.group})
 	default:
 		c.ok = false
 	}
@@ -158,26 +174,73 @@ func (c *compiler) sequence(subs []*node) {
 	}
 }
 
-func (c *compiler) set(s set, min, max int, g greed) {
-	if r, ok := s.single(); ok && min == 1 && max == 1 && utf8.ValidRune(r) && r != utf8.RuneError {
-		c.add(instruction{op: codeText, text: string(r)})
+func (c *compiler) set(n *node, min, max int, g greed) {
+	once := min == 1 && max == 1
+	if text, ok := literal(n); ok && once {
+		c.add(instruction{op: codeText, text: text})
 		return
 	}
-	in := instruction{op: codeRun, min: min, max: max, greed: g, class: -1, next: &byteSet{}, nextAt: -1}
-	var ok bool
-	if in.set, in.high, ok = bytesOf(s); !ok {
-		c.ok = false
-		return
-	}
-	if in.high && (min > 1 || max > 0) {
-		// Characters are counted, not bytes.
-		if in.one = true; max != 1 {
-			c.ok = false
-			return
+	in := instruction{op: codeRun, node: n, min: min, max: max, greed: g, class: -1, stop: -1, nextAt: -1}
+	var allHigh bool
+	switch in.set, in.high, allHigh = bytesOf(n.set); {
+	case in.high && (!allHigh || min > 1 || max >= 0):
+		in.op = codeRunes
+	case once:
+		in.op = codeByte
+	case in.high:
+		others := n.set.negate()
+		in.all = len(others) == 0
+		if r, ok := others.single(); ok {
+			in.stop = int(r)
 		}
 	}
-	in.all = len(s) == 2 && s[0] == 0 && s[1] == anyRune[1]
 	c.add(in)
+}
+
+// inner compiles a look-around or an atomic group.
+func (c *compiler) inner(n *node) {
+	in := instruction{op: codeInner, node: n}
+	if n.behind() {
+		// These parts give other results if the body is matched from the right, as regexp2 does.
+		ordered := n.any(func(s *node) bool {
+			return s.op == opCapture || s.op == opAtomic || s.op == opBackref || s.greed == possessive
+		})
+		if in.min, in.max = width(n.subs[0]); ordered || in.max > maxBehind {
+			c.ok = false
+		}
+	}
+	at := c.add(in)
+	c.node(n.subs[0])
+	c.add(instruction{op: codeReturn, node: n})
+	c.code[at].first = len(c.code)
+}
+
+func (n *node) behind() bool { return n.op == opLook && !n.ahead }
+
+// width returns bounds of the number of bytes that n matches. most is above maxBehind if there is no bound.
+func width(n *node) (least, most int) {
+	switch n.op {
+	case opLook:
+	case opSet:
+		if len(n.set) > 0 && n.set[len(n.set)-1] >= utf8.RuneSelf {
+			return 1, utf8.UTFMax
+		}
+		return 1, 1
+	case opRepeat:
+		if least, most = width(n.subs[0]); n.max < 0 {
+			return least * n.min, maxBehind + 1
+		}
+		return least * n.min, most * n.max
+	default:
+		for i, s := range n.subs {
+			if lo, hi := width(s); n.op == opAlternate && i > 0 {
+				least, most = min(least, lo), max(most, hi)
+			} else {
+				least, most = least+lo, most+hi
+			}
+		}
+	}
+	return least, most
 }
 
 func (c *compiler) alternate(subs []*node) {
@@ -203,10 +266,15 @@ func (c *compiler) alternate(subs []*node) {
 func (c *compiler) repeat(n *node) {
 	body := n.subs[0]
 	if body.op == opSet {
-		c.set(body.set, n.min, n.max, n.greed)
+		c.set(body, n.min, n.max, n.greed)
 		return
 	}
-	if n.greed == possessive || (nullable(body) && n.max != 1) || max(n.min, n.max) > maxCode {
+	if n.greed == possessive { // Java does not go back into a round either
+		rounds := &node{op: opRepeat, min: n.min, max: n.max, subs: []*node{{op: opAtomic, subs: n.subs}}}
+		c.inner(&node{op: opAtomic, subs: []*node{rounds}})
+		return
+	}
+	if (nullable(body) && n.max != 1) || max(n.min, n.max) > maxCode {
 		c.ok = false
 		return
 	}
@@ -233,101 +301,4 @@ func (c *compiler) repeat(n *node) {
 			in.first, in.second = in.second, in.first
 		}
 	}
-}
-
-func (c *compiler) assert(n *node) {
-	switch n.assert {
-	case textStart:
-		c.add(instruction{op: codeStart})
-	case textEnd:
-		c.add(instruction{op: codeEnd})
-	case finalEnd:
-		c.add(instruction{op: codeNearEnd})
-	case wordEdge:
-		c.add(instruction{op: codeEdge})
-	case noWordEdge:
-		c.add(instruction{op: codeNoEdge})
-	default:
-		c.ok = false
-	}
-}
-
-// follow finds the bytes that can come after run i, and whether they show where the run ends.
-func (m *Matcher) follow(i int) {
-	in := &m.code[i]
-	seen := make([]bool, len(m.code))
-	var visit func(pc int)
-	visit = func(pc int) {
-		if seen[pc] {
-			return
-		}
-		seen[pc] = true
-		switch at := &m.code[pc]; at.op {
-		case codeText:
-			in.next[at.text[0]] = true
-		case codeRun:
-			for b, member := range at.set {
-				in.next[b] = in.next[b] || member
-			}
-			if at.min == 0 {
-				visit(pc + 1)
-			}
-		case codeSplit:
-			visit(at.first)
-			visit(at.second)
-		case codeJump:
-			visit(at.first)
-		case codeMatch:
-			in.endsHere = true
-			for b := range in.next {
-				in.next[b] = in.next[b] || !m.full
-			}
-		default:
-			visit(pc + 1)
-		}
-	}
-	visit(i + 1)
-	in.sure = true
-	for b := range in.set {
-		if in.set[b] && in.next[b] {
-			in.sure = in.greed == possessive
-		}
-	}
-}
-
-// classify assigns the sets of repetitions, and the sets after ambiguous repetitions, to the available classes.
-func (m *Matcher) classify() {
-	var sets []byteSet
-	class := func(s *byteSet) int {
-		for b := utf8.RuneSelf; b < 256; b++ {
-			if s[b] != s[utf8.RuneSelf] {
-				return -1
-			}
-		}
-		for k := range sets {
-			if sets[k] == *s {
-				return k
-			}
-		}
-		if len(sets) == len(textscan.Block{}) {
-			return -1
-		}
-		sets = append(sets, *s)
-		return len(sets) - 1
-	}
-	for i := range m.code {
-		if in := &m.code[i]; in.op == codeRun && !in.all && in.max != 1 {
-			in.class = class(in.set)
-		}
-	}
-	for i := range m.code {
-		if in := &m.code[i]; in.op == codeRun && !in.sure {
-			in.nextAt = class(in.next)
-		}
-	}
-	has := make([]func(byte) bool, len(sets))
-	for k := range sets {
-		has[k] = func(b byte) bool { return sets[k][b] }
-	}
-	m.classes = textscan.NewClasses(has...)
 }

@@ -40,17 +40,17 @@ func TestJava(t *testing.T) {
 			continue
 		}
 		var finds []string
-		err = re.Each(text, func(m []int) bool {
+		err = re.Searcher().Each(text, func(m []int) bool {
 			finds = append(finds, ranges(m))
 			return len(finds) < 50
 		})
 		if got := strings.Join(finds, " "); err != nil || got != field[2] {
 			t.Errorf("%q (%s) on %q: finds %q, want %q (%v)", pattern, re.Engine(), text, got, field[2], err)
 		}
-		if got, err := re.MatchFind(text); err != nil || got != (field[2] != "") {
+		if got, err := re.Searcher().Match(text); err != nil || got != (field[2] != "") {
 			t.Errorf("%q (%s) on %q: find %v, want %q (%v)", pattern, re.Engine(), text, got, field[2], err)
 		}
-		m, err := re.FullMatch(nil, text)
+		m, err := re.Searcher().FullMatch(text)
 		got := "no"
 		if m != nil {
 			got = ranges(m)

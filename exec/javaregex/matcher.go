@@ -1,23 +1,42 @@
 package javaregex
 
 import (
+	"bytes"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Matcher matches many texts, parts of one byte slice, with one pattern. It follows the pattern as Java does, with backtracking, but it finds the
-// end of a repetition with bitmaps that mark the bytes of its set. In most patterns for logs, a repetition ends where its set ends, so there is no
-// backtracking. If bytes are not enough to decide, or after too many attempts, it gives no answer, and Regexp must match the text. It is used by
-// one goroutine.
+// Matcher follows a pattern as Java does, with backtracking. In most patterns for logs, a repetition ends where its set ends, so there is little
+// of it. After too many steps it gives no answer, and another engine must match the text. It is used by one goroutine.
 type Matcher struct {
-	code    []instruction
-	classes *textscan.Classes
-	blocks  []textscan.Block
-	b       []byte
-	to      int // end of the text at hand
-	full    bool
-	retries []retry
+	*program
+	classes  *textscan.Classes
+	blocks   []textscan.Block
+	b        []byte
+	from, to int // the text at hand
+	budget   int // what the text may still cost, in bytes read
+	behind   int // where the body of the look-behind at hand must end
+	retries  []retry
+}
+
+// Matcher returns a matcher for whole texts (full, like FullMatch) or for their beginnings, or nil if it cannot run the pattern. It finds the
+// groups that want selects. It matches many texts that are parts of one byte slice, and finds the ends of repetitions with bitmaps of that slice.
+func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
+	m := re.compile(full, want).matcher()
+	if m != nil {
+		m.classify()
+	}
+	return m
+}
+
+// matcher returns a matcher without bitmaps, or nil if p is nil.
+func (p *program) matcher() *Matcher {
+	if p == nil {
+		return nil
+	}
+	return &Matcher{program: p}
 }
 
 // retry is a point to which a match can go back: another end of a run, the other branch of a split, or an earlier value of a slot.
@@ -35,11 +54,16 @@ type Verdict uint8
 const (
 	Matched Verdict = iota
 	NotMatched
-	Unsure // ask Regexp
+	Unsure // ask a Searcher
 )
 
-// maxRetries limits how often a match may go back, per byte of the text. Eight bytes are added for short texts.
-const maxRetries = 8
+// The limits of a Matcher. Its costs count bytes that a repetition reads.
+const (
+	retryCost     = 8       // of an attempt, a branch, or going back
+	budgetPerByte = 96      // Go's regexp takes about as long
+	spareBudget   = 1 << 22 // for patterns that Go's regexp cannot run, because regexp2 is no faster than a Matcher
+	maxRetries    = 1 << 16 // that are kept at one time
+)
 
 // Reset prepares the matcher for parts of b. It keeps b.
 func (m *Matcher) Reset(b []byte) {
@@ -51,52 +75,89 @@ func (m *Matcher) Reset(b []byte) {
 // whole text, and leaves those of other groups unchanged. If the text does not match here, that says nothing about a match further on; Match then
 // returns Unsure, unless the Matcher is for whole texts.
 func (m *Matcher) Match(group []int, from, to int) Verdict {
-	v := m.match(group, from, to)
+	m.begin(from, to)
+	v := m.attempt(group, from)
 	if v == NotMatched && !m.full {
 		return Unsure
 	}
 	return v
 }
 
-func (m *Matcher) match(group []int, from, to int) Verdict {
-	m.retries, m.to = m.retries[:0], to
+func (m *Matcher) begin(from, to int) {
+	m.from, m.to, m.budget = from, to, budgetPerByte*(to-from+8)+m.spare
+}
+
+// attempt looks for a match that begins at position at.
+func (m *Matcher) attempt(group []int, at int) Verdict {
+	if m.budget -= retryCost; m.budget < 0 {
+		return Unsure
+	}
+	m.retries = m.retries[:0]
 	for i := range group {
 		group[i] = -1
 	}
-	budget := maxRetries * (to - from + 8)
-	b, pc, p := m.b[:to], 0, from
+	end, v := m.run(group, 0, at)
+	if v == Matched {
+		group[0], group[1] = at, end
+	}
+	return v
+}
+
+// afterFailure returns the next position to try after an attempt at position at has failed. If the pattern begins with a run, attempts inside the
+// run would only try the same ends again.
+func (m *Matcher) afterFailure(at int) int {
+	if m.lead >= 0 {
+		if in := &m.code[m.lead]; in.op == codeRun {
+			at = m.end(in, at, m.to)
+		} else {
+			at, _ = m.runes(in, at, -1)
+		}
+	}
+	return nextRune(m.b[:m.to], at)
+}
+
+// run follows the code from pc and position p on, up to the end of the pattern or of an inner body, and returns the position there. It only goes
+// back to retries that it has added itself.
+func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
+	code, to, base := m.code, m.to, len(m.retries)
+	b := m.b[:to]
 	for {
-		in := &m.code[pc]
+		in := &code[pc]
+		ok := false
 		switch in.op {
 		case codeText:
-			if n := len(in.text); to-p >= n && b[p] == in.text[0] && string(b[p:p+n]) == in.text {
+			if n := len(in.text); to-p >= n && b[p] == in.text[0] && (n == 1 || string(b[p:p+n]) == in.text) {
 				p += n
 				pc++
 				continue
 			}
-		case codeRun:
-			if in.one && p < to && b[p] >= utf8.RuneSelf {
-				return Unsure
+		case codeByte:
+			if p < to && in.set[b[p]] {
+				p++
+				pc++
+				continue
 			}
-			if end := m.end(in, p, to); end-p >= in.min {
+		case codeRun:
+			end := m.end(in, p, to)
+			m.budget -= end - p
+			if end-p >= in.min {
 				if in.sure {
 					p = end
 					pc++
 					continue
 				}
-				q, v := m.choose(pc, p+in.min, end)
-				if v == Unsure {
-					return v
-				}
-				if v == Matched {
-					p = q
-					pc++
-					continue
-				}
+				p, ok = m.choose(pc, p+in.min, end)
 			}
+		case codeRunes:
+			p, ok = m.runOfRunes(pc, p)
 		case codeSplit:
-			m.retries = append(m.retries, retry{pc: in.second, pos: p, last: -1})
-			pc = in.first
+			if m.budget -= retryCost; m.budget < 0 || len(m.retries) > maxRetries {
+				return 0, Unsure
+			}
+			if pc = in.second; m.canEnd(in, p) {
+				m.retries = append(m.retries, retry{pc: in.second, pos: p, last: -1})
+				pc = in.first
+			}
 			continue
 		case codeJump:
 			pc = in.first
@@ -108,47 +169,117 @@ func (m *Matcher) match(group []int, from, to int) Verdict {
 			group[in.slot] = p
 			pc++
 			continue
-		case codeMatch:
-			if p == to || !m.full {
-				group[0], group[1] = from, p
-				return Matched
-			}
-		default:
-			switch m.assertion(in.op, from, p, to) {
-			case Unsure:
-				return Unsure
-			case Matched:
+		case codeAssert:
+			if p == to && (in.node.assert == finalEnd || in.node.assert == textEnd) || p == m.from && in.node.assert == textStart {
 				pc++
 				continue
 			}
-		}
-		for {
-			n := len(m.retries) - 1
-			if n < 0 {
-				return NotMatched
+			ok = in.node.holdsAt(b[m.from:], p-m.from)
+		case codeInner:
+			end, v := m.inner(group, pc, p)
+			if v == Unsure {
+				return 0, Unsure
 			}
-			if budget--; budget < 0 {
-				return Unsure
+			pc, p, ok = in.first-1, end, v == Matched
+		case codeReturn:
+			if !in.node.behind() || p == m.behind {
+				return p, Matched
+			}
+		case codeBackref:
+			if start, end := group[in.slot], group[in.slot+1]; end >= 0 {
+				m.budget -= end - start
+				p, ok = p+end-start, bytes.HasPrefix(b[p:], b[start:end])
+			}
+		case codeMatch:
+			if p == to || !m.full {
+				return p, Matched
+			}
+		}
+		for !ok {
+			n := len(m.retries) - 1
+			if n < base {
+				return 0, NotMatched
+			}
+			if m.budget -= retryCost; m.budget < 0 {
+				return 0, Unsure
 			}
 			r := m.retries[n]
 			m.retries = m.retries[:n]
-			if r.isSlot {
+			switch {
+			case r.isSlot:
 				group[r.pc] = r.pos
-				continue
-			}
-			if pc, p = r.pc, r.pos; r.last < 0 {
-				break
-			}
-			q, v := m.choose(pc, r.pos, r.last)
-			if v == Unsure {
-				return v
-			}
-			if v == Matched {
-				pc, p = pc+1, q
-				break
+			case r.last < 0:
+				pc, p, ok = r.pc-1, r.pos, true
+			default:
+				pc = r.pc
+				p, ok = m.choose(pc, r.pos, r.last)
 			}
 		}
+		pc++
 	}
+}
+
+// inner matches the look-around or atomic group at pc, and returns the position after it.
+func (m *Matcher) inner(group []int, pc, p int) (int, Verdict) {
+	in, base := &m.code[pc], len(m.retries)
+	m.retries = append(m.retries, retry{pos: -1, isSlot: true}) // changes nothing, but makes the body record the groups that it sets
+	end, v := p, NotMatched
+	if in.node.behind() {
+		outer := m.behind
+		m.behind = p
+		for start := p - in.min; start >= max(p-in.max, m.from) && v == NotMatched; start-- {
+			if m.budget--; !insideRune(m.b[:m.to], start) {
+				_, v = m.run(group, pc+1, start)
+			}
+		}
+		m.behind = outer
+	} else {
+		end, v = m.run(group, pc+1, p)
+	}
+	// The match never goes back into the body, but it may have to restore the groups.
+	kept := slices.DeleteFunc(m.retries[base+1:], func(r retry) bool { return !r.isSlot })
+	m.retries = append(m.retries[:base], kept...)
+	switch {
+	case v == Unsure || in.node.op == opAtomic:
+		return end, v
+	case (v == Matched) != in.node.negative:
+		return p, Matched
+	}
+	return p, NotMatched
+}
+
+// runOfRunes matches the run of characters at pc from position p on, and returns its preferred end.
+func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
+	in := &m.code[pc]
+	lo, count := m.runes(in, p, in.min)
+	if m.budget -= count; count < in.min {
+		return 0, false
+	}
+	hi, count := m.runes(in, lo, max(in.max-in.min, -1))
+	if m.budget -= count; in.sure {
+		return hi, true
+	}
+	return m.choose(pc, lo, hi)
+}
+
+// runes reads at most limit characters of the set of a run (-1: no limit). It returns the position after them, and their number.
+func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
+	b, set := m.b[:m.to], in.set
+	if limit < 0 {
+		limit = len(b)
+	}
+	for ; count < limit && p < len(b) && set[b[p]]; count++ {
+		if b[p] < utf8.RuneSelf {
+			p++
+			continue
+		}
+		r, size := utf8.DecodeRune(b[p:])
+		if !in.node.set.has(r) {
+			break
+		}
+		p += size
+	}
+	return p, count
 }
 
 // end returns where a run from p on ends at the latest.
@@ -162,7 +293,14 @@ func (m *Matcher) end(in *instruction, p, to int) int {
 	if in.class >= 0 {
 		return textscan.Run(m.blocks, in.class, p, to)
 	}
-	for p < to && in.set[m.b[p]] {
+	b, set := m.b[:to], in.set
+	if in.stop >= 0 {
+		if i := bytes.IndexByte(b[p:], byte(in.stop)); i >= 0 {
+			return p + i
+		}
+		return to
+	}
+	for p < len(b) && set[b[p]] {
 		p++
 	}
 	return p
@@ -170,33 +308,35 @@ func (m *Matcher) end(in *instruction, p, to int) int {
 
 // choose returns the preferred end of repetition pc between lo and hi, at which the next part of the pattern can begin. It stores the other ends
 // for backtracking.
-func (m *Matcher) choose(pc, lo, hi int) (int, Verdict) {
+func (m *Matcher) choose(pc, lo, hi int) (int, bool) {
 	in := &m.code[pc]
-	q := lo
 	if in.greed == lazy {
-		q = m.firstEnd(in, lo, hi)
-		if q > hi {
-			return 0, NotMatched
-		}
+		q := m.firstEnd(in, lo, hi)
 		if q < hi {
 			m.retries = append(m.retries, retry{pc: pc, pos: q + 1, last: hi})
 		}
-	} else {
-		q = hi
-		for q >= lo && !m.canEnd(in, q) {
-			q--
-		}
-		if q < lo {
-			return 0, NotMatched
-		}
-		if q > lo {
-			m.retries = append(m.retries, retry{pc: pc, pos: lo, last: q - 1})
-		}
+		return q, q <= hi
 	}
-	if in.high && q < m.to && m.b[q]&0xc0 == 0x80 {
-		return 0, Unsure // within a character, perhaps
+	q := m.lastEnd(in, lo, hi)
+	if q > lo {
+		m.retries = append(m.retries, retry{pc: pc, pos: lo, last: q - 1})
 	}
-	return q, Matched
+	return q, q >= lo
+}
+
+// lastEnd returns the last position from lo to hi where the part after a run can begin, or lo-1 if there is none.
+func (m *Matcher) lastEnd(in *instruction, lo, hi int) int {
+	b, next := m.b[:m.to], in.next
+	if hi == len(b) {
+		if in.endsHere {
+			return hi
+		}
+		hi--
+	}
+	for hi >= lo && (!next[b[hi]] || b[hi] >= utf8.RuneSelf && insideRune(b, hi)) {
+		hi--
+	}
+	return hi
 }
 
 // firstEnd returns the first position from lo to hi where the part after a run can begin, or hi+1 if there is none.
@@ -204,7 +344,7 @@ func (m *Matcher) firstEnd(in *instruction, lo, hi int) int {
 	if in.nextAt >= 0 {
 		lo = textscan.Find(m.blocks, in.nextAt, lo, hi)
 	}
-	for lo <= hi && !m.canEnd(in, lo) {
+	for lo <= hi && (!m.canEnd(in, lo) || insideRune(m.b[:m.to], lo)) {
 		lo++
 	}
 	return lo
@@ -216,36 +356,3 @@ func (m *Matcher) canEnd(in *instruction, p int) bool {
 	}
 	return in.next[m.b[p]]
 }
-
-// assertion checks an assertion at position p.
-func (m *Matcher) assertion(op opcode, from, p, to int) Verdict {
-	ok := false
-	switch op {
-	case codeStart:
-		ok = p == from
-	case codeEnd:
-		ok = p == to
-	case codeNearEnd:
-		if ok = p == to; !ok && to-p <= len("\u2028") {
-			return Unsure
-		}
-	case codeEdge, codeNoEdge:
-		before, after := byte(' '), byte(' ')
-		if p > from {
-			before = m.b[p-1]
-		}
-		if p < to {
-			after = m.b[p]
-		}
-		if before >= utf8.RuneSelf || after >= utf8.RuneSelf {
-			return Unsure
-		}
-		ok = (isWord(before) != isWord(after)) == (op == codeEdge)
-	}
-	if ok {
-		return Matched
-	}
-	return NotMatched
-}
-
-func isWord(c byte) bool { return c == '_' || isWordByte(rune(c)) }

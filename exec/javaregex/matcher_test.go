@@ -21,8 +21,6 @@ func verdict(m *Matcher, groups int, s string, shift int) (Verdict, []int) {
 	return v, g
 }
 
-func everyGroup(int) bool { return true }
-
 // agree holds a Matcher to Regexp and reports whether it knew the answer.
 func agree(t *testing.T, re *Regexp, full bool, s string, shift int) (v Verdict, ok bool) {
 	t.Helper()
@@ -39,9 +37,9 @@ func agreeWith(t *testing.T, re *Regexp, m *Matcher, s string, shift int) Verdic
 	if v == Unsure {
 		return v
 	}
-	match := re.FindSubmatchIndex
+	match := re.plainFind
 	if m.full {
-		match = re.FullMatch
+		match = re.plainFullMatch
 	}
 	want, err := match(nil, s)
 	if err != nil {
@@ -73,13 +71,13 @@ func TestMatcher(t *testing.T) {
 		{`([^"]*+)"(x)`, `é"x`, true, Matched},
 		{`(?:(\d+)\.){3}(\d+)`, `10.20.30.40`, true, Matched},
 		{`(?:(a)|b)*(c)`, `abbac`, true, Matched},
-		{`\b(\w+)\b (\d)`, `héllo 1`, true, Unsure},
+		{`\b(\w+)\b (\d)`, `héllo 1`, true, NotMatched},
 		{`\b(\w+)\b (\d)`, `hallo 1`, true, Matched},
 		{`(\d+) (\w+)`, `12 ab, more`, false, Matched},
 		{`(\d+) (\w+)`, `x 12 ab`, false, Unsure},
 		{`(é)(.*)(.)`, `éaböc`, true, Matched},
-		{`(.*)(.)`, `aö`, true, Unsure},
-		{`a$`, "a\n", false, Unsure},
+		{`(.*)(.)`, `aö`, true, Matched},
+		{`a$`, "a\n", false, Matched},
 		{`(?i)get (\S+)`, "GeT /x", true, Matched},
 		{`(\d{1,3})(\d*)`, "12345", true, Matched},
 		{`(\d{1,3}?)(\d*)`, "12345", true, Matched},
@@ -95,7 +93,7 @@ func TestMatcher(t *testing.T) {
 			t.Errorf("%q on %q: %v, %v; want %v", c.pattern, c.text, got, ok, c.want)
 		}
 	}
-	for _, p := range []string{`(?=x)y`, `(a)\1`, `\p{L}+`, `(?:a?)*`, `.{3}`, `(?>a|b)c`, `(?m)^a`} {
+	for _, p := range []string{`(?<=x+)y`, `(?i)(a)\1`, `(a\1?)`, `(?:a?)*`, `\Ga`, `\X`} {
 		re, err := Compile(p, DotAll)
 		if err != nil {
 			t.Fatal(err)

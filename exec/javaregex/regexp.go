@@ -1,24 +1,24 @@
-// Package javaregex runs regular expressions of java.util.regex (by the rules of Java 17) on Go's engines, because patterns of Hive users have that
-// syntax. It parses a pattern into sets and operators, and writes them for Go's regexp, whose time is linear in the length of the text. Parts that
-// this engine does not support (look-around, back-references, possessive quantifiers, atomic groups, \G, \X, long repetitions) run on a
-// backtracking engine with limited time and memory for each match.
+// Package javaregex runs regular expressions of java.util.regex (by the rules of Java 17), because patterns of Hive users have that syntax. It
+// parses a pattern into sets and operators. A search then uses the cheapest of these steps that gives the answer:
 //
-// A few constructs have the same meaning in Go's engine only for some texts: $ before a final line terminator, ^ and $ with the flag m beside \r,
-// \b beside letters that are not ASCII. Such a pattern has both programs, and each text goes to the right one.
+//   - A search for literals that every match needs, or begins with, skips most text (literals.go).
+//   - A DFA that is built on demand decides whether there is a match (nfa.go, dfa.go).
+//   - A backtracking matcher finds the match and its groups, within a budget that is linear in the length of the text (bytecode.go, matcher.go).
+//   - If the budget does not suffice, Go's regexp finds them in linear time. Parts that it does not support (look-around, back-references,
+//     possessive quantifiers, atomic groups, \G, \X, long repetitions) run on regexp2, with limited time and memory for each match (plain.go).
 //
-// Read Regexp first.
+// Read Regexp first, then Searcher.
 package javaregex
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2"
 
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -33,12 +33,6 @@ const (
 	UnicodeCase                       // CaseInsensitive counts for all letters
 )
 
-// Bounds of one match on the backtracking engine; beyond them a match fails with ErrTooHard.
-const (
-	matchTimeout = 500 * time.Millisecond
-	matchStack   = 1 << 20 // integers
-)
-
 // ErrTooHard is the error of a match that ran out of the bound of the backtracking engine.
 var ErrTooHard = diag.Errorf(diag.Limit, "regular expression took too long on one value").
 	WithHint("look-around, back-references and possessive quantifiers run on a slow engine; rewrite the pattern without them")
@@ -49,16 +43,22 @@ type Regexp struct {
 	groups   int
 	names    map[string]int
 	root     *node
+	size     int
 	literal  string // the text itself, if the pattern is nothing but literal characters
-	fast     *regexp.Regexp
-	need     subjects
-	nullable bool // can match the empty string
-	leftward bool // looks at what is left of the match: ^, \b, …
-	looping  bool // a repetition of something nullable: where its last round ends differs between engines
+	anchored bool   // matches only at the start of a text
+	nullable bool   // can match the empty string
+	leftward bool   // looks at what is left of the match: ^, \b, …
+	looping  bool   // a repetition of something nullable: where its last round ends differs between engines
 
-	full     func() *regexp.Regexp  // fast, for the whole text
-	slow     func() *regexp2.Regexp // nil: the engine refused the pattern
-	slowFull func() *regexp2.Regexp
+	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
+	required     *textsearch.Set // every text with a match has one of them; nil: not known
+	onlyLiterals bool            // the pattern matches the prefixes and nothing else
+
+	// The engines are built on first use. Each is nil if it cannot run the pattern.
+	nfa                       func() *nfa
+	partProgram, wholeProgram func() *program
+	fast, fastFull            func() *linearEngine
+	slow, slowFull            func() *regexp2.Regexp
 }
 
 // Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error of kind Syntax with the position in the pattern,
@@ -75,34 +75,19 @@ func Compile(pattern string, flags Flags) (*Regexp, error) {
 		return n.op == opAssert && n.assert != textEnd && n.assert != finalEnd && n.assert != lineEnd
 	})
 	re.looping = root.any(func(n *node) bool { return n.op == opRepeat && n.max != 1 && n.max != 0 && nullable(n.subs[0]) })
-	fast := emit(root, p.groups, true)
-	if fast.ok {
-		if re.fast, err = regexp.Compile(string(fast.out)); err == nil {
-			re.need = fast.need
-		}
-	}
-	re.full = sync.OnceValue(func() *regexp.Regexp {
-		full, _ := regexp.Compile(`\A(?:` + string(fast.out) + `)\z`)
-		return full
-	})
-	re.slow = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking("%") })
-	re.slowFull = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking(`\A(?:%)\z`) })
-	if re.fast == nil && re.slow() == nil {
+	re.size, re.anchored = size(root), anchored(root)
+	re.findLiterals()
+	re.nfa = sync.OnceValue(func() *nfa { return newNFA(root) })
+	re.partProgram = sync.OnceValue(func() *program { return re.compile(false, everyGroup) })
+	re.wholeProgram = sync.OnceValue(func() *program { return re.compile(true, everyGroup) })
+	re.fast = sync.OnceValue(func() *linearEngine { return re.linearEngine("", "") })
+	re.fastFull = sync.OnceValue(func() *linearEngine { return re.linearEngine(`\A(?:`, `)\z`) })
+	re.slow = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking("", "") })
+	re.slowFull = sync.OnceValue(func() *regexp2.Regexp { return re.backtracking(`\A(?:`, `)\z`) })
+	if re.partProgram() == nil && re.fast() == nil && re.slow() == nil {
 		return nil, diag.Errorf(diag.Unsupported, "regular expression %s is beyond both engines", quoteShort(pattern))
 	}
 	return re, nil
-}
-
-// backtracking compiles the pattern for the second engine. frame is a pattern in which % stands for it.
-func (re *Regexp) backtracking(frame string) *regexp2.Regexp {
-	before, after, _ := strings.Cut(frame, "%")
-	text := before + string(emit(re.root, re.groups, false).out) + after
-	slow, err := regexp2.Compile(text, regexp2.OptionMaxBacktrackingStackSize(matchStack))
-	if err != nil {
-		return nil
-	}
-	slow.MatchTimeout = matchTimeout
-	return slow
 }
 
 // literal returns the text that n matches, if it can match only one.
@@ -126,16 +111,21 @@ func literal(n *node) (string, bool) {
 	return "", false
 }
 
+func everyGroup(int) bool { return true }
+
+// Literal returns the only text that the pattern matches, or "" if it is not a sequence of literal characters.
+func (re *Regexp) Literal() string { return re.literal }
+
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 
 // Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". With a linear pattern, single texts can still need
-// the other engine; see the package comment.
+// the other engine; see plain.go.
 func (re *Regexp) Engine() string {
 	switch {
 	case re.literal != "":
 		return "literal"
-	case re.fast != nil:
+	case re.fast() != nil:
 		return "linear"
 	}
 	return "backtracking"
@@ -159,238 +149,6 @@ func (re *Regexp) GroupNames() []string {
 		names[g-1] = name
 	}
 	return names
-}
-
-// linear reports whether the linear program is right for s.
-func (re *Regexp) linear(s string) bool {
-	if re.fast == nil {
-		return false
-	}
-	need := &re.need
-	if need.noFinalTerminator && (endsLine(s) || need.lines && s == "") {
-		return false
-	}
-	if need.plainLines && (strings.IndexByte(s, '\r') >= 0 || strings.Contains(s, "\u0085") || strings.Contains(s, "\u2028") || strings.Contains(s, "\u2029")) {
-		return false
-	}
-	return !need.ascii || isASCII(s)
-}
-
-func isASCII(s string) bool {
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
-}
-
-// endsLine reports whether s ends with one of Java's line terminators.
-func endsLine(s string) bool {
-	if s == "" {
-		return false
-	}
-	switch last := s[len(s)-1]; {
-	case last == '\n' || last == '\r':
-		return true
-	case last < utf8.RuneSelf:
-		return false
-	}
-	return strings.HasSuffix(s, "\u0085") || strings.HasSuffix(s, "\u2028") || strings.HasSuffix(s, "\u2029")
-}
-
-// MatchFind reports whether the pattern matches a part of s (Java's Matcher.find).
-func (re *Regexp) MatchFind(s string) (bool, error) {
-	if re.literal != "" {
-		return strings.Contains(s, re.literal), nil
-	}
-	if re.linear(s) {
-		return re.fast.MatchString(s), nil
-	}
-	slow := re.slow()
-	if slow == nil {
-		return false, ErrTooHard
-	}
-	ok, err := slow.MatchString(s)
-	return ok, hard(err)
-}
-
-// FullMatch appends to dst the byte offsets of group 0, 1, … of a match of all of s (Java's
-// Matcher.matches), two for each group, -1 for a group that took no part. The result is nil if s does not match.
-func (re *Regexp) FullMatch(dst []int, s string) ([]int, error) {
-	if re.linear(s) && !re.looping {
-		if full := re.full(); full != nil {
-			m := full.FindStringSubmatchIndex(s)
-			if m == nil {
-				return nil, nil
-			}
-			return append(dst, m...), nil
-		}
-	}
-	slow := re.slowFull()
-	if slow == nil {
-		return nil, ErrTooHard
-	}
-	m, err := slow.FindStringMatch(s)
-	if err != nil || m == nil {
-		return nil, hard(err)
-	}
-	return re.offsets(dst, m), nil
-}
-
-// FindSubmatchIndex appends to dst the byte offsets of the first match in s and of its groups, as FullMatch does.
-func (re *Regexp) FindSubmatchIndex(dst []int, s string) ([]int, error) {
-	if re.literal != "" {
-		i := strings.Index(s, re.literal)
-		if i < 0 {
-			return nil, nil
-		}
-		return append(dst, i, i+len(re.literal)), nil
-	}
-	if re.linear(s) && !re.looping {
-		m := re.fast.FindStringSubmatchIndex(s)
-		if m == nil {
-			return nil, nil
-		}
-		return append(dst, m...), nil
-	}
-	slow := re.slow()
-	if slow == nil {
-		return nil, ErrTooHard
-	}
-	m, err := slow.FindStringMatch(s)
-	if err != nil || m == nil {
-		return nil, hard(err)
-	}
-	return re.offsets(dst, m), nil
-}
-
-// Each calls f with the offsets of every match in s, from left to right, until f returns false. The
-// matches are those of repeated Matcher.find: after a match, an empty one may follow at its end. f must not keep m.
-func (re *Regexp) Each(s string, f func(m []int) bool) error {
-	switch {
-	case re.literal != "":
-		re.eachLiteral(s, f)
-		return nil
-	case re.linear(s) && !re.looping && !re.leftward:
-		re.eachLinear(s, f)
-		return nil
-	case re.linear(s) && !re.looping && !re.nullable:
-		for _, m := range re.fast.FindAllStringSubmatchIndex(s, -1) {
-			if !f(m) {
-				break
-			}
-		}
-		return nil
-	}
-	return re.eachBacktracking(s, f)
-}
-
-func (re *Regexp) eachLiteral(s string, f func(m []int) bool) {
-	var m [2]int
-	for at := 0; ; {
-		i := strings.Index(s[at:], re.literal)
-		if i < 0 {
-			return
-		}
-		m[0] = at + i
-		at = m[0] + len(re.literal)
-		m[1] = at
-		if !f(m[:]) {
-			return
-		}
-	}
-}
-
-// eachLinear finds all matches in s. The pattern must have no lookbehind.
-func (re *Regexp) eachLinear(s string, f func(m []int) bool) {
-	for at := 0; at <= len(s); {
-		m := re.fast.FindStringSubmatchIndex(s[at:])
-		if m == nil {
-			return
-		}
-		for i := range m {
-			if m[i] >= 0 {
-				m[i] += at
-			}
-		}
-		if !f(m) {
-			return
-		}
-		at = m[1]
-		if m[0] == m[1] {
-			_, n := utf8.DecodeRuneInString(s[at:])
-			at += max(n, 1)
-		}
-	}
-}
-
-func (re *Regexp) eachBacktracking(s string, f func(m []int) bool) error {
-	slow := re.slow()
-	if slow == nil {
-		return ErrTooHard
-	}
-	var buf []int
-	start := time.Now()
-	m, err := slow.FindStringMatch(s)
-	for ; err == nil && m != nil; m, err = slow.FindNextMatch(m) {
-		buf = re.offsets(buf[:0], m)
-		if !f(buf) {
-			return nil
-		}
-		if time.Since(start) > matchTimeout { // the bound is for the whole text
-			return ErrTooHard
-		}
-	}
-	return hard(err)
-}
-
-// offsets appends the byte range of each group of m. For a group that matched several times it is the last one.
-func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
-	for i, g := range m.Groups() {
-		if i > re.groups {
-			break
-		}
-		if len(g.Captures) == 0 {
-			dst = append(dst, -1, -1)
-			continue
-		}
-		start, n := g.ByteRange()
-		dst = append(dst, start, start+n)
-	}
-	return dst
-}
-
-// hard turns an error of the backtracking engine, which has run out of its bound, into ErrTooHard.
-func hard(err error) error {
-	if err == nil {
-		return nil
-	}
-	return ErrTooHard
-}
-
-// Split appends to dst the parts of s between matches, as Java's Pattern.split(s, -1) does. It keeps empty parts at the end, and an empty match at
-// the start does not split.
-func (re *Regexp) Split(dst []string, s string) ([]string, error) {
-	if re.literal != "" {
-		for {
-			piece, rest, found := strings.Cut(s, re.literal)
-			dst = append(dst, piece)
-			if !found {
-				return dst, nil
-			}
-			s = rest
-		}
-	}
-	from := 0
-	err := re.Each(s, func(m []int) bool {
-		if m[1] > 0 {
-			dst = append(dst, s[from:m[0]])
-			from = m[1]
-		}
-		return true
-	})
-	return append(dst, s[from:]), err
 }
 
 func itoa(n int) string { return strconv.Itoa(n) }

@@ -34,7 +34,7 @@ func TestReplace(t *testing.T) {
 			t.Errorf("%s: %v", c.rep, err)
 			continue
 		}
-		if got, err := re.AppendReplaceAll(nil, c.text, r, slices.Grow[[]byte]); err != nil || string(got) != c.want {
+		if got, err := re.Searcher().AppendReplaceAll(nil, c.text, r, slices.Grow[[]byte]); err != nil || string(got) != c.want {
 			t.Errorf("%q: %q by %q: %q, want %q (%v)", c.text, c.pattern, c.rep, got, c.want, err)
 		}
 	}
@@ -63,7 +63,7 @@ func TestSplit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := re.Split(nil, c.text); err != nil || !slices.Equal(got, c.want) {
+		if got, err := re.Searcher().Split(nil, c.text); err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%q by %q: %q, want %q (%v)", c.text, c.pattern, got, c.want, err)
 		}
 	}
@@ -110,12 +110,12 @@ func TestEngines(t *testing.T) {
 func TestHard(t *testing.T) {
 	text := strings.Repeat("a", 40) + "!"
 	easy, _ := Compile("^([a-z0-9]+)+$", 0)
-	if ok, err := easy.MatchFind(text); ok || err != nil {
+	if ok, err := easy.Searcher().Match(text); ok || err != nil {
 		t.Errorf("linear: %v, %v", ok, err)
 	}
-	hard, _ := Compile(`^(?=a)([a-z0-9]+)+$`, 0)
+	hard, _ := Compile(`^([a-z0-9]+)+(?!.)`, 0)
 	start := time.Now()
-	if _, err := hard.MatchFind(text); !errors.Is(err, ErrTooHard) {
+	if _, err := hard.Searcher().Match(text); !errors.Is(err, ErrTooHard) {
 		t.Errorf("backtracking: %v", err)
 	}
 	if took := time.Since(start); took > 5*time.Second {
@@ -140,7 +140,7 @@ func TestFlags(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := re.MatchFind(c.text); got != c.want || err != nil {
+		if got, err := re.Searcher().Match(c.text); got != c.want || err != nil {
 			t.Errorf("%q flags %d on %q: %v (%v)", c.pattern, c.flags, c.text, got, err)
 		}
 	}
@@ -164,7 +164,7 @@ func FuzzCompile(f *testing.F) {
 			return
 		}
 		last := 0
-		_ = re.Each(text, func(m []int) bool {
+		_ = re.Searcher().Each(text, func(m []int) bool {
 			if len(m) != 2*(1+re.NumGroups()) || m[0] < last || m[1] < m[0] || m[1] > len(text) {
 				t.Fatalf("offsets %v after %d of %q", m, last, text)
 			}

@@ -90,21 +90,21 @@ func (re *Regexp) reference(text string, i int) (group, end int, err error) {
 	return group, i, nil
 }
 
-// AppendReplaceAll appends s to dst with every match replaced by r. r must come from this Regexp. grow returns dst with room for n more bytes.
-func (re *Regexp) AppendReplaceAll(dst []byte, s string, r *Replacement, grow func(dst []byte, n int) []byte) ([]byte, error) {
+// AppendReplaceAll appends text to dst with every match replaced by r. r must come from the same pattern. grow returns dst with room for n more bytes.
+func (s *Searcher) AppendReplaceAll(dst []byte, text string, r *Replacement, grow func(dst []byte, n int) []byte) ([]byte, error) {
 	from := 0
-	err := re.Each(s, func(m []int) bool {
-		dst = append(grow(dst, m[0]-from), s[from:m[0]]...)
+	err := s.Each(text, func(m []int) bool {
+		dst = append(grow(dst, m[0]-from), text[from:m[0]]...)
 		from = m[1]
 		for _, p := range r.parts {
 			switch {
 			case p.group < 0:
 				dst = append(grow(dst, len(p.text)), p.text...)
 			case m[2*p.group] >= 0:
-				dst = append(grow(dst, m[2*p.group+1]-m[2*p.group]), s[m[2*p.group]:m[2*p.group+1]]...)
+				dst = append(grow(dst, m[2*p.group+1]-m[2*p.group]), text[m[2*p.group]:m[2*p.group+1]]...)
 			}
 		}
 		return true
 	})
-	return append(dst, s[from:]...), err
+	return append(dst, text[from:]...), err
 }

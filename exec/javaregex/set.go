@@ -9,11 +9,12 @@ import (
 type set []rune
 
 var (
-	anyRune  = set{0, unicode.MaxRune}
-	newline  = set{'\n', '\n'}
-	digits   = set{'0', '9'}
-	wordSet  = set{'0', '9', 'A', 'Z', '_', '_', 'a', 'z'}
-	spaceSet = set{'\t', '\r', ' ', ' '}
+	anyRune        = set{0, unicode.MaxRune}
+	newline        = set{'\n', '\n'}
+	carriageReturn = set{'\r', '\r'}
+	digits         = set{'0', '9'}
+	wordSet        = set{'0', '9', 'A', 'Z', '_', '_', 'a', 'z'}
+	spaceSet       = set{'\t', '\r', ' ', ' '}
 	// terminators are Java's line terminators, one character each.
 	terminators = set{'\n', '\n', '\r', '\r', 0x85, 0x85, 0x2028, 0x2029}
 	vertical    = set{'\n', '\r', 0x85, 0x85, 0x2028, 0x2029}
@@ -62,6 +63,12 @@ func (s set) negate() set {
 
 func (s set) intersect(t set) set {
 	return s.negate().union(t.negate()).negate()
+}
+
+// has reports whether r is in s.
+func (s set) has(r rune) bool {
+	i, found := slices.BinarySearch(s, r)
+	return found || i%2 == 1
 }
 
 // single returns the only character of s.

@@ -107,5 +107,5 @@ func newGrok(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.columns = groups
-	return newRegexChunk(s, &regex{textRow: r, re: re, find: true})
+	return newRegexChunk(s, &regex{textRow: r, re: re.Searcher(), find: true})
 }

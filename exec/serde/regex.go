@@ -18,7 +18,7 @@ const regexHint = "write it as java.util.regex reads it, and each backslash twic
 // regex decodes as Hive's RegexSerDe does: the pattern must match the whole record, and its groups are the columns.
 type regex struct {
 	*textRow
-	re   *javaregex.Regexp
+	re   *javaregex.Searcher
 	find bool // the pattern can match a part of the record
 }
 
@@ -90,7 +90,7 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.texts.Null = ""
-	return newRegexChunk(s, &regex{textRow: r, re: re})
+	return newRegexChunk(s, &regex{textRow: r, re: re.Searcher()})
 }
 
 // Decode implements Decoder. A record that does not match, or on which the pattern takes too long, is a row of NULLs.
@@ -106,9 +106,9 @@ func (d *regex) decode(rec []byte, out *colbuf.Columns) error {
 	d.texts.Counts = &out.Counts
 	match := d.re.FullMatch
 	if d.find {
-		match = d.re.FindSubmatchIndex
+		match = d.re.Find
 	}
-	m, err := match(d.group[:0], colbuf.String(rec))
+	m, err := match(colbuf.String(rec))
 	if err != nil || m == nil {
 		out.AddUnread(rec)
 		if errors.Is(err, javaregex.ErrTooHard) {
@@ -116,7 +116,6 @@ func (d *regex) decode(rec []byte, out *colbuf.Columns) error {
 		}
 		return err
 	}
-	d.group = m
 	d.add(rec, m, out)
 	return nil
 }

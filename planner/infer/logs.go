@@ -329,9 +329,9 @@ func (l *Log) guess(s Sample) *Guess {
 	}
 	g := &Guess{What: l.What, Log: l.Names[0], Table: full.Table, Records: len(entries)}
 	var extra []string
-	bad := 0
+	bad, searcher := 0, re.Searcher()
 	for i, e := range entries {
-		m, err := re.FullMatch(nil, e.text)
+		m, err := searcher.FullMatch(e.text)
 		if err != nil || m == nil {
 			if len(g.misfits) < maxMisfits {
 				g.misfits = append(g.misfits, Misfit{e.no, shorten(e.text)})

@@ -61,6 +61,7 @@ func Rules() []Rule {
 		{Name: "reduce", Doc: "skip rows during the scan if a join has no match for them", Apply: filterDynamically},
 		{Name: "together", Doc: "read a partition in one task if rows are grouped by partition columns", Apply: colocatePartitions},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
+		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},
 		{Name: "limit", Doc: "read no more than a limit needs", Apply: pushLimit},
 		{Name: "topn", Doc: "keep only the first rows of an order with a limit", Apply: topN},
 	}

@@ -1,0 +1,102 @@
+package funcs
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/javaregex"
+)
+
+// regexArg is the pattern argument of one bound call. A constant pattern is compiled when the call is bound, and others when they occur. A kernel
+// may run in several goroutines, so it borrows searchers for each batch.
+type regexArg struct {
+	fixed *javaregex.Regexp
+	idle  sync.Pool // of *searchers
+}
+
+// newRegexArg compiles argument i if it is constant. The error is that of javaregex.Compile.
+func newRegexArg(args []Arg, i int) (*regexArg, error) {
+	text, ok := constText(args, i)
+	if !ok {
+		return &regexArg{}, nil
+	}
+	re, err := javaregex.Compile(text, 0)
+	return &regexArg{fixed: re}, err
+}
+
+// borrow returns searchers that the caller gives back with release.
+func (r *regexArg) borrow() *searchers {
+	s, ok := r.idle.Get().(*searchers)
+	if ok {
+		return s
+	}
+	s = &searchers{owner: r, byPattern: map[string]*javaregex.Searcher{}}
+	if r.fixed != nil {
+		s.fixed = r.fixed.Searcher()
+	}
+	return s
+}
+
+// regexKernel is a Kernel whose second argument is a pattern.
+type regexKernel func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error)
+
+// kernel returns k with the searchers of r.
+func (r *regexArg) kernel(k regexKernel) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		re := r.borrow()
+		defer re.release()
+		return k(c, re, args, n)
+	}
+}
+
+// maxSearcherBytes bounds the memory for the patterns of a column.
+const maxSearcherBytes = 64 << 20
+
+// searchers has a searcher for each recent pattern of a regexArg.
+type searchers struct {
+	owner     *regexArg
+	fixed     *javaregex.Searcher
+	byPattern map[string]*javaregex.Searcher // nil value: the pattern is bad
+	last      *javaregex.Searcher
+	lastSize  int // when last was returned; it grows while it is used
+	bytes     int
+}
+
+func (s *searchers) release() { s.owner.idle.Put(s) }
+
+// at returns the searcher of a pattern, or nil and a warning if the pattern is bad.
+func (s *searchers) at(c *Ctx, pattern string) *javaregex.Searcher {
+	c.Alive() // a match may take half a second
+	if s.fixed != nil {
+		return s.fixed
+	}
+	if s.last != nil {
+		if s.last.String() == pattern {
+			return s.last
+		}
+		s.bytes += s.last.Size() - s.lastSize
+	}
+	if s.bytes > maxSearcherBytes {
+		clear(s.byPattern)
+		s.bytes = 0
+	}
+	found, ok := s.byPattern[pattern]
+	if !ok {
+		pattern = strings.Clone(pattern)
+		const entryBytes = 256
+		s.bytes += entryBytes + len(pattern)
+		if re, err := javaregex.Compile(pattern, 0); err != nil {
+			c.Warn(err.Error())
+		} else {
+			found = re.Searcher()
+			s.bytes += found.Size()
+		}
+		s.byPattern[pattern] = found
+	}
+	if s.last = found; found != nil {
+		s.lastSize = found.Size()
+	}
+	return found
+}

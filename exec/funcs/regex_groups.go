@@ -1,0 +1,68 @@
+package funcs
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// regexGroups is only used in plans.
+var regexGroups = []Scalar{
+	{Name: "regexp_groups", Doc: "regexp_groups(s, re, group, …): a struct of regexp_extract for each group, from one match; regexp_groups('a=1', '(.)=(.)', 2, 1).col1 is '1'", Bind: bindRegexGroups(true)},
+}
+
+// bindRegexGroups binds regexp_groups. Without a match its fields are empty if orEmpty is set, else NULL.
+func bindRegexGroups(orEmpty bool) bindFunc {
+	return func(args []Arg) (Bound, error) {
+		casts, err := takes("regexp_groups", args, []param{anyText, anyText, whole, whole.repeated()})
+		if err != nil {
+			return Bound{}, err
+		}
+		re, err := newRegexArg(args, 1)
+		if err != nil {
+			return Bound{}, err
+		}
+		var groups []int64
+		var fields []arrow.Field
+		for k, a := range args[2:] {
+			if re.fixed == nil || a.Const == nil || !datatype.IsInteger(a.Type) || a.Const.IsNull(0) {
+				return Bound{}, diag.Errorf(diag.Type, "regexp_groups takes a constant pattern and constant groups")
+			}
+			g, _ := datatype.ParseInt([]byte(datatype.Text(a.Const, 0)), false)
+			if err := groupInRange("regexp_groups", re.fixed, g); err != nil {
+				return Bound{}, err
+			}
+			groups, fields = append(groups, g), append(fields, arrow.Field{Name: "col" + itoa(k+1), Type: datatype.String, Nullable: true})
+		}
+		t := arrow.StructOf(fields...)
+		return Bound{Casts: casts, Type: t, Kernel: re.kernel(func(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
+			s, nulls := stringsOf(args[0]), nullsOf(args[0])
+			columns := make([]textItems, len(groups))
+			for k := range columns {
+				columns[k] = sizedTextItems(c, n, 0)
+			}
+			for i := range n {
+				var m []int
+				valid := !nulls.at(i)
+				if valid {
+					var err error
+					m, err = re.at(c, "").Find(s.at(i))
+					valid = !tooHard(c, err)
+				}
+				for k, g := range groups {
+					if m != nil && m[2*g] >= 0 {
+						columns[k].add(s.at(i)[m[2*g]:m[2*g+1]])
+					} else {
+						columns[k].end(valid && m == nil && orEmpty)
+					}
+				}
+			}
+			arrays, err := finishAll(columns)
+			if err != nil {
+				return nil, err
+			}
+			return structArray(t, n, arrays...), nil
+		})}, nil
+	}
+}

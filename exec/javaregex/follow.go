@@ -1,0 +1,127 @@
+package javaregex
+
+import (
+	"slices"
+	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/textscan"
+)
+
+// This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try the ways that fail at once.
+
+// analyse completes a program whose code is written.
+func (p *program) analyse(backrefs bool) {
+	for i := range p.code {
+		switch in := &p.code[i]; in.op {
+		case codeSplit:
+			in.next, in.endsHere = p.follow(in.first)
+		case codeRun, codeRunes:
+			in.next, in.endsHere = p.follow(i + 1)
+			in.sure = in.greed == possessive || in.min == in.max || !in.set.overlaps(in.next)
+		}
+		if in := &p.code[i]; in.op == codeInner || in.op == codeBackref || in.greed == possessive {
+			p.spare = spareBudget
+		}
+	}
+	if first, empty := p.follow(0); !empty {
+		p.first = first
+	}
+	lead := slices.IndexFunc(p.code, func(in instruction) bool { return in.op != codeSave })
+	if in := &p.code[lead]; (in.op == codeRun || in.op == codeRunes) && in.max < 0 && !backrefs {
+		p.lead = lead
+	}
+}
+
+func (s *byteSet) overlaps(t *byteSet) bool {
+	for b := range s {
+		if s[b] && t[b] {
+			return true
+		}
+	}
+	return false
+}
+
+// follow returns the bytes at which the code from start on may match, and whether it may match at the end of the text.
+func (p *program) follow(start int) (next *byteSet, atEnd bool) {
+	const maxVisited = 200 // keeps the time for all instructions linear
+	next = &byteSet{}
+	anything := false
+	var visited []int
+	var visit func(pc int)
+	visit = func(pc int) {
+		if anything = anything || len(visited) == maxVisited; anything || slices.Contains(visited, pc) {
+			return
+		}
+		visited = append(visited, pc)
+		switch in := &p.code[pc]; in.op {
+		case codeText:
+			next[in.text[0]] = true
+		case codeByte, codeRun, codeRunes:
+			for b, member := range in.set {
+				next[b] = next[b] || member
+			}
+			if in.min == 0 {
+				visit(pc + 1)
+			}
+		case codeSplit:
+			visit(in.first)
+			visit(in.second)
+		case codeJump:
+			visit(in.first)
+		case codeInner:
+			if in.node.op == opLook {
+				visit(in.first)
+			} else {
+				visit(pc + 1)
+			}
+		case codeReturn, codeBackref:
+			anything = true
+		case codeMatch:
+			atEnd, anything = true, !p.full
+		default:
+			visit(pc + 1)
+		}
+	}
+	visit(start)
+	for b := 0; anything && b < len(next); b++ {
+		next[b] = true
+	}
+	return next, atEnd || anything
+}
+
+// classify assigns the sets of repetitions, and the sets after ambiguous repetitions, to the available classes.
+func (m *Matcher) classify() {
+	var sets []byteSet
+	class := func(s *byteSet) int {
+		for b := utf8.RuneSelf; b < 256; b++ {
+			if s[b] != s[utf8.RuneSelf] {
+				return -1
+			}
+		}
+		for k := range sets {
+			if sets[k] == *s {
+				return k
+			}
+		}
+		if len(sets) == len(textscan.Block{}) {
+			return -1
+		}
+		sets = append(sets, *s)
+		return len(sets) - 1
+	}
+	for i := range m.code {
+		if in := &m.code[i]; in.op == codeRun && !in.all && in.max != 1 {
+			in.class = class(in.set)
+		}
+	}
+	for i := range m.code {
+		if in := &m.code[i]; in.op == codeRun && !in.sure {
+			in.nextAt = class(in.next)
+		}
+	}
+	has := make([]func(byte) bool, len(sets))
+	for k := range sets {
+		has[k] = func(b byte) bool { return sets[k][b] }
+	}
+	m.classes = textscan.NewClasses(has...)
+}

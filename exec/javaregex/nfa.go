@@ -1,0 +1,187 @@
+package javaregex
+
+import (
+	"slices"
+	"unicode/utf8"
+)
+
+// maxNFA is the number of states of the largest NFA.
+const maxNFA = 100_000
+
+// nfa decides whether a text has a match, but not where, so the order of alternatives does not matter. Parts of a pattern that it cannot express
+// are replaced by parts that match more.
+type nfa struct {
+	states   []nfaState // state 0 accepts
+	start    int32
+	anchored bool
+	exact    bool // no part was replaced
+	finalEnd bool // has $, which it takes for the end of the text
+	asserts  bool
+
+	// Characters that no part of the pattern tells apart form a class.
+	bounds  []rune  // the first characters of ranges that are in one class each, ascending
+	classes []int32 // of each range
+	samples []rune  // a character of each class
+}
+
+// nfaState reads a character of a set, checks an assertion, or (node is nil) goes on at both next and other.
+type nfaState struct {
+	node        *node
+	next, other int32
+}
+
+// newNFA returns nil if the pattern is too large.
+func newNFA(root *node) *nfa {
+	if size(root) > maxNFA {
+		return nil
+	}
+	a := &nfa{states: make([]nfaState, 1), anchored: anchored(root), exact: true}
+	a.start = a.compile(root, 0)
+	a.classify()
+	return a
+}
+
+func (a *nfa) add(s nfaState) int32 {
+	a.states = append(a.states, s)
+	return int32(len(a.states) - 1)
+}
+
+// compile returns a state that matches n and goes on at next.
+func (a *nfa) compile(n *node, next int32) int32 {
+	switch n.op {
+	case opEmpty:
+		return next
+	case opSet:
+		return a.add(nfaState{node: n, next: next})
+	case opConcat, opCapture, opAtomic:
+		a.exact = a.exact && n.op != opAtomic
+		for _, s := range slices.Backward(n.subs) {
+			next = a.compile(s, next)
+		}
+		return next
+	case opAlternate:
+		first := a.compile(n.subs[0], next)
+		for _, s := range n.subs[1:] {
+			first = a.add(nfaState{next: first, other: a.compile(s, next)})
+		}
+		return first
+	case opRepeat:
+		a.exact = a.exact && n.greed != possessive
+		return a.repeat(n.subs[0], n.min, n.max, next)
+	case opBackref, opGrapheme:
+		a.exact = false
+		return a.repeat(setNode(anyRune), 0, -1, next)
+	}
+	if n.op == opLook || n.assert == searchFrom {
+		a.exact = false
+		return next
+	}
+	a.asserts = true
+	a.finalEnd = a.finalEnd || n.assert == finalEnd
+	return a.add(nfaState{node: n, next: next})
+}
+
+func (a *nfa) repeat(body *node, least, most int, next int32) int32 {
+	first := next
+	if most < 0 {
+		loop := a.add(nfaState{other: next})
+		round := a.compile(body, loop)
+		a.states[loop].next = round
+		if first = loop; least > 0 {
+			first, least = round, least-1
+		}
+	}
+	for range most - least {
+		first = a.add(nfaState{next: a.compile(body, first), other: next})
+	}
+	for range least {
+		first = a.compile(body, first)
+	}
+	return first
+}
+
+// classify divides the characters into classes.
+func (a *nfa) classify() {
+	var sets []set
+	seen := map[*rune]bool{}
+	use := func(s set) {
+		if len(s) > 0 && !seen[&s[0]] {
+			seen[&s[0]] = true
+			sets = append(sets, s)
+		}
+	}
+	for _, s := range a.states {
+		switch n := s.node; {
+		case n == nil:
+		case n.op == opSet:
+			use(n.set)
+		case n.assert == wordEdge || n.assert == noWordEdge:
+			use(boundWords())
+		default:
+			use(terminators)
+			use(newline)
+			use(carriageReturn)
+		}
+	}
+	a.bounds = []rune{0}
+	for _, s := range sets {
+		for i := 0; i < len(s); i += 2 {
+			a.bounds = append(a.bounds, s[i], s[i+1]+1)
+		}
+	}
+	slices.Sort(a.bounds)
+	a.bounds = slices.Compact(a.bounds)
+	a.classes = make([]int32, len(a.bounds))
+	last, split := int32(0), map[int32]int32{}
+	for _, s := range sets { // the members of s leave their classes for new ones
+		clear(split)
+		for i := 0; i < len(s); i += 2 {
+			for k, _ := slices.BinarySearch(a.bounds, s[i]); a.bounds[k] <= s[i+1]; k++ {
+				if split[a.classes[k]] == 0 {
+					last++
+					split[a.classes[k]] = last
+				}
+				a.classes[k] = split[a.classes[k]]
+			}
+		}
+	}
+	numbers := map[int32]int32{}
+	for k, class := range a.classes {
+		if _, ok := numbers[class]; !ok {
+			numbers[class] = int32(len(a.samples))
+			a.samples = append(a.samples, a.bounds[k])
+		}
+		a.classes[k] = numbers[class]
+	}
+}
+
+// classOf returns the class of r.
+func (a *nfa) classOf(r rune) int32 {
+	k, found := slices.BinarySearch(a.bounds, r)
+	if !found {
+		k--
+	}
+	return a.classes[k]
+}
+
+// contexts has a character for each kind that assertions tell apart when they look to the left.
+var contexts = [...]rune{' ', noRune, 'a', '\n', '\r', 0x85}
+
+// contextOf returns the index in contexts of the kind of r.
+func (a *nfa) contextOf(r rune) int32 {
+	switch {
+	case !a.asserts:
+		return 0
+	case r == noRune:
+		return 1
+	case isBoundWord(r):
+		return 2
+	case r == '\n':
+		return 3
+	case r == '\r':
+		return 4
+	case r >= utf8.RuneSelf && terminators.has(r):
+		return 5
+	}
+	return 0
+}

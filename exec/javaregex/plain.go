@@ -1,0 +1,206 @@
+package javaregex
+
+import (
+	"regexp"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/dlclark/regexp2/v2"
+
+	"github.com/winnowdb/winnow/exec/textsearch"
+)
+
+// This file runs a pattern on Go's regexp or on regexp2, for texts on which a Searcher gives up. A few constructs have Java's meaning in Go's
+// engine only for some texts: $ before a final line terminator, ^ and $ with the flag m beside \r, \b beside letters that are not ASCII. Other
+// texts go to regexp2.
+
+// Bounds of one match on the backtracking engine; beyond them a match fails with ErrTooHard.
+const (
+	matchTimeout = 500 * time.Millisecond
+	matchStack   = 1 << 20 // integers
+)
+
+// linearEngine is a pattern in Go's regexp.
+type linearEngine struct {
+	*regexp.Regexp
+	need subjects
+}
+
+// linearEngine compiles the pattern between before and after for Go's regexp.
+func (re *Regexp) linearEngine(before, after string) *linearEngine {
+	e := emit(re.root, re.groups, true)
+	if !e.ok {
+		return nil
+	}
+	compiled, err := regexp.Compile(before + string(e.out) + after)
+	if err != nil { // too large for it
+		return nil
+	}
+	return &linearEngine{compiled, e.need}
+}
+
+// backtracking compiles the pattern between before and after for regexp2.
+func (re *Regexp) backtracking(before, after string) *regexp2.Regexp {
+	text := before + string(emit(re.root, re.groups, false).out) + after
+	slow, err := regexp2.Compile(text, regexp2.OptionMaxBacktrackingStackSize(matchStack))
+	if err != nil {
+		return nil
+	}
+	slow.MatchTimeout = matchTimeout
+	return slow
+}
+
+// suits reports whether the engine exists and is right for s.
+func (e *linearEngine) suits(s string) bool {
+	if e == nil {
+		return false
+	}
+	if e.need.noFinalTerminator && (endsLine(s) || e.need.lines && s == "") {
+		return false
+	}
+	if e.need.plainLines && strings.ContainsAny(s, "\r\u0085\u2028\u2029") {
+		return false
+	}
+	return !e.need.ascii || textsearch.ASCIIPrefix(bytesIn(s)) == len(s)
+}
+
+// endsLine reports whether s ends with one of Java's line terminators.
+func endsLine(s string) bool {
+	if s == "" {
+		return false
+	}
+	switch last := s[len(s)-1]; {
+	case last == '\n' || last == '\r':
+		return true
+	case last < utf8.RuneSelf:
+		return false
+	}
+	return strings.HasSuffix(s, "\u0085") || strings.HasSuffix(s, "\u2028") || strings.HasSuffix(s, "\u2029")
+}
+
+// plainMatch is Searcher.Match.
+func (re *Regexp) plainMatch(s string) (bool, error) {
+	if fast := re.fast(); fast.suits(s) {
+		return fast.MatchString(s), nil
+	}
+	slow := re.slow()
+	if slow == nil {
+		return false, ErrTooHard
+	}
+	ok, err := slow.MatchString(s)
+	return ok, hard(err)
+}
+
+// plainFind is Searcher.Find. It appends the offsets to dst.
+func (re *Regexp) plainFind(dst []int, s string) ([]int, error) {
+	return re.firstMatch(dst, s, re.fast(), re.slow)
+}
+
+// plainFullMatch is Searcher.FullMatch. It appends the offsets to dst.
+func (re *Regexp) plainFullMatch(dst []int, s string) ([]int, error) {
+	return re.firstMatch(dst, s, re.fastFull(), re.slowFull)
+}
+
+func (re *Regexp) firstMatch(dst []int, s string, fast *linearEngine, backtracking func() *regexp2.Regexp) ([]int, error) {
+	if fast.suits(s) && !re.looping {
+		m := fast.FindStringSubmatchIndex(s)
+		if m == nil {
+			return nil, nil
+		}
+		return append(dst, m...), nil
+	}
+	slow := backtracking()
+	if slow == nil {
+		return nil, ErrTooHard
+	}
+	m, err := slow.FindStringMatch(s)
+	if err != nil || m == nil {
+		return nil, hard(err)
+	}
+	return re.offsets(dst, m), nil
+}
+
+// plainEach is Searcher.Each.
+func (re *Regexp) plainEach(s string, f func(m []int) bool) error {
+	switch fast := re.fast(); {
+	case !fast.suits(s) || re.looping || re.leftward && re.nullable:
+		return re.eachBacktracking(s, f)
+	case re.leftward:
+		for _, m := range fast.FindAllStringSubmatchIndex(s, -1) {
+			if !f(m) {
+				break
+			}
+		}
+	default:
+		fast.each(s, f)
+	}
+	return nil
+}
+
+// each finds all matches in s. The pattern must have no lookbehind.
+func (e *linearEngine) each(s string, f func(m []int) bool) {
+	for at := 0; at <= len(s); {
+		m := e.FindStringSubmatchIndex(s[at:])
+		if m == nil {
+			return
+		}
+		for i := range m {
+			if m[i] >= 0 {
+				m[i] += at
+			}
+		}
+		if !f(m) {
+			return
+		}
+		at = m[1]
+		if m[0] == m[1] {
+			_, n := utf8.DecodeRuneInString(s[at:])
+			at += max(n, 1)
+		}
+	}
+}
+
+func (re *Regexp) eachBacktracking(s string, f func(m []int) bool) error {
+	slow := re.slow()
+	if slow == nil {
+		return ErrTooHard
+	}
+	var buf []int
+	start := time.Now()
+	m, err := slow.FindStringMatch(s)
+	for ; err == nil && m != nil; m, err = slow.FindNextMatch(m) {
+		buf = re.offsets(buf[:0], m)
+		if !f(buf) {
+			return nil
+		}
+		if time.Since(start) > matchTimeout { // the bound is for the whole text
+			return ErrTooHard
+		}
+	}
+	return hard(err)
+}
+
+// offsets appends the byte range of each group of m. For a group that matched several times it is the last one.
+func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
+	for i, g := range m.Groups() {
+		if i > re.groups {
+			break
+		}
+		if len(g.Captures) == 0 {
+			dst = append(dst, -1, -1)
+			continue
+		}
+		start, n := g.ByteRange()
+		dst = append(dst, start, start+n)
+	}
+	return dst
+}
+
+// hard turns an error of the backtracking engine, which has run out of its bound, into ErrTooHard.
+func hard(err error) error {
+	if err == nil {
+		return nil
+	}
+	return ErrTooHard
+}

@@ -1,0 +1,45 @@
+package textsearch
+
+import "encoding/binary"
+
+const (
+	eachByte = 0x0101010101010101
+	highBits = 0x80 * eachByte
+)
+
+// ASCIIPrefix returns the number of bytes before the first one that is not ASCII.
+func ASCIIPrefix(b []byte) int {
+	rest, word := b, binary.LittleEndian.Uint64
+	for len(rest) >= 32 && (word(rest)|word(rest[8:])|word(rest[16:])|word(rest[24:]))&highBits == 0 {
+		rest = rest[32:]
+	}
+	for len(rest) >= 8 && word(rest)&highBits == 0 {
+		rest = rest[8:]
+	}
+	for len(rest) > 0 && rest[0] < 0x80 {
+		rest = rest[1:]
+	}
+	return len(b) - len(rest)
+}
+
+// Lower converts the ASCII letters of b to lower case, in place.
+func Lower(b []byte) { flipCase(b, 'A') }
+
+// Upper converts the ASCII letters of b to upper case, in place.
+func Upper(b []byte) { flipCase(b, 'a') }
+
+// flipCaseGo changes the case of the 26 letters from first on.
+func flipCaseGo(b []byte, first byte) {
+	// Adding these to the low seven bits of a byte sets its high bit if it is at least the first letter, or after the last one.
+	fromFirst, afterLast := uint64(0x80-first)*eachByte, uint64(0x80-first-26)*eachByte
+	for ; len(b) >= 8; b = b[8:] {
+		w := binary.LittleEndian.Uint64(b)
+		low := w &^ highBits
+		binary.LittleEndian.PutUint64(b, w^(low+fromFirst)&^(low+afterLast)&^w&highBits>>2)
+	}
+	for i, c := range b {
+		if c-first < 26 {
+			b[i] = c ^ 0x20
+		}
+	}
+}

@@ -1,0 +1,7 @@
+//go:build purego || !amd64
+
+package textsearch
+
+func (s *Set) scan(b []byte, blocks int) (skipped int, candidates uint32) { return s.scanGo(b, blocks) }
+
+func flipCase(b []byte, first byte) { flipCaseGo(b, first) }

@@ -1,0 +1,179 @@
+package optimize
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// mergePatterns makes one search of several on the same value: a LIKE '%x%' OR a LIKE '%y%' becomes a RLIKE 'x|y', and calls of regexp_extract
+// that differ only in their group become fields of one call, which is evaluated once.
+func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		var extracts []*expr.Call
+		n = mapExprs(n, func(e expr.Expr) expr.Expr {
+			return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+				call, ok := e.(*expr.Call)
+				switch {
+				case !ok:
+				case call.Name == "or":
+					if all := expr.Disjuncts(e); len(all) > 1 {
+						if merged := mergeSearches(all, false); len(merged) < len(all) {
+							return expr.Any(merged)
+						}
+					}
+				case isExtract(call):
+					extracts = append(extracts, call)
+				}
+				return e
+			})
+		})
+		switch n := n.(type) { // mapExprs has copied it
+		case *logical.Scan:
+			n.Filters = mergeSearches(n.Filters, true)
+		case *logical.Filter:
+			n.Conds = mergeSearches(n.Conds, true)
+		}
+		if len(extracts) < 2 {
+			return n, nil
+		}
+		return mapExprs(n, func(e expr.Expr) expr.Expr {
+			return expr.Rewrite(e, func(e expr.Expr) expr.Expr { return shareMatch(e, extracts) })
+		}), nil
+	})
+}
+
+// mergeSearches merges the searches on each value among the branches of an OR, or the negated searches among the conditions of an AND.
+func mergeSearches(conds []expr.Expr, negated bool) []expr.Expr {
+	if len(conds) < 2 {
+		return conds
+	}
+	var out []expr.Expr
+	var values []expr.Expr
+	var places []int // in out, for each of values
+	var patterns [][]string
+	for _, c := range conds {
+		value, pattern := searchOf(c, negated)
+		k := slices.IndexFunc(values, func(v expr.Expr) bool { return value != nil && expr.Equal(v, value) })
+		switch {
+		case k >= 0:
+			patterns[k] = append(patterns[k], pattern)
+			continue
+		case value != nil:
+			values, places, patterns = append(values, value), append(places, len(out)), append(patterns, []string{pattern})
+		}
+		out = append(out, c)
+	}
+	for k, value := range values {
+		if len(patterns[k]) == 1 {
+			continue
+		}
+		b := expr.Builder{At: out[places[k]].Span()}
+		merged := b.Call("rlike", value, expr.String(strings.Join(patterns[k], "|")))
+		if negated {
+			merged = b.Call("not", merged)
+		}
+		if b.Err != nil { // too long together, or with the same name of a group
+			return conds
+		}
+		out[places[k]] = merged
+	}
+	return out
+}
+
+// searchOf returns the value that a condition searches, and what it searches for as a branch of a regular expression. value is nil for other
+// conditions, and for tests of the start or the end of a value, which are cheap as they are.
+func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
+	call, ok := e.(*expr.Call)
+	if ok && negated {
+		if call.Name != "not" {
+			return nil, ""
+		}
+		call, ok = call.Args[0].(*expr.Call)
+	}
+	if !ok || len(call.Args) < 2 {
+		return nil, ""
+	}
+	text, ok := stringLiteral(call.Args[1])
+	if !ok || text == "" || strings.ContainsRune(text, utf8.RuneError) || expr.IsVolatile(call) {
+		return nil, ""
+	}
+	switch strings.TrimPrefix(call.Name, dialect.Athena.Functions) {
+	case "like":
+		escape := `\`
+		if len(call.Args) == 3 {
+			escape, ok = stringLiteral(call.Args[2])
+		}
+		r, _ := utf8.DecodeRuneInString(escape)
+		pattern, ok = funcs.LikeRegex(text, r), ok && text[0] == '%' && text[len(text)-1] == '%'
+	case "contains":
+		pattern, ok = regexp.QuoteMeta(text), datatype.IsText(call.Args[0].Type())
+	case "rlike", "regexp_like":
+		// A quotation or a comment would run on into the next branch, and back-references count the groups of all.
+		pattern, ok = text, !strings.Contains(text, `\Q`) && !strings.Contains(text, "#") && funcs.Engine("rlike", text) != "backtracking"
+		if strings.Contains(text, "(?") { // flags end with their group
+			pattern = "(?:" + text + ")"
+		}
+	default:
+		ok = false
+	}
+	if !ok {
+		return nil, ""
+	}
+	return call.Args[0], pattern
+}
+
+func stringLiteral(e expr.Expr) (string, bool) {
+	if l, ok := e.(*expr.Literal); ok {
+		if s, ok := l.Value.(*array.String); ok && s.IsValid(0) {
+			return s.Value(0), true
+		}
+	}
+	return "", false
+}
+
+// isExtract reports whether call is regexp_extract with a constant pattern and group.
+func isExtract(call *expr.Call) bool {
+	if strings.TrimPrefix(call.Name, dialect.Athena.Functions) != "regexp_extract" || len(call.Args) != 3 {
+		return false
+	}
+	_, fixed := stringLiteral(call.Args[1])
+	_, known := call.Args[2].(*expr.Literal)
+	return fixed && known && !expr.IsVolatile(call)
+}
+
+// shareMatch returns e as a field of regexp_groups, if it is one of extracts and others of them take other groups of the same match.
+func shareMatch(e expr.Expr, extracts []*expr.Call) expr.Expr {
+	call, ok := e.(*expr.Call)
+	if !ok || !isExtract(call) {
+		return e
+	}
+	var groups []expr.Expr
+	for _, x := range extracts {
+		if x.Name == call.Name && slices.EqualFunc(x.Args[:2], call.Args[:2], expr.Equal) && !expr.Contains(groups, x.Args[2]) {
+			groups = append(groups, x.Args[2])
+		}
+	}
+	place := slices.IndexFunc(groups, func(g expr.Expr) bool { return expr.Equal(g, call.Args[2]) })
+	if len(groups) < 2 || place < 0 {
+		return e
+	}
+	b := expr.Builder{At: call.At}
+	all := b.Call(strings.TrimSuffix(call.Name, "extract")+"groups", slices.Concat(call.Args[:2], groups)...)
+	field := b.Call("getfield", all, expr.String("col"+strconv.Itoa(place+1)))
+	if b.Err != nil { // a group that the pattern lacks is an error only for some rows
+		return e
+	}
+	return field
+}
