@@ -24,9 +24,12 @@ import (
 const maxDepth = 2000
 
 // Build returns the operator tree of n, a node of the task in env. The caller closes it.
-func Build(env *op.Env, n *winnowpb.Node) (op.Operator, error) { return build(env, n, &selfTimer{}, 0) }
+func Build(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
+	return build(env, n, &selfTimer{}, 0, false)
+}
 
-func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int) (op.Operator, error) {
+// build is Build for a node at some depth. selections: its batches may be of type vec.Selection.
+func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bool) (op.Operator, error) {
 	if depth > maxDepth {
 		return nil, diag.Errorf(diag.Limit, "the plan nests deeper than %d operators", maxDepth)
 	}
@@ -43,7 +46,7 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int) (op.Operator,
 		below = &selfTimer{} // another goroutine pulls its input
 	}
 	for i, c := range n.Inputs {
-		o, err := build(env, c, below, depth+1)
+		o, err := build(env, c, below, depth+1, takesSelections(n, i))
 		if err != nil {
 			closeAll()
 			return nil, err
@@ -58,7 +61,19 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int) (op.Operator,
 		return nil, err
 	}
 	name := strings.TrimPrefix(fmt.Sprintf("%T", n.Op), "*winnowpb.Node_")
-	return &profiled{Operator: o, env: &own, timer: m, stats: winnowpb.NodeStats{Node: n.Id, Name: name}}, nil
+	return &profiled{Operator: o, env: &own, timer: m, gather: !selections, stats: winnowpb.NodeStats{Node: n.Id, Name: name}}, nil
+}
+
+// takesSelections reports whether an input of n may return batches whose columns are not copied yet. The operator must not keep them, since
+// they hold more memory than their rows need.
+func takesSelections(n *winnowpb.Node, input int) bool {
+	switch n.Op.(type) {
+	case *winnowpb.Node_Filter, *winnowpb.Node_Project, *winnowpb.Node_Limit:
+		return true
+	case *winnowpb.Node_Join:
+		return input == 0
+	}
+	return false
 }
 
 // newOperator returns the operator of one node over its inputs. A new kind of node needs a case here and in arity.

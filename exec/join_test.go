@@ -18,8 +18,10 @@ func joinNode(r *rig, kind winnowpb.Join_Kind, j *winnowpb.Join) *winnowpb.Node 
 	switch kind {
 	case winnowpb.Join_INNER, winnowpb.Join_LEFT, winnowpb.Join_RIGHT, winnowpb.Join_FULL:
 		schema += ", " + r.tables[1].cols
-	case winnowpb.Join_MARK:
+	case winnowpb.Join_MARK, winnowpb.Join_EXISTS:
 		schema += ", mark boolean"
+	case winnowpb.Join_RIGHT_SEMI, winnowpb.Join_RIGHT_ANTI:
+		schema = r.tables[1].cols
 	}
 	return over(schema, &winnowpb.Node{Op: &winnowpb.Node_Join{Join: j}}, r.read(0), r.read(1))
 }
@@ -55,15 +57,18 @@ func nestedLoop(kind winnowpb.Join_Kind, left, right []string, cols int, truth f
 			out = append(out, l)
 		case kind == winnowpb.Join_MARK:
 			out = append(out, l+"|"+map[int]string{yes: "true", no: "false", unk: "NULL"}[best])
+		case kind == winnowpb.Join_EXISTS:
+			out = append(out, fmt.Sprint(l, "|", best == yes))
 		case (kind == winnowpb.Join_LEFT || kind == winnowpb.Join_FULL) && best != yes:
 			out = append(out, l+"|"+nulls(cols))
 		}
 	}
-	if kind == winnowpb.Join_RIGHT || kind == winnowpb.Join_FULL {
-		for i, r := range right {
-			if !used[i] {
-				out = append(out, nulls(cols)+"|"+r)
-			}
+	for i, r := range right {
+		switch {
+		case (kind == winnowpb.Join_RIGHT || kind == winnowpb.Join_FULL) && !used[i]:
+			out = append(out, nulls(cols)+"|"+r)
+		case kind == winnowpb.Join_RIGHT_SEMI && used[i], kind == winnowpb.Join_RIGHT_ANTI && !used[i]:
+			out = append(out, r)
 		}
 	}
 	return out
@@ -134,7 +139,7 @@ func TestJoinLaw(t *testing.T) {
 		"cross":         {&winnowpb.Join{}, func(l, r []string) int { return yes }},
 	}
 	for name, c := range conditions {
-		for kind := winnowpb.Join_INNER; kind <= winnowpb.Join_MARK; kind++ {
+		for kind := winnowpb.Join_INNER; kind <= winnowpb.Join_RIGHT_ANTI; kind++ {
 			for _, sides := range [][2]table{{left, right}, {left, {right.cols, nil}}, {{left.cols, nil}, right}, {left, {right.cols, right.rows[:1]}}} {
 				want := nestedLoop(kind, sides[0].rows, sides[1].rows, 3, c.truth)
 				slices.Sort(want)
@@ -165,7 +170,7 @@ func TestJoinLaw(t *testing.T) {
 func TestJoinSpills(t *testing.T) {
 	left, right := randomTable(5, 500, 200), randomTable(6, 600, 200)
 	k := pbs(col(0, "int"))
-	for kind := winnowpb.Join_INNER; kind <= winnowpb.Join_MARK; kind++ {
+	for kind := winnowpb.Join_INNER; kind <= winnowpb.Join_RIGHT_ANTI; kind++ {
 		want := nestedLoop(kind, left.rows, right.rows, 3, func(l, r []string) int { return equal(l[0], r[0]) })
 		slices.Sort(want)
 		r := newRig(t, left, right)
@@ -216,6 +221,9 @@ func TestBroadcastJoin(t *testing.T) {
 				})
 			}
 			wg.Wait()
+			if err := shared.Close(); err != nil {
+				t.Error(err)
+			}
 			if (spilled.Load() > 0) != (limit > 0) {
 				t.Errorf("%s, budget %d: %d bytes spilled", kind, limit, spilled.Load())
 			}

@@ -25,11 +25,12 @@ type textReader interface{ DecodedBytes() int64 }
 // for other operators. profiled also turns the panics that package vec uses for batches that are too large into errors.
 type profiled struct {
 	op.Operator
-	env   *op.Env
-	timer *selfTimer
-	stats winnowpb.NodeStats
-	ended bool
-	sent  bool
+	env    *op.Env
+	timer  *selfTimer
+	stats  winnowpb.NodeStats
+	gather bool // the reader needs ordinary batches, not selections
+	ended  bool
+	sent   bool
 }
 
 // Unwrap implements op.Wrapper.
@@ -58,6 +59,9 @@ func (c *profiled) Next(ctx context.Context) (rec arrow.Record, err error) {
 	}()
 	rec, err = c.Operator.Next(ctx)
 	if err == nil {
+		if c.gather {
+			rec = vec.Gather(rec)
+		}
 		c.stats.Rows += rec.NumRows()
 		if _, ok := c.Operator.(textReader); !ok {
 			c.stats.Bytes += vec.Size(rec)

@@ -63,7 +63,7 @@ type rig struct {
 func newRig(t testing.TB, tables ...table) *rig { return &rig{t: t, tables: tables, batch: 1024} }
 
 func (r *rig) open() *op.Env {
-	r.mem = memory.NewCheckedAllocator(memory.NewGoAllocator())
+	r.mem = memory.NewCheckedAllocator(scribbler{memory.NewGoAllocator()})
 	m := sys.Host(r.t.TempDir())
 	spill := m.Spill
 	m.Spill = func() (sys.File, error) {
@@ -88,6 +88,14 @@ func (r *rig) open() *op.Env {
 		Funcs: &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
 	}
 	return r.env
+}
+
+// scribbler overwrites memory that is freed, as the next user of a pooled buffer would.
+type scribbler struct{ memory.Allocator }
+
+func (s scribbler) Free(b []byte) {
+	memory.Set(b, 0xa5)
+	s.Allocator.Free(b)
 }
 
 // spillFile counts itself among the rig's open files.

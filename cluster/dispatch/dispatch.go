@@ -100,7 +100,7 @@ func (q *Query) Run(ctx context.Context, emit worker.Emit) (err error) {
 		if err == nil {
 			err = q.damage.err()
 		}
-		if rerr := q.x.release(); err == nil {
+		if rerr := errors.Join(q.x.release(), q.local.Shared.Close()); err == nil {
 			err = rerr
 		}
 		q.local.Budget.Close()

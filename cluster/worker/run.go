@@ -121,8 +121,8 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	if !task.AllowTransform {
 		env.AllowTransform = nil
 	}
-	// The memory of functions is mostly released with its batch, and tasks do not share it.
-	quota := budget.Quota(vec.NewPoolAllocator(env.Mem))
+	env.Mem = shared.Allocator(base.Mem)
+	quota := budget.Quota(env.Mem)
 	env.Funcs = &funcs.Ctx{
 		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Open: env.Set.Open,
 		Warn: func(text string) { env.Counters.Add(&winnowpb.Stats{Warnings: []string{text}}) },

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -163,6 +164,9 @@ func (s *Server) leave(id string) {
 		if q.tasks == 0 && s.queries[id] == q {
 			delete(s.queries, id)
 			q.budget.Close()
+			if err := q.shared.Close(); err != nil {
+				slog.Warn("removing the spill files of a query", "query", id, "error", err)
+			}
 		}
 	})
 }

@@ -1,8 +1,14 @@
 package op
 
 import (
+	"errors"
+	"io"
 	"sync"
 	"sync/atomic"
+
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // Budget is the memory in bytes that the tasks of one query may use in one process. Blocking operators take from it as they grow. They
@@ -60,6 +66,8 @@ type Shared struct {
 	mu    sync.Mutex
 	m     map[any]*entry
 	pools map[any]*sync.Pool
+	mem   *vec.PoolAllocator
+	owned []io.Closer
 }
 
 type entry struct {
@@ -90,6 +98,36 @@ func (s *Shared) Do(key any, make func() (any, error)) (any, error) {
 		s.mu.Unlock()
 	}
 	return e.value, e.err
+}
+
+// Own makes Close close c.
+func (s *Shared) Own(c io.Closer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.owned = append(s.owned, c)
+}
+
+// Close closes what the tasks have left to the query. No task may be running.
+func (s *Shared) Close() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var errs []error
+	for _, c := range s.owned {
+		errs = append(errs, c.Close())
+	}
+	s.owned = nil
+	return errors.Join(errs...)
+}
+
+// Allocator returns the allocator of the query, which reuses the buffers that its tasks release. A page of new memory costs more than filling it
+// with values.
+func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.mem == nil {
+		s.mem = vec.NewPoolAllocator(mem)
+	}
+	return s.mem
 }
 
 // Pool returns the free list of key: memory that one task leaves for the next. If s is nil, nothing is shared.

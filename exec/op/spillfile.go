@@ -33,7 +33,10 @@ type SpillFile struct {
 	file   sys.File
 	writer *ipc.Writer
 	size   int64
+	rows   int64
 	reader *ipc.Reader
+	// borrowed: this only reads the file of another SpillFile.
+	borrowed bool
 }
 
 // NewSpillFile returns an empty file for batches of schema.
@@ -76,8 +79,29 @@ func (r *SpillFile) Write(rec arrow.Record) error {
 	if err := r.writer.Write(plain); err != nil {
 		return SpillError(err)
 	}
+	r.rows += rec.NumRows()
 	r.env.Counters.Add(&winnowpb.Stats{SpilledBytes: r.size - before})
 	return nil
+}
+
+// Rows returns the number of rows written.
+func (r *SpillFile) Rows() int64 { return r.rows }
+
+// Finish ends the writing. It can be called more than once.
+func (r *SpillFile) Finish() error {
+	w := r.writer
+	if r.writer = nil; w == nil {
+		return nil
+	}
+	if err := w.Close(); err != nil {
+		return SpillError(err)
+	}
+	return nil
+}
+
+// Reader returns another reader of a finished file, which any task of the query may use. Closing it leaves the file.
+func (r *SpillFile) Reader(env *Env) *SpillFile {
+	return &SpillFile{env: env, schema: r.schema, file: r.file, size: r.size, rows: r.rows, borrowed: true}
 }
 
 // Schema implements Operator.
@@ -89,8 +113,8 @@ func (r *SpillFile) Next(ctx context.Context) (arrow.Record, error) {
 		return nil, context.Cause(ctx)
 	}
 	if r.reader == nil {
-		if err := r.writer.Close(); err != nil {
-			return nil, SpillError(err)
+		if err := r.Finish(); err != nil {
+			return nil, err
 		}
 		if err := r.env.Machine.Fault("spill.read"); err != nil {
 			return nil, SpillError(err)
@@ -114,6 +138,10 @@ func (r *SpillFile) Next(ctx context.Context) (arrow.Record, error) {
 func (r *SpillFile) Close() error {
 	if r.reader != nil {
 		r.reader.Release()
+		r.reader = nil
+	}
+	if r.borrowed {
+		return nil
 	}
 	return r.file.Close()
 }

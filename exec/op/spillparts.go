@@ -18,6 +18,7 @@ type SpilledParts struct {
 	open    func(inputs []Operator) Operator
 	files   [][]*SpillFile // per input and part; nil: no rows
 	schemas []*arrow.Schema
+	rows    []int64  // per input
 	part    Operator // the current one
 }
 
@@ -30,7 +31,7 @@ const (
 
 // NewSpilledParts returns parts without rows. open returns the operator of one part. inputs are the schemas of its inputs.
 func NewSpilledParts(env *Env, depth int, open func(inputs []Operator) Operator, inputs ...*arrow.Schema) *SpilledParts {
-	p := &SpilledParts{env: env, depth: depth, open: open, schemas: inputs}
+	p := &SpilledParts{env: env, depth: depth, open: open, schemas: inputs, rows: make([]int64, len(inputs))}
 	for range inputs {
 		p.files = append(p.files, make([]*SpillFile, fanOut))
 	}
@@ -46,6 +47,7 @@ func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error 
 		return err
 	}
 	files := p.files[input]
+	p.rows[input] += rec.NumRows()
 	for i, rows := range cut {
 		if rows == nil {
 			continue
@@ -59,6 +61,33 @@ func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error 
 		rows.Release()
 	}
 	return err
+}
+
+// Rows returns the number of rows of an input, in all parts.
+func (p *SpilledParts) Rows(input int) int64 { return p.rows[input] }
+
+// Share gives the files of an input to the query, so that all its tasks can pass them to Borrow. They are removed when the query ends.
+func (p *SpilledParts) Share(input int) ([]*SpillFile, error) {
+	files := p.files[input]
+	p.files[input] = make([]*SpillFile, fanOut)
+	var errs []error
+	for _, f := range files {
+		if f != nil {
+			errs = append(errs, f.Finish())
+			p.env.Shared.Own(f)
+		}
+	}
+	return files, errors.Join(errs...)
+}
+
+// Borrow sets the rows of an input to those of shared files.
+func (p *SpilledParts) Borrow(input int, files []*SpillFile) {
+	for i, f := range files {
+		if f != nil {
+			p.files[input][i] = f.Reader(p.env)
+			p.rows[input] += f.Rows()
+		}
+	}
 }
 
 // Next returns the next batch of the parts, or io.EOF at the end. No rows may be added after the first call.

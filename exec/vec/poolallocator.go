@@ -19,7 +19,7 @@ type PoolAllocator struct {
 // Size classes of PoolAllocator. Smaller and larger allocations go to the allocator below, and so do freed buffers beyond a limit. There are four
 // classes between a power of two and the next.
 const (
-	minRecycled   = 1 << 14
+	minRecycled   = 1 << 11
 	maxRecycled   = 1 << 22
 	heldRecycled  = 1 << 24
 	sizesRecycled = 4 * 23
@@ -44,15 +44,24 @@ func (r *PoolAllocator) Allocate(n int) []byte {
 	if !ok {
 		return r.mem.Allocate(n)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if last := len(r.free[c]) - 1; last >= 0 {
-		b := r.free[c][last]
-		r.free[c] = r.free[c][:last]
-		r.held -= size
+	if b := r.reuse(c); b != nil {
 		return b[:n]
 	}
 	return r.mem.Allocate(size)[:n]
+}
+
+// reuse returns a free buffer of class c, or nil.
+func (r *PoolAllocator) reuse(c int) []byte {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	last := len(r.free[c]) - 1
+	if last < 0 {
+		return nil
+	}
+	b := r.free[c][last]
+	r.free[c][last], r.free[c] = nil, r.free[c][:last]
+	r.held -= cap(b)
+	return b
 }
 
 // Reallocate implements memory.Allocator.

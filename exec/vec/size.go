@@ -4,6 +4,9 @@ import "github.com/apache/arrow/go/v15/arrow"
 
 // Size returns the approximate bytes of the rows of rec. If rec is a slice, the rest of its buffers does not count.
 func Size(rec arrow.Record) int64 {
+	if s, ok := rec.(*Selection); ok {
+		return s.size()
+	}
 	n := int64(0)
 	for _, c := range rec.Columns() {
 		n += dataSize(c.Data())

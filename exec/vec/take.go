@@ -5,6 +5,7 @@ package vec
 
 import (
 	"math"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -116,32 +117,37 @@ func newBuffer(mem memory.Allocator, n int) *memory.Buffer {
 
 // takeValid returns the bitmap of the values at idx, nil if none is NULL, and how many are.
 func takeValid(mem memory.Allocator, n nulls, idx []int32) (*memory.Buffer, int) {
-	count := 0
-	if n.none() {
-		for _, i := range idx {
-			if i < 0 {
-				count++
-			}
-		}
-	} else {
-		for _, i := range idx {
-			if i < 0 || n.at(int(i)) {
-				count++
-			}
-		}
-	}
-	if count == 0 {
+	if n.none() && !anyNegative(idx) {
 		return nil, 0
 	}
-	buf := newBuffer(mem, int(bitutil.BytesForBits(int64(len(idx)))))
-	bits := buf.Bytes()
-	clear(bits)
-	for k, i := range idx {
-		if i >= 0 && !n.at(int(i)) {
-			bitutil.SetBit(bits, k)
+	buf := newBuffer(mem, (len(idx)+63)/64*8)
+	words, count := arrow.GetData[uint64](buf.Bytes()), len(idx)
+	for w := range words {
+		var word uint64
+		for k, i := range idx[64*w : min(64*w+64, len(idx))] {
+			if i >= 0 {
+				word |= (n.bit(int(i)) ^ 1) << (k & 63)
+			}
 		}
+		words[w] = word
+		count -= bits.OnesCount64(word)
+	}
+	if count == 0 {
+		buf.Release()
+		return nil, 0
 	}
 	return buf, count
+}
+
+func anyNegative(idx []int32) bool {
+	var all int32
+	for ; len(idx) >= 8; idx = idx[8:] {
+		all |= idx[0] | idx[1] | idx[2] | idx[3] | idx[4] | idx[5] | idx[6] | idx[7]
+	}
+	for _, i := range idx {
+		all |= i
+	}
+	return all < 0
 }
 
 func takeBits(mem memory.Allocator, d arrow.ArrayData, idx []int32) *memory.Buffer {
@@ -177,16 +183,20 @@ func takeFixed(mem memory.Allocator, d arrow.ArrayData, idx []int32) *memory.Buf
 func takeAs[T arrow.FixedWidthType](mem memory.Allocator, d arrow.ArrayData, idx []int32, width int) *memory.Buffer {
 	src := arrow.GetValues[T](d, 1)
 	buf := newBuffer(mem, len(idx)*width)
-	dst := arrow.GetData[T](buf.Bytes())[:len(idx)]
-	for k, i := range idx {
-		if i >= 0 && src != nil { // an array of NULLs may lack values
-			dst[k] = src[i]
-		} else {
-			var zero T
-			dst[k] = zero
-		}
-	}
+	pickInto(arrow.GetData[T](buf.Bytes()), src, idx)
 	return buf
+}
+
+// pickInto sets dst to the values of src at idx, and to zero where src has none: at -1, or in an array of NULLs without values.
+func pickInto[T any](dst, src []T, idx []int32) {
+	dst = dst[:len(idx)]
+	for k, i := range idx {
+		var v T
+		if uint(i) < uint(len(src)) {
+			v = src[i]
+		}
+		dst[k] = v
+	}
 }
 
 // offsetsOf returns the offsets of a string, list or map array: Len()+1 of them.
@@ -238,12 +248,24 @@ func takeBytes(mem memory.Allocator, d arrow.ArrayData, idx []int32) (offsets, d
 	src, dst := bytesOf(d, 2), data.Bytes()
 	n := 0
 	for _, i := range idx {
-		if i >= 0 {
-			n += copy(dst[n:], src[from[i]:from[i+1]])
+		if i < 0 {
+			continue
 		}
+		at, end := int(from[i]), int(from[i+1])
+		if end-at <= shortString && at+shortString <= len(src) && n+shortString <= len(dst) {
+			*(*[16]byte)(dst[n:]) = [16]byte(src[at:])
+			*(*[16]byte)(dst[n+16:]) = [16]byte(src[at+16:])
+		} else {
+			copy(dst[n:], src[at:end])
+		}
+		n += end - at
 	}
 	return offsets, data
 }
+
+// shortString is the length up to which a string is copied as a block of fixed size, without a call and without a branch on its length. The
+// next string overwrites the surplus.
+const shortString = 32
 
 func takeList(mem memory.Allocator, d arrow.ArrayData, idx []int32) (*memory.Buffer, arrow.ArrayData) {
 	from := offsetsOf(d)

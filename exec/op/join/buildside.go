@@ -2,36 +2,54 @@ package join
 
 import (
 	"math"
+	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
-	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// buildSide has the rows of the right input and finds them by key. It does not change once it is built, so tasks can share it.
+// buildSide has the rows of the right input and their indexes. Tasks can share it.
 type buildSide struct {
 	rec     arrow.Record // all rows; nil if there are none
 	rows    int
-	perfect *perfectHash // numbers the keys; nil: index does
-	index   *hashtable.Table
-	// The rows of key k are order[starts[k]:starts[k+1]]. If unique is set, there is no starts, and the row of key k is order[k] or -1. A
-	// join without keys has no order: all rows match.
-	starts  []int32
-	order   []int32
-	unique  bool
-	nulls   []int32          // rows with NULL in a key that = compares; no key has them in order
-	keys    []arrow.Array    // the key columns, if NULLs must be compared pair by pair
+	base    *index           // by the keys of the join; nil if there are no rows
 	keySets []*colbuf.KeySet // per key: its values for a dynamic filter; nil: none
+
+	mu      sync.Mutex
+	indexes map[indexID]*index // those of other lookups, each built when a task first needs it
+	masks   map[int][]uint8    // the nullMasks of the rows, by the number of a lookup
 	memory  op.Reservation
 }
 
+// indexID identifies a lookup of a join in all tasks: by its number, and by the arguments of lookup.forNulls.
+type indexID struct {
+	lookup      int
+	left, right uint8
+}
+
+// index finds the candidates of one lookup.
+type index struct {
+	keys     *keyIndex     // nil: no row can match
+	ranges   *rangeIndex   // nil: all rows of a key are candidates
+	literals *literalIndex // if it is set, the keys are its literals
+}
+
+// fewCandidates is the number of rows of a key that are tested faster than they are searched.
+const fewCandidates = 8
+
 // build returns the build side of recs. It takes over recs.
 func (j *join) build(recs []arrow.Record) (*buildSide, error) {
-	b := &buildSide{memory: op.NewReservation(j.env.Budget), keySets: make([]*colbuf.KeySet, len(j.rightKeys))}
+	b := &buildSide{
+		memory: op.NewReservation(j.env.Budget), keySets: make([]*colbuf.KeySet, len(j.base.keys.right)),
+		indexes: map[indexID]*index{}, masks: map[int][]uint8{},
+	}
 	if len(recs) == 0 {
 		return b, nil
 	}
@@ -42,157 +60,136 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 		return nil, diag.Errorf(diag.Limit, "the right side of a join has more than %d rows", math.MaxInt32).WithHint(op.FewerRows)
 	}
 	b.rows = int(b.rec.NumRows())
-	b.memory.Set(vec.Size(b.rec))
-	if len(j.rightKeys) == 0 {
-		return b, nil
-	}
-	ids, err := b.assignPerfect(j)
-	if err == nil && b.perfect == nil {
-		ids, err = b.assignIDs(j, recs)
-	}
-	if err == nil && j.nullAware() && !j.simpleNulls() {
-		b.keys, err = op.EvalAll(j.env, j.rightKeys, b.rec)
-	}
+	keys, err := op.EvalAll(j.env, j.base.keys.right, b.rec)
 	if err != nil {
 		b.release()
-		return nil, err
-	}
-	b.sortByKey(ids)
-	if err := b.collectKeySets(j); err != nil {
-		b.release()
-		return nil, err
-	}
-	b.memory.Add(4 * int64(len(b.order)+len(b.starts)))
-	if b.index != nil {
-		b.memory.Add(b.index.Size())
-	}
-	return b, nil
-}
-
-// noKey is the key number of rows with NULL in a key that = compares.
-const noKey = math.MaxUint32
-
-// assignPerfect assigns numbers to the keys by a perfect hash. It returns nil if there are several keys or their values do not allow it.
-func (b *buildSide) assignPerfect(j *join) ([]uint32, error) {
-	if len(j.rightKeys) != 1 || j.nullSafe[0] {
-		return nil, nil
-	}
-	keys, err := op.EvalAll(j.env, j.rightKeys, b.rec)
-	if err != nil {
 		return nil, err
 	}
 	defer vec.ReleaseAll(keys)
-	if b.perfect = newPerfectHash(keys[0]); b.perfect == nil {
-		return nil, nil
-	}
-	found := make([]int32, b.rows)
-	b.perfect.find(keys[0], found)
-	ids := make([]uint32, b.rows)
-	for i, id := range found {
-		ids[i] = uint32(id)
-	}
-	b.excludeNulls(ids, nullRows(keys, j.nullSafe, b.rows), 0)
-	return ids, nil
+	b.base = &index{keys: newKeyIndex(keys, j.base.keys.nullSafe, b.rows)}
+	b.memory.Set(vec.Size(b.rec) + b.base.keys.size())
+	b.collectKeySets(j, keys)
+	return b, nil
 }
 
-// excludeNulls sets the key number of rows with NULL to noKey. ids begins with row from.
-func (b *buildSide) excludeNulls(ids []uint32, nulls []bool, from int) {
-	for i, null := range nulls {
-		if null {
-			ids[i] = noKey
-			b.nulls = append(b.nulls, int32(from+i))
+// indexOf returns the index of a lookup. It returns the base index if a value of the lookup cannot be computed for some row: that is an error
+// only if the residual needs the value too.
+func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if x := b.indexes[id]; x != nil {
+		return x, nil
+	}
+	x, err := newIndex(env, l, b.rec)
+	switch {
+	case badValue(err):
+		x = b.base
+	case err != nil:
+		return nil, err
+	default:
+		b.memory.Add(x.size())
+	}
+	b.indexes[id] = x
+	return x, nil
+}
+
+func badValue(err error) bool { return err != nil && diag.KindOf(err) == diag.BadValue }
+
+// masksOf returns the nullMasks of the rows for a lookup.
+func (b *buildSide) masksOf(env *op.Env, number int, l *lookup) (masks []uint8, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.masks[number] == nil {
+		b.masks[number], err = nullMasks(env, l.maybe.right, b.rec)
+	}
+	return b.masks[number], err
+}
+
+// newIndex builds the index of l over the rows of rec.
+func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
+	values := slices.Clone(l.keys.right)
+	var second *bound
+	switch {
+	case l.searchesStrings():
+		values = append(values, l.substring.part)
+	case len(l.bounds) > 0:
+		var first []bound
+		first, second = splitBounds(l.bounds)
+		if values = append(values, first[0].right); second != nil {
+			values = append(values, second.right)
 		}
 	}
+	// A row with NULL in a bound or a pattern matches nothing.
+	m, conds := expr.Builder{}, slices.Clone(l.rightOnly)
+	for _, e := range values[len(l.keys.right):] {
+		conds = append(conds, m.Call("isnotnull", e))
+	}
+	if m.Err != nil {
+		return nil, m.Err
+	}
+	rows, arrays, err := evalWhere(env, conds, values, rec)
+	if err != nil || arrays == nil {
+		return &index{}, err
+	}
+	defer vec.ReleaseAll(arrays)
+	n := int(rec.NumRows())
+	if rows != nil {
+		n = len(rows)
+	}
+	x := &index{}
+	keys, rest := arrays[:len(l.keys.right)], arrays[len(l.keys.right):]
+	if l.searchesStrings() {
+		builder := array.NewStringBuilder(env.Mem)
+		defer builder.Release()
+		literals := l.substring.literalKeys(builder, rest[0])
+		defer literals.Release()
+		x.keys = newKeyIndex([]arrow.Array{literals}, []bool{false}, n)
+		x.literals = newLiteralIndex(x.keys, literals.(*array.String))
+	} else if x.keys = newKeyIndex(keys, l.keys.nullSafe, n); len(rest) > 0 && x.keys.longest > fewCandidates {
+		x.ranges = newRangeIndex(x.keys, rest[0], append(slices.Clip(rest), nil)[1], second != nil && second.lower)
+	}
+	if rows != nil {
+		x.keys.renumber(rows)
+	}
+	return x, nil
 }
 
-// assignIDs numbers the keys of recs and returns the key number of each row.
-func (b *buildSide) assignIDs(j *join, recs []arrow.Record) ([]uint32, error) {
-	b.index = hashtable.New()
-	all := make([]uint32, b.rows)
-	var k hashtable.Keys
-	at := 0
-	for _, rec := range recs {
-		n := int(rec.NumRows())
-		ids := all[at : at+n]
-		keys, err := op.EvalAll(j.env, j.rightKeys, rec)
-		if err != nil {
-			return nil, err
+// searchesStrings reports whether l finds its candidates by their literals. Keys are the better way, if there are any.
+func (l *lookup) searchesStrings() bool { return l.substring != nil && len(l.keys.left) == 0 }
+
+// evalWhere evaluates values for the rows of rec that meet conds. rows is nil if all do, and arrays is nil if none does. The caller releases
+// the arrays.
+func evalWhere(env *op.Env, conds, values []expr.Expr, rec arrow.Record) (rows []int32, arrays []arrow.Array, err error) {
+	if len(conds) > 0 {
+		if rows, err = expr.EvalBool(env.Funcs, expr.All(conds), rec); err != nil || len(rows) == 0 {
+			return nil, nil, err
 		}
-		k.Hash(keys, n)
-		b.index.Insert(&k, ids)
-		b.excludeNulls(ids, nullRows(keys, j.nullSafe, n), at)
-		vec.ReleaseAll(keys)
-		at += n
-	}
-	return all, nil
-}
-
-// countIDs returns how many key numbers there are.
-func (b *buildSide) countIDs() int {
-	if b.perfect != nil {
-		return b.perfect.size
-	}
-	return b.index.Len()
-}
-
-// find sets ids to the numbers of keys, or -1 for unknown keys. It uses the memory of hash.
-func (b *buildSide) find(keys []arrow.Array, hash *hashtable.Keys, ids []int32) {
-	if b.perfect != nil {
-		b.perfect.find(keys[0], ids)
-		return
-	}
-	hash.Hash(keys, len(ids))
-	b.index.Find(hash, ids)
-}
-
-// has reports whether key k has rows.
-func (b *buildSide) has(k int32) bool {
-	if b.unique {
-		return b.order[k] >= 0
-	}
-	return b.starts[k] < b.starts[k+1]
-}
-
-// sortByKey sorts the rows by their key numbers.
-func (b *buildSide) sortByKey(ids []uint32) {
-	if b.unique = b.placeByKey(ids); b.unique {
-		return
-	}
-	b.starts = make([]int32, b.countIDs()+1)
-	for _, id := range ids {
-		if id != noKey {
-			b.starts[id+1]++
+		if len(rows) == int(rec.NumRows()) {
+			rows = nil
+		} else {
+			rec = vec.Select(env.Mem, rec, rows)
+			defer rec.Release()
 		}
 	}
-	for k := range b.countIDs() {
-		b.starts[k+1] += b.starts[k]
+	arrays, err = op.EvalAll(env, values, rec)
+	if err == nil && arrays == nil {
+		arrays = []arrow.Array{}
 	}
-	b.order = make([]int32, b.rows-len(b.nulls))
-	next := append([]int32{}, b.starts...)
-	for i, id := range ids {
-		if id != noKey {
-			b.order[next[id]] = int32(i)
-			next[id]++
-		}
-	}
+	return rows, arrays, err
 }
 
-// placeByKey sets order to the row of each key. It returns false if a key has two rows.
-func (b *buildSide) placeByKey(ids []uint32) bool {
-	b.order = make([]int32, b.countIDs())
-	for k := range b.order {
-		b.order[k] = -1
+// size returns the memory of the index in bytes.
+func (x *index) size() (n int64) {
+	if x.keys != nil {
+		n += x.keys.size()
 	}
-	for i, id := range ids {
-		if id == noKey {
-			continue
-		}
-		if b.order[id] >= 0 {
-			return false
-		}
-		b.order[id] = int32(i)
+	if x.ranges != nil {
+		n += x.ranges.size()
 	}
-	return true
+	if x.literals != nil {
+		n += x.literals.size()
+	}
+	return n
 }
 
 func (b *buildSide) release() {
@@ -200,7 +197,11 @@ func (b *buildSide) release() {
 		b.rec.Release()
 		b.rec = nil
 	}
-	vec.ReleaseAll(b.keys)
-	b.keys = nil
+	for _, x := range b.indexes {
+		if x.ranges != nil {
+			x.ranges.release()
+		}
+	}
+	b.indexes = nil
 	b.memory.Free()
 }

@@ -19,8 +19,8 @@ func (j *join) pushFilters() error {
 	if !j.matchesOnly() {
 		return nil
 	}
-	for i, key := range j.leftKeys {
-		f := &op.DynamicFilter{Keys: j.table.keySets[i], MatchNull: j.nullSafe[i], Values: func() (arrow.Array, error) { return j.keyValues(i) }}
+	for i, key := range j.base.keys.left {
+		f := &op.DynamicFilter{Keys: j.table.keySets[i], MatchNull: j.base.keys.nullSafe[i], Values: func() (arrow.Array, error) { return j.keyValues(i) }}
 		if err := op.PushFilter(j.left, key, f); err != nil {
 			return err
 		}
@@ -34,40 +34,29 @@ func (j *join) keyValues(i int) (arrow.Array, error) {
 	case j.table.rows > maxFilterValues:
 		return nil, nil
 	case j.table.rows == 0:
-		return datatype.Nulls(j.env.Mem, j.rightKeys[i].Type(), 0), nil
+		return datatype.Nulls(j.env.Mem, j.base.keys.right[i].Type(), 0), nil
 	}
-	return expr.EvalArray(j.env.Funcs, j.rightKeys[i], j.table.rec)
+	return expr.EvalArray(j.env.Funcs, j.base.keys.right[i], j.table.rec)
 }
 
 // PushFilter implements op.FilterTarget. It passes the filter on for columns of the left input. RIGHT and FULL joins need all left rows to
 // know which right rows have no match.
 func (j *join) PushFilter(column int, f *op.DynamicFilter) error {
 	at := j.output[column]
-	if j.kind == winnowpb.Join_RIGHT || j.kind == winnowpb.Join_FULL || at >= len(j.left.Schema().Fields()) {
+	if j.kind == winnowpb.Join_RIGHT || j.kind == winnowpb.Join_FULL || at >= j.lefts() {
 		return nil
 	}
 	return op.PushFilter(j.left, &expr.Column{Index: at}, f)
 }
 
-// matchesOnly reports whether left rows without a match can be dropped.
-func (j *join) matchesOnly() bool {
-	return j.kind == winnowpb.Join_INNER || j.kind == winnowpb.Join_RIGHT || j.kind == winnowpb.Join_SEMI
-}
-
-// collectKeySets collects the values of keys for which the plan wants a dynamic filter.
-func (b *buildSide) collectKeySets(j *join) error {
+// collectKeySets collects the values of the keys for which the plan wants a dynamic filter.
+func (b *buildSide) collectKeySets(j *join, keys []arrow.Array) {
 	for i, want := range j.filterLeft {
-		if !want || j.nullSafe[i] || !j.matchesOnly() {
+		if !want || j.base.keys.nullSafe[i] || !j.matchesOnly() {
 			continue
 		}
-		values, err := expr.EvalArray(j.env.Funcs, j.rightKeys[i], b.rec)
-		if err != nil {
-			return err
-		}
-		if b.keySets[i] = colbuf.NewKeySet(values); b.keySets[i] != nil {
+		if b.keySets[i] = colbuf.NewKeySet(keys[i]); b.keySets[i] != nil {
 			b.memory.Add(b.keySets[i].Size())
 		}
-		values.Release()
 	}
-	return nil
 }

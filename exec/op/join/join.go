@@ -1,5 +1,5 @@
-// Package join has the operators with two inputs: hash joins, INTERSECT and EXCEPT. They keep the right input in a hash table and spill it
-// if it does not fit in memory.
+// Package join has the operators with two inputs: joins, INTERSECT and EXCEPT. They keep the right input in memory, with indexes that find the
+// candidates of a left row, and spill it if it does not fit.
 //
 // Read New first.
 package join
@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -21,37 +20,38 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// join looks up the rows of the left input in a hash table of the right input. If the right input does not fit in memory, both are split by
-// the hash of their keys and joined part by part.
+// join looks up the rows of the left input in indexes of the right input.
 type join struct {
 	env         *op.Env
 	node        uint32
 	schema      *arrow.Schema
-	pairSchema  *arrow.Schema // all left columns, then all right ones
 	left, right op.Operator
 	joinSpec
 	broadcast bool
 	depth     int // how often the rows have been split by the hash of their keys
 
-	table         *buildSide
-	ownsTable     bool // other tasks do not use the table
-	probe         probe
-	spilled       *op.SpilledParts // nil: the right input fits in memory
-	nextUnmatched int              // for RIGHT and FULL: the next right row to check for a match
-	started       bool
-	probed        bool
+	table     *buildSide
+	ownsTable bool // other tasks do not use the table
+	probe     probe
+	spilled   *op.SpilledParts // nil: the inputs are not split
+	chunks    *chunks          // nil: the table has all right rows
+	passesAll bool             // a key filter has given up
+	nextRight int              // the next right row to check for a match, after the last left row
+	started   bool
+	probed    bool
 }
 
 // joinSpec is the condition and kind of a join.
 type joinSpec struct {
-	kind       winnowpb.Join_Kind
-	leftKeys   []expr.Expr
-	rightKeys  []expr.Expr
-	nullSafe   []bool
-	output     []int  // output columns: indexes among the left and right columns, or the left columns and the mark
-	filterLeft []bool // per key: whether the plan wants a dynamic filter on the left input
-	residual   expr.Expr
-	wholeRight *buildSummary // of the whole right input, for a part of a spilled join; nil: the table has it all
+	kind        winnowpb.Join_Kind
+	pairSchema  *arrow.Schema // all left columns, then all right ones
+	pairColumns []int         // 0, 1, … for these
+	output      []int         // output columns: indexes among the left and right columns, or the left columns and the mark
+	base        lookup        // by the keys alone
+	lookups     []*lookup     // find the same matches if keys have many rows; nil: there is no better way
+	unknown     *lookup       // finds the rows for which IN is NULL; nil: a NULL in the one key decides that, or the join is no IN
+	filterLeft  []bool        // per key: whether the plan wants a dynamic filter on the left input
+	wholeRight  *buildSummary // of the whole right input, for a part of a spilled join; nil: the table has it all
 }
 
 // buildSummary is what IN needs to know of the right input for rows without a match.
@@ -65,198 +65,109 @@ func New(env *op.Env, n *winnowpb.Node, left, right op.Operator) (op.Operator, e
 	}
 	pb := n.GetJoin()
 	j := &join{env: env, node: n.Id, schema: schema, left: left, right: right, broadcast: pb.BroadcastRight}
-	j.kind, j.nullSafe, j.filterLeft = pb.Kind, pb.NullSafe, pb.Reduce
-	if j.leftKeys, err = expr.AllFromProto(pb.LeftKeys); err != nil {
+	j.kind, j.filterLeft = pb.Kind, pb.Reduce
+	j.pairSchema = arrow.NewSchema(slices.Concat(left.Schema().Fields(), right.Schema().Fields()), nil)
+	for i := range j.pairSchema.NumFields() {
+		j.pairColumns = append(j.pairColumns, i)
+	}
+	if j.base, err = baseLookupOf(pb); err != nil {
 		return nil, err
 	}
-	if j.rightKeys, err = expr.AllFromProto(pb.RightKeys); err != nil {
-		return nil, err
+	a := analyzer{lefts: j.lefts(), repeats: !j.wantsPairs()}
+	if j.base.residual != nil && !pb.AllPairs {
+		j.lookups = a.lookups(j.base)
 	}
-	if pb.Residual != nil {
-		if j.residual, err = expr.FromProto(pb.Residual); err != nil {
+	if j.nullAware() && (len(j.base.keys.left) != 1 || j.base.residual != nil) {
+		if j.unknown, err = a.unknown(j.base); err != nil {
 			return nil, err
 		}
 	}
-	if len(j.leftKeys) != len(j.rightKeys) || len(j.nullSafe) > len(j.leftKeys) || len(j.filterLeft) > len(j.leftKeys) {
-		return nil, diag.Errorf(diag.Internal, "plan: a join has %d and %d keys", len(j.leftKeys), len(j.rightKeys))
+	return j, j.setOutput(pb.Output)
+}
+
+// baseLookupOf returns the keys and the residual of a join.
+func baseLookupOf(pb *winnowpb.Join) (l lookup, err error) {
+	l.sets = rowMatched
+	k := &l.keys
+	if k.left, err = expr.AllFromProto(pb.LeftKeys); err != nil {
+		return l, err
 	}
-	for i := range j.leftKeys {
-		if l, r := j.leftKeys[i].Type(), j.rightKeys[i].Type(); !op.StoredAlike(l, r) {
-			return nil, diag.Errorf(diag.Internal, "plan: join keys of types %s and %s", datatype.Name(l), datatype.Name(r))
+	if k.right, err = expr.AllFromProto(pb.RightKeys); err != nil {
+		return l, err
+	}
+	if len(k.left) != len(k.right) || len(pb.NullSafe) > len(k.left) || len(pb.Reduce) > len(k.left) {
+		return l, diag.Errorf(diag.Internal, "plan: a join has %d and %d keys", len(k.left), len(k.right))
+	}
+	for i := range k.left {
+		if a, b := k.left[i].Type(), k.right[i].Type(); !op.StoredAlike(a, b) {
+			return l, diag.Errorf(diag.Internal, "plan: join keys of types %s and %s", datatype.Name(a), datatype.Name(b))
 		}
 	}
-	j.nullSafe = append(j.nullSafe[:len(j.nullSafe):len(j.nullSafe)], make([]bool, len(j.leftKeys)-len(j.nullSafe))...)
-	fields := append([]arrow.Field{}, left.Schema().Fields()...)
-	j.pairSchema = arrow.NewSchema(append(fields, right.Schema().Fields()...), nil)
-	return j, j.setOutput(pb.Output)
+	k.nullSafe = make([]bool, len(k.left))
+	copy(k.nullSafe, pb.NullSafe)
+	if pb.Residual != nil {
+		l.residual, err = expr.FromProto(pb.Residual)
+	}
+	return l, err
 }
 
 // setOutput sets the output columns: those in want, or all if want is empty.
 func (j *join) setOutput(want []uint32) error {
-	n := len(j.left.Schema().Fields())
+	first, n := 0, j.lefts()
 	switch {
-	case j.kind == winnowpb.Join_MARK:
+	case j.kind == winnowpb.Join_MARK || j.kind == winnowpb.Join_EXISTS:
 		n++
 	case j.wantsPairs():
-		n = len(j.pairSchema.Fields())
+		n = j.pairSchema.NumFields()
+	case j.rightOnly():
+		first, n = n, j.right.Schema().NumFields()
 	}
 	for i := range n {
 		if len(want) == 0 || slices.Contains(want, uint32(i)) {
-			j.output = append(j.output, i)
+			j.output = append(j.output, first+i)
 		}
 	}
-	if len(j.output) != len(j.schema.Fields()) || len(want) > len(j.output) {
-		return diag.Errorf(diag.Internal, "plan: a join of %d columns has a schema of %d", len(j.output), len(j.schema.Fields()))
+	if len(j.output) != j.schema.NumFields() || len(want) > len(j.output) {
+		return diag.Errorf(diag.Internal, "plan: a join of %d columns has a schema of %d", len(j.output), j.schema.NumFields())
 	}
 	return nil
 }
 
+// lefts returns the number of left columns.
+func (j *join) lefts() int { return j.left.Schema().NumFields() }
+
 // wantsPairs reports whether output rows are pairs of a left and a right row.
 func (s *joinSpec) wantsPairs() bool { return s.kind <= winnowpb.Join_FULL }
 
-func (j *join) Schema() *arrow.Schema { return j.schema }
+// rightOnly reports whether the join only asks which right rows have a match.
+func (s *joinSpec) rightOnly() bool {
+	return s.kind == winnowpb.Join_RIGHT_SEMI || s.kind == winnowpb.Join_RIGHT_ANTI
+}
+
+// leftOnly reports whether the join only asks which left rows have a match.
+func (s *joinSpec) leftOnly() bool { return !s.wantsPairs() && !s.rightOnly() }
+
+// marksLeft reports whether the result depends on which left rows have a match.
+func (s *joinSpec) marksLeft() bool {
+	return s.leftOnly() || s.kind == winnowpb.Join_LEFT || s.kind == winnowpb.Join_FULL
+}
+
+// marksRight reports whether the result depends on which right rows have a match.
+func (s *joinSpec) marksRight() bool {
+	return s.rightOnly() || s.kind == winnowpb.Join_RIGHT || s.kind == winnowpb.Join_FULL
+}
+
+// matchesOnly reports whether left rows without a match can be dropped.
+func (s *joinSpec) matchesOnly() bool {
+	return !s.marksLeft() || s.kind == winnowpb.Join_SEMI || s.kind == winnowpb.Join_KEY_FILTER
+}
 
 // nullAware reports whether rows without a match can have the result NULL, as for NOT IN.
 func (s *joinSpec) nullAware() bool {
 	return s.kind == winnowpb.Join_NULL_AWARE_ANTI || s.kind == winnowpb.Join_MARK
 }
 
-// simpleNulls reports whether IN compares a single key and nothing else. Then any NULL on the right decides for rows without a match.
-func (s *joinSpec) simpleNulls() bool { return len(s.leftKeys) == 1 && s.residual == nil }
-
-// canSpill reports whether parts with equal key hashes can be joined without knowledge of other parts.
-func (j *join) canSpill() bool {
-	return len(j.leftKeys) > 0 && j.depth < op.MaxSpillDepth && (!j.nullAware() || j.simpleNulls())
-}
-
-func (j *join) start(ctx context.Context) error {
-	j.probe = probe{j: j}
-	done := false
-	if j.broadcast {
-		var err error
-		if done, err = j.shareTable(ctx); err != nil {
-			return err
-		}
-	}
-	if !done {
-		if err := j.readRight(ctx); err != nil {
-			return err
-		}
-	}
-	if j.spilled != nil {
-		return j.spillLeft(ctx)
-	}
-	return j.pushFilters()
-}
-
-// shareTable uses one table for all tasks of the query. The first task builds it. done is false if it does not fit in memory: each task
-// then spills the right input itself, and this task may have done so already.
-func (j *join) shareTable(ctx context.Context) (done bool, err error) {
-	for {
-		made, err := j.env.Shared.Do(buildKey{j.node}, func() (any, error) {
-			err := j.readRight(ctx)
-			j.ownsTable = false
-			return j.table, err
-		})
-		if err == nil {
-			j.table = made.(*buildSide)
-			return j.table != nil, nil
-		}
-		if ctx.Err() != nil || !cancelled(err) {
-			return false, err
-		}
-		// The task that was building the table was cancelled, so build it here.
-	}
-}
-
-func cancelled(err error) bool {
-	return errors.Is(err, context.Canceled) || diag.KindOf(err) == diag.Cancelled
-}
-
-// readRight reads the right input into memory, or spills it if it does not fit.
-func (j *join) readRight(ctx context.Context) error {
-	if j.spilled != nil {
-		return nil
-	}
-	var recs []arrow.Record
-	held := op.NewReservation(j.env.Budget)
-	defer held.Free()
-	err := op.Drain(ctx, j.right, func(rec arrow.Record) error {
-		if j.spilled != nil {
-			return j.spillRight(rec)
-		}
-		rec.Retain()
-		recs = append(recs, rec)
-		held.Add(2 * vec.Size(rec))
-		if !held.ShouldSpill() {
-			return nil
-		}
-		if !j.canSpill() {
-			return held.LimitError("a join")
-		}
-		if j.wholeRight == nil {
-			j.wholeRight = &buildSummary{}
-		}
-		j.spilled = op.NewSpilledParts(j.env, j.depth, j.openPart, j.left.Schema(), j.right.Schema())
-		for len(recs) > 0 {
-			if err := j.spillRight(recs[0]); err != nil {
-				return err
-			}
-			recs[0].Release()
-			recs = recs[1:]
-		}
-		held.Free()
-		return nil
-	})
-	if err != nil {
-		vec.ReleaseRecords(recs)
-		return err
-	}
-	if j.spilled == nil {
-		held.Free()
-		j.table, err = j.build(recs)
-		j.ownsTable = true
-	}
-	return err
-}
-
-// spillLeft splits the left input like the right one.
-func (j *join) spillLeft(ctx context.Context) error {
-	return op.Drain(ctx, j.left, func(rec arrow.Record) error { return j.spilled.Add(0, j.leftKeys, rec) })
-}
-
-func (j *join) spillRight(rec arrow.Record) error {
-	if j.nullAware() && j.depth == 0 {
-		keys, err := op.EvalAll(j.env, j.rightKeys, rec)
-		if err != nil {
-			return err
-		}
-		j.wholeRight.hasRows = true
-		j.wholeRight.hasNulls = j.wholeRight.hasNulls || nullRows(keys, j.nullSafe, int(rec.NumRows())) != nil
-		vec.ReleaseAll(keys)
-	}
-	return j.spilled.Add(1, j.rightKeys, rec)
-}
-
-// nullRows reports which rows have NULL in a key that = compares. It returns nil if none has.
-func nullRows(keys []arrow.Array, nullSafe []bool, n int) []bool {
-	var out []bool
-	for k, a := range keys {
-		if nullSafe[k] || (a.NullN() == 0 && a.DataType().ID() != arrow.NULL) {
-			continue
-		}
-		if out == nil {
-			out = make([]bool, n)
-		}
-		for i := range out {
-			out[i] = out[i] || vec.IsNull(a, i)
-		}
-	}
-	return out
-}
-
-// buildKey is the key of a broadcast table in Env.Shared.
-type buildKey struct{ node uint32 }
+func (j *join) Schema() *arrow.Schema { return j.schema }
 
 func (j *join) Next(ctx context.Context) (arrow.Record, error) {
 	if !j.started {
@@ -265,85 +176,95 @@ func (j *join) Next(ctx context.Context) (arrow.Record, error) {
 			return nil, err
 		}
 	}
+	if j.passesAll {
+		return j.left.Next(ctx)
+	}
 	if j.table == nil {
 		return j.spilled.Next(ctx)
 	}
+	for {
+		rec, err := j.joinTable(ctx)
+		if !errors.Is(err, io.EOF) || j.chunks == nil || j.chunks.last {
+			return rec, err
+		}
+		if err := j.nextChunk(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// joinTable returns the next batch of the join of the left input with the table.
+func (j *join) joinTable(ctx context.Context) (arrow.Record, error) {
+	if j.table.rows == 0 && j.matchesOnly() && j.chunks == nil {
+		return nil, io.EOF
+	}
 	for !j.probed {
-		if j.table.rows == 0 && j.matchesOnly() {
-			return nil, io.EOF
-		}
 		rec, err := j.probe.next(ctx)
-		if errors.Is(err, io.EOF) {
-			j.probed = true
-			break
-		}
-		if rec != nil || err != nil {
+		if j.probed = errors.Is(err, io.EOF); !j.probed && (rec != nil || err != nil) {
 			return rec, err
 		}
 	}
-	return j.unmatched()
+	return j.rightRows()
 }
 
-// openPart returns the join of one part.
-func (j *join) openPart(inputs []op.Operator) op.Operator {
-	return &join{
-		env: j.env, node: j.node, schema: j.schema, pairSchema: j.pairSchema, joinSpec: j.joinSpec, depth: j.depth + 1, left: inputs[0], right: inputs[1],
-	}
-}
-
-// unmatched returns the right rows without a match, for RIGHT and FULL joins.
-func (j *join) unmatched() (arrow.Record, error) {
-	if j.kind != winnowpb.Join_RIGHT && j.kind != winnowpb.Join_FULL {
+// rightRows returns the right rows without a match, or for RIGHT_SEMI those with one.
+func (j *join) rightRows() (arrow.Record, error) {
+	if !j.marksRight() {
 		return nil, io.EOF
 	}
 	var right []int32
-	for ; j.nextUnmatched < j.table.rows && len(right) < j.env.BatchRows; j.nextUnmatched++ {
-		if j.probe.matched == nil || !j.probe.matched[j.nextUnmatched] {
-			right = append(right, int32(j.nextUnmatched))
+	for ; j.nextRight < j.table.rows && len(right) < j.env.BatchRows; j.nextRight++ {
+		if matched := j.probe.matched != nil && j.probe.matched[j.nextRight]; matched == (j.kind == winnowpb.Join_RIGHT_SEMI) {
+			right = append(right, int32(j.nextRight))
 		}
 	}
 	if len(right) == 0 {
 		return nil, io.EOF
 	}
-	return op.NewRecord(j.schema, j.pairs(nil, nil, right, j.output), len(right))
+	return j.selectPairs(j.schema, j.output, nil, nil, right), nil
 }
 
-// pairs returns columns of the result for pairs of rows: left rows of rec and right rows of the table. columns must be ascending. A nil list of
-// rows makes NULLs.
-func (j *join) pairs(rec arrow.Record, left, right []int32, columns []int) []arrow.Array {
+// selectPairs returns pairs of rows: left rows of rec and right rows of the table. columns must be ascending. A nil list of rows makes NULLs.
+func (j *join) selectPairs(schema *arrow.Schema, columns []int, rec arrow.Record, left, right []int32) arrow.Record {
 	n := max(len(left), len(right))
-	cols := make([]arrow.Array, len(columns))
-	lefts := len(j.left.Schema().Fields())
-	for k, i := range columns {
-		t := j.pairSchema.Field(i).Type
-		if i < lefts {
-			cols[k] = takeFrom(j.env, rec, i, t, left, n)
-		} else {
-			cols[k] = takeFrom(j.env, j.table.rec, i-lefts, t, right, n)
+	out := vec.NewSelection(j.env.Mem, schema, n)
+	add := func(from arrow.Record, columns []int, rows []int32) {
+		if rows != nil {
+			out.Add(from, columns, rows)
+			return
+		}
+		for range columns {
+			out.AddArray(datatype.Nulls(j.env.Mem, schema.Field(int(out.NumCols())).Type, n))
 		}
 	}
-	return cols
+	lefts, rights := splitColumns(columns, j.lefts())
+	add(rec, lefts, left)
+	add(j.table.rec, rights, right)
+	return out
 }
 
-func takeFrom(env *op.Env, rec arrow.Record, col int, t arrow.DataType, idx []int32, n int) arrow.Array {
-	if rec == nil || idx == nil {
-		return datatype.Nulls(env.Mem, t, n)
+// splitColumns returns ascending columns of pairs as columns of the left and of the right rows.
+func splitColumns(columns []int, lefts int) (left, right []int) {
+	at, _ := slices.BinarySearch(columns, lefts)
+	for _, c := range columns[at:] {
+		right = append(right, c-lefts)
 	}
-	if len(idx) == int(rec.NumRows()) && vec.InSequence(idx) {
-		rec.Column(col).Retain()
-		return rec.Column(col)
-	}
-	return vec.Take(env.Mem, rec.Column(col), idx)
+	return columns[:at], right
 }
 
-func (j *join) Close() error {
-	j.started, j.probed, j.nextUnmatched = true, true, math.MaxInt
+// dropTable frees the table, unless other tasks use it.
+func (j *join) dropTable() {
 	j.probe.close()
 	if j.ownsTable && j.table != nil {
 		j.table.release()
 	}
 	j.table = nil
-	err := errors.Join(j.left.Close(), j.right.Close(), j.spilled.Close())
-	j.spilled = nil
+}
+
+func (j *join) Close() error {
+	j.started, j.passesAll = true, false
+	j.dropTable()
+	err := errors.Join(j.left.Close(), j.right.Close(), j.spilled.Close(), j.chunks.close())
+	j.spilled, j.chunks = nil, nil
 	return err
 }

@@ -49,7 +49,7 @@ func (f *filter) Next(ctx context.Context) (arrow.Record, error) {
 		case int64(len(sel)) == rec.NumRows():
 			return rec, nil
 		case len(sel) > 0:
-			out := vec.TakeRecord(f.Env.Mem, rec, sel)
+			out := vec.Select(f.Env.Mem, rec, sel)
 			rec.Release()
 			return out, nil
 		}

@@ -11,12 +11,14 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 type project struct {
 	op.BatchMapper
-	exprs []expr.Expr
+	exprs   []expr.Expr
+	columns []int // see onlyColumns
 }
 
 // NewProject returns the operator of a Project node.
@@ -29,7 +31,23 @@ func NewProject(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, err
 	if err != nil {
 		return nil, err
 	}
-	return &project{op.BatchMapper{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, BatchSize: op.NewBatchSize(env, es)}, es}, nil
+	mapper := op.BatchMapper{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, BatchSize: op.NewBatchSize(env, es)}
+	return &project{mapper, es, onlyColumns(es, in.Schema(), schema)}, nil
+}
+
+// onlyColumns returns the input columns of a projection that computes nothing, else nil.
+func onlyColumns(es []expr.Expr, in, out *arrow.Schema) (columns []int) {
+	if len(es) != out.NumFields() {
+		return nil
+	}
+	for i, e := range es {
+		c, ok := e.(*expr.Column)
+		if !ok || c.Index >= in.NumFields() || !op.StoredAlike(in.Field(c.Index).Type, out.Field(i).Type) {
+			return nil
+		}
+		columns = append(columns, c.Index)
+	}
+	return columns
 }
 
 // PushFilter implements op.FilterTarget.
@@ -45,6 +63,11 @@ func (p *project) PushTopKey(column int, f op.TopKeyFilter, every bool) {
 func (p *project) Next(ctx context.Context) (arrow.Record, error) { return p.Map(ctx, p.compute) }
 
 func (p *project) compute(rec arrow.Record) (arrow.Record, error) {
+	if p.columns != nil {
+		out := vec.NewSelection(p.Env.Mem, p.OutSchema, int(rec.NumRows()))
+		out.Add(rec, p.columns, nil)
+		return out, nil
+	}
 	cols, err := op.EvalAll(p.Env, p.exprs, rec)
 	if err != nil {
 		return nil, err

@@ -4,18 +4,13 @@ import (
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// TestBuildSide: which keys are numbered by their distance, and whether each has one row.
-func TestBuildSide(t *testing.T) {
+// TestKeyIndex: which keys are numbered by their distance, and whether each has one row.
+func TestKeyIndex(t *testing.T) {
 	for _, c := range []struct {
 		typ          string
 		keys         []string
@@ -40,16 +35,9 @@ func TestBuildSide(t *testing.T) {
 				texts[i] = nil
 			}
 		}
-		keys := textvalue.Values(typ, texts)
-		rec := array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "k", Type: typ}}, nil), []arrow.Array{keys}, int64(len(c.keys)))
-		env := &op.Env{Mem: memory.DefaultAllocator, Funcs: &funcs.Ctx{Mem: memory.DefaultAllocator}}
-		j := &join{env: env, joinSpec: joinSpec{rightKeys: []expr.Expr{&expr.Column{T: typ}}, nullSafe: []bool{false}}}
-		b, err := j.build([]arrow.Record{rec})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if near := b.perfect != nil; near != c.near || b.unique != c.unique {
-			t.Errorf("%s %v: near %t, unique %t", c.typ, c.keys, near, b.unique)
+		x := newKeyIndex([]arrow.Array{textvalue.Values(typ, texts)}, []bool{false}, len(texts))
+		if near, unique := x.perfect != nil, x.starts == nil; near != c.near || unique != c.unique {
+			t.Errorf("%s %v: near %t, unique %t", c.typ, c.keys, near, unique)
 		}
 	}
 }

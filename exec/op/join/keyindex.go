@@ -1,0 +1,188 @@
+package join
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// keyIndex groups rows by equal keys. Without keys all rows are one group.
+type keyIndex struct {
+	perfect *perfectHash // numbers the keys; nil: table does
+	table   *hashtable.Table
+	// The rows of key k are order[starts[k]:starts[k+1]]. If no key has two rows, starts is nil and the row of key k is order[k], or -1.
+	starts   []int32
+	order    []int32
+	longest  int  // rows of the largest group
+	hasNulls bool // some rows are in no group, since they have NULL in a key that = compares
+}
+
+// hashRows is how many keys are encoded at once while an index is built.
+const hashRows = 4096
+
+// newKeyIndex returns the index of n rows, at least one.
+func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
+	x := &keyIndex{}
+	ids, groups := make([]int32, n), 1
+	if len(keys) == 1 && !nullSafe[0] {
+		x.perfect = newPerfectHash(keys[0])
+	}
+	switch {
+	case x.perfect != nil:
+		x.perfect.find(keys[0], ids)
+		groups = x.perfect.size
+	case len(keys) > 0:
+		x.insert(keys, ids)
+		groups = x.table.Len()
+	}
+	x.hasNulls = dropNulls(ids, keys, nullSafe)
+	if !x.placeUnique(ids, groups) {
+		x.sortByKey(ids, groups)
+	}
+	return x
+}
+
+// insert numbers the keys in a hash table. The first rows show whether most keys are distinct, so that the table need not grow.
+func (x *keyIndex) insert(keys []arrow.Array, ids []int32) {
+	var hash hashtable.Keys
+	add := func(from int) {
+		to := min(from+hashRows, len(ids))
+		some := vec.SliceAll(keys, from, to)
+		defer vec.ReleaseAll(some)
+		hash.Set(some, to-from)
+		x.table.Insert(&hash, arrow.GetData[uint32](arrow.GetBytes(ids[from:to])))
+	}
+	x.table = hashtable.New()
+	add(0)
+	from := hashRows
+	if len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
+		x.table, from = hashtable.NewSized(len(ids)), 0
+	}
+	for ; from < len(ids); from += hashRows {
+		add(from)
+	}
+}
+
+// placeUnique sets order to the row of each key. It returns false if a key has two rows.
+func (x *keyIndex) placeUnique(ids []int32, groups int) bool {
+	x.order, x.longest = make([]int32, groups), 1
+	fill(x.order, -1)
+	for i, id := range ids {
+		if id < 0 {
+			continue
+		}
+		if x.order[id] >= 0 {
+			return false
+		}
+		x.order[id] = int32(i)
+	}
+	return true
+}
+
+// sortByKey sorts the rows by their key numbers, and keeps their order within a key.
+func (x *keyIndex) sortByKey(ids []int32, groups int) {
+	next := x.order // its memory is free
+	x.starts = make([]int32, groups+1)
+	for _, id := range ids {
+		if id >= 0 {
+			x.starts[id+1]++
+		}
+	}
+	for k := range groups {
+		x.longest = max(x.longest, int(x.starts[k+1]))
+		next[k] = x.starts[k]
+		x.starts[k+1] += x.starts[k]
+	}
+	x.order = make([]int32, x.starts[groups])
+	for i, id := range ids {
+		if id >= 0 {
+			x.order[next[id]] = int32(i)
+			next[id]++
+		}
+	}
+}
+
+// renumber replaces each row r by rows[r].
+func (x *keyIndex) renumber(rows []int32) {
+	for i, r := range x.order {
+		if r >= 0 {
+			x.order[i] = rows[r]
+		}
+	}
+}
+
+// find sets ids to the numbers of keys, or -1 for unknown keys and NULLs. It uses the memory of hash.
+func (x *keyIndex) find(keys []arrow.Array, nullSafe []bool, hash *hashtable.Keys, ids []int32) {
+	switch {
+	case x.perfect != nil:
+		x.perfect.find(keys[0], ids)
+	case x.table != nil:
+		hash.Set(keys, len(ids))
+		x.table.Find(hash, ids)
+	default:
+		clear(ids)
+	}
+	dropNulls(ids, keys, nullSafe)
+}
+
+// group returns the positions in order of the rows of key number id.
+func (x *keyIndex) group(id int32) (from, to int32) {
+	switch {
+	case id < 0:
+	case x.starts != nil:
+		return x.starts[id], x.starts[id+1]
+	case x.order[id] >= 0:
+		return id, id + 1
+	}
+	return 0, 0
+}
+
+// size returns the memory of the index in bytes.
+func (x *keyIndex) size() int64 {
+	n := 4 * int64(len(x.order)+len(x.starts))
+	if x.table != nil {
+		n += x.table.Size()
+	}
+	return n
+}
+
+// dropNulls sets ids to -1 for rows with NULL in a key that = compares. It reports whether there are any.
+func dropNulls(ids []int32, keys []arrow.Array, nullSafe []bool) (found bool) {
+	for k, a := range keys {
+		if !nullSafe[k] {
+			eachNull(a, func(row int) { ids[row], found = -1, true })
+		}
+	}
+	return found
+}
+
+// eachNull calls f with the rows of a that are NULL, in order.
+func eachNull(a arrow.Array, f func(row int)) {
+	n, row := a.Len(), 0
+	switch {
+	case a.DataType().ID() == arrow.NULL:
+	case a.NullN() == 0:
+		return
+	case a.Data().Offset()%8 == 0:
+		for valid := a.NullBitmapBytes()[a.Data().Offset()/8:]; row+64 <= n; row += 64 {
+			for w := ^binary.LittleEndian.Uint64(valid[row/8:]); w != 0; w &= w - 1 {
+				f(row + bits.TrailingZeros64(w))
+			}
+		}
+	}
+	for ; row < n; row++ {
+		if vec.IsNull(a, row) {
+			f(row)
+		}
+	}
+}
+
+func fill[T any](s []T, v T) {
+	for i := range s {
+		s[i] = v
+	}
+}

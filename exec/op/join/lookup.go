@@ -1,0 +1,252 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
+)
+
+// lookup is one way to find candidate pairs without testing all of them. Its parts are taken from the condition of the join. They only narrow
+// the search: the residual decides whether a candidate is a match.
+type lookup struct {
+	keys keyPairs
+	// maybe has keys that must be equal unless one of them is NULL, as NOT IN compares rows.
+	maybe               keyPairs
+	leftOnly, rightOnly []expr.Expr // conditions on the rows of one side
+	bounds              []bound
+	substring           *substring
+	residual            expr.Expr // over the left and the right columns; nil: all candidates match
+	sets                uint8     // the state that a match gives its left row
+}
+
+// keyPairs has expressions over the left rows, and the expressions over the right rows that they must equal.
+type keyPairs struct {
+	left, right []expr.Expr
+	nullSafe    []bool
+}
+
+// with returns k and one more pair.
+func (k keyPairs) with(left, right expr.Expr, nullSafe bool) keyPairs {
+	return keyPairs{append(slices.Clip(k.left), left), append(slices.Clip(k.right), right), append(slices.Clip(k.nullSafe), nullSafe)}
+}
+
+// bound says that a value of the right row is above or below one of the left row.
+type bound struct {
+	left, right   expr.Expr
+	lower, strict bool // lower: right is at least left
+}
+
+// maxMaybe is how many keys that can be NULL are looked up. Each set of NULL keys that occurs needs an index of its own.
+const maxMaybe = 5
+
+// analyzer makes lookups of conditions over pairs of rows.
+type analyzer struct {
+	lefts int // the number of left columns
+	// repeats: a pair may be found more than once, because the join only asks whether a row has a match.
+	repeats bool
+}
+
+// lookups returns ways to find the matches of base, whose residual is not nil, with fewer candidates. It returns nil if there are none.
+func (a analyzer) lookups(base lookup) []*lookup {
+	if expr.IsVolatile(base.residual) {
+		return nil
+	}
+	conds := expr.Conjuncts(base.residual)
+	all := a.narrowed(base, conds)
+	if len(all.maybe.left) == 0 && len(all.bounds) < 2 {
+		for i, c := range conds {
+			if branches := a.branches(all, conds, i); branches != nil && a.side(c) == bothSides {
+				return branches
+			}
+		}
+	}
+	if all.parts() == base.parts() {
+		return nil
+	}
+	return []*lookup{&all}
+}
+
+// branches returns a lookup for each branch of conds[at]. It returns nil if that is no OR, or if a branch narrows nothing. A pair belongs to
+// the first branch that is true for it.
+func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*lookup) {
+	branches := expr.Disjuncts(conds[at])
+	if len(branches) < 2 {
+		return nil
+	}
+	var m expr.Builder
+	var earlier []expr.Expr
+	for _, b := range branches {
+		l := a.narrowed(common, expr.Conjuncts(b))
+		if l.parts() == common.parts() {
+			return nil
+		}
+		l.residual = m.All(slices.Concat(conds[:at], earlier, []expr.Expr{b}, conds[at+1:]))
+		earlier = append(earlier, m.Call("isnottrue", b))
+		if m.Err != nil {
+			return nil
+		}
+		out = append(out, &l)
+	}
+	return out
+}
+
+// parts counts the conditions that l uses.
+func (l *lookup) parts() int {
+	n := len(l.keys.left) + len(l.maybe.left) + len(l.leftOnly) + len(l.rightOnly) + len(l.bounds)
+	if l.substring != nil {
+		n++
+	}
+	return n
+}
+
+// narrowed returns l with the conditions of conds that an index can use.
+func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
+	for _, c := range conds {
+		call, _ := c.(*expr.Call)
+		left, right, name, compares := a.comparison(c)
+		switch side := a.side(c); {
+		case side == leftSide:
+			l.leftOnly = append(slices.Clip(l.leftOnly), c)
+		case side == rightSide:
+			l.rightOnly = append(slices.Clip(l.rightOnly), a.overRight(c))
+		case compares && (name == "=" || name == "<=>"):
+			l.keys = l.keys.with(left, right, name == "<=>")
+		case compares:
+			l.bounds = append(slices.Clip(l.bounds), bound{left, right, name[0] == '<', len(name) == 1})
+		case call != nil && call.Name == "isnotfalse" && a.repeats:
+			for _, part := range expr.Conjuncts(call.Args[0]) {
+				if left, right, name, ok := a.comparison(part); ok && name == "=" && len(l.maybe.left) < maxMaybe {
+					l.maybe = l.maybe.with(left, right, false)
+				}
+			}
+		case call != nil && l.substring == nil:
+			l.substring = a.substringOf(call)
+		}
+	}
+	return l
+}
+
+// mirrored has the comparisons that an index can use, each with the one for exchanged arguments.
+var mirrored = map[string]string{"=": "=", "<=>": "<=>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+
+// comparison returns c as "left name right", if it compares a value of each side. right is an expression over the right rows alone.
+func (a analyzer) comparison(c expr.Expr) (left, right expr.Expr, name string, ok bool) {
+	call, isCall := c.(*expr.Call)
+	if !isCall || mirrored[call.Name] == "" || len(call.Args) != 2 {
+		return nil, nil, "", false
+	}
+	left, right, name = call.Args[0], call.Args[1], call.Name
+	if a.side(left) == rightSide {
+		left, right, name = right, left, mirrored[name]
+	}
+	if a.side(left) != leftSide || a.side(right) != rightSide || !comparedAsStored(left.Type(), right.Type()) {
+		return nil, nil, "", false
+	}
+	return left, a.overRight(right), name, true
+}
+
+// comparedAsStored reports whether values of two types compare as their stored forms do. A bigint and a string, for example, do not.
+func comparedAsStored(a, b arrow.DataType) bool {
+	return datatype.Equal(a, b) && a.ID() != arrow.NULL || datatype.IsText(a) && op.StoredAlike(a, b)
+}
+
+// The sides whose columns an expression reads.
+const (
+	leftSide = 1 << iota
+	rightSide
+	bothSides = leftSide | rightSide
+)
+
+func (a analyzer) side(e expr.Expr) (sides int) {
+	expr.Walk(e, func(e expr.Expr) bool {
+		switch c, ok := e.(*expr.Column); {
+		case ok && c.Index < a.lefts:
+			sides |= leftSide
+		case ok:
+			sides |= rightSide
+		}
+		return true
+	})
+	return sides
+}
+
+// overRight returns e, which reads the right columns of pairs, as an expression over the right rows.
+func (a analyzer) overRight(e expr.Expr) expr.Expr { return shifted(e, -a.lefts) }
+
+// shifted returns e with by added to the indexes of its columns. They get IDs too, by which expr.Equal tells them apart.
+func shifted(e expr.Expr, by int) expr.Expr {
+	return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+		c, ok := e.(*expr.Column)
+		if !ok {
+			return e
+		}
+		moved := *c
+		moved.Index += by
+		moved.ID = uint32(moved.Index + 1)
+		return &moved
+	})
+}
+
+// unknown returns the lookup for pairs whose whole condition is true or NULL, which IN tells from false.
+func (a analyzer) unknown(base lookup) (*lookup, error) {
+	l := &lookup{sets: rowUnknown}
+	var m expr.Builder
+	var conds []expr.Expr
+	for i, left := range base.keys.left {
+		right := base.keys.right[i]
+		if base.keys.nullSafe[i] {
+			l.keys = l.keys.with(left, right, true)
+			continue
+		}
+		if conds = append(conds, m.Call("=", left, shifted(right, a.lefts))); len(l.maybe.left) < maxMaybe {
+			l.maybe = l.maybe.with(left, right, false)
+		}
+	}
+	if base.residual != nil {
+		conds = append(conds, base.residual)
+	}
+	l.residual = m.Call("isnotfalse", m.All(conds))
+	return l, m.Err
+}
+
+// forNulls returns l for left and right rows whose keys in maybe are NULL exactly where the bits of their masks are set. Keys that are NULL on
+// neither side must be equal.
+func (l *lookup) forNulls(left, right uint8) (*lookup, error) {
+	out := *l
+	out.maybe = keyPairs{}
+	var m expr.Builder
+	test := [2]string{"isnotnull", "isnull"}
+	for i := range l.maybe.left {
+		out.leftOnly = append(slices.Clip(out.leftOnly), m.Call(test[left>>i&1], l.maybe.left[i]))
+		out.rightOnly = append(slices.Clip(out.rightOnly), m.Call(test[right>>i&1], l.maybe.right[i]))
+		if (left|right)>>i&1 == 0 {
+			out.keys = out.keys.with(l.maybe.left[i], l.maybe.right[i], false)
+		}
+	}
+	return &out, m.Err
+}
+
+// nullMasks returns the sets of keys that are NULL together in some row of rec, each as a mask with a bit per key.
+func nullMasks(env *op.Env, keys []expr.Expr, rec arrow.Record) ([]uint8, error) {
+	masks := make([]uint8, rec.NumRows())
+	for i, key := range keys {
+		a, err := expr.EvalArray(env.Funcs, key, rec)
+		if err != nil {
+			return nil, err
+		}
+		eachNull(a, func(row int) { masks[row] |= 1 << i })
+		a.Release()
+	}
+	var seen [1 << maxMaybe]bool
+	var out []uint8
+	for _, m := range masks {
+		if !seen[m] {
+			seen[m], out = true, append(out, m)
+		}
+	}
+	return out, nil
+}

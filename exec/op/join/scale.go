@@ -1,0 +1,132 @@
+package join
+
+import (
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// scale gives values numbers that compare with those of the right side's values as the values themselves do. Numbers and times are their own
+// numbers. Other values are ranked: the right side's value of rank i has the number 2i+1, and values between two of them have even numbers.
+type scale struct {
+	values arrow.Array // of the right side; nil: values are not ranked
+	ranked []int32     // a row of each distinct value, in ascending order
+}
+
+// newScale returns the scale for values without NULLs.
+func newScale(values arrow.Array) scale {
+	switch a := values.(type) {
+	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Date32, *array.Float32, *array.Float64:
+		return scale{}
+	case *array.Decimal128:
+		if !slices.ContainsFunc(a.Values(), func(v decimal128.Num) bool { n := clamp(v); return n == math.MinInt64 || n == math.MaxInt64 }) {
+			return scale{}
+		}
+	}
+	rows, compare := sequence(values.Len()), comparer(values, values)
+	slices.SortFunc(rows, compare)
+	values.Retain()
+	return scale{values, slices.CompactFunc(rows, func(i, j int32) bool { return compare(i, j) == 0 })}
+}
+
+// comparer returns a function that compares a row of a with one of b.
+func comparer(a, b arrow.Array) func(i, j int32) int {
+	if x, ok := a.(*array.String); ok {
+		y := b.(*array.String)
+		return func(i, j int32) int { return strings.Compare(x.Value(int(i)), y.Value(int(j))) }
+	}
+	return func(i, j int32) int { return vec.Compare(a, int(i), b, int(j)) }
+}
+
+// numbers returns the numbers of the values of a. Those of NULLs are undefined. It uses the memory of to.
+func (s scale) numbers(a arrow.Array, to []int64) []int64 {
+	to = vec.Sized(to, a.Len())
+	if s.values != nil {
+		compare := comparer(s.values, a)
+		for i := range to {
+			rank, found := sort.Find(len(s.ranked), func(k int) int { return -compare(s.ranked[k], int32(i)) })
+			if to[i] = 2 * int64(rank); found {
+				to[i]++
+			}
+		}
+		return to
+	}
+	switch a := a.(type) {
+	case *array.Int8:
+		widen(to, a.Int8Values())
+	case *array.Int16:
+		widen(to, a.Int16Values())
+	case *array.Int32:
+		widen(to, a.Int32Values())
+	case *array.Int64:
+		copy(to, a.Int64Values())
+	case *array.Date32:
+		widen(to, a.Date32Values())
+	case *array.Float32:
+		orderFloats(to, a.Float32Values())
+	case *array.Float64:
+		orderFloats(to, a.Float64Values())
+	case *array.Decimal128:
+		for i, v := range a.Values() {
+			to[i] = clamp(v)
+		}
+	}
+	return to
+}
+
+func widen[T ~int8 | ~int16 | ~int32](to []int64, values []T) {
+	for i, v := range values {
+		to[i] = int64(v)
+	}
+}
+
+// orderFloats gives NaN the largest number, and both zeros the same one.
+func orderFloats[T float32 | float64](to []int64, values []T) {
+	for i, v := range values {
+		switch n := int64(math.Float64bits(math.Abs(float64(v)))); {
+		case v != v:
+			to[i] = math.MaxInt64 - 1
+		case v < 0:
+			to[i] = -n
+		default:
+			to[i] = n
+		}
+	}
+}
+
+// clamp returns the 64-bit number nearest to v.
+func clamp(v decimal128.Num) int64 {
+	if low := int64(v.LowBits()); v.HighBits() == low>>63 {
+		return low
+	}
+	return v.HighBits()>>63 ^ math.MaxInt64
+}
+
+func (s scale) size() int64 {
+	if s.values == nil {
+		return 0
+	}
+	return vec.ArraySize(s.values) + 4*int64(cap(s.ranked))
+}
+
+func (s scale) release() {
+	if s.values != nil {
+		s.values.Release()
+	}
+}
+
+// sequence returns 0, 1, … n-1.
+func sequence(n int) []int32 {
+	rows := make([]int32, n)
+	for i := range rows {
+		rows[i] = int32(i)
+	}
+	return rows
+}

@@ -1,0 +1,213 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// search lists the candidate pairs of one left batch in one index, a part at a time.
+type search struct {
+	index  *index
+	spans  []span  // the candidates that have not been listed
+	at     int     // the next span
+	kept   int     // how many of the spans before it have candidates left for the next round
+	quota  int32   // how many candidates of a span a round lists
+	floors []int64 // per left row: the limit of the second value of the range index; empty: there is none
+
+	hash    hashtable.Keys
+	ids     []int32
+	limits  []int64
+	lastRow []int32
+}
+
+// span has candidates of a left row: positions in the order of a key index.
+type span struct{ row, from, to int32 }
+
+// findKeys sets ids to the key number of each row of rec.
+func (s *search) findKeys(env *op.Env, keys keyPairs, x *keyIndex, rec arrow.Record) error {
+	values, err := op.EvalAll(env, keys.left, rec)
+	if err != nil {
+		return err
+	}
+	defer vec.ReleaseAll(values)
+	s.ids = vec.Sized(s.ids, int(rec.NumRows()))
+	x.find(values, keys.nullSafe, &s.hash, s.ids)
+	return nil
+}
+
+// begin finds the candidates of the rows of rec in x, the index of l.
+func (s *search) begin(env *op.Env, l *lookup, x *index, rec arrow.Record) error {
+	s.index, s.spans, s.floors, s.at, s.kept, s.quota = x, s.spans[:0], s.floors[:0], 0, 0, 1
+	if x.keys == nil {
+		return nil
+	}
+	if len(l.leftOnly) == 0 {
+		return s.findSpans(env, l, rec)
+	}
+	rows, err := expr.EvalBool(env.Funcs, expr.All(l.leftOnly), rec)
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	some := vec.Select(env.Mem, rec, rows)
+	defer some.Release()
+	if err := s.findSpans(env, l, some); err != nil {
+		return err
+	}
+	for i := range s.spans {
+		s.spans[i].row = rows[s.spans[i].row]
+	}
+	if len(s.floors) > 0 {
+		all := vec.Sized(s.limits, int(rec.NumRows()))
+		for i, row := range rows {
+			all[row] = s.floors[i]
+		}
+		s.floors, s.limits = all, s.floors
+	}
+	return nil
+}
+
+func (s *search) findSpans(env *op.Env, l *lookup, rec arrow.Record) error {
+	x := s.index
+	if x.literals != nil {
+		texts, err := expr.EvalArray(env.Funcs, l.substring.text, rec)
+		if err != nil {
+			return err
+		}
+		defer texts.Release()
+		s.lastRow = vec.Zeroed(s.lastRow, len(x.literals.literals))
+		s.spans = x.literals.find(s.spans, texts.(*array.String), s.lastRow)
+		return nil
+	}
+	if err := s.findKeys(env, l.keys, x.keys, rec); err != nil {
+		return err
+	}
+	s.spans = slices.Grow(s.spans, len(s.ids))
+	for row, id := range s.ids {
+		if from, to := x.keys.group(id); from < to {
+			s.spans = append(s.spans, span{int32(row), from, to})
+		}
+	}
+	if x.ranges == nil {
+		return nil
+	}
+	first, second := splitBounds(l.bounds)
+	for _, b := range first {
+		if err := s.findLimits(env, x.ranges.first, b, rec); err != nil {
+			return err
+		}
+		x.ranges.narrow(s.spans, b.lower, s.limits)
+	}
+	if second == nil {
+		return nil
+	}
+	if err := s.findLimits(env, x.ranges.second, *second, rec); err != nil {
+		return err
+	}
+	if s.floors, s.limits = s.limits, s.floors; !second.lower {
+		negate(s.floors)
+	}
+	x.ranges.skipShort(s.spans, s.floors)
+	return nil
+}
+
+// findLimits sets limits to those of b for each row of rec, and drops the spans of rows for which it is NULL.
+func (s *search) findLimits(env *op.Env, numbers scale, b bound, rec arrow.Record) error {
+	a, err := expr.EvalArray(env.Funcs, b.left, rec)
+	if err != nil {
+		return err
+	}
+	defer a.Release()
+	s.limits = limits(numbers, b, a, s.limits)
+	if a.NullN() > 0 {
+		s.spans = slices.DeleteFunc(s.spans, func(sp span) bool { return a.IsNull(int(sp.row)) })
+	}
+	return nil
+}
+
+// done reports whether all candidates have been listed.
+func (s *search) done() bool { return len(s.spans) == 0 }
+
+// pairs has candidate pairs: rows of the left batch and of the build side.
+type pairs struct{ left, right []int32 }
+
+// list appends candidates to out until it has want of them, or a round ends.
+//
+// If decided is not nil, one match is enough for a left row, and rows with a state other than 0 have it. Rounds then take a few candidates of
+// each row, more each time. If open is not nil, one match is enough for a right row.
+func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
+	for s.at < len(s.spans) && len(out.left) < want {
+		sp, room := &s.spans[s.at], int32(want-len(out.left))
+		if decided == nil {
+			if s.take(out, sp, room, open); sp.from >= sp.to {
+				s.at++
+			}
+			continue
+		}
+		s.at++
+		if decided[sp.row] != 0 {
+			continue
+		}
+		if s.take(out, sp, min(room, s.quota), open); sp.from < sp.to {
+			s.spans[s.kept] = *sp
+			s.kept++
+		}
+	}
+	if s.at == len(s.spans) {
+		s.spans, s.at, s.kept, s.quota = s.spans[:s.kept], 0, 0, min(4*s.quota, int32(want))
+	}
+}
+
+// take moves up to n candidates from sp to out.
+func (s *search) take(out *pairs, sp *span, n int32, open *openRows) {
+	order := s.index.keys.order
+	if len(s.floors) == 0 && open == nil {
+		for _, right := range order[sp.from : sp.from+min(n, sp.to-sp.from)] {
+			out.left, out.right = append(out.left, sp.row), append(out.right, right)
+			sp.from++
+		}
+		return
+	}
+	for n > 0 && sp.from < sp.to {
+		at := sp.from
+		if open != nil {
+			at = open.next(order, at, sp.to)
+		}
+		if len(s.floors) > 0 && at < sp.to {
+			at = s.index.ranges.tree.next(at, s.floors[sp.row])
+		}
+		if at >= sp.to {
+			sp.from = sp.to
+			return
+		}
+		out.left, out.right = append(out.left, sp.row), append(out.right, order[at])
+		sp.from = at + 1
+		n--
+	}
+}
+
+// openRows finds the positions of an index whose rows have no match yet. It passes each matched row about once.
+type openRows struct {
+	matched []bool  // per right row
+	skip    []int32 // per position: how many positions from it on are known to be matched
+}
+
+// next returns the first position in [from, to) whose row has no match. It returns at least to if there is none.
+func (o *openRows) next(order []int32, from, to int32) int32 {
+	at := from
+	for at < to && o.matched[order[at]] {
+		at += max(1, o.skip[at])
+	}
+	for p := from; p < min(at, to); {
+		next := p + max(1, o.skip[p])
+		o.skip[p] = at - p
+		p = next
+	}
+	return at
+}

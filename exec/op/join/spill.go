@@ -1,0 +1,246 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// A right input that does not fit in memory is joined in one of two ways. If it has keys, both inputs are split by their hashes and joined part
+// by part. If it has none, or if most rows of a part have the same key, it is read in chunks, and the left input is read again for each chunk.
+
+// The inputs of the spilled parts.
+const (
+	leftInput = iota
+	rightInput
+)
+
+// start reads the right input.
+func (j *join) start(ctx context.Context) (err error) {
+	j.probe = probe{j: j}
+	if j.broadcast {
+		err = j.shareRight(ctx)
+	} else {
+		err = j.readRight(ctx)
+	}
+	switch {
+	case err != nil || j.passesAll:
+		return err
+	case j.spilled != nil:
+		return op.Drain(ctx, j.left, func(rec arrow.Record) error { return j.spilled.Add(leftInput, j.base.keys.left, rec) })
+	case j.chunks != nil:
+		return j.spillLeft(ctx)
+	}
+	return j.pushFilters()
+}
+
+// sharedRight is the right input of a broadcast join, as the first task has read it. If it is empty, each task must read the input in chunks.
+type sharedRight struct {
+	table     *buildSide
+	parts     []*op.SpillFile
+	summary   *buildSummary
+	passesAll bool
+}
+
+// sharedKey is the key of a sharedRight in Env.Shared.
+type sharedKey struct{ node uint32 }
+
+// shareRight lets one task build the table, or split the rows into parts, for all tasks of the query in this process.
+func (j *join) shareRight(ctx context.Context) error {
+	read := func() (_ any, err error) {
+		if err := j.readRight(ctx); err != nil || j.chunks != nil {
+			return &sharedRight{}, err
+		}
+		s := &sharedRight{table: j.table, summary: j.wholeRight, passesAll: j.passesAll}
+		if j.ownsTable = false; j.spilled != nil {
+			s.parts, err = j.spilled.Share(rightInput)
+		}
+		return s, err
+	}
+	made, err := j.env.Shared.Do(sharedKey{j.node}, read)
+	for ctx.Err() == nil && cancelled(err) { // the task that was reading was cancelled, so read here
+		made, err = j.env.Shared.Do(sharedKey{j.node}, read)
+	}
+	if err != nil || j.chunks != nil {
+		return err
+	}
+	s := made.(*sharedRight)
+	j.table, j.wholeRight, j.passesAll = s.table, s.summary, s.passesAll
+	switch {
+	case s.parts != nil:
+		j.spilled = j.newParts()
+		j.spilled.Borrow(rightInput, s.parts)
+	case s.table == nil && !s.passesAll:
+		return j.readRight(ctx)
+	}
+	return nil
+}
+
+func cancelled(err error) bool {
+	return err != nil && (errors.Is(err, context.Canceled) || diag.KindOf(err) == diag.Cancelled)
+}
+
+// maxFilterRows is the most right rows of a key filter. With more it would cost more than it saves.
+const maxFilterRows = 1 << 21
+
+// chunkPart: a chunk has at least this part of the query's memory, whatever other operators use. The time grows with the number of chunks.
+const chunkPart = 4
+
+// readRight reads the right input into the table. If it does not fit, it spills all of it, or reads only the next chunk.
+func (j *join) readRight(ctx context.Context) error {
+	var recs []arrow.Record
+	defer func() { vec.ReleaseRecords(recs) }()
+	held := op.NewReservation(j.env.Budget)
+	defer held.Free()
+	for rows := int64(0); ; {
+		rec, err := j.right.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			if j.chunks != nil {
+				j.chunks.last = true
+			}
+			break
+		}
+		if err != nil {
+			return err
+		}
+		recs, rows = append(recs, rec), rows+rec.NumRows()
+		held.Add(2 * vec.Size(rec))
+		full := held.ShouldSpill()
+		if j.passesAll = j.kind == winnowpb.Join_KEY_FILTER && (full || rows > maxFilterRows); j.passesAll {
+			return nil
+		}
+		if full && j.canSplit() {
+			spill := recs
+			recs = nil
+			held.Free()
+			return j.splitRight(ctx, spill)
+		}
+		if full && held.Bytes() >= j.env.Budget.Limit()/chunkPart {
+			if j.chunks == nil {
+				j.chunks = &chunks{memory: op.NewReservation(j.env.Budget)}
+			}
+			break
+		}
+	}
+	held.Free()
+	table, err := j.build(recs)
+	recs, j.table, j.ownsTable = nil, table, true
+	return err
+}
+
+// canSplit reports whether parts with equal key hashes can be joined without knowledge of other parts, and whether they would be smaller.
+func (j *join) canSplit() bool {
+	return len(j.base.keys.left) > 0 && j.unknown == nil && j.depth < op.MaxSpillDepth
+}
+
+// splitRight spills recs, which it takes over, and the rest of the right input.
+func (j *join) splitRight(ctx context.Context, recs []arrow.Record) (err error) {
+	if j.wholeRight == nil {
+		j.wholeRight = &buildSummary{hasRows: true}
+	}
+	j.spilled = j.newParts()
+	for _, rec := range recs {
+		if err == nil {
+			err = j.spillRight(rec)
+		}
+		rec.Release()
+	}
+	if err != nil {
+		return err
+	}
+	return op.Drain(ctx, j.right, j.spillRight)
+}
+
+func (j *join) spillRight(rec arrow.Record) error {
+	if j.nullAware() && j.depth == 0 && !j.base.keys.nullSafe[0] {
+		keys, err := op.EvalAll(j.env, j.base.keys.right, rec)
+		if err != nil {
+			return err
+		}
+		eachNull(keys[0], func(int) { j.wholeRight.hasNulls = true })
+		vec.ReleaseAll(keys)
+	}
+	return j.spilled.Add(rightInput, j.base.keys.right, rec)
+}
+
+func (j *join) newParts() *op.SpilledParts {
+	return op.NewSpilledParts(j.env, j.depth, j.openPart, j.left.Schema(), j.right.Schema())
+}
+
+// openPart returns the join of one part. A part with most of the rows has one frequent key, and is not split again.
+func (j *join) openPart(inputs []op.Operator) op.Operator {
+	part := &join{env: j.env, node: j.node, schema: j.schema, joinSpec: j.joinSpec, depth: j.depth + 1, left: inputs[leftInput], right: inputs[rightInput]}
+	if f, ok := part.right.(*op.SpillFile); ok && f.Rows() > j.spilled.Rows(rightInput)/4*3 {
+		part.depth = op.MaxSpillDepth
+	}
+	return part
+}
+
+// chunks is the state of a join that reads its right input in chunks.
+type chunks struct {
+	left   *op.SpillFile // all left rows
+	last   bool          // the table has the last chunk
+	states []uint8       // per left row: its state after the chunks so far
+	at     int           // the next left row
+	memory op.Reservation
+}
+
+// spillLeft writes the left input to a file, and reads that in its place.
+func (j *join) spillLeft(ctx context.Context) (err error) {
+	if j.chunks.left, err = op.NewSpillFile(j.env, j.left.Schema()); err != nil {
+		return err
+	}
+	if err := op.Drain(ctx, j.left, j.chunks.left.Write); err != nil {
+		return err
+	}
+	return j.rewindLeft()
+}
+
+func (j *join) rewindLeft() error {
+	if err := errors.Join(j.left.Close(), j.chunks.left.Finish()); err != nil {
+		return err
+	}
+	j.left, j.chunks.at = j.chunks.left.Reader(j.env), 0
+	return nil
+}
+
+// nextChunk replaces the table by that of the next chunk.
+func (j *join) nextChunk(ctx context.Context) error {
+	j.dropTable()
+	j.probe, j.probed, j.nextRight = probe{j: j}, false, 0
+	if err := j.readRight(ctx); err != nil {
+		return err
+	}
+	return j.rewindLeft()
+}
+
+// merge adds the states of the next left rows to those from earlier chunks, and the reverse. It reports whether they are final.
+func (c *chunks) merge(states []uint8) bool {
+	if c.at == len(c.states) {
+		c.states = append(c.states, states...)
+		c.memory.Set(int64(cap(c.states)))
+	}
+	for i := range states {
+		c.states[c.at+i] |= states[i]
+		states[i] = c.states[c.at+i]
+	}
+	c.at += len(states)
+	return c.last
+}
+
+func (c *chunks) close() error {
+	if c == nil {
+		return nil
+	}
+	if c.memory.Free(); c.left == nil {
+		return nil
+	}
+	return c.left.Close()
+}
