@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"math"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -91,21 +92,60 @@ func arithKernel(op string, t arrow.DataType) Kernel {
 func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "%":
-		return tryFixed2(t, func(a, b T) (T, bool) {
-			if b == 0 {
-				return 0, false
-			}
-			return a % b, true
-		})
+		return dividing(t, remainders[T], func(a, b T) T { return a % b })
 	case "pmod":
-		return tryFixed2(t, func(a, b T) (T, bool) {
-			if b == 0 {
-				return 0, false
-			}
-			return (a%b + b) % b, true
-		})
+		return dividing(t, positiveRemainders[T], func(a, b T) T { return (a%b + b) % b })
 	}
 	return loopKernel[T](op, t)
+}
+
+// dividing returns the kernel of an operator that divides integers; NULL if the divisor is 0. loop computes the same as one for a positive constant.
+func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) T) Kernel {
+	byRow := tryFixed2(t, func(a, b T) (T, bool) {
+		if b == 0 {
+			return 0, false
+		}
+		return one(a, b), true
+	})
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		if args[0].Const || !args[1].Const || args[1].IsNull(0) || operand[T](args[1])[0] <= 0 {
+			return byRow(c, args, n)
+		}
+		o := newFixed[T](c, t, n, args[0])
+		loop(o.vals, operand[T](args[0]), operand[T](args[1])[0])
+		return o.finish(), nil
+	}
+}
+
+// divide returns a/b and a%b without a division, which is slow. inverse is MaxUint64/b: the quotient that it gives is at most 1 too small.
+func divide(a int64, b, inverse uint64) (quotient, remainder int64) {
+	sign := a >> 63
+	size := uint64(a ^ sign - sign)
+	q, _ := bits.Mul64(size, inverse)
+	r := int64(size - q*b - b)
+	exact := r >> 63
+	return (int64(q) + 1 + exact) ^ sign - sign, (r + int64(b)&exact) ^ sign - sign
+}
+
+func quotients(out, a []int64, b int64) {
+	inverse := math.MaxUint64 / uint64(b)
+	for i, v := range a {
+		out[i], _ = divide(v, uint64(b), inverse)
+	}
+}
+
+func remainders[T integer](out, a []T, b T) {
+	inverse := math.MaxUint64 / uint64(b)
+	for i, v := range a {
+		_, r := divide(int64(v), uint64(b), inverse)
+		out[i] = T(r)
+	}
+}
+
+func positiveRemainders[T integer](out, a []T, b T) {
+	remainders(out, a, b)
+	addLoop(out, out, []T{b})
+	remainders(out, out, b)
 }
 
 func floatArith[T floating](op string, t arrow.DataType) Kernel {
@@ -231,12 +271,7 @@ func bindDiv(args []Arg) (Bound, error) {
 		out.Kernel = tryFixed2(out.Type, func(a, b float64) (int64, bool) { return saturate(a/nonZero(b), 64), b != 0 })
 	default:
 		out.Casts = []arrow.DataType{datatype.BigInt, datatype.BigInt}
-		out.Kernel = tryFixed2(out.Type, func(a, b int64) (int64, bool) {
-			if b == 0 {
-				return 0, false
-			}
-			return a / b, true
-		})
+		out.Kernel = dividing(out.Type, quotients, func(a, b int64) int64 { return a / b })
 	}
 	return out, nil
 }

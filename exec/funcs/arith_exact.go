@@ -42,18 +42,73 @@ func sumKernel(t arrow.DataType, up1, up2 int, minus bool) Kernel {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
 		a := raiseAll(operand[decimal128.Num](args[0]), up1, o.vals)
 		b := raiseAll(operand[decimal128.Num](args[1]), up2, o.vals)
-		ma, mb := maskOf(a), maskOf(b)
 		if minus {
-			for i := range o.vals {
-				o.vals[i] = minus128(a[i&ma], b[i&mb])
-			}
+			subtractAll(o.vals, a, b)
 		} else {
-			for i := range o.vals {
-				o.vals[i] = plus128(a[i&ma], b[i&mb])
-			}
+			addAll(o.vals, a, b)
 		}
 		return o.finish(), nil
 	}
+}
+
+// addAll sets out to a + b. An operand has a value for each row, or one for all, as in the other loops.
+func addAll(out, a, b []decimal128.Num) {
+	switch {
+	case len(a) == len(out) && len(b) == len(out):
+		for i := range out {
+			out[i] = plus128(a[i], b[i])
+		}
+	case len(b) == 1:
+		y, a := b[0], a[:len(out)]
+		for i := range out {
+			out[i] = plus128(a[i], y)
+		}
+	default:
+		addAll(out, b, a)
+	}
+}
+
+func subtractAll(out, a, b []decimal128.Num) {
+	switch {
+	case len(a) == len(out) && len(b) == len(out):
+		for i := range out {
+			out[i] = minus128(a[i], b[i])
+		}
+	case len(b) == 1:
+		addAll(out, a, []decimal128.Num{b[0].Negate()})
+	default:
+		x, b := a[0], b[:len(out)]
+		for i := range out {
+			out[i] = minus128(x, b[i])
+		}
+	}
+}
+
+// multiplyAll sets out to the low 128 bits of a * b. It reports whether all operands fit into 64 bits.
+func multiplyAll(out, a, b []decimal128.Num) (small bool) {
+	switch {
+	case len(a) == len(out) && len(b) == len(out):
+		var wide int64
+		for i := range out {
+			x, y := a[i], b[i]
+			wide |= beyond64(x) | beyond64(y)
+			out[i] = times128(x, y)
+		}
+		return wide == 0
+	case len(b) == 1:
+		return multiplyBy(out, a[:len(out)], b[0])
+	}
+	return multiplyAll(out, b, a)
+}
+
+// multiplyBy is multiplyAll for a constant.
+func multiplyBy(out, a []decimal128.Num, y decimal128.Num) (small bool) {
+	out, wide := out[:len(a)], beyond64(y)
+	for i, x := range a {
+		wide |= beyond64(x)
+		out[i] = times128(x, y)
+	}
+	return wide == 0
 }
 
 // raiseAll returns v times 10^digits. It overwrites room.
@@ -65,9 +120,7 @@ func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal12
 	if len(v) == 1 {
 		return []decimal128.Num{times128(v[0], by)}
 	}
-	for i, x := range v {
-		room[i] = times128(x, by)
-	}
+	multiplyBy(room, v, by)
 	return room
 }
 
@@ -75,11 +128,7 @@ func raiseAll(v []decimal128.Num, digits int, room []decimal128.Num) []decimal12
 func productKernel(t arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
-		a, b := operand[decimal128.Num](args[0]), operand[decimal128.Num](args[1])
-		ma, mb := maskOf(a), maskOf(b)
-		for i := range o.vals {
-			o.vals[i] = times128(a[i&ma], b[i&mb])
-		}
+		multiplyAll(o.vals, operand[decimal128.Num](args[0]), operand[decimal128.Num](args[1]))
 		return o.finish(), nil
 	}
 }
@@ -90,14 +139,13 @@ func smallProductKernel(t arrow.DataType, d decimalOp) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[decimal128.Num](c, t, n, args[0], args[1])
 		a, b := operand[decimal128.Num](args[0]), operand[decimal128.Num](args[1])
+		if multiplyAll(o.vals, a, b) {
+			return o.finish(), nil
+		}
 		ma, mb := maskOf(a), maskOf(b)
 		for i := range o.vals {
 			x, y := a[i&ma], b[i&mb]
-			if fits64(x) && fits64(y) {
-				o.vals[i] = times128(x, y)
-				continue
-			}
-			if o.null(i) {
+			if fits64(x) && fits64(y) || o.null(i) {
 				continue
 			}
 			v, ok := d.mul(x, y)
@@ -110,7 +158,10 @@ func smallProductKernel(t arrow.DataType, d decimalOp) Kernel {
 	}
 }
 
-func fits64(v decimal128.Num) bool { return v.HighBits() == int64(v.LowBits())>>63 }
+func fits64(v decimal128.Num) bool { return beyond64(v) == 0 }
+
+// beyond64 returns 0 if v fits into 64 bits.
+func beyond64(v decimal128.Num) int64 { return v.HighBits() ^ int64(v.LowBits())>>63 }
 
 // maskOf returns a mask for row numbers. With it a constant operand is read at index 0 for every row.
 func maskOf(v []decimal128.Num) int {

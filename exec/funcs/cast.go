@@ -88,13 +88,13 @@ type floating interface{ float32 | float64 }
 func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 	switch from.ID() {
 	case arrow.INT8:
-		return mapFixed(to, func(v int8) R { return R(v) })
+		return mapAll(to, convertAll[int8, R])
 	case arrow.INT16:
-		return mapFixed(to, func(v int16) R { return R(v) })
+		return mapAll(to, convertAll[int16, R])
 	case arrow.INT32:
-		return mapFixed(to, func(v int32) R { return R(v) })
+		return mapAll(to, convertAll[int32, R])
 	case arrow.INT64:
-		return mapFixed(to, func(v int64) R { return R(v) })
+		return mapAll(to, convertAll[int64, R])
 	case arrow.FLOAT32:
 		return mapFixed(to, func(v float32) R { return R(saturate(float64(v), bits)) })
 	case arrow.FLOAT64:
@@ -118,6 +118,13 @@ func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 		return unlessStrict(from, to, timestampToInt[R](to))
 	}
 	return nil
+}
+
+func convertAll[A, R realNumber](out []R, in []A) {
+	out = out[:len(in)]
+	for i, v := range in {
+		out[i] = R(v)
+	}
 }
 
 // saturate converts as Java does: to int or bigint at the nearest end of the range, NaN as 0; to
@@ -154,17 +161,17 @@ func wholeOf(v decimal128.Num, scale int) (int64, bool) {
 func castToFloat[R floating](from, to arrow.DataType) Kernel {
 	switch from.ID() {
 	case arrow.INT8:
-		return mapFixed(to, func(v int8) R { return R(v) })
+		return mapAll(to, convertAll[int8, R])
 	case arrow.INT16:
-		return mapFixed(to, func(v int16) R { return R(v) })
+		return mapAll(to, convertAll[int16, R])
 	case arrow.INT32:
-		return mapFixed(to, func(v int32) R { return R(v) })
+		return mapAll(to, convertAll[int32, R])
 	case arrow.INT64:
-		return mapFixed(to, func(v int64) R { return R(v) })
+		return mapAll(to, convertAll[int64, R])
 	case arrow.FLOAT32:
-		return mapFixed(to, func(v float32) R { return R(v) })
+		return mapAll(to, convertAll[float32, R])
 	case arrow.FLOAT64:
-		return mapFixed(to, func(v float64) R { return R(v) })
+		return mapAll(to, convertAll[float64, R])
 	case arrow.BOOL:
 		return boolToFixed(to, R(1))
 	case arrow.STRING:
@@ -176,7 +183,7 @@ func castToFloat[R floating](from, to arrow.DataType) Kernel {
 	switch t := from.(type) {
 	case *arrow.Decimal128Type:
 		scale := int(t.Scale)
-		return mapFixed(to, func(v decimal128.Num) R { return R(decimalToDouble(v, scale)) })
+		return mapAll(to, func(out []R, in []decimal128.Num) { decimalsToFloats(out, in, scale) })
 	case *datatype.TimestampType:
 		return unlessStrict(from, to, mapFixed(to, func(v decimal128.Num) R { return R(decimalToDouble(v, 9)) }))
 	}
@@ -193,19 +200,48 @@ func decimalToDouble(v decimal128.Num, scale int) float64 {
 	return f
 }
 
+// decimalsToFloats is decimalToDouble for each value, without a call for those that a double holds exactly.
+func decimalsToFloats[R floating](out []R, in []decimal128.Num, scale int) {
+	out, unit := out[:len(in)], math.Pow10(scale)
+	for i, v := range in {
+		if fits64(v) && v.LowBits()+1<<53 < 1<<54 && scale <= 22 {
+			out[i] = R(float64(int64(v.LowBits())) / unit)
+		} else {
+			out[i] = R(decimalToDouble(v, scale))
+		}
+	}
+}
+
+// intToDecimal casts integers to a decimal type. It checks the values only if some may not fit.
+func intToDecimal[A integer](from, to arrow.DataType) Kernel {
+	p, s := precision(to)
+	if digits, _ := precision(asDecimal(Arg{Type: from})); p-s < digits {
+		return tryFixed(to, func(v A) (decimal128.Num, bool) {
+			return datatype.RescaleDecimal(decimal128.FromI64(int64(v)), 0, p, s)
+		})
+	}
+	return mapAll(to, func(out []decimal128.Num, in []A) {
+		for i, v := range in {
+			out[i] = decimal128.New(int64(v)>>63, uint64(v))
+		}
+		if s > 0 {
+			multiplyBy(out, out, datatype.Pow10(s))
+		}
+	})
+}
+
 func castToDecimal(from, to arrow.DataType) Kernel {
 	p, s := precision(to)
-	fromInt := func(v int64) (decimal128.Num, bool) { return datatype.RescaleDecimal(decimal128.FromI64(v), 0, p, s) }
 	fromFloat := func(text []byte) (decimal128.Num, bool) { return datatype.ParseDecimal(text, p, s) }
 	switch from.ID() {
 	case arrow.INT8:
-		return tryFixed(to, func(v int8) (decimal128.Num, bool) { return fromInt(int64(v)) })
+		return intToDecimal[int8](from, to)
 	case arrow.INT16:
-		return tryFixed(to, func(v int16) (decimal128.Num, bool) { return fromInt(int64(v)) })
+		return intToDecimal[int16](from, to)
 	case arrow.INT32:
-		return tryFixed(to, func(v int32) (decimal128.Num, bool) { return fromInt(int64(v)) })
+		return intToDecimal[int32](from, to)
 	case arrow.INT64:
-		return tryFixed(to, fromInt)
+		return intToDecimal[int64](from, to)
 	case arrow.FLOAT32: // by its text, as Hive does: 0.1 is 0.1
 		return tryFixed(to, func(v float32) (decimal128.Num, bool) {
 			var buf [32]byte
@@ -217,7 +253,7 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 			return fromFloat(datatype.AppendDouble(buf[:0], v))
 		})
 	case arrow.BOOL:
-		one, ok := fromInt(1)
+		one, ok := datatype.RescaleDecimal(decimal128.FromI64(1), 0, p, s)
 		if !ok {
 			return nil
 		}
@@ -232,8 +268,7 @@ func castToDecimal(from, to arrow.DataType) Kernel {
 			return relabelKernel(to)
 		}
 		if s > scale && p-s >= int(t.Precision)-scale {
-			by := datatype.Pow10(s - scale)
-			return mapFixed(to, func(v decimal128.Num) decimal128.Num { return times128(v, by) })
+			return mapAll(to, func(out, in []decimal128.Num) { multiplyBy(out, in, datatype.Pow10(s-scale)) })
 		}
 		return tryFixed(to, func(v decimal128.Num) (decimal128.Num, bool) { return datatype.RescaleDecimal(v, scale, p, s) })
 	case *datatype.TimestampType:

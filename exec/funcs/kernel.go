@@ -12,7 +12,8 @@ import (
 )
 
 // This file has the common parts of scalar kernels: builders of result columns (fixedOut, boolOut, textOut), which are NULL if an argument is NULL,
-// and functions that make a kernel from a function of one row.
+// and functions that make a kernel from a function of one row. The generic ones are marked noinline: in an inlined copy of a kernel, the compiler does
+// not inline the calls of generic methods.
 
 // validity is the NULLs of a result under construction. bits nil means that no row is NULL so far.
 type validity struct {
@@ -255,7 +256,19 @@ func textBuffer(c *Ctx, data []byte) *memory.Buffer {
 	return c.Quota.Buffer(data)
 }
 
+// mapAll returns a kernel for a loop over all stored values, including those of rows that are NULL. The result for NULL is NULL.
+func mapAll[A, R arrow.FixedWidthType](t arrow.DataType, loop func(out []R, in []A)) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		o := newFixed[R](c, t, n, args[0])
+		in := operand[A](args[0])
+		loop(o.vals[:len(in)], in)
+		return o.finish(), nil
+	}
+}
+
 // mapFixed returns a kernel that applies f to each value. The result for NULL is NULL.
+//
+//go:noinline
 func mapFixed[A, R arrow.FixedWidthType](t arrow.DataType, f func(A) R) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])
@@ -268,6 +281,8 @@ func mapFixed[A, R arrow.FixedWidthType](t arrow.DataType, f func(A) R) Kernel {
 }
 
 // tryFixed returns a kernel that applies f to each value. If f returns false, the result is NULL.
+//
+//go:noinline
 func tryFixed[A, R arrow.FixedWidthType](t arrow.DataType, f func(A) (R, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])
@@ -287,6 +302,8 @@ func tryFixed[A, R arrow.FixedWidthType](t arrow.DataType, f func(A) (R, bool)) 
 }
 
 // tryFixed2 is tryFixed for two arguments.
+//
+//go:noinline
 func tryFixed2[A, B, R arrow.FixedWidthType](t arrow.DataType, f func(A, B) (R, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0], args[1])
@@ -306,6 +323,8 @@ func tryFixed2[A, B, R arrow.FixedWidthType](t arrow.DataType, f func(A, B) (R, 
 }
 
 // textToFixed returns a kernel that applies f to each text or binary value. If f returns false, the result is NULL.
+//
+//go:noinline
 func textToFixed[R arrow.FixedWidthType](t arrow.DataType, f func([]byte) (R, bool)) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newFixed[R](c, t, n, args[0])
@@ -345,6 +364,8 @@ func textToBool(f func([]byte) (v, ok bool)) Kernel {
 }
 
 // fixedToText returns a kernel for f, which appends the text of one value.
+//
+//go:noinline
 func fixedToText[A arrow.FixedWidthType](t arrow.DataType, f func(dst []byte, v A) []byte) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		o := newText(c, t, n, args[0])

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
 // stringFuncs return text for text. Positions and lengths count characters (code points), from 1.
@@ -138,12 +139,27 @@ func textListsOf(v Vec) textLists {
 	return textLists{items: bytesOf(items), nulls: nullsOf(items), offset: offset}
 }
 
+// lengthKernel takes the lengths in bytes, and counts characters only in the values that are not ASCII.
 func lengthKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-	s := bytesOf(args[0])
-	if args[0].DataType().ID() == arrow.BINARY || s.isASCII() {
-		return intRows(c, args, n, func(i int) int32 { return int32(len(s.at(i))) })
+	o, s := newFixed[int32](c, datatype.Int, n, args[0]), bytesOf(args[0])
+	if n == 0 {
+		return o.finish(), nil
 	}
-	return intRows(c, args, n, func(i int) int32 { return int32(runeCount(s.at(i))) })
+	subLoop(o.vals, s.offsets[1:], s.offsets[:len(s.offsets)-1])
+	if args[0].DataType().ID() == arrow.BINARY {
+		return o.finish(), nil
+	}
+	for i, end := 0, s.offsets[n]; i < n; i++ {
+		other := s.offsets[i] + int32(textsearch.ASCIIPrefix(s.data[s.offsets[i]:end]))
+		if other == end {
+			break
+		}
+		for s.offsets[i+1] <= other {
+			i++
+		}
+		o.vals[i] = other - s.offsets[i] + int32(textsearch.RuneCount(s.data[other:s.offsets[i+1]]))
+	}
+	return o.finish(), nil
 }
 
 // slice returns the range of substr(s, pos, count) in a text of length characters. pos counts from 1, or from the end if it is negative.
@@ -272,7 +288,7 @@ func padKernel(left bool) Kernel {
 				return nil, false, tooLong("pad")
 			}
 			dst = c.room(dst, max(len(v), int(want)))
-			have := runeCount(v)
+			have := textsearch.RuneCount(v)
 			if int(want) <= have {
 				return append(dst, v[:runeOffset(v, int(max(want, 0)))]...), true, nil
 			}
@@ -280,7 +296,7 @@ func padKernel(left bool) Kernel {
 				dst = append(dst, v...)
 			}
 			more := int(want) - have
-			for width := runeCount(fill); more >= width; more -= width {
+			for width := textsearch.RuneCount(fill); more >= width; more -= width {
 				dst = append(dst, fill...)
 			}
 			dst = append(dst, fill[:runeOffset(fill, more)]...)

@@ -90,7 +90,7 @@ func instrKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 func instr(s, sub []byte, pos, nth int64) int {
 	if pos == 1 && nth == 1 && len(s) > 0 {
 		if at := bytes.Index(s, sub); at >= 0 {
-			return 1 + runeCount(s[:at])
+			return 1 + textsearch.RuneCount(s[:at])
 		}
 		return 0
 	}
@@ -149,7 +149,7 @@ func locateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if at < 0 {
 			return 0
 		}
-		return int32(1 + runeCount(v[:from+at]))
+		return int32(1 + textsearch.RuneCount(v[:from+at]))
 	})
 }
 

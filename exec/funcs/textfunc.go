@@ -3,11 +3,9 @@ package funcs
 import (
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -213,12 +211,6 @@ func runeOffset(s []byte, k int) int {
 }
 
 func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
-
-// runeCount is utf8.RuneCount, but faster for ASCII.
-func runeCount(s []byte) int {
-	ascii := textsearch.ASCIIPrefix(s)
-	return ascii + utf8.RuneCountInString(colbuf.String(s[ascii:]))
-}
 
 // all returns the bytes of all values.
 func (b byteView) all() []byte {

@@ -1,6 +1,10 @@
 package textsearch
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math/bits"
+	"unicode/utf8"
+)
 
 const (
 	eachByte = 0x0101010101010101
@@ -20,6 +24,34 @@ func ASCIIPrefix(b []byte) int {
 		rest = rest[1:]
 	}
 	return len(b) - len(rest)
+}
+
+// RuneCount is utf8.RuneCount, but takes eight bytes at a time where characters have one or two bytes.
+func RuneCount(b []byte) int {
+	n := 0
+	for len(b) >= 8 {
+		w := binary.LittleEndian.Uint64(b)
+		leads := w & (w << 1) & highBits
+		if leads&(w<<2) != 0 { // a longer character
+			for rest := len(b) - 8; len(b) > rest; n++ {
+				_, size := utf8.DecodeRune(b)
+				b = b[size:]
+			}
+			continue
+		}
+		step := 8
+		if leads>>63 != 0 { // the next word has that character
+			step = 7
+		}
+		leads &= w&0x1e1e1e1e1e1e1e1e + 0x7e7e7e7e7e7e7e7e // 0xc0 and 0xc1 begin no character
+		n += step - bits.OnesCount64(leads<<8&w&^(w<<1))
+		b = b[step:]
+	}
+	for ; len(b) > 0; n++ {
+		_, size := utf8.DecodeRune(b)
+		b = b[size:]
+	}
+	return n
 }
 
 // Lower converts the ASCII letters of b to lower case, in place.

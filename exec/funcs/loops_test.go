@@ -1,0 +1,88 @@
+package funcs
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+)
+
+func TestDivideByConstant(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	a := []int64{0, 1, -1, math.MaxInt64, math.MinInt64}
+	for range 300 {
+		a = append(a, int64(r.Uint64())>>r.IntN(64))
+	}
+	q, rem, pos := make([]int64, len(a)), make([]int64, len(a)), make([]int64, len(a))
+	for _, b := range a {
+		if b <= 0 {
+			continue
+		}
+		quotients(q, a, b)
+		remainders(rem, a, b)
+		positiveRemainders(pos, a, b)
+		for i, v := range a {
+			if q[i] != v/b || rem[i] != v%b || pos[i] != (v%b+b)%b {
+				t.Fatalf("%d by %d: div %d, %% %d, pmod %d", v, b, q[i], rem[i], pos[i])
+			}
+		}
+	}
+}
+
+func TestLengthCountsRunes(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	pieces := []string{"a", "abcdefghi", "é", "жук", "\xd0", "\x80", "\xc0", "\xc1\x80", "€", "\xe2\x82", "😀", "\xed\xa0\x80", "\xff"}
+	for round := range 400 {
+		vals, valid := make([][]byte, 3+r.IntN(40)), []bool{}
+		for i := range vals {
+			for range r.IntN(12) {
+				vals[i] = append(vals[i], pieces[r.IntN(1+round%len(pieces))]...)
+			}
+			valid = append(valid, r.IntN(9) > 0)
+		}
+		all, err := bytesArray(heap, datatype.String, vals, valid)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := len(vals) - 3
+		got, err := lengthKernel(&Ctx{Mem: heap}, []Vec{{Array: array.NewSlice(all, 2, int64(2+n))}}, n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range n {
+			if v := got.(*array.Int32).Value(i); got.IsValid(i) != valid[i+2] || valid[i+2] && int(v) != utf8.RuneCount(vals[i+2]) {
+				t.Fatalf("length(%q) is %d", vals[i+2], v)
+			}
+		}
+	}
+}
+
+func TestDecimalCastLoops(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	ints := []int64{math.MaxInt64, math.MinInt64, 1 << 53, -1 << 53, 1<<53 + 1}
+	for range 200 {
+		ints = append(ints, int64(r.Uint64())>>r.IntN(64))
+	}
+	in := Vec{Array: fixedArray(heap, datatype.BigInt, ints, allValid(len(ints)))}
+	for _, to := range []arrow.DataType{datatype.Decimal(18, 0), datatype.Decimal(19, 0), datatype.Decimal(21, 2), datatype.Decimal(38, 19), datatype.Decimal(38, 25)} {
+		got, err := castKernel(datatype.BigInt, to)(&Ctx{Mem: heap}, []Vec{in}, len(ints))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, s := precision(to)
+		decimals, doubles := operand[decimal128.Num](Vec{Array: got}), make([]float64, len(ints))
+		decimalsToFloats(doubles, decimals, s)
+		for i, v := range ints {
+			want, ok := datatype.RescaleDecimal(decimal128.FromI64(v), 0, p, s)
+			if got.IsValid(i) != ok || ok && (decimals[i] != want || doubles[i] != decimalToDouble(want, s)) {
+				t.Fatalf("%d as %v is %v, and then %v as a double", v, to, decimals[i], doubles[i])
+			}
+		}
+	}
+}
