@@ -19,6 +19,7 @@ type generate struct {
 	fn    funcs.TableBound
 	args  []expr.Expr
 	outer bool
+	kept  []int // the columns of the input: all
 }
 
 // NewGenerate returns the operator of a Generate node: LATERAL VIEW.
@@ -39,6 +40,9 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 	g := &generate{BatchMapper: op.BatchMapper{Unary: op.Unary{Env: env, Input: in, OutSchema: schema}, BatchSize: op.NewBatchSize(env, nil)}, outer: pb.Outer}
 	if g.fn, err = f.Bind(expr.Args(args)); err != nil {
 		return nil, err
+	}
+	for i := range in.Schema().NumFields() {
+		g.kept = append(g.kept, i)
 	}
 	g.args, err = expr.CastArgs(args, g.fn.Casts, diag.Span{})
 	return g, err
@@ -67,6 +71,9 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+	if rows == nil { // to a selection, nil means all rows
+		rows = []int32{}
+	}
 	if g.outer {
 		var idx []int32
 		rows, idx = withEmpty(rows, n)
@@ -75,10 +82,27 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 			a.Release()
 		}
 	}
-	if len(rows) == n && vec.InSequence(rows) {
-		return op.NewRecord(g.OutSchema, append(vec.RetainAll(rec.Columns()), made...), n)
+	// A selection copies outside of the quota, when it is too late to try fewer rows.
+	if mostRepeats(rows)*vec.Size(rec) > g.Env.Budget.BatchBytes() {
+		return op.NewRecord(g.OutSchema, append(vec.TakeAll(g.Env.Funcs.Mem, rec.Columns(), rows), made...), len(rows))
 	}
-	return op.NewRecord(g.OutSchema, append(vec.TakeAll(g.Env.Funcs.Mem, rec.Columns(), rows), made...), len(rows))
+	out := vec.NewSelection(g.Env.Mem, g.OutSchema, len(rows))
+	out.Add(rec, g.kept, rows)
+	for _, a := range made {
+		out.AddArray(a)
+	}
+	return out, nil
+}
+
+// mostRepeats returns how often the most frequent of rows, which are in order, occurs.
+func mostRepeats(rows []int32) int64 {
+	most := 0
+	for i, r := range rows {
+		if rows[i-most] == r {
+			most++
+		}
+	}
+	return int64(most)
 }
 
 // withEmpty adds a row of NULLs for each input row without results. idx has the index of each result, -1 for NULLs.
