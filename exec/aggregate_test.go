@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -205,4 +206,37 @@ func partialName(t *testing.T, name string, args ...string) string {
 		t.Fatal(err)
 	}
 	return datatype.Name(b.Partial)
+}
+
+// TestAggregateOverJoin compares groups by the strings of a join, which are not copied for each row, with those of the same rows in a table.
+func TestAggregateOverJoin(t *testing.T) {
+	for seed := range uint64(200) {
+		rnd := rand.New(rand.NewPCG(seed, 2))
+		r := newRig(t, searchTable(rnd, "string", 30), searchTable(rnd, "string", 20))
+		on := &winnowpb.Join{LeftKeys: pbs(col(0, "int")), RightKeys: pbs(col(0, "int"))}
+		join := joinNode(r, []winnowpb.Join_Kind{winnowpb.Join_INNER, winnowpb.Join_LEFT, winnowpb.Join_FULL}[rnd.IntN(3)], on)
+		rows, err := r.rows(join)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var keys []expr.Expr
+		schema := ""
+		for range 1 + rnd.IntN(5) {
+			c := rnd.IntN(6)
+			typ := []string{"int", "string", "string"}[c%3]
+			keys, schema = append(keys, col(c, typ)), schema+"k "+typ+", "
+		}
+		group := func(in *winnowpb.Node) *winnowpb.Node {
+			return aggNode(schema+"n bigint, d bigint", winnowpb.Aggregate_COMPLETE, keys, in, agg("count"), distinct(agg("count", col(5, "string"))))
+		}
+		plain := newRig(t, table{r.tables[0].cols + ", " + r.tables[1].cols, rows})
+		want, err := plain.rows(group(plain.read(0)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.batch = []int{7, 50, 1024}[rnd.IntN(3)]; seed%8 == 0 {
+			r.batch, r.budget = 50, 30_000
+		}
+		r.want(group(join), false, want...)
+	}
 }

@@ -48,6 +48,15 @@ func Gather(rec arrow.Record) arrow.Record {
 	return s.plain()
 }
 
+// Selected returns the array and the rows of it that column i of rec has, or nil if the column has been copied. Columns that select the
+// same rows share the list. Both are valid until the column is read.
+func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
+	if s, ok := rec.(*Selection); ok && s.rows[i] != nil {
+		return s.arrays[i], rowList(s.rows[i])
+	}
+	return nil, nil
+}
+
 // Add appends columns of rec at the given rows, none of which is negative. If rows is nil, it appends the whole columns.
 func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 	if len(rows) == int(rec.NumRows()) && InSequence(rows) {

@@ -14,7 +14,8 @@ import (
 type groupCache struct {
 	keys   [cacheSlots][2]uint64
 	groups [cacheSlots]uint32
-	words  [][2]uint64
+	words  [2][]uint64 // of each column of the last rows; zeros if there is no second one
+	null   []int8
 	missed []int32
 }
 
@@ -31,103 +32,114 @@ func (s *groupCache) encode(cols []arrow.Array, n int) bool {
 	if len(cols) > 2 {
 		return false
 	}
-	s.words = vec.Sized(s.words, n)
+	if len(cols) == 1 {
+		s.words[1] = vec.Zeroed(s.words[1], n)
+	}
 	for c, col := range cols {
-		ok := false
+		s.words[c] = vec.Sized(s.words[c], n)
+		words, ok := s.words[c], false
 		switch a := col.(type) {
 		case *array.String:
-			ok = s.encodeTexts(c, a)
+			ok = encodeTexts(words, a)
 		case *array.Int8:
-			ok = encodeNumbers(s, c, a, a.Int8Values())
+			ok = encodeNumbers(words, a.Int8Values())
 		case *array.Int16:
-			ok = encodeNumbers(s, c, a, a.Int16Values())
+			ok = encodeNumbers(words, a.Int16Values())
 		case *array.Int32:
-			ok = encodeNumbers(s, c, a, a.Int32Values())
+			ok = encodeNumbers(words, a.Int32Values())
 		case *array.Date32:
-			ok = encodeNumbers(s, c, a, a.Date32Values())
+			ok = encodeNumbers(words, a.Date32Values())
 		case *array.Int64:
-			ok = encodeNumbers(s, c, a, a.Int64Values())
+			ok = encodeNumbers(words, a.Int64Values())
 		}
 		if !ok {
 			return false
 		}
+		s.null = vec.NullFlags(col, s.null)
+		for i, is := range s.null {
+			words[i] &= uint64(int64(is) - 1)
+			words[i] |= nullWord & uint64(-int64(is))
+		}
 	}
 	return true
-}
-
-// encodeNumbers is encodeTexts for numbers. A word has the lower seven bytes of the number, and a one above them.
-func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](s *groupCache, c int, col arrow.Array, values []T) bool {
-	nulls, above := col.NullN() > 0, int64(0)
-	for i, v := range values {
-		above |= (int64(v) + 1<<55) >> 56 // not zero if v does not fit
-		word := uint64(v)&(1<<56-1) | 1<<56
-		if nulls && col.IsNull(i) {
-			word = nullWord
-		}
-		s.set(i, c, word)
-	}
-	return above == 0
 }
 
 // nullWord encodes NULL. Zero marks an empty slot.
 const nullWord = 1 << 63
 
-// set changes word c of row i. Later words become zero.
-func (s *groupCache) set(i, c int, word uint64) {
-	if c == 0 {
-		s.words[i] = [2]uint64{word}
-	} else {
-		s.words[i][1] = word
+// encodeNumbers is encodeTexts for numbers. A word has the lower seven bytes of the number, and a one above them.
+func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](words []uint64, values []T) bool {
+	above := int64(0)
+	for i, v := range values[:len(words)] {
+		above |= (int64(v) + 1<<55) >> 56 // not zero if v does not fit
+		words[i] = uint64(v)&(1<<56-1) | 1<<56
 	}
+	return above == 0
 }
 
-// encodeTexts sets word c of all rows. A word has the bytes of the text, and above them its length plus one. It returns false if a text is
+// encodeTexts sets the word of each row. It has the bytes of the text, and above them its length plus one. It returns false if a text is
 // too long.
-func (s *groupCache) encodeTexts(c int, col *array.String) bool {
+func encodeTexts(words []uint64, col *array.String) bool {
 	offsets, data := col.ValueOffsets(), col.ValueBytes()
-	n, nulls := col.Len(), col.NullN() > 0
-	if len(data) > maxCachedText*n {
+	if len(data) > maxCachedText*len(words) {
 		return false
 	}
-	for i := range n {
-		from, size := int(offsets[i]-offsets[0]), int(offsets[i+1]-offsets[i])
-		if size > maxCachedText {
-			return false
+	if len(data) == len(words) && allOfOneByte(offsets) {
+		for i, b := range data {
+			words[i] = 2<<56 | uint64(b)
 		}
-		word := uint64(size+1) << 56
+		return true
+	}
+	ends, from, sizes := offsets[1:][:len(words)], 0, 0
+	for i, end := range ends {
+		var word uint64
 		if from+8 <= len(data) {
-			word |= binary.LittleEndian.Uint64(data[from:]) & (1<<(8*size) - 1)
+			word = binary.LittleEndian.Uint64(data[from : from+8])
 		} else {
-			for k, b := range data[from : from+size] {
+			for k, b := range data[from:] {
 				word |= uint64(b) << (8 * k)
 			}
 		}
-		if nulls && col.IsNull(i) {
-			word = nullWord
-		}
-		s.set(i, c, word)
+		size := int(end-offsets[0]) - from
+		words[i] = word&(1<<(8*size&63)-1) | uint64(size+1)<<56
+		from, sizes = from+size, sizes|size
 	}
-	return true
+	return sizes <= maxCachedText
 }
 
-func cacheSlot(w [2]uint64) uint64 {
-	return (w[0]*0x9e3779b97f4a7c15 ^ w[1]*0xc2b2ae3d27d4eb4f) >> (64 - cacheBits)
+func allOfOneByte(offsets []int32) bool {
+	first, other := offsets[0], int32(0)
+	for i, at := range offsets {
+		other |= at - first - int32(i)
+	}
+	return other == 0
+}
+
+func cacheSlot(a, b uint64) uint64 {
+	return (a*0x9e3779b97f4a7c15 ^ b*0xc2b2ae3d27d4eb4f) >> (64 - cacheBits)
 }
 
 // find sets ids to the groups of the rows [from, to) whose keys are cached. It returns the other rows.
 func (s *groupCache) find(ids []uint32, from, to int) (missed []int32) {
-	s.missed = vec.Sized(s.missed, to-from+1)
-	n := 0
-	for i := from; i < to; i++ {
-		w := s.words[i]
-		at := cacheSlot(w)
+	ids, missed = ids[from:to], s.missed[:0]
+	first, second := s.words[0][from:][:len(ids)], s.words[1][from:][:len(ids)]
+	other := uint64(0)
+	for i, a := range first {
+		b := second[i]
+		at := cacheSlot(a, b)
 		ids[i] = s.groups[at]
-		s.missed[n] = int32(i)
-		if s.keys[at] != w {
-			n++
+		other |= (s.keys[at][0] ^ a) | (s.keys[at][1] ^ b)
+	}
+	if other == 0 {
+		return nil
+	}
+	for i, a := range first {
+		if b := second[i]; s.keys[cacheSlot(a, b)] != [2]uint64{a, b} {
+			missed = append(missed, int32(from+i))
 		}
 	}
-	return s.missed[:n]
+	s.missed = missed
+	return missed
 }
 
 // clear empties the cache.
@@ -135,6 +147,7 @@ func (s *groupCache) clear() { clear(s.keys[:]) }
 
 // store caches the group of row i.
 func (s *groupCache) store(i int32, number uint32) {
-	at := cacheSlot(s.words[i])
-	s.keys[at], s.groups[at] = s.words[i], number
+	a, b := s.words[0][i], s.words[1][i]
+	at := cacheSlot(a, b)
+	s.keys[at], s.groups[at] = [2]uint64{a, b}, number
 }

@@ -40,10 +40,8 @@ type groupReader struct {
 
 // read returns a reader of g, which takes over g. f returns the column of a call.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
-	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size())}
-	if !g.passes {
-		o.partitions, g.order = g.spec.outputParts, g.order[:0]
-	}
+	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size()+g.decodedSize()), partitions: g.partitions()}
+	g.order = g.order[:0]
 	if g.n == 0 {
 		return o, nil
 	}

@@ -26,6 +26,9 @@ type groupTable struct {
 	unmeasured int64           // bytes of keys and arguments since the last check of the memory
 	states     []funcs.State   // per call; calls can share one
 	distinct   []*distinctArgs // per call; nil without DISTINCT
+
+	dictionaries []*dictionary
+	plainKeys    []expr.Expr // the keys that are in none of them
 }
 
 // groupMemory is the memory of a group table. A task leaves it, without keys, for the next one.
@@ -70,7 +73,7 @@ func releaseMemory(env *op.Env, m *groupMemory) {
 }
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
-	g := &groupTable{groupMemory: acquireMemory(env), env: env, spec: spec, distinct: make([]*distinctArgs, len(spec.calls))}
+	g := &groupTable{groupMemory: acquireMemory(env), env: env, spec: spec, plainKeys: spec.keys, distinct: make([]*distinctArgs, len(spec.calls))}
 	for _, e := range spec.keys {
 		g.types = append(g.types, e.Type())
 	}
@@ -136,12 +139,21 @@ func (g *groupTable) assignGroups(rec arrow.Record) error {
 		clear(g.ids)
 		return nil
 	}
-	cols, err := g.spec.common.EvalAll(g.env.Funcs, g.spec.keys, rec)
+	if g.n == 0 && !g.passes && len(g.dictionaries) == 0 {
+		g.useDictionaries(rec)
+	}
+	cols := make([]arrow.Array, 0, len(g.spec.keys))
+	defer func() { vec.ReleaseAll(cols) }()
+	for _, d := range g.dictionaries { // before other keys read the same columns
+		g.unmeasured -= d.size()
+		cols = append(cols, d.encode(g.env, rec))
+		g.unmeasured += d.size()
+	}
+	plain, err := g.spec.common.EvalAll(g.env.Funcs, g.plainKeys, rec)
 	if err != nil {
 		return err
 	}
-	defer vec.ReleaseAll(cols)
-	g.keyBytes = 0
+	cols, g.keyBytes = append(plain, cols...), 0
 	for _, c := range cols {
 		g.keyBytes += vec.ArraySize(c)
 	}
@@ -207,7 +219,7 @@ func (g *groupTable) insertKeys(cols []arrow.Array, ids []uint32) {
 		return
 	}
 	g.grow(g.keys.Len())
-	if parts := uint64(g.spec.outputParts); parts > 0 {
+	if parts := uint64(g.partitions()); parts > 0 {
 		hashes := g.keys.Hashes()
 		for _, i := range fresh {
 			g.partitionOf = append(g.partitionOf, uint32(hashes[i]%parts))
@@ -239,7 +251,7 @@ func (g *groupTable) keysOf(numbers []uint32) []arrow.Array {
 	case g.passes:
 		return vec.TakeAll(g.env.Mem, g.passed, arrow.GetData[int32](arrow.GetBytes(numbers)))
 	}
-	return g.keys.Columns(g.env.Mem, g.types, numbers)
+	return g.storedKeys(numbers)
 }
 
 func (g *groupTable) merge(s funcs.State, c *boundCall, rec arrow.Record) error {
@@ -335,6 +347,9 @@ func (g *groupTable) size() int64 {
 	} else if g.n > 0 && len(g.spec.keys) > 0 {
 		n += g.keys.Size() + 4*int64(cap(g.partitionOf))
 	}
+	for _, d := range g.dictionaries {
+		n += d.size()
+	}
 	for i, s := range g.states {
 		if g.spec.calls[i].sharedState == i {
 			n += 2 * s.Size()
@@ -368,6 +383,10 @@ func (g *groupTable) release() {
 		releaseMemory(g.env, g.groupMemory)
 		g.groupMemory = nil
 	}
+	for _, d := range g.dictionaries {
+		d.release()
+	}
+	g.dictionaries = nil
 	clear(g.distinct)
 	vec.ReleaseAll(g.passed)
 	g.passed = nil
