@@ -321,6 +321,9 @@ func (c *Column) AppendBool(v bool) {
 
 // AppendBytes appends text or binary as it is.
 func (c *Column) AppendBytes(b []byte) {
+	if cap(c.Data)-len(c.Data) < len(b) {
+		c.Data = Grow(c, c.Data, len(b))
+	}
 	c.Data = append(c.Data, b...)
 	c.EndBytes()
 }

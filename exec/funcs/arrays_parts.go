@@ -124,14 +124,19 @@ func bindOverlap(args []Arg) (Bound, error) {
 	casts, _, err := sameArrays("arrays_overlap", args)
 	return Bound{Casts: casts, Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
-		set, key := map[string]struct{}{}, []byte(nil)
+		others, otherOffset := listOf(args[1].Array)
+		texts := plainTexts(values) && plainTexts(others)
+		keyOf, otherKey := elementKeys(values, texts), elementKeys(others, texts)
+		var set keySet
 		return boolRows(c, args, n, func(i int) bool {
-			clear(set)
-			addKeys(set, args[1], i)
-			from, to := offset(args[0].At(i))
-			for j := from; j < to; j++ {
-				key = vec.AppendKey(key[:0], values, j)
-				if _, ok := set[string(key)]; ok && !vec.IsNull(values, j) {
+			if !args[1].Const || len(set.keys) == 0 {
+				set.clear()
+				for j, to := otherOffset(args[1].At(i)); j < to; j++ {
+					set.add(otherKey(j))
+				}
+			}
+			for j, to := offset(args[0].At(i)); j < to; j++ {
+				if set.has(keyOf(j)) && !vec.IsNull(values, j) {
 					return true
 				}
 			}

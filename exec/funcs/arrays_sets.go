@@ -21,22 +21,20 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 		casts, t, err := sameArrays(name, args)
 		return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			values, offset := listOf(args[0].Array)
-			seen, second := map[string]struct{}{}, map[string]struct{}{}
-			var key []byte
+			others, otherOffset := listOf(args[count-1].Array)
+			texts := plainTexts(values) && plainTexts(others)
+			keyOf, otherKey := elementKeys(values, texts), elementKeys(others, texts)
+			var seen, second keySet
 			return takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
-				clear(seen)
-				if count == 2 && (!args[1].Const || len(second) == 0) {
-					clear(second)
-					addKeys(second, args[1], i)
-				}
-				from, to := offset(args[0].At(i))
-				for j := from; j < to; j++ {
-					key = vec.AppendKey(key[:0], values, j)
-					if _, in := second[string(key)]; !keep(in) {
-						continue
+				seen.clear()
+				if count == 2 && (!args[1].Const || len(second.keys) == 0) {
+					second.clear()
+					for j, to := otherOffset(args[1].At(i)); j < to; j++ {
+						second.add(otherKey(j))
 					}
-					if _, dup := seen[string(key)]; !dup {
-						seen[string(key)] = struct{}{}
+				}
+				for j, to := offset(args[0].At(i)); j < to; j++ {
+					if key := keyOf(j); keep(second.has(key)) && seen.add(key) {
 						take = append(take, int32(j))
 					}
 				}
@@ -46,14 +44,60 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 	}
 }
 
-func addKeys(set map[string]struct{}, list Vec, i int) {
-	values, offset := listOf(list.Array)
-	from, to := offset(list.At(i))
-	var key []byte
-	for j := from; j < to; j++ {
-		key = vec.AppendKey(key[:0], values, j)
-		set[string(key)] = struct{}{}
+// plainTexts reports whether values are texts without a NULL, which can be their own keys.
+func plainTexts(values arrow.Array) bool {
+	return values.DataType().ID() == arrow.STRING && values.NullN() == 0
+}
+
+// elementKeys returns a function for the key of each of values. A key is valid until the next call.
+func elementKeys(values arrow.Array, texts bool) func(j int) []byte {
+	if texts {
+		view := bytesOf(Vec{Array: values})
+		return func(j int) []byte { return view.at(j) }
 	}
+	var key []byte
+	return func(j int) []byte {
+		key = vec.AppendKey(key[:0], values, j)
+		return key
+	}
+}
+
+// keySet is a set of keys. Most sets are small, so a mark made of the length and the last byte spares the hashing of most absent keys.
+type keySet struct {
+	keys  map[string]struct{}
+	marks uint64
+}
+
+func markOf(key []byte) uint64 {
+	if len(key) == 0 {
+		return 1
+	}
+	return 1 << ((7*len(key) + int(key[len(key)-1])) & 63)
+}
+
+func (s *keySet) has(key []byte) bool {
+	if s.marks&markOf(key) == 0 {
+		return false
+	}
+	_, ok := s.keys[string(key)]
+	return ok
+}
+
+// add reports whether key is new.
+func (s *keySet) add(key []byte) bool {
+	if s.has(key) {
+		return false
+	}
+	if s.keys == nil {
+		s.keys = map[string]struct{}{}
+	}
+	s.keys[string(key)], s.marks = struct{}{}, s.marks|markOf(key)
+	return true
+}
+
+func (s *keySet) clear() {
+	clear(s.keys)
+	s.marks = 0
 }
 
 // sameArrays returns an error unless all args are arrays of one type. Different integer types are cast to the widest.
@@ -87,15 +131,13 @@ func bindArrayUnion(args []Arg) (Bound, error) {
 		b, atB := listOf(args[1].Array)
 		both := vec.Concat(c.Mem, []arrow.Array{a, b})
 		defer both.Release()
-		seen := map[string]struct{}{}
-		var key []byte
+		var seen keySet
+		keyOf := elementKeys(both, plainTexts(both))
 		return takeLists(c, t, args, n, both, func(take []int32, i int) []int32 {
-			clear(seen)
+			seen.clear()
 			add := func(from, to int) {
 				for j := from; j < to; j++ {
-					key = vec.AppendKey(key[:0], both, j)
-					if _, dup := seen[string(key)]; !dup {
-						seen[string(key)] = struct{}{}
+					if seen.add(keyOf(j)) {
 						take = append(take, int32(j))
 					}
 				}

@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -90,18 +89,12 @@ func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
 	}
 	outs := make([]*textOut, len(r.queries))
 	for k, q := range r.queries {
-		outs[k] = newText(c, q.t, n, texts)
+		outs[k] = newText(c, q.t, n) // without a guess: members are much shorter than their texts
 	}
-	const sampledRows = 32
 	var s jsonScratch
 	f.begin(bytesOf(texts), n)
 	for i := range n {
 		c.everyFewRows(i)
-		if i == sampledRows && !texts.Const { // append would copy each column many times
-			for _, o := range outs {
-				o.data = slices.Grow(o.data, min(len(o.data)*n/sampledRows, int(f.texts.offsets[n]-f.texts.offsets[i])))
-			}
-		}
 		doc, regular := f.next()
 		null := f.texts.nulls.at(i)
 		for k, q := range r.queries {

@@ -92,8 +92,8 @@ func (v *validity) release() {
 	}
 }
 
-// data builds an array of n rows from v and the other buffers, which it releases.
-func (v *validity) data(t arrow.DataType, buffers ...*memory.Buffer) arrow.Array {
+// build returns an array of n rows from v and the other buffers, which it releases.
+func (v *validity) build(t arrow.DataType, buffers ...*memory.Buffer) arrow.Array {
 	mask, nulls := v.finish()
 	all := append([]*memory.Buffer{mask}, buffers...)
 	d := array.NewData(t, v.n, all, nil, nulls, 0)
@@ -123,7 +123,7 @@ func newFixed[T arrow.FixedWidthType](c *Ctx, t arrow.DataType, n int, args ...V
 }
 
 // finish returns the column; the caller releases it.
-func (o *fixedOut[T]) finish() arrow.Array { return o.validity.data(o.t, o.data) }
+func (o *fixedOut[T]) finish() arrow.Array { return o.validity.build(o.t, o.data) }
 
 // discard frees a column that will not be finished.
 func (o *fixedOut[T]) discard() {
@@ -151,29 +151,24 @@ func newBools(c *Ctx, n int, args ...Vec) *boolOut {
 func (o *boolOut) set(i int) { o.bits[i>>3] |= 1 << (i & 7) }
 
 // finish returns the column; the caller releases it.
-func (o *boolOut) finish() arrow.Array { return o.validity.data(datatype.Bool, o.data) }
+func (o *boolOut) finish() arrow.Array { return o.validity.build(datatype.Bool, o.data) }
 
 // textOut is a result column of text or binary. Each row is ended by add or addNull.
 type textOut struct {
 	validity
-	c       *Ctx
+	textRoom
 	t       arrow.DataType
 	offsets []int32
-	data    []byte
-	guess   *memory.Buffer // has data until that outgrows it; nil: none
-	counted int            // of the capacity of data, as scratch
+	ends    *memory.Buffer // has offsets
 	row     int
 }
 
 // newText begins a column of n rows of type t that is NULL where one of args is.
 func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
-	o := &textOut{validity: strictValidity(c.Mem, n, args...), c: c, t: t}
-	o.offsets = make([]int32, 1, n+1)
-	if size := guessSize(n, args); size > 0 {
-		o.guess = memory.NewResizableBuffer(c.Mem)
-		o.guess.Resize(size)
-		o.data, o.counted = o.guess.Bytes()[:0:size], size
-	}
+	o := &textOut{validity: strictValidity(c.Mem, n, args...), textRoom: textRoom{c: c}, t: t, ends: memory.NewResizableBuffer(c.Mem)}
+	o.ends.Resize(4 * (n + 1))
+	o.offsets = append(arrow.GetData[int32](o.ends.Bytes())[:0], 0)
+	o.reserve(guessSize(n, args))
 	return o
 }
 
@@ -195,9 +190,10 @@ func guessSize(n int, args []Vec) int {
 // release frees a column that will not be finished.
 func (o *textOut) release() {
 	o.validity.release()
-	if o.guess != nil {
-		o.guess.Release()
-		o.guess = nil
+	o.textRoom.release()
+	if o.ends != nil {
+		o.ends.Release()
+		o.ends = nil
 	}
 }
 
@@ -213,8 +209,8 @@ func (o *textOut) addAll(text []byte, from int32, ends []int32) {
 
 // end completes a row. Its value is the data that was appended since the last call.
 func (o *textOut) end() {
-	if len(o.data) > o.counted {
-		o.counted = o.c.scratch(o.counted, cap(o.data), 1)
+	if len(o.data) > o.limit {
+		o.grow(o.row+1, o.n)
 	}
 	o.offsets = append(o.offsets, int32(len(o.data)))
 	o.row++
@@ -234,26 +230,13 @@ func (o *textOut) finish() (arrow.Array, error) {
 		return nil, tooMuchText(len(o.data))
 	}
 	defer o.release()
-	data := o.guess
-	if data != nil && len(o.data) > data.Len()/2 && &o.data[0] == &data.Bytes()[0] {
-		o.guess = nil
-		data.ResizeNoShrink(len(o.data))
-	} else {
-		data = textBuffer(o.c, o.data)
-	}
-	return o.validity.data(o.t, bufferOf(o.mem, arrow.GetBytes(o.offsets)), data), nil
+	data := o.buffer()
+	o.ends.Retain()
+	return o.validity.build(o.t, o.ends, data), nil
 }
 
 func tooMuchText(n int) error {
 	return diag.Errorf(diag.Limit, "%w: one column would take %d MiB of text", vec.ErrOutgrown, n>>20)
-}
-
-// textBuffer returns a buffer of data, which is the buffer's then. Small ones are copied to memory that is used again.
-func textBuffer(c *Ctx, data []byte) *memory.Buffer {
-	if len(data) < 1<<22 {
-		return bufferOf(c.Mem, data)
-	}
-	return c.Quota.Buffer(data)
 }
 
 // mapAll returns a kernel for a loop over all stored values, including those of rows that are NULL. The result for NULL is NULL.

@@ -28,7 +28,8 @@ func sentencesKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	in := bytesOf(args[0])
 	valid := strictValidity(c.Mem, n, args[0])
 	defer valid.release()
-	words := textItems{c: c}
+	words := sizedTextItems(c, 0, 0)
+	defer words.release()
 	var sentenceEnds []int32
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {

@@ -232,6 +232,9 @@ func finishAll(cols []textItems) ([]arrow.Array, error) {
 			for _, o := range out {
 				o.Release()
 			}
+			for k := range cols {
+				cols[k].release()
+			}
 			return nil, err
 		}
 		out = append(out, a)

@@ -2,6 +2,7 @@ package funcs
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -28,17 +29,17 @@ func (s stringView) at(i int) string { return s.a.Value(i & s.mask) }
 
 // textItems is a column of text of a length that is not known before.
 type textItems struct {
-	c       *Ctx
+	textRoom
 	ends    []int32
-	data    []byte
 	valid   []bool
-	nulls   bool
-	counted [2]int // of the capacities of data and ends, as scratch
+	counted int // of the capacity of ends, as scratch
 }
 
-// sizedTextItems returns a column with room for the given number of items and bytes.
+// sizedTextItems returns a column with room for the given number of items and bytes. The caller finishes or releases it.
 func sizedTextItems(c *Ctx, items, size int) textItems {
-	return textItems{c: c, ends: make([]int32, 0, items), valid: make([]bool, 0, items), data: make([]byte, 0, size)}
+	t := textItems{textRoom: textRoom{c: c}, ends: make([]int32, 0, items), valid: make([]bool, 0, items)}
+	t.reserve(size)
+	return t
 }
 
 func (t *textItems) add(s string) {
@@ -48,24 +49,30 @@ func (t *textItems) add(s string) {
 
 // end completes an item. Its value is the data that was appended since the last call, or NULL if valid is false.
 func (t *textItems) end(valid bool) {
+	if len(t.ends) == cap(t.ends) { // append would grow by a quarter only
+		t.ends, t.valid = slices.Grow(t.ends, 1+len(t.ends)), slices.Grow(t.valid, 1+len(t.ends))
+		t.counted = t.c.scratch(t.counted, cap(t.ends), 5)
+	}
 	t.ends = append(t.ends, int32(len(t.data)))
 	t.valid = append(t.valid, valid)
-	t.nulls = t.nulls || !valid
-	if len(t.data) > t.counted[0] || len(t.ends) > t.counted[1] {
-		t.counted[0] = t.c.scratch(t.counted[0], cap(t.data), 1)
-		t.counted[1] = t.c.scratch(t.counted[1], cap(t.ends), 5)
+	if len(t.data) > t.limit {
+		t.grow(1, 2) // how many items follow is not known
 	}
 }
 
 // finish returns the column; the caller releases it.
 func (t *textItems) finish() (arrow.Array, error) {
+	defer t.release()
 	if len(t.data) > 1<<31-1 {
 		return nil, tooMuchText(len(t.data))
 	}
 	mem := t.c.Mem
-	offsets := bufferOf(mem, arrow.GetBytes(append([]int32{0}, t.ends...)))
+	offsets := memory.NewResizableBuffer(mem)
 	defer offsets.Release()
-	data := textBuffer(t.c, t.data)
+	offsets.Resize(4 * (len(t.ends) + 1))
+	clear(offsets.Bytes()[:4])
+	copy(offsets.Bytes()[4:], arrow.GetBytes(t.ends))
+	data := t.buffer()
 	defer data.Release()
 	mask, nulls := validityOf(mem, t.valid)
 	if mask != nil {
@@ -82,6 +89,7 @@ func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
 	items := sizedTextItems(c, n, guessSize(n, args))
+	defer items.release()
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {
 		c.everyFewRows(i)
@@ -126,7 +134,7 @@ func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
 		}
 		lists.vals[i+1] = int32(items)
 	}
-	values := (&validity{n: items}).data(datatype.String, ends.data, data)
+	values := (&validity{n: items}).build(datatype.String, ends.data, data)
 	defer values.Release()
 	valid := strictValidity(c.Mem, n, v)
 	mask, nulls := valid.finish()
@@ -144,6 +152,8 @@ func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i in
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
 	keys, values := sizedTextItems(c, n, guessSize(n, args)/2), sizedTextItems(c, n, guessSize(n, args)/2)
+	defer keys.release()
+	defer values.release()
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {
 		c.everyFewRows(i)

@@ -219,8 +219,8 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 			s.open = append(s.open, openObject{int32(token + 1), f.object})
 		}
 	}
-	if again {
-		o.Notes = met
+	if o.Notes = met; !again {
+		o.Notes = met[:0] // its memory serves the next record
 	}
 	return true
 }

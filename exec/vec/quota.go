@@ -93,6 +93,14 @@ func (q *Quota) SetScratch(n int64) {
 	}
 }
 
+// Left returns how many more bytes fit within the limit.
+func (q *Quota) Left() int64 {
+	if q == nil || q.depth == 0 {
+		return math.MaxInt64
+	}
+	return q.bound - q.used.Load() - q.scratch
+}
+
 // Check panics if n more bytes would exceed the limit.
 func (q *Quota) Check(n int64) {
 	if q == nil || n <= 0 || q.depth == 0 {

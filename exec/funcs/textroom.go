@@ -1,0 +1,74 @@
+package funcs
+
+import "github.com/apache/arrow/go/v15/arrow/memory"
+
+// textRoom has the bytes of a text column under construction. Kernels append to data. Before that is full, it moves to a buffer of the size that
+// the rows so far predict: the allocator reuses such buffers, while append would fill new memory several times.
+type textRoom struct {
+	c       *Ctx
+	data    []byte
+	limit   int              // of len(data), beyond which the owner calls grow
+	counted int              // of the capacity of data, as scratch
+	buffers []*memory.Buffer // data is in the last, unless append has moved it. The others stay, since kernels may hold slices of them.
+}
+
+// Less text than minPredicted predicts too little. More than maxReused is left to append.
+const (
+	minPredicted = 1 << 12
+	maxReused    = 1 << 22
+)
+
+// reserve moves data to a buffer of size bytes.
+func (r *textRoom) reserve(size int) {
+	if size == 0 {
+		return
+	}
+	b := memory.NewResizableBuffer(r.c.Mem)
+	b.Resize(size)
+	r.buffers = append(r.buffers, b)
+	r.data = append(b.Bytes()[:0:size], r.data...)
+	r.limit = size - size/64
+}
+
+// grow makes room for all rows, of which data has done.
+func (r *textRoom) grow(done, rows int) {
+	size := len(r.data)
+	if size >= minPredicted && size < maxReused/2 && done < rows {
+		predicted := int64(size) * int64(rows) / int64(done)
+		if predicted > int64(cap(r.data)) {
+			// Reserving must not make a batch fail that fits.
+			if want := min(max(predicted+predicted/8, int64(size)*3/2), maxReused); want <= r.c.Quota.Left()/4 {
+				r.reserve(int(want))
+				return
+			}
+		}
+	}
+	if r.limit = cap(r.data); !r.inBuffer() {
+		r.counted = r.c.scratch(r.counted, max(r.counted, r.limit), 1)
+	}
+}
+
+func (r *textRoom) inBuffer() bool {
+	return len(r.buffers) > 0 && len(r.data) > 0 && &r.data[0] == &r.buffers[len(r.buffers)-1].Bytes()[0]
+}
+
+// buffer returns a buffer of data. The caller releases it, and r too.
+func (r *textRoom) buffer() *memory.Buffer {
+	if r.inBuffer() && len(r.data) > cap(r.data)/2 {
+		b := r.buffers[len(r.buffers)-1]
+		b.Retain()
+		b.ResizeNoShrink(len(r.data))
+		return b
+	}
+	if len(r.data) < maxReused {
+		return bufferOf(r.c.Mem, r.data)
+	}
+	return r.c.Quota.Buffer(r.data)
+}
+
+func (r *textRoom) release() {
+	for _, b := range r.buffers {
+		b.Release()
+	}
+	r.buffers = nil
+}
