@@ -1,6 +1,11 @@
 package expr
 
 import (
+	"encoding/binary"
+	"math/bits"
+	"slices"
+	"unsafe"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
@@ -15,17 +20,13 @@ import (
 // piece is the value of one branch for the rows that took it.
 type piece struct {
 	v     funcs.Vec
-	rows  []int32 // of the input; nil: those that no other piece has
-	whole bool    // v has a value for each row of the input, and not only for rows
+	rows  []int32 // of the input, if v has values only for these
+	where truth   // the rows, if v is constant or has a value for each row of the input
 }
 
-// at returns the index in p.v of the value for p.rows[i].
-func (p *piece) at(i int) int {
-	if p.whole {
-		i = int(p.rows[i])
-	}
-	return p.v.At(i)
-}
+func (p *piece) whole() bool { return p.rows == nil }
+
+func (p *piece) allNull() bool { return p.v.NullN() == p.v.Len() }
 
 func computeCase(c *funcs.Ctx, e *Case, in *input) (funcs.Vec, error) {
 	if in.n == 0 {
@@ -56,25 +57,22 @@ func computeCase(c *funcs.Ctx, e *Case, in *input) (funcs.Vec, error) {
 			return eval(c, then, in)
 		}
 		s.open = s.open.without(yes)
-		last := s.open.count() == 0
-		p, err := s.branch(c, then, yes, last)
+		p, err := s.branch(c, then, yes)
 		if err != nil {
 			return funcs.Vec{}, err
 		}
-		if pieces = append(pieces, p); last {
+		if pieces = append(pieces, p); s.open.count() == 0 {
 			return funcs.Vec{Array: merge(c.Mem, e.T, pieces, in.n)}, nil
 		}
 	}
 }
 
-// branch computes e for the rows yes of s.in. last says that no rows are left for further branches.
-func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth, last bool) (p piece, err error) {
+// branch computes e for the rows yes of s.in.
+func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth) (p piece, err error) {
 	_, constant := e.(*Literal)
 	dense := s.top.parent == nil && isLeaf(e) || yes.count()*sparse >= s.top.n && s.top.harmless(e)
-	if p.whole = constant || dense; p.whole {
-		if !last {
-			p.rows = s.inTop(yes.rows())
-		}
+	if constant || dense {
+		p.where = s.widen(yes)
 		p.v, err = eval(c, e, s.top)
 		return p, err
 	}
@@ -85,7 +83,7 @@ func (s *cursor) branch(c *funcs.Ctx, e Expr, yes truth, last bool) (p piece, er
 	return p, err
 }
 
-// merge returns the values of the pieces, which together have n rows, in row order. Only the last piece can be without rows.
+// merge returns the values of the pieces, which together have n rows, in row order.
 func merge(mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.Array {
 	switch t.ID() {
 	case arrow.INT32, arrow.FLOAT32, arrow.DATE32:
@@ -96,16 +94,17 @@ func merge(mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.
 		return mergeFixed[decimal128.Num](mem, t, pieces, n)
 	}
 	arrays, refs := make([]arrow.Array, len(pieces)), make([]vec.Ref, n)
-	for k := len(pieces) - 1; k >= 0; k-- {
+	for k := range pieces {
 		p := &pieces[k]
 		arrays[k] = p.v.Array
-		if p.rows == nil {
-			for r := range refs {
+		for i, w := range p.where.words {
+			for ; w != 0; w &= w - 1 {
+				r := 64*i + bits.TrailingZeros64(w)
 				refs[r] = vec.Ref{Batch: int32(k), Row: int32(p.v.At(r))}
 			}
 		}
 		for i, r := range p.rows {
-			refs[r] = vec.Ref{Batch: int32(k), Row: int32(p.at(i))}
+			refs[r] = vec.Ref{Batch: int32(k), Row: int32(p.v.At(i))}
 		}
 	}
 	return vec.Interleave(mem, t, arrays, refs)
@@ -113,37 +112,8 @@ func merge(mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.
 
 // mergeFixed is merge for values that are stored as T.
 func mergeFixed[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, pieces []piece, n int) arrow.Array {
-	data := memory.NewResizableBuffer(mem)
+	data := mergeValues[T](mem, pieces, n)
 	defer data.Release()
-	data.Resize(n * t.(arrow.FixedWidthDataType).Bytes())
-	out := arrow.GetData[T](data.Bytes())[:n]
-	for k := len(pieces) - 1; k >= 0; k-- {
-		p := &pieces[k]
-		values, constant := make([]T, 1), true
-		if p.v.NullN() < p.v.Len() { // an array of NULLs may lack values
-			values, constant = arrow.GetValues[T](p.v.Data(), 1), p.v.Const
-		}
-		switch {
-		case p.rows == nil && constant:
-			for done := copy(out, values); done < n; done *= 2 {
-				copy(out[done:], out[:done])
-			}
-		case p.rows == nil:
-			copy(out, values)
-		case constant:
-			for _, r := range p.rows {
-				out[r] = values[0]
-			}
-		case p.whole:
-			for _, r := range p.rows {
-				out[r] = values[r]
-			}
-		default:
-			for i, r := range p.rows {
-				out[r] = values[i]
-			}
-		}
-	}
 	valid, nulls := mergeValidity(mem, pieces, n)
 	if valid != nil {
 		defer valid.Release()
@@ -153,35 +123,73 @@ func mergeFixed[T arrow.FixedWidthType](mem memory.Allocator, t arrow.DataType, 
 	return array.MakeFromData(d)
 }
 
-// mergeValidity returns the bitmap of merge's values, nil if no piece has a NULL, and the number of NULLs.
-func mergeValidity(mem memory.Allocator, pieces []piece, n int) (*memory.Buffer, int) {
-	var buf *memory.Buffer
-	var valid []byte
-	for k := len(pieces) - 1; k >= 0; k-- {
-		p := &pieces[k]
-		nulls := p.v.NullN()
-		if buf == nil {
-			if nulls == 0 {
-				continue
-			}
-			buf = memory.NewResizableBuffer(mem)
-			buf.Resize(int(bitutil.BytesForBits(int64(n))))
-			valid = buf.Bytes()
-			memory.Set(valid, 0xff)
+// mergeValues returns the stored values of merge. Those of rows that are NULL are arbitrary.
+func mergeValues[T arrow.FixedWidthType](mem memory.Allocator, pieces []piece, n int) *memory.Buffer {
+	pieces = slices.DeleteFunc(slices.Clone(pieces), func(p piece) bool { return p.allNull() }) // an array of NULLs may lack values
+	if len(pieces) == 1 && pieces[0].whole() && !pieces[0].v.Const && pieces[0].v.Data().Offset() == 0 {
+		data := pieces[0].v.Data().Buffers()[1]
+		data.Retain()
+		return data
+	}
+	data := memory.NewResizableBuffer(mem)
+	data.Resize(n * int(unsafe.Sizeof(*new(T))))
+	out := arrow.GetData[T](data.Bytes())[:n]
+	// The piece with the most rows fills all rows at once, and the others overwrite theirs.
+	slices.SortFunc(pieces, func(a, b piece) int { return b.where.count() - a.where.count() })
+	if len(pieces) == 0 || !pieces[0].whole() {
+		clear(out)
+	}
+	for k, p := range pieces {
+		values, mask := arrow.GetValues[T](p.v.Data(), 1), -1
+		if p.v.Const {
+			mask = 0
 		}
-		bits, offset := p.v.NullBitmapBytes(), p.v.Data().Offset()
-		switch {
-		case p.rows == nil && nulls == p.v.Len():
-			clear(valid)
-		case p.rows == nil:
-			bitutil.CopyBitmap(bits, offset, n, valid, 0)
+		if k == 0 && p.whole() {
+			for done := copy(out, values); done < n; done *= 2 {
+				copy(out[done:], out[:done])
+			}
+			continue
+		}
+		for i, w := range p.where.words {
+			for ; w != 0; w &= w - 1 {
+				r := 64*i + bits.TrailingZeros64(w)
+				out[r] = values[r&mask]
+			}
 		}
 		for i, r := range p.rows {
-			bitutil.SetBitTo(valid, int(r), nulls == 0 || nulls < p.v.Len() && bitutil.BitIsSet(bits, offset+p.at(i)))
+			out[r] = values[i&mask]
 		}
 	}
-	if buf == nil {
+	return data
+}
+
+// mergeValidity returns the bitmap of merge's values, nil if no piece has a NULL, and the number of NULLs.
+func mergeValidity(mem memory.Allocator, pieces []piece, n int) (*memory.Buffer, int) {
+	if !slices.ContainsFunc(pieces, func(p piece) bool { return p.v.NullN() > 0 }) {
 		return nil, 0
 	}
-	return buf, n - bitutil.CountSetBits(valid, 0, n)
+	valid := allFalse(n)
+	for _, p := range pieces {
+		if p.allNull() {
+			continue
+		}
+		present, offset, nulls := p.v.NullBitmapBytes(), p.v.Data().Offset(), p.v.NullN() > 0
+		for i, w := range p.where.words {
+			if nulls {
+				w &= bitsFrom(present, offset+64*i)
+			}
+			valid.words[i] |= w
+		}
+		for i, r := range p.rows {
+			if !nulls || bitutil.BitIsSet(present, offset+i) {
+				valid.set(r)
+			}
+		}
+	}
+	buf := memory.NewResizableBuffer(mem)
+	buf.Resize(8 * len(valid.words))
+	for i, w := range valid.words {
+		binary.LittleEndian.PutUint64(buf.Bytes()[8*i:], w)
+	}
+	return buf, n - valid.count()
 }

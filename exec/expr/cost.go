@@ -79,7 +79,8 @@ func (in *input) harmless(e Expr) bool {
 	switch call.Name {
 	case "and", "or", "not", "isnull", "isnotnull":
 	case CastName:
-		if !datatype.IsDecimal(call.T) || !datatype.IsDecimal(call.Args[0].Type()) {
+		from := call.Args[0].Type()
+		if !(datatype.IsDecimal(from) && datatype.IsDecimal(call.T) || datatype.IsInteger(from) && datatype.IsNumeric(call.T)) {
 			return false
 		}
 	case "=", dialect.Athena.Functions + "=", "<>", "<", "<=", ">", ">=", "in":
