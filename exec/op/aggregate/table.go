@@ -275,7 +275,7 @@ func (g *groupTable) update(i int, c *boundCall, rec arrow.Record) error {
 			return nil
 		}
 		if len(sel) < len(ids) {
-			rec, ids, eval = vec.TakeRecord(g.env.Mem, rec, sel), vec.Pick(ids, sel), expr.Eval
+			rec, ids, eval = vec.Select(g.env.Mem, rec, sel), vec.Pick(ids, sel), expr.Eval
 			defer rec.Release()
 		}
 	}
