@@ -77,14 +77,43 @@ func eachPresent[T arrow.FixedWidthType](groups []uint32, v Vec, f func(groups [
 		return
 	}
 	some, values := make([]uint32, min(len(groups), presentRows)), make([]T, min(len(groups), presentRows))
-	for from := 0; from < len(groups); from += presentRows {
-		n := 0
-		for i := from; i < min(from+presentRows, len(groups)); i++ {
-			some[n], values[n] = groups[i], in.at(i)
-			n += in.nulls.present(i)
+	if v.Const {
+		for i := range values {
+			values[i] = in.vals[0]
 		}
+	}
+	for from := 0; from < len(groups); from += presentRows {
+		to := min(from+presentRows, len(groups))
+		if v.Const {
+			f(groups[from:to], values[:to-from])
+			continue
+		}
+		n := copyPresent(some, values, groups[from:to], in.vals[from:to], in.nulls.bits, in.nulls.off+from)
 		f(some[:n], values[:n])
 	}
+}
+
+// copyPresent copies the groups and values of the rows that have a bit in valid, from bit first on. It returns how many there are.
+func copyPresent[T arrow.FixedWidthType](toGroups []uint32, to []T, groups []uint32, values []T, valid []byte, first int) (n int) {
+	for i := 0; i < len(groups); {
+		at := first + i
+		whole := 0 // rows in a run of bytes without NULL
+		for at&7 == 0 && i+whole+8 <= len(groups) && valid[(at+whole)>>3] == 0xff {
+			whole += 8
+		}
+		if whole > 0 {
+			copy(toGroups[n:], groups[i:i+whole])
+			copy(to[n:], values[i:i+whole])
+			i, n = i+whole, n+whole
+			continue
+		}
+		bits, end := valid[at>>3]>>(at&7), min(i+8-at&7, len(groups))
+		for ; i < end; i++ {
+			toGroups[n], to[n] = groups[i], values[i]
+			n, bits = n+int(bits&1), bits>>1
+		}
+	}
+	return n
 }
 
 // present returns 1 if row i is not NULL and otherwise 0, without a branch on the row.

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -69,14 +70,19 @@ type collectState struct {
 	empty    bool // no values are [], not NULL
 	nulls    bool // NULLs count
 	distinct bool
-	seen     groupValues // if distinct
 	idx      []int32
+
+	// If distinct, the values are stored only in seen, with their groups.
+	seen    hashtable.Set
+	numbers []uint32 // in seen, of each value
+	ids     []uint32 // in seen, of the last rows
 }
 
 func (s *collectState) Update(groups []uint32, args []Vec) error {
 	v := args[0]
 	if s.distinct {
-		s.idx = append(s.idx[:0], s.seen.add(groups, v)...)
+		s.ids = vec.Sized(s.ids, len(groups))
+		s.idx = append(s.idx[:0], s.seen.Add(append(columnsOfArgs(args[:1], len(groups)), vec.IDColumn(groups)), s.ids)...)
 		slices.Sort(s.idx) // a table numbers a few keys out of order
 	} else {
 		s.idx = vec.Sized(s.idx, len(groups))
@@ -92,8 +98,33 @@ func (s *collectState) Update(groups []uint32, args []Vec) error {
 	for k, i := range s.idx {
 		s.of[from+k] = groups[i]
 	}
-	s.add(v, s.idx)
+	if !s.distinct {
+		s.add(v, s.idx)
+		return nil
+	}
+	s.numbers = grow(s.numbers, len(s.of))
+	for k, i := range s.idx {
+		s.numbers[from+k] = s.ids[i]
+	}
 	return nil
+}
+
+// take returns the values at the indexes idx.
+func (s *collectState) take(mem memory.Allocator, idx []int32) arrow.Array {
+	if s.distinct {
+		return s.seen.Column(mem, 0, s.t, vec.Pick(s.numbers, idx))
+	}
+	return s.valuesByGroup.take(mem, idx)
+}
+
+// lists returns a list of values for each group; empty ones are NULL unless keepEmpty.
+func (s *collectState) lists(mem memory.Allocator, keepEmpty bool) arrow.Array {
+	idx, ends := s.order()
+	var valid []bool
+	if !keepEmpty {
+		valid = filled(ends)
+	}
+	return listArray(mem, datatype.Array(s.t), ends, valid, s.take(mem, idx))
 }
 
 func (s *collectState) Merge(groups []uint32, partial arrow.Array) error {
@@ -103,14 +134,16 @@ func (s *collectState) Merge(groups []uint32, partial arrow.Array) error {
 }
 
 func (s *collectState) Partial(mem memory.Allocator) (arrow.Array, error) {
-	return s.lists(mem, datatype.Array(s.t), true), nil
+	return s.lists(mem, true), nil
 }
 
 func (s *collectState) Final(mem memory.Allocator) (arrow.Array, error) {
-	return s.lists(mem, datatype.Array(s.t), s.empty), nil
+	return s.lists(mem, s.empty), nil
 }
 
-func (s *collectState) Size() int64 { return s.valuesByGroup.Size() + s.seen.table.Size() }
+func (s *collectState) Size() int64 {
+	return s.valuesByGroup.Size() + s.seen.Size() + sizeOf(s.numbers)
+}
 
 // mapState is the state of map_agg: a set of keys and their values.
 type mapState struct {

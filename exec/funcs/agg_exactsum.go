@@ -113,22 +113,53 @@ func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 		}
 		return
 	}
-	for i, g := range groups[:len(values)] {
-		p, v := &all[g], values[i]
-		if p.n++; !p.add(v) {
-			s.addWide(g, uint64(v), v>>63)
+	for i := 0; i < len(values); i++ {
+		if i += addNarrowIntegers(all, groups[i:], values[i:]); i < len(values) {
+			all[groups[i]].n++
+			s.addWide(groups[i], uint64(values[i]), values[i]>>63)
 		}
 	}
 }
 
 func (s *exactSum) addDecimals(groups []uint32, values []decimal128.Num) {
-	all := s.groups
-	for i, g := range groups[:len(values)] {
-		p, lo, hi := &all[g], values[i].LowBits(), values[i].HighBits()
-		if p.n++; hi != int64(lo)>>63 || !p.add(int64(lo)) {
-			s.addWide(g, lo, hi)
+	for i := 0; i < len(values); i++ {
+		if i += addNarrowDecimals(s.groups, groups[i:], values[i:]); i < len(values) {
+			s.groups[groups[i]].n++
+			s.addWide(groups[i], values[i].LowBits(), values[i].HighBits())
 		}
 	}
+}
+
+// addNarrowDecimals adds values up to the first that does not fit the narrow sum of its group, and returns how many it has added. It calls
+// nothing, so that its variables stay in registers.
+//
+//go:noinline
+func addNarrowDecimals(all []narrowSum, groups []uint32, values []decimal128.Num) int {
+	groups = groups[:len(values)]
+	for i, v := range values {
+		p, lo := &all[groups[i]], int64(v.LowBits())
+		sum := p.sum + lo
+		if v.HighBits() != lo>>63 || (sum^p.sum)&(sum^lo) < 0 {
+			return i
+		}
+		p.sum, p.n = sum, p.n+1
+	}
+	return len(values)
+}
+
+// addNarrowIntegers is addNarrowDecimals for integers.
+//
+//go:noinline
+func addNarrowIntegers(all []narrowSum, groups []uint32, values []int64) int {
+	groups = groups[:len(values)]
+	for i, v := range values {
+		p := &all[groups[i]]
+		if !p.add(v) {
+			return i
+		}
+		p.n++
+	}
+	return len(values)
 }
 
 func (s *exactSum) Merge(groups []uint32, partial arrow.Array) error {

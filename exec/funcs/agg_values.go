@@ -33,8 +33,10 @@ func (p *chunkedValues) add(v Vec, idx []int32) {
 	p.addArray(vec.Take(heap, v.Array, idx))
 }
 
-// mostJoined is the size limit in bytes for joining chunks, because both copies are in memory for a moment.
-const mostJoined = 16 << 20
+const (
+	mostJoined   = 32 << 10 // bytes of a chunk that is worth joining with the next
+	mostReplaced = 16 << 20 // bytes of replaced values that are kept
+)
 
 // addArray appends the values of a, which it takes over. It joins small chunks so that each is larger than the next: there are few, and a value is
 // copied only a few times.
@@ -49,7 +51,7 @@ func (p *chunkedValues) addArray(a arrow.Array) {
 
 // take returns the values at the indexes idx.
 func (p *chunkedValues) take(mem memory.Allocator, idx []int32) arrow.Array {
-	if len(p.chunks) < 2 || p.bytes < mostJoined {
+	if len(p.chunks) < 2 {
 		return vec.Take(mem, p.array(), idx)
 	}
 	places, refs := p.places(), make([]vec.Ref, len(idx))
@@ -136,16 +138,6 @@ func (s *valuesByGroup) order() (idx []int32, ends []int32) {
 	return idx, ends[:s.groups]
 }
 
-// lists returns the values as lists of type t, one per group; empty ones are NULL unless keepEmpty.
-func (s *valuesByGroup) lists(mem memory.Allocator, t arrow.DataType, keepEmpty bool) arrow.Array {
-	idx, ends := s.order()
-	var valid []bool
-	if !keepEmpty {
-		valid = filled(ends)
-	}
-	return listArray(mem, t, ends, valid, s.take(mem, idx))
-}
-
 // filled reports for each list whether it has elements. ends are the ends of the lists.
 func filled(ends []int32) []bool {
 	out := make([]bool, len(ends))
@@ -196,7 +188,7 @@ func (k *valuePerGroup) flush(v Vec) {
 	k.keep(vec.Take(heap, v.Array, k.idx))
 	k.idx = k.idx[:0]
 	// Values that others have replaced are dropped when they are the greater part.
-	if k.rows > 4096+2*len(k.refs) || k.bytes > mostJoined+2*k.live {
+	if k.rows > 4096+2*len(k.refs) || k.bytes > mostReplaced+2*k.live {
 		all := vec.Interleave(heap, k.t, k.chunks, k.refs)
 		for g := range k.refs {
 			if k.has(uint32(g)) {
