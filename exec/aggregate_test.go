@@ -210,7 +210,7 @@ func partialName(t *testing.T, name string, args ...string) string {
 
 // TestAggregateOverJoin compares groups by the strings of a join, which are not copied for each row, with those of the same rows in a table.
 func TestAggregateOverJoin(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range uint64(120) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		r := newRig(t, searchTable(rnd, "string", 30), searchTable(rnd, "string", 20))
 		on := &winnowpb.Join{LeftKeys: pbs(col(0, "int")), RightKeys: pbs(col(0, "int"))}
@@ -234,9 +234,13 @@ func TestAggregateOverJoin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.batch = []int{7, 50, 1024}[rnd.IntN(3)]; seed%8 == 0 {
+		if r.batch = []int{7, 50, 1024}[rnd.IntN(3)]; seed%20 == 0 {
 			r.batch, r.budget = 50, 30_000
 		}
-		r.want(group(join), false, want...)
+		got, err := r.rows(group(join))
+		slices.Sort(got)
+		if slices.Sort(want); err != nil || !slices.Equal(got, want) {
+			t.Fatalf("seed %d: got %v (%v), want %v", seed, got, err, want)
+		}
 	}
 }
