@@ -241,25 +241,32 @@ func lessDecimals(dst []byte, a, b []decimal128.Num, n int) {
 	}
 }
 
-// markText sets the bits of dst for those of the n texts that are equal to want. The lengths and first eight bytes are compared without branches.
+// markText sets the bits of dst for those of the n texts that are equal to want. The lengths and first 16 bytes are compared without branches.
 func markText(dst []byte, texts byteView, want []byte, n int) {
-	var padded [8]byte
-	mask := uint64(1)<<(8*copy(padded[:], want)) - 1
-	head, offsets, data := binary.LittleEndian.Uint64(padded[:]), texts.offsets, texts.data
-	for from := 0; from < n; from += 8 {
-		var eight byte
-		for i := min(from+8, n) - 1; i >= from; i-- {
-			at, end := int(offsets[i]), int(offsets[i+1])
-			var same bool
-			if at+8 <= len(data) {
-				same = (binary.LittleEndian.Uint64(data[at:])^head)&mask|uint64((end-at)^len(want)) == 0
-			}
-			if at+8 > len(data) || len(want) > 8 && same {
-				same = bytes.Equal(data[at:end], want)
-			}
-			eight = eight<<1 | bit(same)
+	var head, mask [16]byte
+	for i := range copy(head[:], want) {
+		mask[i] = 0xff
+	}
+	word, offsets, data := binary.LittleEndian.Uint64, texts.offsets, texts.data
+	head0, head1, mask0, mask1 := word(head[:]), word(head[8:]), word(mask[:]), word(mask[8:])
+	from := 0
+	for ; from+8 <= n && int(offsets[from+7])+16 <= len(data); from += 8 {
+		at := (*[9]int32)(offsets[from:])
+		var eight uint64
+		for i := 7; i >= 0; i-- {
+			v := (*[16]byte)(data[at[i]:][:16])
+			_, same := bits.Sub64((word(v[:])^head0)&mask0|(word(v[8:])^head1)&mask1|uint64(int(at[i+1]-at[i])^len(want)), 1, 0)
+			eight = 2*eight + same
 		}
-		dst[from>>3] |= eight
+		for rest := eight; len(want) > 16 && rest != 0; rest &= rest - 1 {
+			if i := bits.TrailingZeros64(rest); !bytes.Equal(data[at[i]:at[i+1]], want) {
+				eight &^= 1 << i
+			}
+		}
+		dst[from>>3] |= byte(eight)
+	}
+	for i := from; i < n; i++ {
+		dst[i>>3] |= bit(bytes.Equal(data[offsets[i]:offsets[i+1]], want)) << (i & 7)
 	}
 }
 

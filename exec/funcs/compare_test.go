@@ -30,7 +30,7 @@ func TestCompareLoops(t *testing.T) {
 
 func TestCompareDecimalsAndTexts(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	words := []string{"", "a", "a\x00", "\xffé", "12345678", "123456789", "12345678x", "1234567"}
+	words := []string{"", "a", "a\x00", "\xffé", "12345678", "123456789", "12345678x", "1234567", "1234567812345678", "12345678123456789", "1234567812345678x"}
 	for n := range 200 {
 		a, b := make([]decimal128.Num, n), make([]decimal128.Num, []int{1, n}[n%2])
 		for _, list := range [][]decimal128.Num{a, b} {

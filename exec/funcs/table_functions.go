@@ -51,13 +51,14 @@ func bindExplode(name string, place bool) func([]Arg) (TableBound, error) {
 func explode(c *Ctx, v Vec, n int, place bool) (row []int32, cols []arrow.Array, err error) {
 	row, take := elementsOf(c, v, n)
 	if place {
-		pos := make([]int32, len(row))
-		for j := range pos {
-			if j > 0 && row[j] == row[j-1] {
-				pos[j] = pos[j-1] + 1
+		pos, next, last := newFixed[int32](c, datatype.Int, len(row)), int32(0), int32(-1)
+		for j, r := range row {
+			if r != last {
+				next = 0
 			}
+			pos.vals[j], next, last = next, next+1, r
 		}
-		cols = append(cols, fixedArray(c.Mem, datatype.Int, pos, allValid(len(pos))))
+		cols = append(cols, pos.finish())
 	}
 	if m, ok := v.Array.(*array.Map); ok {
 		return row, append(cols, takeElements(c, m.Keys(), take), takeElements(c, m.Items(), take)), nil
