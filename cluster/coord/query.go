@@ -226,10 +226,10 @@ func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize
 	}
 	s.planned = true
 	s.stores, s.found = listing.Once(ctx, s.c.cfg.Set), map[uint32]*splits.Found{}
-	slots := s.slots()
+	slots, sizes := s.slots(), s.scanSizes()
 	p, err := planner.Plan(ctx, n, s.session, planner.Config{
-		Source: discover.Source{Warehouse: s.conn.source, Set: s.stores, Now: s.c.cfg.Machine.Now}, Size: s.size(), Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
-		Workers: len(s.c.cfg.Members.Workers()), BroadcastBytes: s.c.cfg.BroadcastBytes,
+		Source: discover.Source{Warehouse: s.conn.source, Set: s.stores, Now: s.c.cfg.Machine.Now}, Size: sizes.bytes, Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
+		Workers: len(s.c.cfg.Members.Workers()), BroadcastBytes: s.c.cfg.BroadcastBytes, Statistics: sizes.statistics,
 		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each,
 	})
 	if err != nil {

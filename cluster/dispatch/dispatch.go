@@ -265,9 +265,10 @@ func (q *Query) stage(ctx context.Context, s *winnowpb.Stage) error {
 	return pending.wait(ctx, q, s.Id)
 }
 
-// scanTasks makes one task per split while the listing continues.
+// scanTasks makes tasks of the splits while the listing continues.
 func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pending) error {
 	var index uint32
+	least := q.leastTaskBytes(s)
 	scans := scanNodes(s.Root, map[uint32]*winnowpb.Scan{})
 	for _, src := range s.Scans {
 		q.note(func(p *Progress) { p.Listing = true })
@@ -277,14 +278,27 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 		g, gctx := errgroup.WithContext(ctx)
 		g.Go(func() error { return q.list(gctx, src, scans[src.ScanId], l.Warn, out) })
 		g.Go(func() error { // ends with the listing
+			var task []*winnowpb.Split
+			bytes := int64(0)
+			add := func() {
+				pending.add(q, ctx, s, index, task)
+				index, task, bytes = index+1, nil, 0
+			}
 			for split := range out {
 				if err := q.pinned.pin(src.Table, split); err != nil {
 					return err
 				}
 				l.Splits = append(l.Splits, split)
-				pending.add(q, ctx, s, index, []*winnowpb.Split{split})
-				index++
 				q.note(func(p *Progress) { p.SplitsTotal++ })
+				for _, f := range split.Files {
+					bytes += f.Length
+				}
+				if task = append(task, split); bytes >= least {
+					add()
+				}
+			}
+			if task != nil {
+				add()
 			}
 			return nil
 		})
@@ -297,6 +311,20 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 		})
 	}
 	return nil
+}
+
+// A broadcast input of more than this part of a query's memory may be spilled.
+const broadcastPart = 4
+
+// leastTaskBytes returns how many bytes of files a task of s should read at least. Each task reads a spilled broadcast input anew. If it reads
+// several times as much of its own, the work does not grow with the product of both.
+func (q *Query) leastTaskBytes(s *winnowpb.Stage) (least int64) {
+	for _, in := range inputs(s.Root) {
+		if n := q.x.bytes(in); q.cfg.MemoryBytes > 0 && n > max(q.cfg.MemoryBytes/broadcastPart, 1<<20) {
+			least += 4 * n
+		}
+	}
+	return least
 }
 
 // readsAll reports whether this process reads all files of a scan. With a limit, or a join that can skip files, it does not.

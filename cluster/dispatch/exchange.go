@@ -131,6 +131,16 @@ func (x *exchange) count(ctx context.Context, stage uint32) (int, error) {
 	}
 }
 
+// bytes returns the size of the committed outputs of stage.
+func (x *exchange) bytes(stage uint32) (n int64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, o := range x.stages[stage].committed {
+		n += o.bytes
+	}
+	return n
+}
+
 // full reports whether enough of stage waits for the root.
 func (x *exchange) full(stage uint32) bool {
 	x.mu.Lock()

@@ -81,6 +81,9 @@ type Found struct {
 	warnings Listing
 }
 
+// Files returns the files of a location.
+func (f *Found) Files(location string) []connectors.Object { return f.objects[location] }
+
 // Find lists the data files of every partition of src.
 func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config) (*Found, error) {
 	f := &Found{objects: map[string][]connectors.Object{}}

@@ -46,7 +46,7 @@ func Run(ctx context.Context, env *op.Env, emit Emit) (err error) {
 			err = cerr
 		}
 	}()
-	for {
+	for turn := env.Task.Index; ; turn++ {
 		rec, err := root.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -54,7 +54,11 @@ func Run(ctx context.Context, env *op.Env, emit Emit) (err error) {
 		if err != nil {
 			return err
 		}
-		if err := emitParts(ctx, env, op.PartitionOf(root), rec, emit); err != nil {
+		partition := op.PartitionOf(root)
+		if out := env.Task.Stage.Output; len(out.Keys) == 0 {
+			partition = int(turn % max(out.Partitions, 1))
+		}
+		if err := emitParts(ctx, env, partition, rec, emit); err != nil {
 			return err
 		}
 	}

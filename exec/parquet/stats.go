@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/parquet"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // Bounds has the statistics of a row group about the values of a column.
@@ -49,6 +50,31 @@ func (f *File) Bounds(g int, c Column) Bounds {
 		out.Max = f.bound(n, c.Type, hi)
 	}
 	return out
+}
+
+// Summary returns the least and the largest value of column c in the file, or nil, and the number of its distinct values, or 0. That number is
+// known only if it is small beside the rows of each group, so that the groups probably have the same values.
+func (f *File) Summary(c Column) (least, largest arrow.Array, distinct int64) {
+	n := f.find(c.Name)
+	if n == nil || n.kind != leafNode {
+		return nil, nil, 0
+	}
+	for g, group := range f.meta.RowGroups {
+		b := f.Bounds(g, c)
+		if b.Min != nil && (least == nil || vec.Compare(b.Min, 0, least, 0) < 0) {
+			least = b.Min
+		}
+		if b.Max != nil && (largest == nil || vec.Compare(b.Max, 0, largest, 0) > 0) {
+			largest = b.Max
+		}
+		if n.leaf >= len(group.Columns) || group.Columns[n.leaf].MetaData == nil {
+			continue
+		}
+		if s := group.Columns[n.leaf].MetaData.Statistics; s != nil && (s.GetDistinctCount() < group.NumRows/4 || len(f.meta.RowGroups) == 1) {
+			distinct = max(distinct, s.GetDistinctCount())
+		}
+	}
+	return least, largest, distinct
 }
 
 // ordered reports whether the bounds of a physical type are numbers in its own order.

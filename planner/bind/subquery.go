@@ -13,16 +13,17 @@ import (
 
 // subqueryJoin is the join that replaces a subquery in an expression.
 type subqueryJoin struct {
-	kind  logical.JoinKind
-	right logical.Node
-	on    []expr.Expr
-	mark  logical.Field // Mark only
-	at    diag.Span
+	kind   logical.JoinKind
+	right  logical.Node
+	on     []expr.Expr
+	mark   logical.Field // Mark only
+	exists bool          // see logical.Join.Exists
+	at     diag.Span
 }
 
 // join joins the subquery to n.
 func (a subqueryJoin) join(n logical.Node) logical.Node {
-	return &logical.Join{Kind: a.kind, Left: n, Right: a.right, On: a.on, MarkOut: a.mark, At: a.at,
+	return &logical.Join{Kind: a.kind, Left: n, Right: a.right, On: a.on, MarkOut: a.mark, Exists: a.exists, At: a.at,
 		Broadcast: a.kind == logical.Inner && len(a.on) == 0}
 }
 
@@ -325,7 +326,7 @@ func (p *exprContext) quantifiedValue(e *ast.Quantified) (expr.Expr, error) {
 // threeValued returns true if cond is true for a row of sub, else NULL if cond is NULL for a row, else false.
 func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
-	isNull := m.Call("isnull", cond)
+	notFalse := m.Call("isnotfalse", cond)
 	if m.Err != nil {
 		return nil, m.Err
 	}
@@ -339,7 +340,7 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 	if err != nil {
 		return nil, err
 	}
-	unknown, err := ask(isNull)
+	unknown, err := ask(notFalse)
 	if err != nil {
 		return nil, err
 	}
@@ -351,7 +352,7 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 // mark joins n and returns a column that says whether n has a row for which on is true. It is never NULL.
 func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.Expr, error) {
 	mark := p.b.field("", "exists", datatype.Bool)
-	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, at: at})
+	p.attach(subqueryJoin{kind: logical.Mark, right: n, on: on, mark: mark, exists: true, at: at})
 	return expr.NewCall("istrue", []expr.Expr{mark.Column(at)}, at)
 }
 

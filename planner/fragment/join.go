@@ -30,13 +30,11 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 	inPlace := partitioned && !slices.Contains(pb.Reduce, true)
 	switch {
 	case left.distribution == single && right.distribution == single:
-	case broadcastable(n.Kind) && left.distribution != single && (n.Broadcast && !inPlace || len(pb.LeftKeys) == 0 || needsWholeRight(n.Kind)):
+	case n.Kind.ByLeftRow() && left.distribution != single && (n.Broadcast && !inPlace || len(pb.LeftKeys) == 0 || needsWholeRight(n)):
 		right = c.exchange(right, &winnowpb.Output{Kind: winnowpb.Output_BROADCAST}, nil, left.distribution)
 		pb.BroadcastRight = true
-	case needsWholeRight(n.Kind):
+	case needsWholeRight(n):
 		left, right = c.inOneTask(left), c.inOneTask(right)
-	case slices.Contains(pb.Reduce, true) && left.distribution != single && (right.distribution != single || c.cfg.Partitions > 1):
-		left, right = c.reduced(n, pb, left, right)
 	default:
 		left, right = c.copartition(left, right, pb.LeftKeys, pb.RightKeys)
 	}
@@ -46,32 +44,6 @@ func (c *cutter) join(n *logical.Join) (*stageBuilder, error) {
 	out := c.over(n.Fields(), &winnowpb.Node{Op: &winnowpb.Node_Join{Join: pb}}, left, right)
 	out.partitioning = joinPartitioning(n, pb, left, right)
 	return out, nil
-}
-
-// reduced sends rows of both sides with equal keys to the same task, the right side first. The keys of the right side go to all tasks that
-// read the left side, which drop rows without a match before the exchange.
-func (c *cutter) reduced(n *logical.Join, pb *winnowpb.Join, left, right *stageBuilder) (*stageBuilder, *stageBuilder) {
-	right = c.repartition(right, pb.RightKeys)
-	semi := &winnowpb.Join{Kind: winnowpb.Join_SEMI, BroadcastRight: true}
-	distinct := &winnowpb.Aggregate{Phase: winnowpb.Aggregate_COMPLETE}
-	var fields []logical.Field
-	for i, wanted := range pb.Reduce {
-		if !wanted {
-			continue
-		}
-		f := logical.Field{Name: "key", T: n.Reduces[len(fields)].T}
-		semi.LeftKeys, semi.RightKeys = append(semi.LeftKeys, pb.LeftKeys[i]), append(semi.RightKeys, column(len(fields), f))
-		semi.NullSafe, semi.Reduce = append(semi.NullSafe, false), append(semi.Reduce, true)
-		distinct.Keys, fields = append(distinct.Keys, pb.RightKeys[i]), append(fields, f)
-	}
-	pb.Reduce = nil // the semi-join below does it
-	again := c.node(right.fields)
-	again.Op = right.root.Op
-	keys, node := c.on(&stageBuilder{root: again, fields: right.fields, distribution: hashed}, fields)
-	node.Op = &winnowpb.Node_Aggregate{Aggregate: distinct}
-	keys = c.exchange(keys, &winnowpb.Output{Kind: winnowpb.Output_BROADCAST}, nil, left.distribution)
-	left = c.over(left.fields, &winnowpb.Node{Op: &winnowpb.Node_Join{Join: semi}}, left, keys)
-	return c.hash(left, pb.LeftKeys), right
 }
 
 // keptColumns returns the indexes of the columns that n returns.
@@ -87,15 +59,17 @@ func keptColumns(n *logical.Join) (indexes []uint32) {
 	return indexes
 }
 
-// broadcastable reports whether the rows of a join can be decided for each row of the left side alone.
-func broadcastable(k logical.JoinKind) bool { return k != logical.Right && k != logical.Full }
-
 // needsWholeRight reports whether each row needs the whole right side: one NULL there decides all rows.
-func needsWholeRight(k logical.JoinKind) bool { return k == logical.NullAwareAnti || k == logical.Mark }
+func needsWholeRight(n *logical.Join) bool {
+	return n.Kind == logical.NullAwareAnti || n.Kind == logical.Mark && !n.Exists
+}
 
 // joinKeys splits ON into equalities between the sides, which become keys, and other conditions.
 func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnowpb.Join, error) {
-	pb := &winnowpb.Join{Kind: winnowpb.Join_Kind(n.Kind)}
+	pb := &winnowpb.Join{Kind: winnowpb.Join_Kind(n.Kind), AllPairs: n.AllPairs}
+	if n.Exists {
+		pb.Kind = winnowpb.Join_EXISTS
+	}
 	var rest []expr.Expr
 	for _, cond := range n.On {
 		l, r, nullSafe, ok := equality(cond, left, right)

@@ -82,12 +82,11 @@ func TestJoinStages(t *testing.T) {
 			"Join INNER [true](Scan, Exchange 0) -> GATHER, tasks 0",
 			"Exchange 1 -> GATHER, tasks 1",
 		}},
-		{"the keys of the right side are sent to the scan of the left", logical.Join{Reduces: []*expr.Column{lk}}, []string{
+		{"a right semi-join is not broadcast", logical.Join{Kind: logical.RightSemi, Broadcast: true}, []string{
 			"Scan -> HASH, tasks 0",
-			"Aggregate(Exchange 0) -> BROADCAST, tasks 2",
-			"Join SEMI [true](Scan, Exchange 1) -> HASH, tasks 0",
-			"Join INNER [](Exchange 2, Exchange 0) -> GATHER, tasks 2",
-			"Exchange 3 -> GATHER, tasks 1",
+			"Scan -> HASH, tasks 0",
+			"Join RIGHT_SEMI [false](Exchange 0, Exchange 1) -> GATHER, tasks 2",
+			"Exchange 2 -> GATHER, tasks 1",
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

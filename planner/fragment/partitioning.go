@@ -129,7 +129,7 @@ func joinPartitioning(n *logical.Join, pb *winnowpb.Join, left, right *stageBuil
 	switch n.Kind {
 	case logical.Inner:
 		by = by.withEqual(pb.LeftKeys, pb.RightKeys, left.fields, right.fields)
-	case logical.Right:
+	case logical.Right, logical.RightSemi, logical.RightAnti:
 		by = right.partitioning
 	case logical.Full:
 		return nil

@@ -300,7 +300,7 @@ func (c *cutter) sample(in *stageBuilder, s *logical.Sample) (*stageBuilder, err
 }
 
 // sharedNode runs a shared subtree as one stage. Each use reads its output by an exchange, with column IDs of its own. If several tasks
-// produce the rows, they are partitioned by hash, so that several tasks can read them.
+// produce the rows, their batches are dealt out, so that several tasks can read them.
 func (c *cutter) sharedNode(n *logical.Shared) (*stageBuilder, error) {
 	made := c.shared[n.ID]
 	if made == nil {
@@ -311,7 +311,7 @@ func (c *cutter) sharedNode(n *logical.Shared) (*stageBuilder, error) {
 		if in.distribution == single {
 			made = c.gather(in, nil)
 		} else {
-			made = c.repartition(in, columns(in.fields))
+			made = c.repartition(in, nil)
 		}
 		c.shared[n.ID] = made
 		made.fields, made.partitioning = n.Out, nil

@@ -210,15 +210,25 @@ const (
 	Anti          JoinKind = 5
 	NullAwareAnti JoinKind = 6
 	Mark          JoinKind = 7
+	RightSemi     JoinKind = 9
+	RightAnti     JoinKind = 10
+	KeyFilter     JoinKind = 11
 )
 
-// Join joins two inputs. The output has the left fields and then the right ones. Semi, Anti and NullAwareAnti return only the left fields,
-// Mark the left fields and MarkOut.
+// ByLeftRow reports whether the result of a join can be decided for each row of the left side alone, so that the right side can be broadcast.
+func (k JoinKind) ByLeftRow() bool {
+	return k != Right && k != Full && k != RightSemi && k != RightAnti
+}
+
+// Join joins two inputs. The output has the left fields and then the right ones. Semi, Anti, NullAwareAnti and KeyFilter return only the
+// left fields, Mark the left fields and MarkOut, RightSemi and RightAnti the right fields.
 type Join struct {
 	Kind        JoinKind
 	Left, Right Node
 	On          []expr.Expr // conjuncts over both sides; empty: all pairs match
 	MarkOut     Field
+	Exists      bool // MarkOut may be false where the condition is NULL
+	AllPairs    bool // the conditions that are no equalities are tested on all pairs
 	Broadcast   bool // every task gets the whole right side
 	// Keep has the IDs of the output columns, and of MarkOut; nil: all.
 	Keep []uint32

@@ -44,7 +44,9 @@ func (n *GroupingSets) Fields() []Field {
 func (n *Join) Fields() []Field {
 	out := slices.Clone(n.Left.Fields())
 	switch n.Kind {
-	case Semi, Anti, NullAwareAnti:
+	case Semi, Anti, NullAwareAnti, KeyFilter:
+	case RightSemi, RightAnti:
+		out = slices.Clone(n.Right.Fields())
 	case Mark:
 		out = append(out, n.MarkOut)
 	default:

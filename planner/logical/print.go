@@ -206,7 +206,7 @@ func describeSets(n *GroupingSets) string {
 
 var joinNames = [...]string{
 	Inner: "Join", Left: "LeftJoin", Right: "RightJoin", Full: "FullJoin", Semi: "SemiJoin", Anti: "AntiJoin",
-	NullAwareAnti: "NullAwareAntiJoin", Mark: "MarkJoin",
+	NullAwareAnti: "NullAwareAntiJoin", Mark: "MarkJoin", RightSemi: "RightSemiJoin", RightAnti: "RightAntiJoin", KeyFilter: "KeyFilter",
 }
 
 func describeJoin(n *Join) string {

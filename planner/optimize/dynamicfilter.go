@@ -11,45 +11,181 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// filterDynamically finds joins whose left side may lose rows without a match, and the file columns that decide it. Once the right side has been read,
-// its keys go to the scans of the left side. The keys of a broadcast side are there anyway. Other keys are sent if they are few and the
-// right side is filtered.
+// filterDynamically lets the scans below the left side of a join skip rows whose key is not on the right side. A broadcast join passes its keys
+// to the scans of its own stage. Scans in earlier stages, below exchanges and aggregates, get a key filter: a semi-join with the keys of the
+// right side, which is then shared. That is done if the keys are few and exclude many rows.
 func filterDynamically(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	s := &estimator{ctx, env}
-	return rewrite(n, func(n logical.Node) (logical.Node, error) {
-		j, ok := n.(*logical.Join)
-		if !ok || j.Kind != logical.Inner && j.Kind != logical.Semi && j.Kind != logical.Right {
-			return n, nil
-		}
-		out := *j
-		out.Reduces = nil
-		for _, c := range expr.Conjuncts(j.On...) {
-			l, r, ok := sides(c, j.Left.Fields(), j.Right.Fields())
-			if !ok || c.(*expr.Call).Name != "=" || !datatype.Equal(l.Type(), r.Type()) {
-				continue
-			}
-			if col, ok := l.(*expr.Column); ok && inSet(col.T) && readFrom(j.Left, col.ID) {
-				out.Reduces = append(out.Reduces, col)
-			}
-		}
-		if !j.Broadcast && !s.sendsKeys(&out) {
-			out.Reduces = nil
-		}
-		return &out, nil
-	})
+	r := &reducer{newEstimator(ctx, env), map[uint32]logical.Node{}, map[uint32]bool{}}
+	r.noteFilters(n, map[uint32]bool{})
+	return r.node(n), nil
 }
 
-// filteredPart: keys are sent if the right side keeps at most this share of its table, by estimate.
-const filteredPart = 0.5
+type reducer struct {
+	*estimator
+	shared   map[uint32]logical.Node // the subtrees that are done, by ID
+	filtered map[uint32]bool         // the IDs of the shared subtrees whose keys have been sent already
+}
 
-// sendsKeys reports whether it is worth sending the keys of j.
-func (s *estimator) sendsKeys(j *logical.Join) bool {
-	right := s.of(j.Right)
-	width := 0.0
-	for _, c := range j.Reduces {
-		width += memoryWidth(c.T)
+// noteFilters finds the key filters of an earlier run.
+func (r *reducer) noteFilters(n logical.Node, seen map[uint32]bool) {
+	switch n := n.(type) {
+	case *logical.Shared:
+		if seen[n.ID] {
+			return
+		}
+		seen[n.ID] = true
+	case *logical.Join:
+		if n.Kind == logical.KeyFilter {
+			r.filtered[n.Right.Inputs()[0].(*logical.Shared).ID] = true
+		}
 	}
-	return right.known && right.rows*width <= float64(s.env.BroadcastBytes) && right.rows <= filteredPart*s.largestTable(j.Right)
+	for _, in := range n.Inputs() {
+		r.noteFilters(in, seen)
+	}
+}
+
+// node works from the top down, so that the filters of upper joins count in the estimates of lower ones.
+func (r *reducer) node(n logical.Node) logical.Node {
+	switch n := n.(type) {
+	case *logical.Shared:
+		if r.shared[n.ID] == nil {
+			r.shared[n.ID] = r.node(n.Input)
+		}
+		return n.With(r.shared[n.ID])
+	case *logical.Join:
+		if slices.Contains([]logical.JoinKind{logical.Inner, logical.Semi, logical.Right, logical.RightSemi, logical.RightAnti}, n.Kind) {
+			return r.join(*n)
+		}
+	}
+	return overInputs(n, r.node)
+}
+
+func (r *reducer) join(j logical.Join) logical.Node {
+	j.Right, j.Reduces = r.node(j.Right), nil
+	var best *keySender
+	left, right := j.Left.Fields(), j.Right.Fields()
+	for _, c := range expr.Conjuncts(j.On...) {
+		l, key, ok := sides(c, left, right)
+		col, isColumn := l.(*expr.Column)
+		if !ok || !isColumn || c.(*expr.Call).Name != "=" || !datatype.Equal(col.T, key.Type()) || !inSet(col.T) {
+			continue
+		}
+		if j.Broadcast && readFrom(j.Left, col.ID) {
+			j.Reduces = append(j.Reduces, col)
+		}
+		if values := r.origin(j.Right, key).values; !expr.IsVolatile(key) && (best == nil || values > best.values) {
+			best = &keySender{reducer: r, join: &j, column: col, key: key, values: values}
+		}
+	}
+	if s, ok := j.Right.(*logical.Shared); best != nil && best.worthSending() && !(ok && r.filtered[s.ID]) {
+		j.Left = best.place(j.Left, best.column.ID, j.Broadcast)
+	}
+	j.Left = r.node(j.Left)
+	return &j
+}
+
+// keySender sends the values of one key of a join to scans of its left side.
+type keySender struct {
+	*reducer
+	join   *logical.Join
+	column *expr.Column
+	key    expr.Expr
+	values float64 // how many the key could have
+}
+
+// Keys are sent if the right side has at most filteredPart of the possible values, to scans with at least scannedPerKey rows for each key.
+const (
+	filteredPart  = 0.6
+	scannedPerKey = 2
+)
+
+func (f *keySender) worthSending() bool {
+	right := f.of(f.join.Right)
+	return right.known && right.rows*memoryWidth(f.column.T) <= float64(f.env.BroadcastBytes) && right.rows <= filteredPart*f.values
+}
+
+// place returns n with the filter above each scan or shared subtree that column id comes from, as far as rows may be dropped there. sameStage: the join runs in
+// the tasks of n, and passes its keys on by itself.
+func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Node {
+	is := func(field logical.Field) bool { return field.ID == id }
+	through := func(out []logical.Field, exprs []expr.Expr, sameStage bool) logical.Node {
+		if i := slices.IndexFunc(out, is); i >= 0 {
+			if col, ok := exprs[i].(*expr.Column); ok {
+				return n.With(f.place(n.Inputs()[0], col.ID, sameStage))
+			}
+		}
+		return n
+	}
+	switch n := n.(type) {
+	case *logical.Scan, *logical.Shared:
+		if _, shared := n.(*logical.Shared); !sameStage && (shared || readFrom(n, id)) && f.of(n).rows >= max(scannedPerKey*f.of(f.join.Right).rows, fewRows) {
+			return f.above(n, n.Fields()[slices.IndexFunc(n.Fields(), is)])
+		}
+	case *logical.Filter:
+		return n.With(f.place(n.Input, id, sameStage))
+	case *logical.Project:
+		return through(n.Out, n.Exprs, sameStage)
+	case *logical.Aggregate:
+		if n.Always == nil {
+			return through(n.Out, n.Keys, false)
+		}
+	case *logical.Window:
+		if slices.ContainsFunc(n.PartitionBy, func(e expr.Expr) bool { return expr.Equal(e, &expr.Column{ID: id}) }) {
+			return n.With(f.place(n.Input, id, false))
+		}
+	case *logical.Union:
+		i, in := slices.IndexFunc(n.Out, is), make([]logical.Node, len(n.In))
+		for k, child := range n.In {
+			in[k] = f.place(child, child.Fields()[i].ID, sameStage)
+		}
+		return n.With(in...)
+	case *logical.Join:
+		return f.placeInJoin(n, id, sameStage)
+	}
+	return n
+}
+
+// placeInJoin filters the side of j that has the column, if no row of the result lacks that side, and the other side by an equal column.
+func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logical.Node {
+	left, right := j.Left.Fields(), j.Right.Fields()
+	if logical.HasField(right, id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {
+		return j.With(j.Left, f.place(j.Right, id, false))
+	}
+	if !logical.HasField(left, id) || !j.Kind.ByLeftRow() {
+		return j
+	}
+	other := j.Right
+	for _, c := range j.On {
+		l, r, ok := sides(c, left, right)
+		col, isColumn := r.(*expr.Column)
+		if _, filters := mayFilter(j.Kind); filters && ok && isColumn && expr.Equal(l, &expr.Column{ID: id}) && datatype.Equal(col.T, f.column.T) {
+			other = f.place(j.Right, col.ID, false)
+		}
+	}
+	return j.With(f.place(j.Left, id, sameStage && j.Broadcast), other)
+}
+
+// above returns scan, or a shared subtree, with the filter on one of its columns. It makes the right side of the join a shared subtree.
+func (f *keySender) above(scan logical.Node, field logical.Field) logical.Node {
+	rows, ok := f.join.Right.(*logical.Shared)
+	if !ok {
+		rows = &logical.Shared{Input: f.join.Right, ID: f.env.NewID(), Out: f.join.Right.Fields()}
+		f.join.Right, f.shared[rows.ID] = rows, rows.Input
+	}
+	again := &logical.Shared{Input: rows.Input, ID: rows.ID, Out: slices.Clone(rows.Out)}
+	for i := range again.Out {
+		again.Out[i].ID = f.env.NewID()
+	}
+	key := logical.Field{ID: f.env.NewID(), Name: "key", T: f.key.Type()}
+	keys := &logical.Project{Input: again, Exprs: logical.Renumber([]expr.Expr{f.key}, rows.Out, again.Out), Out: []logical.Field{key}}
+	col := field.Column(f.column.At)
+	equal, err := expr.NewCall("=", []expr.Expr{col, key.Column(col.At)}, col.At)
+	if err != nil || !datatype.Equal(field.T, key.T) {
+		return scan // the filter is not needed for the result
+	}
+	return &logical.Join{
+		Kind: logical.KeyFilter, Left: scan, Right: keys, On: []expr.Expr{equal}, Broadcast: true, Reduces: []*expr.Column{col}, At: f.join.At,
+	}
 }
 
 // inSet reports whether scans support key sets of a type; see colbuf.KeySet.
@@ -59,13 +195,16 @@ func inSet(t arrow.DataType) bool {
 
 // readFrom reports whether a column of n comes from a file that the stage of n reads, with no node in between that counts rows.
 func readFrom(n logical.Node, id uint32) bool {
+	is := func(f logical.Field) bool { return f.ID == id }
 	switch n := n.(type) {
 	case *logical.Filter:
 		return readFrom(n.Input, id)
 	case *logical.Project:
-		i := slices.IndexFunc(n.Out, func(f logical.Field) bool { return f.ID == id })
-		col, ok := n.Exprs[i].(*expr.Column)
+		col, ok := n.Exprs[slices.IndexFunc(n.Out, is)].(*expr.Column)
 		return ok && readFrom(n.Input, col.ID)
+	case *logical.Union:
+		i := slices.IndexFunc(n.Out, is)
+		return slices.ContainsFunc(n.In, func(in logical.Node) bool { return readFrom(in, in.Fields()[i].ID) })
 	case *logical.Join:
 		return n.Broadcast && logical.HasField(n.Left.Fields(), id) && readFrom(n.Left, id)
 	case *logical.Scan:

@@ -8,15 +8,29 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// estimator estimates numbers of rows. Text files have no statistics. The rows of a table are its bytes divided by a width that depends on
-// the types. A filter keeps a share that depends on its form. A key has as many values as the smallest table with it has rows.
+// estimator estimates numbers of rows. Parquet files have statistics. For text files, the rows of a table are its bytes divided by a width that
+// depends on the types, a filter keeps a share that depends on its form, and a key has as many values as the smallest table with it has rows.
 type estimator struct {
-	ctx context.Context
-	env *Env
+	ctx     context.Context
+	env     *Env
+	rows    map[logical.Node]estimate
+	origins map[uint32]origin // by column ID
+}
+
+func newEstimator(ctx context.Context, env *Env) *estimator {
+	return &estimator{ctx, env, map[logical.Node]estimate{}, map[uint32]origin{}}
+}
+
+// Statistics describes the files of a scan.
+type Statistics struct {
+	Rows int64
+	// Column returns the least and the largest value of a data column, or nil, and the number of its distinct values, or 0.
+	Column func(index int) (least, largest arrow.Array, distinct int64)
 }
 
 // estimate is an estimated number of rows. known is false if it is not based on the size of files.
@@ -29,17 +43,26 @@ type estimate struct {
 const unknownRows = 1000
 
 func (s *estimator) of(n logical.Node) estimate {
+	e, ok := s.rows[n]
+	if !ok {
+		e = s.compute(n)
+		s.rows[n] = e
+	}
+	return e
+}
+
+func (s *estimator) compute(n logical.Node) estimate {
 	//exhaustive:logical.Node
 	switch n := n.(type) {
 	case *logical.Scan:
 		e := s.stored(n)
-		e.rows = atLeastOne(e.rows * selectivity(n.Filters...))
+		e.rows = atLeastOne(e.rows * s.selectivity(n, n.Filters...))
 		return e
 	case *logical.Values:
 		return estimate{float64(len(n.Rows)), true}
 	case *logical.Filter:
 		e := s.of(n.Input)
-		e.rows = atLeastOne(e.rows * selectivity(n.Conds...))
+		e.rows = atLeastOne(e.rows * s.selectivity(n.Input, n.Conds...))
 		return e
 	case *logical.Join:
 		return s.join(n)
@@ -48,7 +71,7 @@ func (s *estimator) of(n logical.Node) estimate {
 		if len(n.Keys) == 0 {
 			return estimate{1, true}
 		}
-		e.rows = atLeastOne(e.rows / 4)
+		e.rows = atLeastOne(s.groups(n, e.rows))
 		return e
 	case *logical.GroupingSets:
 		e := s.of(n.Input)
@@ -100,11 +123,34 @@ func (s *estimator) stored(n *logical.Scan) estimate {
 	if n.Table.Handler != "" || s.env.Size == nil {
 		return estimate{unknownRows, false}
 	}
+	if stats := s.statistics(n); stats != nil {
+		return estimate{atLeastOne(float64(stats.Rows)), true}
+	}
 	b, ok := s.env.Size(s.ctx, n)
 	if !ok {
 		return estimate{unknownRows, false}
 	}
 	return estimate{atLeastOne(float64(b) / textWidth(n.Table.Columns)), true}
+}
+
+func (s *estimator) statistics(n *logical.Scan) *Statistics {
+	if n.Table.Handler != "" || s.env.Statistics == nil {
+		return nil
+	}
+	return s.env.Statistics(s.ctx, n)
+}
+
+// groups estimates the number of groups that an aggregate makes of rows.
+func (s *estimator) groups(n *logical.Aggregate, rows float64) float64 {
+	combinations := 1.0
+	for _, k := range n.Keys {
+		o := s.origin(n.Input, k)
+		if !o.measured {
+			return rows / 4
+		}
+		combinations *= o.values
+	}
+	return min(combinations, rows/2)
 }
 
 func atLeastOne(x float64) float64 { return max(x, 1) }
@@ -140,47 +186,6 @@ func memoryWidth(t arrow.DataType) float64 {
 	return 100
 }
 
-// selectivity estimates the share of rows for which all conds are true.
-func selectivity(conds ...expr.Expr) float64 {
-	share := 1.0
-	for _, c := range expr.Conjuncts(conds...) {
-		share *= selectivityOf(c)
-	}
-	return share
-}
-
-const (
-	equalSelectivity = 0.05
-	rangeSelectivity = 0.35
-	otherSelectivity = 0.25
-)
-
-func selectivityOf(e expr.Expr) float64 {
-	call, ok := e.(*expr.Call)
-	if !ok {
-		return otherSelectivity
-	}
-	switch call.Name {
-	case "=", "<=>":
-		return equalSelectivity
-	case "<", "<=", ">", ">=":
-		return rangeSelectivity
-	case "in":
-		return min(equalSelectivity*float64(len(call.Args)-1), 0.5)
-	case "or":
-		share := 0.0
-		for _, b := range call.Args {
-			share += selectivity(b)
-		}
-		return min(share, 1)
-	case "not":
-		return max(1-selectivity(call.Args[0]), equalSelectivity)
-	case "<>", "!=", "isnotnull":
-		return 0.9
-	}
-	return otherSelectivity
-}
-
 func (s *estimator) join(n *logical.Join) estimate {
 	left, right := s.of(n.Left), s.of(n.Right)
 	out := estimate{left.rows, left.known && right.known}
@@ -194,8 +199,12 @@ func (s *estimator) join(n *logical.Join) estimate {
 		out.rows = max(right.rows, inner)
 	case logical.Full:
 		out.rows = max(left.rows+right.rows, inner)
-	case logical.Semi:
+	case logical.Semi, logical.KeyFilter:
 		out.rows = atLeastOne(min(inner, left.rows/2))
+	case logical.RightSemi:
+		out.rows = atLeastOne(min(inner, right.rows/2))
+	case logical.RightAnti:
+		out.rows = atLeastOne(right.rows / 2)
 	case logical.Anti, logical.NullAwareAnti:
 		out.rows = atLeastOne(left.rows / 2)
 	}
@@ -205,16 +214,31 @@ func (s *estimator) join(n *logical.Join) estimate {
 // joinSelectivity estimates the share of all pairs of rows that match.
 func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 	share, values := 1.0, 1.0
+	left, right, most := n.Left.Fields(), n.Right.Fields(), 1.0
 	for _, c := range n.On {
-		l, r, ok := sides(c, n.Left.Fields(), n.Right.Fields())
+		l, r, ok := sides(c, left, right)
 		if !ok {
-			share *= selectivityOf(c)
+			share *= s.selectivity(n, c)
 			continue
 		}
-		values *= min(s.distinctValues(n.Left, l), s.distinctValues(n.Right, r))
+		v := s.keyValues(n.Left, l, n.Right, r)
+		values, most = values*v, max(most, v)
 	}
-	most := min(s.largestTable(n.Left), s.largestTable(n.Right))
-	return share / min(values, max(most, 1))
+	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))
+}
+
+// keyValues estimates among how many values the keys l of a and r of b are spread, so that one in that many pairs is equal. If the smaller
+// table has each value once, a row of the other has one match at most.
+func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r expr.Expr) float64 {
+	x, y := s.origin(a, l), s.origin(b, r)
+	if y.rows < x.rows {
+		a, x, y = b, y, x
+	}
+	values := min(x.values, y.values)
+	if x.values >= 0.9*x.rows {
+		values = max(values, min(x.values, s.of(a).rows))
+	}
+	return values
 }
 
 // sides returns the two sides of c if it is an equality of an expression over left and one over right.
@@ -236,33 +260,94 @@ func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
 	return nil, nil, false
 }
 
-// distinctValues estimates the number of distinct values of e, ignoring filters: the number of rows of the table that it comes from.
-func (s *estimator) distinctValues(n logical.Node, e expr.Expr) float64 {
+// origin describes a column as it is in the table that it comes from, without filters.
+type origin struct {
+	rows     float64 // of the table
+	values   float64 // distinct ones; rows if they are not measured
+	measured bool
+	lo, hi   float64 // the range of the values; lo >= hi: it is not known
+	whole    bool    // the values are whole numbers, and hi is one more than the largest
+}
+
+// origin returns the origin of e, an expression over the fields of n or of its inputs.
+func (s *estimator) origin(n logical.Node, e expr.Expr) origin {
 	col, ok := e.(*expr.Column)
 	if !ok {
-		return s.largestTable(n)
+		rows := s.largestTable(n)
+		return origin{rows: rows, values: rows}
 	}
+	o, ok := s.origins[col.ID]
+	if !ok {
+		o = s.trace(n, col)
+		s.origins[col.ID] = o
+	}
+	return o
+}
+
+func (s *estimator) trace(n logical.Node, col *expr.Column) origin {
+	is := func(f logical.Field) bool { return f.ID == col.ID }
 	switch n := n.(type) {
 	case *logical.Scan:
-		return s.stored(n).rows
+		return s.measure(n, col)
 	case *logical.Project:
-		if i := slices.IndexFunc(n.Out, func(f logical.Field) bool { return f.ID == col.ID }); i >= 0 {
-			return s.distinctValues(n.Input, n.Exprs[i])
+		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+			if from, ok := n.Exprs[i].(*expr.Column); ok {
+				return s.trace(n.Input, from)
+			}
+			return s.origin(n.Input, n.Exprs[i])
 		}
 	case *logical.Aggregate:
-		if i := slices.IndexFunc(n.Out, func(f logical.Field) bool { return f.ID == col.ID }); i >= 0 {
-			return min(s.distinctValues(n.Input, n.Keys[i]), s.of(n).rows)
+		rows := s.of(n).rows
+		o := origin{values: rows}
+		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+			o = s.origin(n.Input, n.Keys[i])
 		}
-		return s.of(n).rows
-	case *logical.Values:
-		return float64(len(n.Rows))
+		if !o.measured {
+			o.rows, o.values = rows, min(o.values, rows)
+		}
+		return o
+	case *logical.Shared:
+		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+			return s.trace(n.Input, n.Input.Fields()[i].Column(col.At))
+		}
+	case *logical.Union:
+		if i := slices.IndexFunc(n.Out, is); i >= 0 {
+			if o := s.trace(n.In[0], n.In[0].Fields()[i].Column(col.At)); o.measured {
+				return o
+			}
+		}
 	}
 	for _, in := range n.Inputs() {
 		if logical.HasField(in.Fields(), col.ID) {
-			return s.distinctValues(in, e)
+			return s.trace(in, col)
 		}
 	}
-	return s.of(n).rows
+	rows := s.largestTable(n)
+	return origin{rows: rows, values: rows}
+}
+
+// measure returns the origin of a column of a scan.
+func (s *estimator) measure(n *logical.Scan, col *expr.Column) origin {
+	rows := s.stored(n).rows
+	o := origin{rows: rows, values: rows}
+	i := slices.IndexFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Field.ID == col.ID && c.Source == logical.Data && !c.Entry })
+	stats := s.statistics(n)
+	if stats == nil || i < 0 {
+		return o
+	}
+	least, largest, distinct := stats.Column(n.Columns[i].Index)
+	lo, hasLo := number(least)
+	hi, hasHi := number(largest)
+	if hasLo && hasHi && lo <= hi {
+		if o.lo, o.hi = lo, hi; datatype.IsInteger(col.T) || col.T.ID() == arrow.DATE32 {
+			o.hi++
+			o.whole, o.measured, o.values = true, true, max(min(rows, o.hi-o.lo), 1)
+		}
+	}
+	if distinct > 0 && !o.whole {
+		o.measured, o.values = true, float64(distinct)
+	}
+	return o
 }
 
 // largestTable estimates the number of rows of the largest table below n, ignoring filters.
@@ -272,6 +357,9 @@ func (s *estimator) largestTable(n logical.Node) float64 {
 		return s.stored(n).rows
 	case *logical.Values, *logical.Aggregate, *logical.Limit:
 		return s.of(n).rows
+	}
+	if j, ok := n.(*logical.Join); ok && j.Kind == logical.KeyFilter {
+		return s.largestTable(j.Left)
 	}
 	most := 1.0
 	for _, in := range n.Inputs() {

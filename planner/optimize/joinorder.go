@@ -12,12 +12,12 @@ import (
 // orderJoins reorders chains of inner joins. Of all pairs of inputs with an equality between them, it joins the one with the fewest
 // expected rows, treats the result as an input, and repeats that. Inputs without an equality are joined last.
 func orderJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	o := &orderer{estimator{ctx, env}, map[uint32]logical.Node{}}
+	o := &orderer{newEstimator(ctx, env), map[uint32]logical.Node{}}
 	return o.node(n), nil
 }
 
 type orderer struct {
-	estimator
+	*estimator
 	shared map[uint32]logical.Node
 }
 
@@ -52,6 +52,9 @@ func (o *orderer) run(j *logical.Join) logical.Node {
 	if len(inputs) > maxReordered {
 		return j
 	}
+	if later, ok := o.leftJoinLater(j, inputs, on); ok {
+		return later
+	}
 	for i, in := range inputs {
 		inputs[i] = o.node(in)
 	}
@@ -64,6 +67,44 @@ func (o *orderer) run(j *logical.Join) logical.Node {
 		g.join(g.cheapest())
 	}
 	return inOrder(filtered(g.sets[0].node, g.unused()), j.Fields())
+}
+
+// leftJoinLater moves a left join among the inputs of a chain above it, if the chain does not use its right side and leaves fewer rows to join.
+func (o *orderer) leftJoinLater(j *logical.Join, inputs []logical.Node, on []expr.Expr) (logical.Node, bool) {
+	for _, in := range inputs {
+		outer, ok := in.(*logical.Join)
+		if !ok || outer.Kind != logical.Left || slices.ContainsFunc(slices.Concat(on, outer.On), expr.IsVolatile) {
+			continue
+		}
+		right := outer.Right.Fields()
+		if slices.ContainsFunc(expr.Columns(expr.All(append(on, expr.Bool(true)))), func(id uint32) bool { return logical.HasField(right, id) }) {
+			continue
+		}
+		if before := o.of(outer.Left); !before.known || !o.keepsFew(inputs, on, before.rows) {
+			continue
+		}
+		var without func(logical.Node) logical.Node
+		without = func(n logical.Node) logical.Node {
+			if inner, ok := n.(*logical.Join); ok && inner.Kind == logical.Inner {
+				return overInputs(n, without)
+			}
+			if n == in {
+				return outer.Left
+			}
+			return n
+		}
+		return inOrder(outer.With(o.node(without(j)), o.node(outer.Right)), j.Fields()), true
+	}
+	return nil, false
+}
+
+// keepsFew reports whether a chain is expected to return at most half of rows.
+func (o *orderer) keepsFew(inputs []logical.Node, on []expr.Expr, rows float64) bool {
+	g := o.graph(inputs, on)
+	for len(g.sets) > 1 {
+		g.join(g.cheapest())
+	}
+	return g.sets[0].rows <= rows/2
 }
 
 // inOrder returns n with its columns in the order of fields, which are the same columns.
@@ -95,12 +136,14 @@ type joinSet struct {
 
 // joinPredicate is a condition over several inputs.
 type joinPredicate struct {
-	cond   expr.Expr
-	inputs uint64 // the inputs that it reads
-	equal  bool
-	class  uint32  // equalities of the same class are about equal columns
-	values float64 // number of distinct values in the columns of the class
-	done   bool
+	cond     expr.Expr
+	inputs   uint64  // the inputs that it reads
+	share    float64 // of the pairs that meet it, if it is no equality
+	equal    bool
+	class    uint32  // equalities of the same class are about equal columns
+	values   float64 // number of distinct values in the columns of the class
+	measured bool    // values comes from statistics
+	done     bool
 }
 
 func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
@@ -112,10 +155,10 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 			origin[f.ID] = i
 		}
 	}
-	same := equalColumns(on)
-	fewest := map[uint32]float64{} // number of distinct values by class
+	same, all := equalColumns(on), &logical.Union{In: inputs} // all only leads to the origins of columns
+	fewest := map[uint32]float64{}                            // number of distinct values by class
 	for _, c := range on {
-		t := &joinPredicate{cond: c}
+		t := &joinPredicate{cond: c, share: o.selectivity(all, c)}
 		ids := expr.Columns(c)
 		for _, id := range ids {
 			t.inputs |= 1 << origin[id]
@@ -130,13 +173,17 @@ func (o *orderer) graph(inputs []logical.Node, on []expr.Expr) *graph {
 			continue
 		}
 		t.equal, t.class = true, same.find(l[0])
-		values := min(o.distinctValues(inputs[origin[l[0]]], call.Args[0]), o.distinctValues(inputs[origin[r[0]]], call.Args[1]))
-		if v, ok := fewest[t.class]; !ok || values < v {
-			fewest[t.class] = values
+		a, b := inputs[origin[l[0]]], inputs[origin[r[0]]]
+		t.values = o.keyValues(a, call.Args[0], b, call.Args[1])
+		t.measured = o.origin(a, call.Args[0]).measured && o.origin(b, call.Args[1]).measured
+		if v, ok := fewest[t.class]; !ok || t.values < v {
+			fewest[t.class] = t.values
 		}
 	}
 	for _, t := range g.conds {
-		t.values = fewest[t.class]
+		if !t.measured {
+			t.values = fewest[t.class]
+		}
 	}
 	return g
 }
@@ -165,7 +212,7 @@ func (g *graph) rows(a, b joinSet) (rows float64, connected bool) {
 		}
 		switch {
 		case !t.equal:
-			share *= selectivityOf(t.cond)
+			share *= t.share
 		case !seen[t.class]:
 			connected, seen[t.class] = true, true
 			values *= t.values

@@ -2,14 +2,16 @@ package optimize
 
 import (
 	"context"
+	"slices"
 
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// chooseSides makes the smaller side of a join the right one, from which the hash table is built, and broadcasts it if it is small. A left
-// join becomes a right join when its sides are exchanged, and the reverse.
+// chooseSides makes the smaller side of a join the right one, from which the hash table is built, and broadcasts it if it is small. A left,
+// semi or anti join becomes a right one when its sides are exchanged. Such a join cannot broadcast, so the right side must be much larger.
 func chooseSides(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	s := &estimator{ctx, env}
+	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		j, ok := n.(*logical.Join)
 		if !ok {
@@ -28,14 +30,47 @@ func chooseSides(ctx context.Context, env *Env, n logical.Node) (logical.Node, e
 		case j.Kind == logical.Right && (small(left) || !known || left <= right):
 			plan = swap(&out, logical.Left)
 			right = left
-		case j.Kind == logical.Left && known && left < right && !small(right) && !j.Broadcast:
-			plan = swap(&out, logical.Right)
-			right = left
+		case exchanged[j.Kind] != 0 && known && !j.Broadcast && hasKeys(j) && (left < right && !small(right) || s.muchSmaller(j.Left, j.Right)):
+			plan = swap(&out, exchanged[j.Kind])
 		}
-		if small(right) && out.Kind != logical.Full && out.Kind != logical.Right {
+		if small(right) && out.Kind.ByLeftRow() {
 			out.Broadcast = true
 		}
 		return plan, nil
+	})
+}
+
+// exchanged has the kinds that return the rows of other kinds if the sides are exchanged.
+var exchanged = map[logical.JoinKind]logical.JoinKind{logical.Left: logical.Right, logical.Semi: logical.RightSemi, logical.Anti: logical.RightAnti}
+
+// fewRows is a number of rows for which no plan is much faster than another.
+const fewRows = 20_000
+
+func (s *estimator) muchSmaller(a, b logical.Node) bool {
+	return s.of(b).rows > max(4*s.of(a).rows, fewRows)
+}
+
+// hasKeys reports whether j has an equality between its sides.
+func hasKeys(j *logical.Join) bool {
+	left, right := j.Left.Fields(), j.Right.Fields()
+	return slices.ContainsFunc(j.On, func(c expr.Expr) bool {
+		_, _, ok := sides(c, left, right)
+		return ok
+	})
+}
+
+// searchCandidates changes nothing: joins search their candidates unless testAllPairs tells them not to.
+func searchCandidates(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) { return n, nil }
+
+// testAllPairs makes joins test their conditions on all pairs with equal keys.
+func testAllPairs(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		if j, ok := n.(*logical.Join); ok {
+			c := *j
+			c.AllPairs = true
+			return &c, nil
+		}
+		return n, nil
 	})
 }
 

@@ -20,6 +20,8 @@ type Env struct {
 	Session *funcs.Session
 	// Size returns the estimated bytes in the pruned partitions of a scan. ok is false if they are not known.
 	Size func(ctx context.Context, s *logical.Scan) (bytes int64, ok bool)
+	// Statistics returns what the files of a scan tell about their rows, or nil. It may be nil itself.
+	Statistics func(ctx context.Context, s *logical.Scan) *Statistics
 	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. nil:
 	// sizes are not known.
 	Sizes func(ctx context.Context, s *logical.Scan) (bytes []int64, ok bool)
@@ -47,18 +49,22 @@ func Rules() []Rule {
 	return []Rule{
 		{Name: "fold", Doc: "compute constant expressions once", Apply: fold},
 		{Name: "factor", Doc: "move conditions that all branches of an OR have out of it", Apply: factor},
+		{Name: "innerjoin", Doc: "make an outer join an inner one if a condition drops the rows that it adds", Apply: makeInner},
 		{Name: "pushdown", Doc: "filter as near to the files as possible", Apply: pushDown},
 		{Name: "infer", Doc: "filter each side of a join by the conditions on the other", Apply: inferPredicates},
 		{Name: "pushdown", Doc: "push down the filters that infer added", Apply: pushDown},
+		{Name: "fold", Doc: "compute the constants that pushdown put into conditions", Apply: fold},
 		{Name: "distinct", Doc: "compute count(distinct x) by grouping twice", Apply: splitDistinct},
 		{Name: "prunepartitions", Doc: "read only the partitions that can match", Apply: prunePartitions, Off: keepPartitions},
 		{Name: "semijoin", Doc: "apply IN (SELECT …) to a table before the table is joined", Apply: sinkSemiJoins},
 		{Name: "joinorder", Doc: "order joins so that each has a condition and few rows", Apply: orderJoins},
+		{Name: "preaggregate", Doc: "group the rows of a table before they are joined to the strings that they are grouped by", Apply: preaggregate},
 		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns},
 		{Name: "prunefields", Doc: "read only the fields of structs that are used", Apply: pruneFields},
 		{Name: "mapentries", Doc: "read m['k'] as a column if the query uses nothing else of the map", Apply: readEntries},
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},
 		{Name: "reduce", Doc: "skip rows during the scan if a join has no match for them", Apply: filterDynamically},
+		{Name: "joinsearch", Doc: "find the matches of ranges, ORs, NOT IN and patterns without testing all pairs", Apply: searchCandidates, Off: testAllPairs},
 		{Name: "together", Doc: "read a partition in one task if rows are grouped by partition columns", Apply: colocatePartitions},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},

@@ -35,6 +35,7 @@ var tables = []struct {
 	{"logs", "day date; status int; host string; user_id bigint; bytes bigint; url string", "year string; month int", 8 << 30},
 	{"users", "id bigint; name string; host string; age int", "", 400 << 20},
 	{"hosts", "host string; region string; rack int", "", 100 << 10},
+	{"sales", "user_id bigint; price decimal(7,2)", "", 1 << 30}, // with statistics
 	{"regions", "region string; boss string", "", 200},
 	{"months", "year string; month int; label string", "", 2000},
 	{"events", "id bigint; u struct<a:int,b:struct<c:string,d:array<struct<e:int>>>>; v struct<x:int>; m map<string,int>", "", 1 << 30},
@@ -100,6 +101,12 @@ func plan(t *testing.T, sql string) (logical.Node, *optimize.Env) {
 	last := uint32(100_000)
 	return n, &optimize.Env{
 		Source: src, Session: session, BroadcastBytes: 64 << 20, Workers: 2, Slots: 1, NewID: func() uint32 { last++; return last },
+		Statistics: func(_ context.Context, s *logical.Scan) *optimize.Statistics {
+			if s.Table.Name != "sales" {
+				return nil
+			}
+			return &optimize.Statistics{Rows: 100_000_000, Column: func(int) (least, largest arrow.Array, distinct int64) { return nil, nil, 50_000 }}
+		},
 		Size: func(_ context.Context, s *logical.Scan) (int64, bool) {
 			for _, tab := range tables {
 				if tab.name == s.Table.Name {

@@ -9,9 +9,10 @@ import (
 )
 
 // sinkSemiJoins moves a semi-join below the joins of its left side, to the input whose columns it uses, so that IN (SELECT …) removes rows
-// before they are joined. A semi-join without a broadcast stays: it would need an exchange for rows that the joins may remove.
+// before they are joined. A semi-join without a broadcast stays: it would need an exchange for rows that the joins may remove. So does one
+// with a large right side, if the joins leave fewer rows than that input has.
 func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
-	s := &estimator{ctx, env}
+	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		j, ok := n.(*logical.Join)
 		if !ok || j.Kind != logical.Semi || slices.ContainsFunc(j.On, expr.IsVolatile) {
@@ -20,11 +21,20 @@ func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 		if b, known := s.bytes(j.Right); !j.Broadcast && (!known || b > env.BroadcastBytes) {
 			return n, nil
 		}
-		if sunk, ok := sink(j, j.Left, j.On); ok {
+		if sunk, ok := sink(j, j.Left, j.On); ok && s.worthSinking(sunk, j) {
 			return sunk, nil
 		}
 		return n, nil
 	})
+}
+
+// worthSinking reports whether the semi-join j does less work at its place below n than where it was.
+func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
+	if sunk, ok := n.(*logical.Join); ok && sunk.Right == j.Right {
+		rows := s.of(sunk.Left).rows
+		return s.of(j.Right).rows <= max(rows/2, fewRows) || s.of(j.Left).rows >= rows/2
+	}
+	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return s.worthSinking(in, j) })
 }
 
 // sink returns n with the semi-join j on an input of a join in n. on is its condition over the fields of n. ok is false if there is no join

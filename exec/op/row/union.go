@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -26,6 +27,16 @@ func NewUnion(n *winnowpb.Node, in []op.Operator) (op.Operator, error) {
 }
 
 func (u *union) Schema() *arrow.Schema { return u.schema }
+
+// PushFilter implements op.FilterTarget.
+func (u *union) PushFilter(column int, f *op.DynamicFilter) error {
+	for _, in := range u.in {
+		if err := op.PushFilter(in, &expr.Column{Index: column}, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func (u *union) Next(ctx context.Context) (arrow.Record, error) {
 	for u.at < len(u.in) {

@@ -30,10 +30,9 @@ type parquetScan struct {
 	rowFilters   []*rowFilter
 	written      []expr.Expr // all conditions, in the order of the query
 	open         *parquetRange
-	mem          *vec.PoolAllocator // of the columns; nil: the scan is closed
-	all          []int              // the output columns
-	sequence     []int32            // 0, 1, 2 and so on
-	data         []arrow.Array      // memory for the needed data columns
+	all          []int         // the output columns
+	sequence     []int32       // 0, 1, 2 and so on
+	data         []arrow.Array // memory for the needed data columns
 	owned        []arrow.Array
 }
 
@@ -47,9 +46,6 @@ type parquetRange struct {
 	stats  *winnowpb.Stats
 	stop   context.CancelFunc
 }
-
-// parquetMemoryKey is the key in Env.Shared of the memory that Parquet scans leave for the next ones.
-type parquetMemoryKey struct{}
 
 func newParquetScan(s *scan) (op.Operator, error) {
 	p := &parquetScan{scan: s}
@@ -87,11 +83,8 @@ func newParquetScan(s *scan) (op.Operator, error) {
 func (p *parquetScan) Close() error {
 	p.files.close()
 	err := p.closeRange()
-	if p.mem != nil {
-		p.env.Shared.Pool(parquetMemoryKey{}).Put(p.mem)
-	}
 	vec.ReleaseAll(p.owned)
-	p.done, p.mem, p.owned = true, nil, nil
+	p.done, p.owned = true, nil
 	return err
 }
 
@@ -299,18 +292,13 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	if _, far := store.(connectors.Expecter); far {
 		piece = max(nearPiece, min(farPiece, farAll/int64(max(1, len(p.want)))))
 	}
-	if p.mem == nil {
-		if p.mem, _ = p.env.Shared.Pool(parquetMemoryKey{}).Get().(*vec.PoolAllocator); p.mem == nil {
-			p.mem = vec.NewPoolAllocator(vec.UninitializedAllocator{})
-		}
-	}
 	batch := p.full()
 	if len(p.all) == 0 {
 		batch = math.MaxInt
 	} else if len(p.written) > 0 {
 		batch = p.batchRows()
 	}
-	rows, err := f.NewReader(src, p.want, parquet.Options{Rows: batch, Piece: piece, Mem: p.mem})
+	rows, err := f.NewReader(src, p.want, parquet.Options{Rows: batch, Piece: piece, Mem: p.env.Mem})
 	if err != nil {
 		stop()
 		p.env.Counters.Add(stats)

@@ -1,0 +1,74 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// makeInner turns an outer join into an inner one if a condition above it drops the rows that it adds. The inner join can be reordered, and
+// the condition can move below it.
+func makeInner(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	shared := findShared(n)
+	for id, in := range shared.inputs {
+		shared.inputs[id] = withoutNulls(in, nil)
+	}
+	return shared.put(withoutNulls(n, nil)), nil
+}
+
+// withoutNulls returns a plan for n, whose rows are dropped if a column in needed is NULL.
+func withoutNulls(n logical.Node, needed set) logical.Node {
+	switch n := n.(type) {
+	case *logical.Shared:
+		return n
+	case *logical.Filter:
+		return n.With(withoutNulls(n.Input, needed.add(neededBy(n.Conds)...)))
+	case *logical.Project:
+		below := set{}
+		for i, e := range n.Exprs {
+			if col, ok := e.(*expr.Column); ok && needed[n.Out[i].ID] {
+				below[col.ID] = true
+			}
+		}
+		return n.With(withoutNulls(n.Input, below))
+	case *logical.Join:
+		j := *n
+		left, right := len(needed.keep(j.Left.Fields())) > 0, len(needed.keep(j.Right.Fields())) > 0
+		switch {
+		case j.Kind == logical.Left && right, j.Kind == logical.Right && left, j.Kind == logical.Full && left && right:
+			j.Kind = logical.Inner
+		case j.Kind == logical.Full && left:
+			j.Kind = logical.Left
+		case j.Kind == logical.Full && right:
+			j.Kind = logical.Right
+		}
+		if j.Kind == logical.Inner || j.Kind == logical.Semi {
+			needed = needed.add(neededBy(j.On)...)
+		}
+		j.Left, j.Right = withoutNulls(j.Left, needed), withoutNulls(j.Right, needed)
+		return &j
+	}
+	return overInputs(n, func(in logical.Node) logical.Node { return withoutNulls(in, nil) })
+}
+
+// neededBy returns columns that are not NULL if conds are true.
+func neededBy(conds []expr.Expr) (columns []expr.Expr) {
+	for _, c := range expr.Conjuncts(conds...) {
+		call, ok := c.(*expr.Call)
+		if !ok || !slices.Contains([]string{"=", "<>", "<", "<=", ">", ">=", "like", "isnotnull", "in"}, call.Name) {
+			continue
+		}
+		args := call.Args
+		if call.Name == "in" {
+			args = args[:1]
+		}
+		for _, a := range args {
+			if _, ok := a.(*expr.Column); ok {
+				columns = append(columns, a)
+			}
+		}
+	}
+	return columns
+}

@@ -1,0 +1,210 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// preaggregate groups one side of a join by its join keys before the join, if the aggregate above reads its values from that side and groups
+// by strings of the other. The strings are then copied and hashed once for each group, not for each row. It needs statistics which show that
+// the keys repeat.
+func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	s := newEstimator(ctx, env)
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		a, ok := n.(*logical.Aggregate)
+		if !ok || len(a.Keys) == 0 {
+			return n, nil
+		}
+		plain := withoutProjections(withoutSets(*a))
+		j, ok := plain.Input.(*logical.Join)
+		if !ok || j.Kind != logical.Inner || j.Keep != nil {
+			return n, nil
+		}
+		for side := range 2 {
+			if s.worthGrouping(plain, j, side) {
+				return groupSide(env, a, plain, side)
+			}
+		}
+		return n, nil
+	})
+}
+
+// withoutSets returns an aggregate over grouping sets as one by all their keys.
+func withoutSets(a logical.Aggregate) logical.Aggregate {
+	g, ok := a.Input.(*logical.GroupingSets)
+	if !ok || !allOf(a.Keys, func(k expr.Expr) bool { return covers(append(slices.Clone(g.Out), g.ID), k) }) {
+		return a
+	}
+	a.Input, a.Keys, a.Out = g.Input, nil, nil
+	for _, f := range g.Input.Fields() {
+		if slices.Contains(g.Keys, f.ID) {
+			a.Keys, a.Out = append(a.Keys, f.Column(diag.Span{})), append(a.Out, f)
+		}
+	}
+	return a
+}
+
+// withoutProjections returns a with the expressions of the projections below it.
+func withoutProjections(a logical.Aggregate) *logical.Aggregate {
+	for {
+		p, ok := a.Input.(*logical.Project)
+		if !ok || p.Barrier || slices.ContainsFunc(p.Exprs, expr.IsVolatile) {
+			return &a
+		}
+		all := func(list []expr.Expr) []expr.Expr {
+			list = slices.Clone(list)
+			for i, e := range list {
+				list[i] = substitute(e, p.Out, p.Exprs)
+			}
+			return list
+		}
+		a.Input, a.Keys, a.Calls = p.Input, all(a.Keys), slices.Clone(a.Calls)
+		for i := range a.Calls {
+			c := &a.Calls[i]
+			if c.Args = all(c.Args); c.Filter != nil {
+				c.Filter = substitute(c.Filter, p.Out, p.Exprs)
+			}
+		}
+	}
+}
+
+// fewValues is the most values of a key, other than those of the join, by which a side is grouped.
+const fewValues = 1000
+
+// worthGrouping reports whether an input of j can be grouped first, and whether that saves work.
+func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side int) bool {
+	in := j.Inputs()[side]
+	fields, others := in.Fields(), j.Inputs()[1-side].Fields()
+	if _, done := in.(*logical.Aggregate); done || len(j.On) == 0 {
+		return false
+	}
+	for _, c := range a.Calls {
+		if !s.adds(in, c) || slices.ContainsFunc(c.Args, func(e expr.Expr) bool { return !covers(fields, e) }) {
+			return false
+		}
+	}
+	groups, strings := 1.0, 0
+	for _, c := range j.On {
+		key, _, ok := sides(c, fields, others)
+		if !ok || expr.IsVolatile(c) || !s.origin(in, key).measured {
+			return false
+		}
+		groups *= s.origin(in, key).values
+	}
+	for _, k := range a.Keys {
+		switch {
+		case expr.IsVolatile(k):
+			return false
+		case !covers(others, k):
+			if !covers(fields, k) || !exact(k.Type()) || !s.origin(in, k).measured || s.origin(in, k).values > fewValues {
+				return false
+			}
+		case datatype.IsText(k.Type()):
+			strings++
+		}
+	}
+	return strings >= 2 && 2*groups <= s.of(in).rows && s.of(j).rows >= max(s.of(in).rows/2, fewRows)
+}
+
+// adds reports whether c can be computed from its own results for parts of the rows, and for rows that the join drops without an error.
+func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
+	if c.Distinct || c.Filter != nil || !allOf(c.Args, plainArithmetic) {
+		return false
+	}
+	if c.Name != "sum" {
+		return c.Name == "count" || c.Name == "min" || c.Name == "max" || c.Name == "avg" && c.Args[0].Type().ID() == arrow.FLOAT64
+	}
+	// No part of the sum may overflow.
+	if d, ok := c.Out.T.(*arrow.Decimal128Type); ok {
+		return d.Precision < 38
+	}
+	o := s.origin(in, c.Args[0])
+	return c.Args[0].Type().ID() != arrow.INT64 || o.whole && max(-o.lo, o.hi) <= 1<<32
+}
+
+// plainArithmetic reports whether e only combines columns and constants by Hive's operators on decimals and doubles, which never fail.
+func plainArithmetic(e expr.Expr) bool {
+	call, ok := e.(*expr.Call)
+	if !ok {
+		return cannotFail(e)
+	}
+	if call.Name == expr.CastName {
+		return call.T.ID() == arrow.FLOAT64 && datatype.IsInteger(call.Args[0].Type()) && plainArithmetic(call.Args[0])
+	}
+	return slices.Contains([]string{"+", "-", "*", "/"}, call.Name) && (call.T.ID() == arrow.DECIMAL128 || datatype.IsFloating(call.T)) &&
+		allOf(call.Args, plainArithmetic)
+}
+
+// groupSide returns a with a second aggregate on an input of its join. plain is a directly over the join.
+func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, error) {
+	join := *plain.Input.(*logical.Join)
+	inputs := join.Inputs()
+	lower, upper := &logical.Aggregate{Input: inputs[side]}, *a
+	var from []logical.Field
+	for _, f := range inputs[side].Fields() {
+		reads := func(e expr.Expr) bool { return slices.Contains(expr.Columns(e), f.ID) }
+		if slices.ContainsFunc(join.On, reads) || slices.ContainsFunc(plain.Keys, reads) {
+			from, lower.Keys = append(from, f), append(lower.Keys, f.Column(join.At))
+			f.ID = env.NewID()
+			lower.Out = append(lower.Out, f)
+		}
+	}
+	inputs[side] = lower
+	join.Left, join.Right, join.On = inputs[0], inputs[1], logical.Renumber(join.On, from, lower.Out)
+
+	out := &logical.Project{Input: &upper, Out: a.Fields()}
+	for _, f := range a.Out {
+		out.Exprs = append(out.Exprs, f.Column(join.At))
+	}
+	upper.Calls = nil
+	m := &expr.Builder{At: join.At}
+	twice := func(c logical.AggCall, first, second string) expr.Expr {
+		return addCall(env, m, &upper, second, addCall(env, m, lower, first, c.Args...))
+	}
+	for _, c := range plain.Calls {
+		var value expr.Expr
+		switch c.Name {
+		case "count": // the group of the empty set exists without rows
+			value = m.Call("coalesce", twice(c, "count", "sum"), expr.BigInt(0))
+		case "avg":
+			value = m.Call("/", twice(c, "sum", "sum"), twice(c, "count", "sum"))
+		default:
+			value = twice(c, c.Name, c.Name)
+		}
+		out.Exprs = append(out.Exprs, m.Cast(value, c.Out.T))
+	}
+
+	keys := logical.Renumber(plain.Keys, from, lower.Out)
+	if sets, ok := a.Input.(*logical.GroupingSets); ok {
+		p := &logical.Project{Input: &join, Exprs: keys, Out: slices.Clone(plain.Out)}
+		for _, c := range lower.Calls {
+			p.Exprs, p.Out = append(p.Exprs, c.Out.Column(c.At)), append(p.Out, c.Out)
+		}
+		upper.Input = sets.With(p)
+	} else {
+		upper.Input, upper.Keys = &join, keys
+	}
+	return out, m.Err
+}
+
+// addCall adds a call to a and returns its column. m keeps the error.
+func addCall(env *Env, m *expr.Builder, a *logical.Aggregate, name string, args ...expr.Expr) expr.Expr {
+	if m.Err != nil {
+		return nil
+	}
+	var bound funcs.AggBound
+	if bound, m.Err = funcs.FindAggregate(name).Bind(expr.Args(args)); m.Err != nil {
+		return nil
+	}
+	c := logical.AggCall{Name: name, Args: args, Out: logical.Field{ID: env.NewID(), Name: name, T: bound.Type}, At: m.At}
+	a.Calls = append(a.Calls, c)
+	return c.Out.Column(m.At)
+}

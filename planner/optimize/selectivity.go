@@ -1,0 +1,122 @@
+package optimize
+
+import (
+	"strconv"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// The shares of rows that conditions keep if their columns have no statistics.
+const (
+	equalSelectivity = 0.05
+	rangeSelectivity = 0.35
+	otherSelectivity = 0.25
+)
+
+// selectivity estimates the share of the rows of n for which all conds are true. Bounds on one column are taken together.
+func (s *estimator) selectivity(n logical.Node, conds ...expr.Expr) float64 {
+	share := 1.0
+	type interval struct{ from, to float64 } // as shares of the column's range
+	var ids []uint32
+	bounded := map[uint32]interval{}
+	for _, c := range expr.Conjuncts(conds...) {
+		id, at, lower, ok := s.position(n, c)
+		if !ok {
+			share *= s.selectivityOf(n, c)
+			continue
+		}
+		i, seen := bounded[id]
+		if !seen {
+			i, ids = interval{0, 1}, append(ids, id)
+		}
+		if lower {
+			i.from = max(i.from, at)
+		} else {
+			i.to = min(i.to, at)
+		}
+		bounded[id] = i
+	}
+	for _, id := range ids {
+		share *= max(bounded[id].to-bounded[id].from, leastShare)
+	}
+	return share
+}
+
+// leastShare is the least share of a range. Values are seldom spread evenly.
+const leastShare = 1e-4
+
+// position returns where the constant of a bound lies between the least and the largest value of its column, from 0 to 1.
+func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64, lower, ok bool) {
+	call, _ := c.(*expr.Call)
+	if call == nil || call.Name != "<" && call.Name != "<=" && call.Name != ">" && call.Name != ">=" {
+		return 0, 0, false, false
+	}
+	col, isColumn := call.Args[0].(*expr.Column)
+	limit, isLiteral := call.Args[1].(*expr.Literal)
+	if !isColumn || !isLiteral {
+		return 0, 0, false, false
+	}
+	o := s.origin(n, col)
+	v, isNumber := number(limit.Value)
+	if !isNumber || o.lo >= o.hi {
+		return 0, 0, false, false
+	}
+	if o.whole && (call.Name == "<=" || call.Name == ">") {
+		v++
+	}
+	return col.ID, min(max((v-o.lo)/(o.hi-o.lo), 0), 1), call.Name[0] == '>', true
+}
+
+// number returns the one value of a, if it is a finite number or a date.
+func number(a arrow.Array) (float64, bool) {
+	if a == nil || a.IsNull(0) {
+		return 0, false
+	}
+	if d, ok := a.(*array.Date32); ok {
+		return float64(d.Value(0)), true
+	}
+	if datatype.IsText(a.DataType()) {
+		return 0, false
+	}
+	v, err := strconv.ParseFloat(datatype.Text(a, 0), 64)
+	return v, err == nil && v-v == 0
+}
+
+func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
+	call, ok := e.(*expr.Call)
+	if !ok {
+		return otherSelectivity
+	}
+	switch call.Name {
+	case "=", "<=>":
+		return s.oneValue(n, call.Args[0])
+	case "<", "<=", ">", ">=":
+		return rangeSelectivity
+	case "in":
+		return min(s.oneValue(n, call.Args[0])*float64(len(call.Args)-1), 0.5)
+	case "or":
+		share := 0.0
+		for _, b := range call.Args {
+			share += s.selectivity(n, b)
+		}
+		return min(share, 1)
+	case "not":
+		return max(1-s.selectivity(n, call.Args[0]), equalSelectivity)
+	case "<>", "!=", "isnotnull":
+		return 0.9
+	}
+	return otherSelectivity
+}
+
+// oneValue estimates the share of the rows of n that have one value of e.
+func (s *estimator) oneValue(n logical.Node, e expr.Expr) float64 {
+	if o := s.origin(n, e); o.measured {
+		return 1 / o.values
+	}
+	return equalSelectivity
+}
