@@ -122,6 +122,10 @@ func castToInt[R integer](from, to arrow.DataType, bits int) Kernel {
 
 func convertAll[A, R realNumber](out []R, in []A) {
 	out = out[:len(in)]
+	for ; len(in) >= 8 && len(out) >= 8; in, out = in[8:], out[8:] { // the loop itself costs more than a conversion
+		out[0], out[1], out[2], out[3] = R(in[0]), R(in[1]), R(in[2]), R(in[3])
+		out[4], out[5], out[6], out[7] = R(in[4]), R(in[5]), R(in[6]), R(in[7])
+	}
 	for i, v := range in {
 		out[i] = R(v)
 	}

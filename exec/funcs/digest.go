@@ -8,6 +8,7 @@ import (
 	"crypto/sha1"
 	"crypto/sha256"
 	"crypto/sha512"
+	"encoding/binary"
 	"encoding/hex"
 	"hash/crc32"
 
@@ -21,7 +22,7 @@ var digests = []Scalar{
 	{Name: "crc32", Doc: "crc32(x): the CRC-32 of text or binary; crc32('ABC') is 2743272264", Bind: bindBytes("crc32", datatype.BigInt,
 		textToFixed(datatype.BigInt, func(v []byte) (int64, bool) { return int64(crc32.ChecksumIEEE(v)), true }))},
 	{Name: "md5", Doc: "md5(x): the MD5 of text or binary in hexadecimal; md5('ABC') is '902fbdd2b1df0c4f70b4a5d23525e932'", Bind: bindBytes("md5", datatype.String,
-		mapText(datatype.String, func(dst, v []byte) []byte { s := md5.Sum(v); return hex.AppendEncode(dst, s[:]) }))},
+		mapText(datatype.String, func(dst, v []byte) []byte { s := md5.Sum(v); return appendDigest(dst, s[:]) }))},
 	{Name: "sha1", Aliases: []string{"sha"}, Doc: "sha1(x): the SHA-1 of text or binary in hexadecimal; sha1('ABC') is '3c01bdbb26f358bab27f267924aa2c9a03fcfdb8'",
 		Bind: bindBytes("sha1", datatype.String, mapText(datatype.String, func(dst, v []byte) []byte { return appendSHA(dst, v, 1) }))},
 	{Name: "sha2", Doc: "sha2(x, bits): the SHA-2 of 224, 256 (also 0), 384 or 512 bits in hexadecimal, NULL for other bits; sha2('', 224) is 'd14a028c2a3a2bc9476102bb288234c415a2b01f828ea62ac5b3e42f'", Bind: bindSHA2},
@@ -60,19 +61,33 @@ func appendSHA(dst, v []byte, bits int) []byte {
 	switch bits {
 	case 1:
 		s := sha1.Sum(v)
-		return hex.AppendEncode(dst, s[:])
+		return appendDigest(dst, s[:])
 	case 224:
 		s := sha256.Sum224(v)
-		return hex.AppendEncode(dst, s[:])
+		return appendDigest(dst, s[:])
 	case 0, 256:
 		s := sha256.Sum256(v)
-		return hex.AppendEncode(dst, s[:])
+		return appendDigest(dst, s[:])
 	case 384:
 		s := sha512.Sum384(v)
-		return hex.AppendEncode(dst, s[:])
+		return appendDigest(dst, s[:])
 	case 512:
 		s := sha512.Sum512(v)
-		return hex.AppendEncode(dst, s[:])
+		return appendDigest(dst, s[:])
+	}
+	return dst
+}
+
+// appendDigest is hex.AppendEncode for a multiple of four bytes, which it converts at once.
+func appendDigest(dst, sum []byte) []byte {
+	const ones = 0x0101010101010101
+	for ; len(sum) >= 4; sum = sum[4:] {
+		x := uint64(binary.BigEndian.Uint32(sum))
+		x = (x | x<<16) & 0x0000ffff0000ffff
+		x = (x | x<<8) & 0x00ff00ff00ff00ff
+		x = (x | x<<4) & (0x0f * ones)
+		letters := (x + 6*ones) >> 4 & ones
+		dst = binary.BigEndian.AppendUint64(dst, x+'0'*ones+letters*('a'-'0'-10))
 	}
 	return dst
 }

@@ -168,13 +168,13 @@ func newText(c *Ctx, t arrow.DataType, n int, args ...Vec) *textOut {
 	o := &textOut{validity: strictValidity(c.Mem, n, args...), textRoom: textRoom{c: c}, t: t, ends: memory.NewResizableBuffer(c.Mem)}
 	o.ends.Resize(4 * (n + 1))
 	o.offsets = append(arrow.GetData[int32](o.ends.Bytes())[:0], 0)
-	o.reserve(guessSize(n, args))
+	o.reserve(guessSize(c, n, args))
 	return o
 }
 
-// guessSize returns the size of the text arguments, which most results do not exceed. It is 0 if they are so small that growing costs nothing.
-func guessSize(n int, args []Vec) int {
-	const least, most = 1 << 14, 1 << 20
+// guessSize returns a little more than the size of the text arguments, which most results do not exceed. It is 0 if they are so small that growing costs nothing.
+func guessSize(c *Ctx, n int, args []Vec) int {
+	const least = 1 << 14
 	size := 0
 	for _, a := range args {
 		if s, ok := a.Array.(*array.String); ok && s.Len() > 0 {
@@ -184,7 +184,7 @@ func guessSize(n int, args []Vec) int {
 	if size < least {
 		return 0
 	}
-	return min(size, most)
+	return int(min(int64(size+size/16), maxReused, c.Quota.Left()/4))
 }
 
 // release frees a column that will not be finished.

@@ -1,16 +1,20 @@
 package funcs
 
 import (
+	"encoding/hex"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 func TestDivideByConstant(t *testing.T) {
@@ -84,5 +88,40 @@ func TestDecimalCastLoops(t *testing.T) {
 				t.Fatalf("%d as %v is %v, and then %v as a double", v, to, decimals[i], doubles[i])
 			}
 		}
+	}
+}
+
+func TestAppendDigest(t *testing.T) {
+	sum := make([]byte, 256)
+	for i := range sum {
+		sum[i] = byte(i * 37)
+	}
+	if got, want := appendDigest([]byte("x"), sum), hex.AppendEncode([]byte("x"), sum); string(got) != string(want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// TestTextGrows: a column keeps its values while its buffer is replaced, whether the first rows predict too much or too little.
+func TestTextGrows(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	mem := memory.NewCheckedAllocator(vec.NewPoolAllocator(heap))
+	defer mem.AssertSize(t, 0)
+	for round := range 30 {
+		want := make([]string, 1+r.IntN(3000))
+		for i := range want {
+			want[i] = strings.Repeat(itoa(i), r.IntN(1+[]int{20, i, len(want) - i}[round%3]))
+		}
+		got, err := textRows(&Ctx{Mem: mem}, datatype.String, nil, len(want), func(dst []byte, i int) ([]byte, bool) {
+			return append(dst, want[i]...), true
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, w := range want {
+			if got.(*array.String).Value(i) != w {
+				t.Fatalf("round %d: row %d of %d has changed", round, i, len(want))
+			}
+		}
+		got.Release()
 	}
 }

@@ -88,7 +88,7 @@ func (t *textItems) finish() (arrow.Array, error) {
 func textListRows(c *Ctx, args []Vec, n int, f func(items *textItems, i int) (ok bool, err error)) (arrow.Array, error) {
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
-	items := sizedTextItems(c, n, guessSize(n, args))
+	items := sizedTextItems(c, n, guessSize(c, n, args))
 	defer items.release()
 	ends, rows := make([]int32, n), make([]bool, n)
 	for i := range n {
@@ -151,7 +151,7 @@ func splitAtByte(c *Ctx, v Vec, n int, sep byte) arrow.Array {
 func textMapRows(c *Ctx, args []Vec, n int, f func(keys, values *textItems, i int) (ok bool, err error)) (arrow.Array, error) {
 	valid := strictValidity(c.Mem, n, args...)
 	defer valid.release()
-	keys, values := sizedTextItems(c, n, guessSize(n, args)/2), sizedTextItems(c, n, guessSize(n, args)/2)
+	keys, values := sizedTextItems(c, n, guessSize(c, n, args)/2), sizedTextItems(c, n, guessSize(c, n, args)/2)
 	defer keys.release()
 	defer values.release()
 	ends, rows := make([]int32, n), make([]bool, n)

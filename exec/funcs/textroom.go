@@ -20,7 +20,7 @@ const (
 
 // reserve moves data to a buffer of size bytes.
 func (r *textRoom) reserve(size int) {
-	if size == 0 {
+	if size <= 0 {
 		return
 	}
 	b := memory.NewResizableBuffer(r.c.Mem)

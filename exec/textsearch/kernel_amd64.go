@@ -10,6 +10,9 @@ func scanAVX2(nibbles *[probes][2][16]byte, offsets *[probes]int, b *byte, block
 //go:noescape
 func flipCaseAVX2(b *byte, blocks int, first uint64)
 
+//go:noescape
+func asciiAVX2(b *byte, blocks int) int
+
 // scan is scanGo, but it may report more positions.
 func (s *Set) scan(b []byte, blocks int) (skipped int, candidates uint32) {
 	if !cpu.X86.HasAVX2 {
@@ -25,4 +28,12 @@ func flipCase(b []byte, first byte) {
 		b = b[blocks*blockSize:]
 	}
 	flipCaseGo(b, first)
+}
+
+// asciiBlocks returns a number of bytes at the start of b that are ASCII. More may follow.
+func asciiBlocks(b []byte) int {
+	if len(b) < 4*blockSize || !cpu.X86.HasAVX2 {
+		return 0
+	}
+	return asciiAVX2(&b[0], len(b)/blockSize)
 }

@@ -88,3 +88,23 @@ flip:
 	JNE      flip
 	VZEROUPPER
 	RET
+
+// func asciiAVX2(b *byte, blocks int) int
+TEXT ·asciiAVX2(SB), NOSPLIT, $0-24
+	MOVQ b+0(FP), SI
+	MOVQ blocks+8(FP), CX
+	XORL DX, DX
+
+next:
+	VMOVDQU   (SI)(DX*1), Y0
+	VPMOVMSKB Y0, AX
+	TESTL     AX, AX
+	JNE       found
+	ADDQ      $32, DX
+	DECQ      CX
+	JNE       next
+
+found:
+	MOVQ DX, ret+16(FP)
+	VZEROUPPER
+	RET

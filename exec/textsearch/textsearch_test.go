@@ -74,7 +74,7 @@ func TestASCII(t *testing.T) {
 				t.Fatalf("%q: %q and %q", b, lower, upper)
 			}
 		}
-		n := r.IntN(100)
+		n := r.IntN(400)
 		if got := ASCIIPrefix(slices.Concat(bytes.Repeat([]byte{'a'}, n), []byte{0x80}, b)); got != n {
 			t.Fatalf("%d ASCII bytes, want %d", got, n)
 		}
