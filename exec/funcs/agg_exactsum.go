@@ -242,22 +242,29 @@ func bigintSum(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 func decimalResults(s *exactSum, mem memory.Allocator, t arrow.DataType, value func(g int) (decimal128.Num, bool)) arrow.Array {
 	limit := decimal128.GetScaleMultiplier(int(t.(*arrow.Decimal128Type).Precision))
 	below := limit.Negate()
-	out, valid := make([]decimal128.Num, len(s.groups)), make([]bool, len(s.groups))
-	for g, v := range s.groups {
-		if v.n == 0 {
-			continue
+	n := len(s.groups)
+	null := make([]int8, n)
+	return vec.FixedColumn(mem, t, n, arrow.Decimal128SizeBytes*n, null, func(b []byte) {
+		out := arrow.GetData[decimal128.Num](b)
+		for g, v := range s.groups {
+			var ok bool
+			if v.n > 0 {
+				out[g], ok = value(g)
+			}
+			if !ok || !out[g].Less(limit) || !below.Less(out[g]) {
+				out[g], null[g] = decimal128.Num{}, 1
+			}
 		}
-		if n, ok := value(g); ok && n.Less(limit) && below.Less(n) {
-			out[g], valid[g] = n, true
-		}
-	}
-	return fixedArray(mem, t, out, valid)
+	})
 }
 
 // sumOf reads the sum as a decimal of type t.
 func sumOf(t arrow.DataType) readSums {
 	return func(s *exactSum, mem memory.Allocator) (arrow.Array, error) {
 		return decimalResults(s, mem, t, func(g int) (decimal128.Num, bool) {
+			if g >= len(s.rest) {
+				return decimal128.FromI64(s.groups[g].sum), true
+			}
 			v := s.total(g)
 			return decimal128.New(int64(v[1]), v[0]), v == int192Of(v[0], int64(v[1]))
 		}), nil
