@@ -66,7 +66,7 @@ func (t *Table) reindex(c *keyColumn, rows int) bool {
 	if span >= uint64(min(maxDense, max(minDense, densePerKey*max(t.count+rows, t.expected)))) {
 		d.retryAt = 2 * (t.count + rows)
 		if len(d.numbers) > 0 {
-			d.numbers = nil
+			d.numbers = d.numbers[:0]
 			t.hashStored(&stored)
 		}
 		return false
@@ -77,7 +77,7 @@ func (t *Table) reindex(c *keyColumn, rows int) bool {
 	if t.count == 0 {
 		return true
 	}
-	t.slots = nil
+	t.slots = t.slots[:0]
 	entries := make([]uint32, t.count)
 	d.locate(&stored, entries)
 	for number, at := range entries {

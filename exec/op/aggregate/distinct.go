@@ -5,7 +5,6 @@ import (
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
-	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 )
@@ -13,15 +12,14 @@ import (
 // distinctArgs holds the distinct arguments of a DISTINCT call for each group. The call's state gets them at the end: a state must not
 // count arguments that are spilled and counted again.
 type distinctArgs struct {
-	env     *op.Env
-	types   []arrow.DataType // of the arguments
-	grouped bool             // there are keys, and each row of the set has its group after the arguments
-	set     hashtable.Set
-	numbers []uint32
+	*groupMemory // its keys are the arguments
+	env          *op.Env
+	types        []arrow.DataType // of the arguments
+	grouped      bool             // there are keys, and each row of the set has its group after the arguments
 }
 
-func newDistinctArgs(env *op.Env, c *boundCall, grouped bool) *distinctArgs {
-	s := &distinctArgs{env: env, grouped: grouped}
+func newDistinctArgs(env *op.Env, call int, c *boundCall, grouped bool) *distinctArgs {
+	s := &distinctArgs{groupMemory: acquireMemory(env, groupMemoryKey{call + 1}), env: env, grouped: grouped}
 	for _, e := range c.args {
 		s.types = append(s.types, e.Type())
 	}
@@ -42,23 +40,23 @@ func (s *distinctArgs) add(ids []uint32, args []funcs.Vec) error {
 	if s.grouped {
 		cols = append(cols, vec.IDColumn(ids))
 	}
-	s.numbers = vec.Sized(s.numbers, len(ids))
-	s.set.Add(cols, s.numbers)
+	s.ids = vec.Sized(s.ids, len(ids))
+	s.keys.Add(cols, s.ids)
 	return nil
 }
 
 // each calls f with batches of the distinct arguments and their groups.
 func (s *distinctArgs) each(f func(ids []uint32, args []arrow.Array) error) error {
 	var ids []uint32
-	total := s.set.Len()
+	total := s.keys.Len()
 	for at, most := 0, s.env.RowsPerBatch(int64(total), s.size()); at < total; at += most {
-		s.numbers = inSequence(s.numbers, at, min(most, total-at))
-		if ids = vec.Zeroed(ids, len(s.numbers)); s.grouped {
-			groups := s.set.Column(s.env.Mem, len(s.types), arrow.PrimitiveTypes.Int32, s.numbers)
+		s.ids = inSequence(s.ids, at, min(most, total-at))
+		if ids = vec.Zeroed(ids, len(s.ids)); s.grouped {
+			groups := s.keys.Column(s.env.Mem, len(s.types), arrow.PrimitiveTypes.Int32, s.ids)
 			copy(ids, arrow.GetValues[uint32](groups.Data(), 1))
 			groups.Release()
 		}
-		args := s.set.Columns(s.env.Mem, s.types, s.numbers)
+		args := s.keys.Columns(s.env.Mem, s.types, s.ids)
 		err := f(ids, args)
 		vec.ReleaseAll(args)
 		if err != nil {
@@ -76,4 +74,4 @@ func vecsOf(cols []arrow.Array) []funcs.Vec {
 	return out
 }
 
-func (s *distinctArgs) size() int64 { return s.set.Size() }
+func (s *distinctArgs) size() int64 { return s.keys.Size() }

@@ -33,6 +33,7 @@ type groupTable struct {
 
 // groupMemory is the memory of a group table. A task leaves it, without keys, for the next one.
 type groupMemory struct {
+	key   groupMemoryKey
 	keys  hashtable.Set
 	cache groupCache
 	ids   []uint32
@@ -43,15 +44,17 @@ type groupMemory struct {
 	order       []uint32
 }
 
-// groupMemoryKey is the key of the free list of group memory in Env.Shared.
-type groupMemoryKey struct{}
+// groupMemoryKey is the key of a free list of group memory in Env.Shared. Each use has its own, since their sizes differ.
+type groupMemoryKey struct {
+	distinctCall int // the number of a DISTINCT call, from 1; 0: the groups themselves
+}
 
 // acquireMemory returns memory without keys. If an earlier task of the query has left some, it has the right size.
-func acquireMemory(env *op.Env) *groupMemory {
-	if m, ok := env.Shared.Pool(groupMemoryKey{}).Get().(*groupMemory); ok {
+func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
+	if m, ok := env.Shared.Pool(key).Get().(*groupMemory); ok {
 		return m
 	}
-	return &groupMemory{}
+	return &groupMemory{key: key}
 }
 
 // A table larger than maxKept bytes, or larger than this part of the query's memory, is not kept for the next task.
@@ -69,11 +72,11 @@ func releaseMemory(env *op.Env, m *groupMemory) {
 		m.partitionOf = m.partitionOf[:0]
 	}
 	m.cache.clear()
-	env.Shared.Pool(groupMemoryKey{}).Put(m)
+	env.Shared.Pool(m.key).Put(m)
 }
 
 func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
-	g := &groupTable{groupMemory: acquireMemory(env), env: env, spec: spec, plainKeys: spec.keys, distinct: make([]*distinctArgs, len(spec.calls))}
+	g := &groupTable{groupMemory: acquireMemory(env, groupMemoryKey{}), env: env, spec: spec, plainKeys: spec.keys, distinct: make([]*distinctArgs, len(spec.calls))}
 	for _, e := range spec.keys {
 		g.types = append(g.types, e.Type())
 	}
@@ -84,7 +87,7 @@ func newGroupTable(env *op.Env, spec *aggSpec) *groupTable {
 		}
 		g.states = append(g.states, c.bound.New(env.Funcs))
 		if c.distinct {
-			g.distinct[i] = newDistinctArgs(env, c, len(spec.keys) > 0)
+			g.distinct[i] = newDistinctArgs(env, i, c, len(spec.keys) > 0)
 		}
 	}
 	if len(spec.keys) == 0 {
@@ -373,6 +376,7 @@ func (g *groupTable) applyDistinct() error {
 		if err != nil {
 			return err
 		}
+		releaseMemory(g.env, s.groupMemory)
 		g.distinct[i] = nil
 	}
 	return nil
