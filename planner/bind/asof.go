@@ -30,24 +30,20 @@ func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, e
 	ties := nearest.op == ast.OpGe || nearest.op == ast.OpLe
 	m := build(j.Span())
 
-	// The columns of the union: those of left, a struct of those of right, the keys, and the number of the table.
-	var found, nothing []expr.Expr
-	for _, col := range right.cols {
-		found = append(found, col.Column(m.At))
-	}
-	for _, col := range left.cols {
-		nothing = append(nothing, expr.Null(col.T))
-	}
-	match := m.Call("struct", found...)
-	if m.Err != nil {
-		return relation{}, m.Err
-	}
+	// The columns of the union: those of left, those of right, whether a row is of right, the keys, and the number of the table. Each column of
+	// right is in a struct of its own, which tells its NULL from no row, and is left out if it is not used.
 	top, bottom := &logical.Project{Input: left.node}, &logical.Project{}
 	for _, col := range left.cols {
-		top.Exprs = append(top.Exprs, col.Column(m.At))
+		top.Exprs, bottom.Exprs = append(top.Exprs, col.Column(m.At)), append(bottom.Exprs, expr.Null(col.T))
 	}
-	top.Exprs = append(top.Exprs, expr.Null(match.Type()))
-	bottom.Exprs = append(nothing, match)
+	for _, col := range right.cols {
+		value := m.Call("struct", col.Column(m.At))
+		if m.Err != nil {
+			return relation{}, m.Err
+		}
+		top.Exprs, bottom.Exprs = append(top.Exprs, expr.Null(value.Type())), append(bottom.Exprs, value)
+	}
+	top.Exprs, bottom.Exprs = append(top.Exprs, expr.Null(datatype.Bool)), append(bottom.Exprs, expr.Bool(true))
 	var have []expr.Expr
 	for _, p := range pairs {
 		top.Exprs, bottom.Exprs = append(top.Exprs, p.left), append(bottom.Exprs, p.right)
@@ -63,20 +59,22 @@ func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, e
 	}
 
 	at := func(i int) *expr.Column { return union.Out[i].Column(m.At) }
-	width, last := len(left.cols), len(union.Out)-1
+	width, last := len(left.cols)+len(right.cols), len(union.Out)-1
 	w := &logical.Window{Input: union}
 	for i := range len(pairs) - 1 {
 		w.PartitionBy = append(w.PartitionBy, at(width+1+i))
 	}
 	w.OrderBy = []logical.SortKey{{Expr: at(last - 1), Descending: back, NullsFirst: true}, {Expr: at(last)}}
-	taken := b.field("", "asof", match.Type())
-	w.Calls = []logical.WindowCall{{
-		Name: "last_value", Args: []expr.Expr{at(width)}, IgnoreNulls: true, Out: taken, At: m.At,
-		Frame: logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.CurrentRow}},
-	}}
+	for i := len(left.cols); i <= width; i++ {
+		w.Calls = append(w.Calls, logical.WindowCall{
+			Name: "last_value", Args: []expr.Expr{at(i)}, IgnoreNulls: true, Out: b.field("", "asof", at(i).T), At: m.At,
+			Frame: logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.CurrentRow}},
+		})
+	}
+	taken := func(i int) *expr.Column { return w.Calls[i].Out.Column(m.At) }
 	keep := []expr.Expr{m.Call("=", at(last), expr.Bool(ties))}
 	if j.Kind == ast.AsofJoin {
-		keep = append(keep, m.Call("isnotnull", taken.Column(m.At)))
+		keep = append(keep, m.Call("isnotnull", taken(len(right.cols))))
 	}
 	out := &logical.Project{Input: &logical.Filter{Input: w, Conds: keep}}
 	rel := relation{node: out}
@@ -90,7 +88,7 @@ func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, e
 	}
 	for i, col := range right.cols {
 		col.side = col.side || slices.ContainsFunc(j.Using, func(id ast.Ident) bool { return id.Name == col.Name })
-		add(col, m.Call("getfield", taken.Column(m.At), expr.String("col"+strconv.Itoa(i+1))))
+		add(col, m.Call("getfield", taken(i), expr.String("col1")))
 	}
 	return rel, m.Err
 }

@@ -88,8 +88,8 @@ func Run(ctx context.Context, env *Env, n logical.Node, off []string, each func(
 			}
 			r.Apply = r.Off
 		}
-		if err := ctx.Err(); err != nil {
-			return nil, err
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
 		}
 		var err error
 		if n, err = r.Apply(ctx, env, n); err != nil {
