@@ -14,11 +14,11 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		switch n := n.(type) {
 		case *logical.Filter:
-			return &logical.Filter{Input: n.Input, Conds: factored(n.Conds)}, nil
+			return &logical.Filter{Input: n.Input, Conds: factored(unguarded(n.Conds))}, nil
 		case *logical.Join:
 			c := *n
-			if c.On = factored(n.On); n.Kind != logical.Mark && n.Kind != logical.NullAwareAnti { // they tell NULL from false
-				c.On = keyed(c.On)
+			if c.On = factored(n.On); n.Exists || n.Kind != logical.Mark && n.Kind != logical.NullAwareAnti { // they tell NULL from false
+				c.On = keyed(factored(unguarded(c.On)))
 			}
 			return &c, nil
 		}
@@ -37,6 +37,23 @@ func keyed(conds []expr.Expr) []expr.Expr {
 			if b.Err == nil {
 				out = append(out, same, whole)
 				continue
+			}
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// unguarded replaces CASE WHEN a IS NULL THEN NULL ELSE b END, the value of BETWEEN, by a IS NOT NULL AND b. They are true for the same rows,
+// and a join can search by the comparisons of b.
+func unguarded(conds []expr.Expr) (out []expr.Expr) {
+	for _, c := range expr.Conjuncts(conds...) {
+		if e, ok := c.(*expr.Case); ok && len(e.Whens) == 1 && expr.IsNull(e.Whens[0].Then) {
+			if test, ok := e.Whens[0].Cond.(*expr.Call); ok && test.Name == "isnull" {
+				if known, err := expr.NewCall("isnotnull", test.Args, test.At); err == nil {
+					out = append(out, known, e.Else)
+					continue
+				}
 			}
 		}
 		out = append(out, c)
