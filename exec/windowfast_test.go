@@ -44,9 +44,10 @@ func TestSlidingFrames(t *testing.T) {
 				f := frameOf(unit, e[0], e[1])
 				distinct, filtered := wcall("count", "bigint", f, s), wcall("avg", "double", f, d)
 				distinct.Distinct, filtered.Filter = true, pb(call("isnotnull", s))
-				n := windowNode(r, "a bigint, b double, c decimal(17,2), e double, f string, g double, h double, i bigint, j double", parts, sortKeys(col(1, "int")),
+				n := windowNode(r, "a bigint, b double, c decimal(17,2), e double, f string, g double, h double, i bigint, j double, l bigint, n decimal(38,2)", parts, sortKeys(col(1, "int")),
 					wcall("sum", "bigint", f, v), wcall("sum", "double", f, d), wcall("sum", "decimal(17,2)", f, m), wcall("max", "double", f, d),
-					wcall("min", "string", f, s), wcall("median", "double", f, v), wcall("median", "double", f, d), distinct, filtered)
+					wcall("min", "string", f, s), wcall("median", "double", f, v), wcall("median", "double", f, d), distinct, filtered,
+					wcall("athena:sum", "bigint", f, v), wcall("athena:sum", "decimal(38,2)", f, m))
 				got := sortedRowsOf(r, n)
 				f.Exclude = winnowpb.Frame_CURRENT_ROW
 				if want := sortedRowsOf(r, n); !slices.Equal(got, want) {

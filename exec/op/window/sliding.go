@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -70,17 +71,18 @@ func (s *slider) method() func() values {
 	case s.c.agg.OfSorted != nil:
 		return s.percentile
 	}
+	exactSum := name == "sum" || name == dialect.Athena.Functions+"sum"
 	switch x := s.x.(type) {
 	case *array.Float64:
 		if name == "sum" || name == "avg" {
 			return func() values { return s.sumDoubles(x.Float64Values(), name == "avg") }
 		}
 	case *array.Int64:
-		if name == "sum" {
+		if exactSum {
 			return func() values { return s.sumInts(x.Int64Values()) }
 		}
 	case *array.Decimal128:
-		if t, ok := x.DataType().(*arrow.Decimal128Type); ok && name == "sum" && s.c.out.ID() == arrow.DECIMAL128 && t.Precision <= maxSlidingDigits {
+		if t, ok := x.DataType().(*arrow.Decimal128Type); ok && exactSum && s.c.out.ID() == arrow.DECIMAL128 && t.Precision <= maxSlidingDigits {
 			return func() values { return s.sumDecimals(x.Values()) }
 		}
 	}
