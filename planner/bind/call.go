@@ -28,7 +28,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 		return p.windowCall(e)
 	}
 	if several := severalBest(e); several != nil {
-		return p.call(several)
+		return p.firstOfOrdered(several)
 	}
 	if p.b.d.Functions != "" {
 		if made := trinoCall(e); made != nil {

@@ -3,6 +3,7 @@ package bind
 import (
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -68,4 +69,28 @@ func (p *exprContext) ordered(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error
 		sorted = m.Call("element_at", sorted, expr.Int(1))
 	}
 	return sorted, m.Err
+}
+
+// firstOfOrdered binds a result of severalBest. If the number of elements is a literal, the others are not sorted.
+func (p *exprContext) firstOfOrdered(e *ast.Call) (expr.Expr, error) {
+	x, err := p.call(e)
+	if err != nil {
+		return nil, err
+	}
+	slice, ok := x.(*expr.Call)
+	count, literal := e.Args[2].(*ast.Literal)
+	if !ok || slice.Name != p.b.own("slice") || !literal || count.Kind != ast.LitInt {
+		return x, nil
+	}
+	sorted, ok := slice.Args[0].(*expr.Call)
+	if !ok || sorted.Name != "sort elements" {
+		return x, nil
+	}
+	n, err := p.expr(count)
+	if err != nil || !datatype.IsInteger(n.Type()) {
+		return x, err
+	}
+	m := build(e.Span())
+	x = m.Call(slice.Name, m.Call(sorted.Name, sorted.Args[0], sorted.Args[1], n), slice.Args[1], slice.Args[2])
+	return x, m.Err
 }
