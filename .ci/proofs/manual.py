@@ -42,6 +42,7 @@ ELSEWHERE = {
     "kinit ": "kerberos",
     "winnow serve --kerberos-keytab": "kerberos",
     ".ci/bench": "",
+    "BENCH/wide/": "",
     "WINNOW_SHARED=FOLDER .ci/proofs/s3_speed.py": "",
 }
 # The reader's tables, which pages ask without making them.
