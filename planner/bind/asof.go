@@ -2,7 +2,6 @@ package bind
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -19,78 +18,58 @@ type asofPair struct {
 }
 
 // asof joins each row of left with the nearest row of right: of the rows that are equal in the other conditions, the last one that the
-// comparison allows. It makes a union of both tables, sorted by the keys, and gives each row of left the last row of right before it.
+// comparison allows. Each row of right is valid up to the value of the next one, so this is a join with intervals that do not overlap.
 func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, error) {
 	pairs, err := b.asofPairs(left, right, j, c)
 	if err != nil {
 		return relation{}, err
 	}
-	nearest := pairs[len(pairs)-1]
-	back := nearest.op == ast.OpLt || nearest.op == ast.OpLe // the next row counts, not the last one
-	ties := nearest.op == ast.OpGe || nearest.op == ast.OpLe
 	m := build(j.Span())
-
-	// The columns of the union: those of left, those of right, whether a row is of right, the keys, and the number of the table. Each column of
-	// right is in a struct of its own, which tells its NULL from no row, and is left out if it is not used.
-	top, bottom := &logical.Project{Input: left.node}, &logical.Project{}
-	for _, col := range left.cols {
-		top.Exprs, bottom.Exprs = append(top.Exprs, col.Column(m.At)), append(bottom.Exprs, expr.Null(col.T))
-	}
-	for _, col := range right.cols {
-		value := m.Call("struct", col.Column(m.At))
-		if m.Err != nil {
-			return relation{}, m.Err
+	lefts, rights := &logical.Project{Input: left.node}, &logical.Project{Input: right.node}
+	for _, p := range []*logical.Project{lefts, rights} {
+		for _, f := range p.Input.Fields() {
+			p.Exprs, p.Out = append(p.Exprs, f.Column(m.At)), append(p.Out, f)
 		}
-		top.Exprs, bottom.Exprs = append(top.Exprs, expr.Null(value.Type())), append(bottom.Exprs, value)
 	}
-	top.Exprs, bottom.Exprs = append(top.Exprs, expr.Null(datatype.Bool)), append(bottom.Exprs, expr.Bool(true))
-	var have []expr.Expr
+	column := func(p *logical.Project, e expr.Expr) expr.Expr {
+		if _, ok := e.(*expr.Column); ok {
+			return e
+		}
+		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, b.field("", "asof", e.Type()))
+		return p.Out[len(p.Out)-1].Column(m.At)
+	}
+	present := &logical.Filter{Input: rights}
+	intervals := &logical.Window{Input: present}
+	join := &logical.Join{Kind: logical.Inner, Left: lefts, Right: intervals, At: m.At}
+	if j.Kind == ast.AsofLeftJoin {
+		join.Kind = logical.Left
+	}
 	for _, p := range pairs {
-		top.Exprs, bottom.Exprs = append(top.Exprs, p.left), append(bottom.Exprs, p.right)
-		have = append(have, m.Call("isnotnull", p.right))
+		l, r := column(lefts, p.left), column(rights, p.right)
+		present.Conds, join.On = append(present.Conds, m.Call("isnotnull", r)), append(join.On, m.Call(asofCalls[p.op].begins, l, r))
+		if p.op == ast.OpEq {
+			intervals.PartitionBy = append(intervals.PartitionBy, r)
+			continue
+		}
+		next := b.field("", "next", r.Type())
+		intervals.OrderBy = []logical.SortKey{{Expr: r, Descending: p.op == ast.OpLt || p.op == ast.OpLe}}
+		intervals.Calls = []logical.WindowCall{{
+			Name: "lead", Args: []expr.Expr{r}, Out: next, At: m.At,
+			Frame: logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.UnboundedFollowing}},
+		}}
+		join.On = append(join.On, m.Call("or", m.Call("isnull", next.Column(m.At)), m.Call(asofCalls[p.op].ends, l, next.Column(m.At))))
 	}
-	top.Exprs, bottom.Exprs = append(top.Exprs, expr.Bool(ties)), append(bottom.Exprs, expr.Bool(!ties))
-	bottom.Input = &logical.Filter{Input: right.node, Conds: have}
-	union := &logical.Union{In: []logical.Node{top, bottom}}
-	for i, e := range top.Exprs {
-		name := "asof" + strconv.Itoa(i)
-		top.Out, bottom.Out = append(top.Out, b.field("", name, e.Type())), append(bottom.Out, b.field("", name, e.Type()))
-		union.Out = append(union.Out, b.field("", name, e.Type()))
-	}
-
-	at := func(i int) *expr.Column { return union.Out[i].Column(m.At) }
-	width, last := len(left.cols)+len(right.cols), len(union.Out)-1
-	w := &logical.Window{Input: union}
-	for i := range len(pairs) - 1 {
-		w.PartitionBy = append(w.PartitionBy, at(width+1+i))
-	}
-	w.OrderBy = []logical.SortKey{{Expr: at(last - 1), Descending: back, NullsFirst: true}, {Expr: at(last)}}
-	for i := len(left.cols); i <= width; i++ {
-		w.Calls = append(w.Calls, logical.WindowCall{
-			Name: "last_value", Args: []expr.Expr{at(i)}, IgnoreNulls: true, Out: b.field("", "asof", at(i).T), At: m.At,
-			Frame: logical.Frame{Unit: logical.Rows, End: logical.FrameBound{Kind: logical.CurrentRow}},
-		})
-	}
-	taken := func(i int) *expr.Column { return w.Calls[i].Out.Column(m.At) }
-	keep := []expr.Expr{m.Call("=", at(last), expr.Bool(ties))}
-	if j.Kind == ast.AsofJoin {
-		keep = append(keep, m.Call("isnotnull", taken(len(right.cols))))
-	}
-	out := &logical.Project{Input: &logical.Filter{Input: w, Conds: keep}}
-	rel := relation{node: out}
-	add := func(col column, e expr.Expr) {
-		col.ID = b.id()
-		out.Exprs, out.Out = append(out.Exprs, e), append(out.Out, col.Field)
+	rel := relation{node: join, cols: slices.Clone(left.cols)}
+	for _, col := range right.cols {
+		col.side = col.side || slices.ContainsFunc(j.Using, func(id ast.Ident) bool { return id.Name == col.Name })
 		rel.cols = append(rel.cols, col)
 	}
-	for i, col := range left.cols {
-		add(col, at(i))
-	}
-	for i, col := range right.cols {
-		col.side = col.side || slices.ContainsFunc(j.Using, func(id ast.Ident) bool { return id.Name == col.Name })
-		add(col, m.Call("getfield", taken(i), expr.String("col1")))
-	}
 	return rel, m.Err
+}
+
+// asofCalls has, for each operator, the comparisons of a left value with the two ends of an interval.
+var asofCalls = map[ast.Op]struct{ begins, ends string }{
+	ast.OpEq: {begins: "="}, ast.OpGe: {">=", "<"}, ast.OpGt: {">", "<="}, ast.OpLe: {"<=", ">"}, ast.OpLt: {"<", ">="},
 }
 
 // asofPairs binds the conditions of j: the equalities, then the one comparison.
