@@ -46,7 +46,7 @@ func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bo
 		below = &selfTimer{} // another goroutine pulls its input
 	}
 	for i, c := range n.Inputs {
-		o, err := build(env, c, below, depth+1, takesSelections(n, i))
+		o, err := build(env, c, below, depth+1, !env.Plain && takesSelections(n, i))
 		if err != nil {
 			closeAll()
 			return nil, err

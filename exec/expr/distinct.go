@@ -49,8 +49,11 @@ func computeDistinct(c *funcs.Ctx, e Expr, n *notes, in *input) (funcs.Vec, erro
 
 // dictionary returns the distinct values of the source of n, or nil if its expression is better computed for each row.
 func (in *input) dictionary(c *funcs.Ctx, n *notes) (*dictionary, error) {
-	if n.repeats == nil || in.distinct || in.n < minDistinctRows {
+	if in.distinct || in.n < minDistinctRows {
 		return nil, nil
+	}
+	if d := in.selectedDictionary(n); d != nil || n.repeats == nil {
+		return d, nil
 	}
 	d, searched := in.dictionaries[n.source]
 	if searched {

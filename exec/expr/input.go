@@ -74,18 +74,23 @@ func (in *input) column(c *funcs.Ctx, col *Column) (arrow.Array, error) {
 	if col.Index < 0 || int64(col.Index) >= in.batch.NumCols() {
 		return nil, diag.At(col.At, diag.Internal, "column %q has index %d in a batch of %d columns", col.Name, col.Index, in.batch.NumCols())
 	}
-	a := in.batch.Column(col.Index)
-	if in.parent != nil {
+	if in.parent == nil {
+		a := in.batch.Column(col.Index)
+		a.Retain()
+		return a, nil
+	}
+	if in.taken[col.Index] == nil {
+		source, rows := in.selected(col.Index)
+		if source == nil || !arrow.TypeEqual(source.DataType(), col.T) {
+			source, rows = in.batch.Column(col.Index), in.rows
+		}
 		if in.taken == nil {
 			in.taken = map[int]arrow.Array{}
 		}
-		if in.taken[col.Index] == nil {
-			in.taken[col.Index] = vec.Take(c.Mem, a, in.rows)
-		}
-		a = in.taken[col.Index]
+		in.taken[col.Index] = vec.Take(c.Mem, source, rows)
 	}
-	a.Retain()
-	return a, nil
+	in.taken[col.Index].Retain()
+	return in.taken[col.Index], nil
 }
 
 // holder returns the smallest input that includes in and has the value of e, or nil.

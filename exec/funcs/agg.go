@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -95,22 +97,22 @@ func eachPresent[T arrow.FixedWidthType](groups []uint32, v Vec, f func(groups [
 
 // copyPresent copies the groups and values of the rows that have a bit in valid, from bit first on. It returns how many there are.
 func copyPresent[T arrow.FixedWidthType](toGroups []uint32, to []T, groups []uint32, values []T, valid []byte, first int) (n int) {
-	for i := 0; i < len(groups); {
-		at := first + i
-		whole := 0 // rows in a run of bytes without NULL
-		for at&7 == 0 && i+whole+8 <= len(groups) && valid[(at+whole)>>3] == 0xff {
-			whole += 8
-		}
-		if whole > 0 {
-			copy(toGroups[n:], groups[i:i+whole])
-			copy(to[n:], values[i:i+whole])
-			i, n = i+whole, n+whole
+	const step = 56 // so many bits are within a word, wherever they begin
+	for from := 0; from < len(groups); from += step {
+		at, size := first+from, min(step, len(groups)-from)
+		var eight [8]byte
+		copy(eight[:], valid[at>>3:])
+		all := uint64(1)<<size - 1
+		word := binary.LittleEndian.Uint64(eight[:]) >> (at & 7) & all
+		if word == all {
+			copy(toGroups[n:], groups[from:from+size])
+			n += copy(to[n:], values[from:from+size])
 			continue
 		}
-		bits, end := valid[at>>3]>>(at&7), min(i+8-at&7, len(groups))
-		for ; i < end; i++ {
+		for ; word != 0; word &= word - 1 {
+			i := from + bits.TrailingZeros64(word)
 			toGroups[n], to[n] = groups[i], values[i]
-			n, bits = n+int(bits&1), bits>>1
+			n++
 		}
 	}
 	return n

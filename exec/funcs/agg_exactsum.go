@@ -1,6 +1,7 @@
 package funcs
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/big"
 	"math/bits"
@@ -100,7 +101,7 @@ func (s *exactSum) Update(groups []uint32, args []Vec) error {
 
 func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 	all := s.groups
-	if len(all) == 1 && len(values) < 1<<31 {
+	if len(values) > 0 && len(values) < 1<<31 && (len(all) == 1 || oneGroup(groups)) {
 		// The upper halves cannot overflow, and tell how often the whole sum has.
 		var wrapped, upper int64
 		for _, v := range values {
@@ -108,8 +109,9 @@ func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 		}
 		total := int192Of(uint64(upper<<32), upper>>32)
 		total.add(int192{uint64(wrapped - upper<<32)})
-		if all[0].n += int64(len(values)); int64(total[1]) != wrapped>>63 || !all[0].add(wrapped) {
-			s.addWide(0, total[0], int64(total[1]))
+		p := &all[groups[0]]
+		if p.n += int64(len(values)); int64(total[1]) != wrapped>>63 || !p.add(wrapped) {
+			s.addWide(groups[0], total[0], int64(total[1]))
 		}
 		return
 	}
@@ -119,6 +121,11 @@ func (s *exactSum) addIntegers(groups []uint32, values []int64) {
 			s.addWide(groups[i], uint64(values[i]), values[i]>>63)
 		}
 	}
+}
+
+// oneGroup reports whether all rows are in the same group, as they often are if the input is sorted.
+func oneGroup(groups []uint32) bool {
+	return bytes.Equal(arrow.GetBytes(groups[1:]), arrow.GetBytes(groups[:len(groups)-1]))
 }
 
 func (s *exactSum) addDecimals(groups []uint32, values []decimal128.Num) {

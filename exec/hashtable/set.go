@@ -70,6 +70,9 @@ func (f *firstValues) add(a arrow.Array) {
 // Hashes returns the hashes of the rows of the last Add, whose columns must not have been released.
 func (s *Set) Hashes() []uint64 { return s.keys.Hashes() }
 
+// AlwaysHash is Table.AlwaysHash.
+func (s *Set) AlwaysHash(always bool) { s.table.AlwaysHash(always) }
+
 // Len returns the number of distinct rows.
 func (s *Set) Len() int { return s.table.count }
 

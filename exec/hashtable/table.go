@@ -24,6 +24,7 @@ type Table struct {
 	slots    []uint64 // empty while dense is used
 	shift    uint     // 32 minus the number of bits of a slot's index
 	dense    denseIndex
+	hashes   bool // dense is never used
 	count    int
 	expected int // keys
 	columns  []column
@@ -45,6 +46,9 @@ func New() *Table { return &Table{} }
 
 // NewSized returns a table without keys that has room for about n.
 func NewSized(n int) *Table { return &Table{expected: n} }
+
+// AlwaysHash turns the dense index of a table without keys off, so that tests can compare both ways.
+func (t *Table) AlwaysHash(always bool) { t.hashes = always }
 
 // Len returns the number of keys.
 func (t *Table) Len() int { return t.count }
@@ -113,7 +117,7 @@ func (t *Table) Insert(k *Keys, ids []uint32) []int32 {
 	if t.count == 0 {
 		t.columns = vec.Sized(t.columns, len(k.columns))
 	}
-	if t.insertDense(k, ids[:k.rows]) {
+	if !t.hashes && t.insertDense(k, ids[:k.rows]) {
 		return t.fresh
 	}
 	var s step

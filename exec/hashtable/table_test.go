@@ -84,6 +84,7 @@ func TestSet(t *testing.T) {
 		for range r.IntN(2) * r.IntN(4) {
 			types = append(types, all[r.IntN(len(all))])
 		}
+		set.AlwaysHash(round%4 == 3)
 		numbers, base := map[string]uint32{}, []int64{0, -500, math.MaxInt64 - 2000, math.MinInt64}[r.IntN(4)]
 		for _, n := range []int{1, 0, 5, stepRows, 1501, 100} {
 			var cols []arrow.Array

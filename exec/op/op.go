@@ -59,4 +59,7 @@ type Env struct {
 	BatchRows int
 	// AllowTransform lists the commands that TRANSFORM may run. "*" allows any, nil none.
 	AllowTransform []string
+	// Plain is for tests that compare fast paths with plain ones. Operators pass on no selections, aggregates and joins hash all keys, and
+	// Parquet scans decode all rows before they filter them.
+	Plain bool
 }

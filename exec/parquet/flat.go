@@ -38,12 +38,8 @@ func (r *Reader) Dictionary(i int) (out arrow.Array, err error) {
 	if t, ok := c.leaves[0].values.(*texts); ok && len(t.dict.data)+copied*c.leaves[0].known > mostText {
 		return nil, nil
 	}
-	r.picked = vec.Sized(r.picked, c.leaves[0].known+1)
-	for k := range r.picked {
-		r.picked[k] = uint32(k)
-	}
 	err = r.reading(i, func() (err error) {
-		out, err = r.decode(c, r.picked, true)
+		out, err = r.decode(c, r.allCodes(c), true)
 		return err
 	})
 	return out, err

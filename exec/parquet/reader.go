@@ -60,6 +60,8 @@ type column struct {
 	open   bool  // the leaves have begun to read the row group
 	row    int64 // the next row that they would read
 
+	dictionary arrow.Array // of the row group, as Selected returns it; nil: it has not been made
+
 	// Of the batch under way:
 	read   bool
 	coded  bool        // codes has the rows that have been read
@@ -169,6 +171,7 @@ func (r *Reader) Width(i int) float64 {
 func (r *Reader) rewind() (err error) {
 	for c, l := range r.leaves {
 		c.forget()
+		c.dropDictionary()
 		c.open, c.row, l.left, l.known = false, 0, 0, 0
 		l.values.reset()
 		err = errors.Join(err, l.pages.src.Close())

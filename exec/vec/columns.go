@@ -62,9 +62,7 @@ func IDColumn(ids []uint32) arrow.Array {
 // Pick returns the elements idx of s.
 func Pick[T any](s []T, idx []int32) []T {
 	out := make([]T, len(idx))
-	for i, k := range idx {
-		out[i] = s[k]
-	}
+	pickInto(out, s, idx)
 	return out
 }
 

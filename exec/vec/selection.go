@@ -21,7 +21,7 @@ type Selection struct {
 	rows   []*memory.Buffer // per column: the rows of its array, as int32; nil: all of them. Columns share these lists.
 }
 
-// NewSelection returns a batch of n rows that does not have its columns yet. Add and AddArray append them, until it has those of schema.
+// NewSelection returns a batch of n rows that does not have its columns yet. Add, AddRows and AddArray append them, until it has those of schema.
 func NewSelection(mem memory.Allocator, schema *arrow.Schema, n int) *Selection {
 	width := schema.NumFields()
 	return &Selection{mem: mem, schema: schema, n: n, refs: 1, arrays: make([]arrow.Array, 0, width), rows: make([]*memory.Buffer, 0, width)}
@@ -55,6 +55,16 @@ func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 		return s.arrays[i], rowList(s.rows[i])
 	}
 	return nil, nil
+}
+
+// Ascends reports whether each of rows is larger than the one before, as those that a filter leaves are.
+func Ascends(rows []int32) bool {
+	for i := 1; i < len(rows); i++ {
+		if rows[i] <= rows[i-1] {
+			return false
+		}
+	}
+	return true
 }
 
 // Add appends columns of rec at the given rows, none of which is negative. If rows is nil, it appends the whole columns.
@@ -96,6 +106,12 @@ func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 // AddArray appends a column with one value for each row. It takes over a.
 func (s *Selection) AddArray(a arrow.Array) {
 	s.arrays, s.rows = append(s.arrays, a), append(s.rows, nil)
+}
+
+// AddRows appends a column with the given rows of a, none of which is negative.
+func (s *Selection) AddRows(a arrow.Array, rows []int32) {
+	a.Retain()
+	s.arrays, s.rows = append(s.arrays, a), append(s.rows, s.compose(nil, rows))
 }
 
 // compose returns the entries rows of list, or rows itself if list is nil.

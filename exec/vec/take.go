@@ -9,7 +9,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -80,7 +79,7 @@ func takeData(mem memory.Allocator, d arrow.ArrayData, idx []int32) *array.Data 
 	if t.ID() == arrow.NULL {
 		return array.NewData(t, len(idx), []*memory.Buffer{nil}, nil, len(idx), 0)
 	}
-	valid, nullN := takeValid(mem, nullsOf(d), idx)
+	valid, nullN := takeValid(mem, nullsOf(d), d.Len(), idx)
 	buffers := []*memory.Buffer{valid}
 	var children []arrow.ArrayData
 	switch t.ID() {
@@ -115,21 +114,13 @@ func newBuffer(mem memory.Allocator, n int) *memory.Buffer {
 	return b
 }
 
-// takeValid returns the bitmap of the values at idx, nil if none is NULL, and how many are.
-func takeValid(mem memory.Allocator, n nulls, idx []int32) (*memory.Buffer, int) {
+// takeValid returns the bitmap of the values at idx of an array of the given length, nil if none is NULL, and how many are.
+func takeValid(mem memory.Allocator, n nulls, length int, idx []int32) (*memory.Buffer, int) {
 	if n.none() && !anyNegative(idx) {
 		return nil, 0
 	}
-	buf := newBuffer(mem, (len(idx)+63)/64*8)
-	words, count := arrow.GetData[uint64](buf.Bytes()), len(idx)
-	for w := range words {
-		var word uint64
-		for k, i := range idx[64*w : min(64*w+64, len(idx))] {
-			if i >= 0 {
-				word |= (n.bit(int(i)) ^ 1) << (k & 63)
-			}
-		}
-		words[w] = word
+	buf, count := takeBitmap(mem, n.bits, n.off, length, idx), len(idx)
+	for _, word := range arrow.GetData[uint64](buf.Bytes()) {
 		count -= bits.OnesCount64(word)
 	}
 	if count == 0 {
@@ -137,6 +128,50 @@ func takeValid(mem memory.Allocator, n nulls, idx []int32) (*memory.Buffer, int)
 		return nil, 0
 	}
 	return buf, count
+}
+
+// takeBitmap returns the bits at idx among the n bits of a bitmap from bit first on. A nil bitmap has all bits set. Index -1 gives 0.
+func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) *memory.Buffer {
+	buf := newBuffer(mem, (len(idx)+63)/64*8)
+	words := arrow.GetData[uint64](buf.Bytes())
+	if bitmap != nil && 4*n <= len(idx) { // bits that are read often are faster to read as bytes
+		flags := make([]byte, n+1)
+		for i := range n {
+			flags[i+1] = bitmap[(first+i)>>3] >> ((first + i) & 7) & 1
+		}
+		for ; len(idx) >= 64; words, idx = words[1:], idx[64:] {
+			words[0] = packFlags(flags, (*[64]int32)(idx))
+		}
+	}
+	for w := range words {
+		words[w] = takeWord(bitmap, first, idx[64*w:min(64*w+64, len(idx))])
+	}
+	return buf
+}
+
+// packFlags returns a word with the flag after each index.
+func packFlags(flags []byte, idx *[64]int32) (word uint64) {
+	for k := 60; k >= 0; k -= 4 {
+		word = word<<4 + uint64(flags[idx[k]+1]) + 2*uint64(flags[idx[k+1]+1]) + 4*uint64(flags[idx[k+2]+1]) + 8*uint64(flags[idx[k+3]+1])
+	}
+	return word
+}
+
+// takeWord is takeBitmap for up to 64 indexes.
+func takeWord(bitmap []byte, first int, idx []int32) (word uint64) {
+	if bitmap == nil {
+		for k := len(idx) - 1; k >= 0; k-- {
+			word = 2*word + uint64(^uint32(idx[k])>>31)
+		}
+		return word
+	}
+	for k := len(idx) - 1; k >= 0; k-- {
+		if word *= 2; idx[k] >= 0 {
+			at := first + int(idx[k])
+			word += uint64(bitmap[at>>3]) >> (at & 7) & 1
+		}
+	}
+	return word
 }
 
 func anyNegative(idx []int32) bool {
@@ -151,17 +186,10 @@ func anyNegative(idx []int32) bool {
 }
 
 func takeBits(mem memory.Allocator, d arrow.ArrayData, idx []int32) *memory.Buffer {
-	buf := newBuffer(mem, int(bitutil.BytesForBits(int64(len(idx)))))
-	dst := buf.Bytes()
-	clear(dst)
-	if src, off := bytesOf(d, 1), d.Offset(); src != nil {
-		for k, i := range idx {
-			if i >= 0 && bitutil.BitIsSet(src, off+int(i)) {
-				bitutil.SetBit(dst, k)
-			}
-		}
+	if src := bytesOf(d, 1); len(src) > 0 {
+		return takeBitmap(mem, src, d.Offset(), d.Len(), idx)
 	}
-	return buf
+	return takeBitmap(mem, nil, 0, 0, idx) // an array of NULLs may lack values
 }
 
 // takeFixed copies values of a fixed width without regard to their type.

@@ -265,11 +265,14 @@ func (a *aggregate) read(ctx context.Context) error {
 }
 
 // A partial aggregation gives up if at least trialRows rows, or a full batch, have made more than uselessPercent as many groups. It then passes
-// on passFactor times as many rows as groups of their own, and tries again.
+// on passFactor times as many rows as groups of their own, and tries again. States of wideState bytes or more cost much more to send than their
+// keys cost to hash, so their trial is wideTrials times as long, and finds keys that repeat only after many rows.
 const (
 	trialRows      = 8 << 10
 	uselessPercent = 95
 	passFactor     = 16
+	wideState      = 48
+	wideTrials     = 16
 )
 
 // givesUp reports whether the table should be returned now because grouping does not pay. rows were added.
@@ -279,7 +282,11 @@ func (a *aggregate) givesUp(rows int) bool {
 		return true
 	}
 	a.tableRows += rows
-	if !a.partialOutput || len(a.keys) == 0 || a.tableRows < min(trialRows, a.Env.BatchRows) || 100*a.table.n <= uselessPercent*a.tableRows {
+	trial := min(trialRows, a.Env.BatchRows)
+	if !a.partialOutput || len(a.keys) == 0 || a.tableRows < trial || 100*a.table.n <= uselessPercent*a.tableRows {
+		return false
+	}
+	if a.tableRows < wideTrials*trial && a.table.stateBytes() >= wideState*int64(a.table.n) {
 		return false
 	}
 	a.passRows = passFactor * a.tableRows

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// dictionary numbers the values of the string keys that come from one side of a join. The group table has this code in their place. A join
-// repeats the rows of a side without copying them, so the strings of such a row are read once, however many rows it matches.
+// dictionary numbers the values of the string keys that come from one side of a join, or from the dictionary of a file. The group table has
+// this code in their place. Batches repeat such rows without copying them, so their strings are read once, however often they occur.
 type dictionary struct {
 	keys    []int // positions among the keys of the aggregation
 	columns []int // the same as columns of the input
@@ -41,7 +41,7 @@ func newDictionaries(env *op.Env, keys []expr.Expr, rec arrow.Record) (out []*di
 		if _, ok := source.(*array.String); !ok || len(rows) == 0 || source.Len() > maxSourceRows {
 			continue
 		}
-		if source.Len() <= env.BatchRows && ascends(rows) { // the rows that a filter has left of one batch
+		if source.Len() <= env.BatchRows && vec.Ascends(rows) { // the rows that a filter has left of one batch
 			continue
 		}
 		at := slices.IndexFunc(lists, func(l []int32) bool { return sameList(l, rows) })
@@ -51,15 +51,6 @@ func newDictionaries(env *op.Env, keys []expr.Expr, rec arrow.Record) (out []*di
 		out[at].keys, out[at].columns = append(out[at].keys, k), append(out[at].columns, col.Index)
 	}
 	return out
-}
-
-func ascends(rows []int32) bool {
-	for i := 1; i < len(rows); i++ {
-		if rows[i] <= rows[i-1] {
-			return false
-		}
-	}
-	return true
 }
 
 func sameList(a, b []int32) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }

@@ -54,7 +54,9 @@ func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
 	if m, ok := env.Shared.Pool(key).Get().(*groupMemory); ok {
 		return m
 	}
-	return &groupMemory{key: key}
+	m := &groupMemory{key: key}
+	m.keys.AlwaysHash(env.Plain)
+	return m
 }
 
 // A table larger than maxKept bytes, or larger than this part of the query's memory, is not kept for the next task.
@@ -171,6 +173,8 @@ func (g *groupTable) assign(cols []arrow.Array) {
 	case g.passes:
 		g.passed, g.ids = vec.RetainAll(cols), inSequence(g.ids, 0, n)
 		g.grow(n)
+	case g.env.Plain:
+		g.insertKeys(cols, g.ids)
 	case n > 1 && !slices.ContainsFunc(cols, func(c arrow.Array) bool { return !vec.Same(c) }):
 		g.assignSame(cols)
 	case g.n <= maxCachedGroups && g.cache.encode(cols, n):
@@ -344,7 +348,7 @@ type evaluator = func(*funcs.Ctx, expr.Expr, arrow.Record) (funcs.Vec, error)
 
 // size returns about how many bytes the table uses until all results are returned. States count twice, because they are copied then.
 func (g *groupTable) size() int64 {
-	n := int64(0)
+	n := 2 * g.stateBytes()
 	if g.passes {
 		n += g.keyBytes
 	} else if g.n > 0 && len(g.spec.keys) > 0 {
@@ -353,14 +357,18 @@ func (g *groupTable) size() int64 {
 	for _, d := range g.dictionaries {
 		n += d.size()
 	}
-	for i, s := range g.states {
-		if g.spec.calls[i].sharedState == i {
-			n += 2 * s.Size()
-		}
-	}
 	for _, s := range g.distinct {
 		if s != nil {
 			n += s.size()
+		}
+	}
+	return n
+}
+
+func (g *groupTable) stateBytes() (n int64) {
+	for i, s := range g.states {
+		if g.spec.calls[i].sharedState == i {
+			n += s.Size()
 		}
 	}
 	return n

@@ -66,7 +66,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 		return nil, err
 	}
 	defer vec.ReleaseAll(keys)
-	b.base = &index{keys: newKeyIndex(keys, j.base.keys.nullSafe, b.rows)}
+	b.base = &index{keys: newKeyIndex(keys, j.base.keys.nullSafe, b.rows, j.env.Plain)}
 	b.memory.Set(vec.Size(b.rec) + b.base.keys.size())
 	b.collectKeySets(j, keys)
 	return b, nil
@@ -143,9 +143,9 @@ func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 		defer builder.Release()
 		literals := l.substring.literalKeys(builder, rest[0])
 		defer literals.Release()
-		x.keys = newKeyIndex([]arrow.Array{literals}, []bool{false}, n)
+		x.keys = newKeyIndex([]arrow.Array{literals}, []bool{false}, n, env.Plain)
 		x.literals = newLiteralIndex(x.keys, literals.(*array.String))
-	} else if x.keys = newKeyIndex(keys, l.keys.nullSafe, n); len(rest) > 0 && x.keys.longest > fewCandidates {
+	} else if x.keys = newKeyIndex(keys, l.keys.nullSafe, n, env.Plain); len(rest) > 0 && x.keys.longest > fewCandidates {
 		x.ranges = newRangeIndex(x.keys, rest[0], append(slices.Clip(rest), nil)[1], second != nil && second.lower)
 	}
 	if rows != nil {

@@ -24,11 +24,11 @@ type keyIndex struct {
 // hashRows is how many keys are encoded at once while an index is built.
 const hashRows = 4096
 
-// newKeyIndex returns the index of n rows, at least one.
-func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
+// newKeyIndex returns the index of n rows, at least one. plain is op.Env.Plain.
+func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int, plain bool) *keyIndex {
 	x := &keyIndex{}
 	ids, groups := make([]int32, n), 1
-	if len(keys) == 1 && !nullSafe[0] {
+	if len(keys) == 1 && !nullSafe[0] && !plain {
 		x.perfect = newPerfectHash(keys[0])
 	}
 	switch {
@@ -36,7 +36,7 @@ func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
 		x.perfect.find(keys[0], ids)
 		groups = x.perfect.size
 	case len(keys) > 0:
-		x.insert(keys, ids)
+		x.insert(keys, ids, plain)
 		groups = x.table.Len()
 	}
 	x.hasNulls = dropNulls(ids, keys, nullSafe)
@@ -47,7 +47,7 @@ func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
 }
 
 // insert numbers the keys in a hash table. The first rows show whether most keys are distinct, so that the table need not grow.
-func (x *keyIndex) insert(keys []arrow.Array, ids []int32) {
+func (x *keyIndex) insert(keys []arrow.Array, ids []int32, plain bool) {
 	var hash hashtable.Keys
 	add := func(from int) {
 		to := min(from+hashRows, len(ids))
@@ -57,9 +57,10 @@ func (x *keyIndex) insert(keys []arrow.Array, ids []int32) {
 		x.table.Insert(&hash, arrow.GetData[uint32](arrow.GetBytes(ids[from:to])))
 	}
 	x.table = hashtable.New()
+	x.table.AlwaysHash(plain)
 	add(0)
 	from := hashRows
-	if len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
+	if !plain && len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
 		x.table, from = hashtable.NewSized(len(ids)), 0
 	}
 	for ; from < len(ids); from += hashRows {

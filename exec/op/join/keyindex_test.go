@@ -35,7 +35,7 @@ func TestKeyIndex(t *testing.T) {
 				texts[i] = nil
 			}
 		}
-		x := newKeyIndex([]arrow.Array{textvalue.Values(typ, texts)}, []bool{false}, len(texts))
+		x := newKeyIndex([]arrow.Array{textvalue.Values(typ, texts)}, []bool{false}, len(texts), false)
 		if near, unique := x.perfect != nil, x.starts == nil; near != c.near || unique != c.unique {
 			t.Errorf("%s %v: near %t, unique %t", c.typ, c.keys, near, unique)
 		}

@@ -168,10 +168,13 @@ func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
 func (s *search) take(out *pairs, sp *span, n int32, open *openRows) {
 	order := s.index.keys.order
 	if len(s.floors) == 0 && open == nil {
-		for _, right := range order[sp.from : sp.from+min(n, sp.to-sp.from)] {
-			out.left, out.right = append(out.left, sp.row), append(out.right, right)
-			sp.from++
+		at, right := len(out.left), order[sp.from:sp.from+min(n, sp.to-sp.from)]
+		out.left, out.right = slices.Grow(out.left, len(right))[:at+len(right)], slices.Grow(out.right, len(right))[:at+len(right)]
+		lefts, rights, row := out.left[at:][:len(right)], out.right[at:][:len(right)], sp.row
+		for i, r := range right {
+			lefts[i], rights[i] = row, r
 		}
+		sp.from += int32(len(right))
 		return
 	}
 	for n > 0 && sp.from < sp.to {

@@ -72,6 +72,9 @@ func newParquetScan(s *scan) (op.Operator, error) {
 		p.all = append(p.all, i)
 	}
 	p.data = make([]arrow.Array, len(p.want))
+	if p.env.Plain {
+		return p, nil
+	}
 	if err := p.addPredicates(); err != nil {
 		return nil, err
 	}
@@ -159,12 +162,32 @@ func (p *parquetScan) filtered() (arrow.Record, error) {
 	if len(rows) == 0 {
 		return nil, err
 	}
-	cols, err := p.arrays(p.all, rows)
-	if err != nil {
-		return nil, err
+	out := vec.NewSelection(p.env.Mem, p.schema, len(rows))
+	for _, i := range p.all {
+		if err := p.addColumn(out, i, rows); err != nil {
+			out.Release()
+			return nil, err
+		}
 	}
-	defer vec.ReleaseAll(cols)
-	return array.NewRecord(p.schema, cols, int64(len(rows))), nil
+	return out, nil
+}
+
+// addColumn appends these rows of output column i to out. The strings of a dictionary are not copied.
+func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
+	if _, whole := p.columns.wholeColumn(i); whole && !p.env.Plain {
+		source, positions, err := p.open.rows.Selected(p.columns.from[i].decoded, rows)
+		if source != nil {
+			out.AddRows(source, positions)
+		}
+		if source != nil || err != nil {
+			return err
+		}
+	}
+	a, err := p.array(i, rows)
+	if err == nil {
+		out.AddArray(a)
+	}
+	return err
 }
 
 // nextGroup begins the next row group that can have rows of the result. It returns io.EOF if there is none.

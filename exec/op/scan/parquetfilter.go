@@ -103,7 +103,7 @@ func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFi
 func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
 	t := p.schema.Field(column).Type
 	switch source := p.spec.Columns[column].Source; {
-	case p.spec.Limit > 0:
+	case p.spec.Limit > 0 || p.env.Plain:
 	case source == winnowpb.ScanColumn_PARTITION:
 		return p.files.addFilter(p.spec.Columns[column], t, f)
 	case source == winnowpb.ScanColumn_DATA && f.Keys != nil && datatype.Equal(f.Keys.Type, t):
@@ -119,7 +119,7 @@ func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
 // PushTopKey implements op.TopKeyTarget.
 func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 	t := p.schema.Field(column).Type
-	if p.spec.Limit > 0 || datatype.IsNested(t) {
+	if p.spec.Limit > 0 || p.env.Plain || datatype.IsNested(t) {
 		return
 	}
 	null := datatype.Nulls(p.env.Mem, t, 1)
