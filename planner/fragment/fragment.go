@@ -144,7 +144,7 @@ func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
 	case *logical.Project:
 		return c.project(n)
 	case *logical.Aggregate:
-		return c.aggregate(argumentsFirst(n))
+		return c.aggregate(n)
 	case *logical.GroupingSets:
 		return c.groupingSets(n)
 	case *logical.Join:

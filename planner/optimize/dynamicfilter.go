@@ -91,6 +91,7 @@ type keySender struct {
 	column *expr.Column
 	key    expr.Expr
 	values float64 // how many the key could have
+	placed int     // filters so far
 }
 
 // Keys are sent if the right side has at most filteredPart of the possible values, to scans with at least scannedPerKey rows for each key.
@@ -117,9 +118,16 @@ func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Nod
 		return n
 	}
 	switch n := n.(type) {
-	case *logical.Scan, *logical.Shared:
-		if _, shared := n.(*logical.Shared); !sameStage && (shared || readFrom(n, id)) && f.of(n).rows >= max(scannedPerKey*f.of(f.join.Right).rows, fewRows) {
+	case *logical.Scan:
+		if !sameStage && readFrom(n, id) && f.worthFiltering(n) {
 			return f.above(n, n.Fields()[slices.IndexFunc(n.Fields(), is)])
+		}
+	case *logical.Shared:
+		if own := f.ownCopy(n, id); own != nil {
+			return own
+		}
+		if !sameStage && f.worthFiltering(n) {
+			return f.above(n, n.Out[slices.IndexFunc(n.Out, is)])
 		}
 	case *logical.Filter:
 		return n.With(f.place(n.Input, id, sameStage))
@@ -143,6 +151,53 @@ func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Nod
 		return f.placeInJoin(n, id, sameStage)
 	}
 	return n
+}
+
+func (f *keySender) worthFiltering(n logical.Node) bool {
+	return f.of(n).rows >= max(scannedPerKey*f.of(f.join.Right).rows, fewRows)
+}
+
+// ownCopy returns a filtered copy of a shared subtree whose joins multiply its rows: to read its tables again costs less than to filter its
+// result. It returns nil for other subtrees, and if the filter reaches no scan.
+func (f *keySender) ownCopy(n *logical.Shared, id uint32) logical.Node {
+	read, repeatable := f.rowsRead(n.Input)
+	if !repeatable || f.of(n).rows < 2*read {
+		return nil
+	}
+	own := &logical.Project{Input: n.Input, Out: n.Out}
+	for _, field := range n.Input.Fields() {
+		own.Exprs = append(own.Exprs, field.Column(f.column.At))
+	}
+	before := f.placed
+	if filtered := f.place(own, id, false); f.placed > before {
+		return filtered
+	}
+	return nil
+}
+
+// rowsRead returns the rows of the tables of n. repeatable is true if n only scans, filters and joins, and returns the same rows each time.
+func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
+	var exprs []expr.Expr
+	switch n := n.(type) {
+	case *logical.Scan:
+		return s.stored(n).rows, n.Table.Handler == "" && n.Limit == 0 && n.Sample == nil
+	case *logical.Filter:
+		exprs = n.Conds
+	case *logical.Project:
+		exprs = n.Exprs
+	case *logical.Join:
+		exprs = n.On
+	default:
+		return 0, false
+	}
+	for _, in := range n.Inputs() {
+		some, ok := s.rowsRead(in)
+		if !ok {
+			return 0, false
+		}
+		rows += some
+	}
+	return rows, !slices.ContainsFunc(exprs, expr.IsVolatile)
 }
 
 // placeInJoin filters the side of j that has the column, if no row of the result lacks that side, and the other side by an equal column.
@@ -183,6 +238,7 @@ func (f *keySender) above(scan logical.Node, field logical.Field) logical.Node {
 	if err != nil || !datatype.Equal(field.T, key.T) {
 		return scan // the filter is not needed for the result
 	}
+	f.placed++
 	return &logical.Join{
 		Kind: logical.KeyFilter, Left: scan, Right: keys, On: []expr.Expr{equal}, Broadcast: true, Reduces: []*expr.Column{col}, At: f.join.At,
 	}

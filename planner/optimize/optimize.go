@@ -59,7 +59,7 @@ func Rules() []Rule {
 		{Name: "semijoin", Doc: "apply IN (SELECT …) to a table before the table is joined", Apply: sinkSemiJoins},
 		{Name: "joinorder", Doc: "order joins so that each has a condition and few rows", Apply: orderJoins},
 		{Name: "preaggregate", Doc: "group the rows of a table before they are joined to the strings that they are grouped by", Apply: preaggregate},
-		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns},
+		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns, Off: pruneLineColumns},
 		{Name: "prunefields", Doc: "read only the fields of structs that are used", Apply: pruneFields},
 		{Name: "mapentries", Doc: "read m['k'] as a column if the query uses nothing else of the map", Apply: readEntries},
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},
@@ -68,6 +68,7 @@ func Rules() []Rule {
 		{Name: "together", Doc: "read a partition in one task if rows are grouped by partition columns", Apply: colocatePartitions},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},
+		{Name: "arguments", Doc: "take strings apart before the rows of an aggregate with DISTINCT are sent to other tasks", Apply: projectArguments},
 		{Name: "limit", Doc: "read no more than a limit needs", Apply: pushLimit},
 		{Name: "topn", Doc: "keep only the first rows of an order with a limit", Apply: topN},
 	}

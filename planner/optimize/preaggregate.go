@@ -14,8 +14,8 @@ import (
 )
 
 // preaggregate groups one side of a join by its join keys before the join, if the aggregate above reads its values from that side and groups
-// by strings of the other. The strings are then copied and hashed once for each group, not for each row. It needs statistics which show that
-// the keys repeat.
+// by strings of the other, or chooses values by them with CASE. The strings are then read once for each group, not for each row. It needs
+// statistics which show that the keys repeat.
 func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	s := newEstimator(ctx, env)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -86,12 +86,23 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 	if _, done := in.(*logical.Aggregate); done || len(j.On) == 0 {
 		return false
 	}
+	groups, strings := 1.0, 0
 	for _, c := range a.Calls {
-		if !s.adds(in, c) || slices.ContainsFunc(c.Args, func(e expr.Expr) bool { return !covers(fields, e) }) {
-			return false
+		conds, branches := branchesOf(c, fields)
+		for _, b := range branches {
+			if !s.adds(in, b) || !allOf(b.Args, func(e expr.Expr) bool { return covers(fields, e) }) {
+				return false
+			}
+		}
+		for _, cond := range conds {
+			if !covers(others, cond) || expr.IsVolatile(cond) {
+				return false
+			}
+			if readsText(cond) {
+				strings++
+			}
 		}
 	}
-	groups, strings := 1.0, 0
 	for _, c := range j.On {
 		key, _, ok := sides(c, fields, others)
 		if !ok || expr.IsVolatile(c) || !s.origin(in, key).measured {
@@ -114,6 +125,21 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 	return strings >= 2 && 2*groups <= s.of(in).rows && s.of(j).rows >= max(s.of(in).rows/2, fewRows)
 }
 
+// branchesOf splits a call of a CASE that reads other columns than fields: it returns the conditions, and c with the value of each branch, ELSE
+// last. Any other call is its own only branch.
+func branchesOf(c logical.AggCall, fields []logical.Field) (conds []expr.Expr, branches []logical.AggCall) {
+	if len(c.Args) == 1 {
+		if choice, ok := c.Args[0].(*expr.Case); ok && !covers(fields, choice) {
+			for _, w := range choice.Whens {
+				c.Args = []expr.Expr{w.Then}
+				conds, branches = append(conds, w.Cond), append(branches, c)
+			}
+			c.Args = []expr.Expr{choice.Else}
+		}
+	}
+	return conds, append(branches, c)
+}
+
 // adds reports whether c can be computed from its own results for parts of the rows, and for rows that the join drops without an error.
 func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 	if c.Distinct || c.Filter != nil || !allOf(c.Args, plainArithmetic) {
@@ -127,6 +153,10 @@ func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 		return d.Precision < 38
 	}
 	o := s.origin(in, c.Args[0])
+	if l, ok := c.Args[0].(*expr.Literal); ok {
+		o.hi, _ = number(l.Value)
+		o.lo, o.whole = o.hi, true
+	}
 	return c.Args[0].Type().ID() != arrow.INT64 || o.whole && max(-o.lo, o.hi) <= 1<<32
 }
 
@@ -167,7 +197,12 @@ func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, e
 	upper.Calls = nil
 	m := &expr.Builder{At: join.At}
 	twice := func(c logical.AggCall, first, second string) expr.Expr {
-		return addCall(env, m, &upper, second, addCall(env, m, lower, first, c.Args...))
+		conds, branches := branchesOf(c, lower.Input.Fields())
+		value := addCall(env, m, lower, first, branches[len(conds)].Args...)
+		for i, cond := range slices.Backward(conds) {
+			value = m.When(cond, addCall(env, m, lower, first, branches[i].Args...), value)
+		}
+		return addCall(env, m, &upper, second, value)
 	}
 	for _, c := range plain.Calls {
 		var value expr.Expr
@@ -185,6 +220,13 @@ func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, e
 	keys := logical.Renumber(plain.Keys, from, lower.Out)
 	if sets, ok := a.Input.(*logical.GroupingSets); ok {
 		p := &logical.Project{Input: &join, Exprs: keys, Out: slices.Clone(plain.Out)}
+		for i, c := range upper.Calls {
+			if _, ok := c.Args[0].(*expr.Column); !ok {
+				value := logical.Field{ID: env.NewID(), Name: c.Name, T: c.Args[0].Type()}
+				p.Exprs, p.Out = append(p.Exprs, c.Args[0]), append(p.Out, value)
+				upper.Calls[i].Args = []expr.Expr{value.Column(c.At)}
+			}
+		}
 		for _, c := range lower.Calls {
 			p.Exprs, p.Out = append(p.Exprs, c.Out.Column(c.At)), append(p.Out, c.Out)
 		}
@@ -195,10 +237,15 @@ func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, e
 	return out, m.Err
 }
 
-// addCall adds a call to a and returns its column. m keeps the error.
+// addCall adds a call to a, unless it has it, and returns its column. m keeps the error.
 func addCall(env *Env, m *expr.Builder, a *logical.Aggregate, name string, args ...expr.Expr) expr.Expr {
 	if m.Err != nil {
 		return nil
+	}
+	for _, c := range a.Calls {
+		if c.Name == name && slices.EqualFunc(c.Args, args, expr.Equal) {
+			return c.Out.Column(m.At)
+		}
 	}
 	var bound funcs.AggBound
 	if bound, m.Err = funcs.FindAggregate(name).Bind(expr.Args(args)); m.Err != nil {

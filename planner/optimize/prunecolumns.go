@@ -2,6 +2,7 @@ package optimize
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/expr"
@@ -12,8 +13,26 @@ import (
 // pruneColumns removes columns that are not used from scans and projections, and calls from aggregates and windows. A shared subtree keeps
 // the columns that any use needs.
 func pruneColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	return (&pruner{}).plan(n), nil
+}
+
+// pruneLineColumns removes only the unused virtual columns with the text and the place of a line, which Parquet files do not have.
+func pruneLineColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	p := &pruner{only: set{}}
+	_, err := rewrite(n, func(n logical.Node) (logical.Node, error) {
+		if s, ok := n.(*logical.Scan); ok {
+			for _, c := range s.Columns {
+				p.only[c.Field.ID] = c.Source == logical.BlockOffset || c.Source == logical.Line
+			}
+		}
+		return n, nil
+	})
+	return p.plan(n), err
+}
+
+func (p *pruner) plan(n logical.Node) logical.Node {
 	shared := findShared(n)
-	p := &pruner{wanted: map[uint32]set{}, kept: map[uint32]set{}}
+	p.wanted, p.kept = map[uint32]set{}, map[uint32]set{}
 	want := set{}
 	for _, f := range n.Fields() {
 		want[f.ID] = true
@@ -29,16 +48,14 @@ func pruneColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, erro
 	for id, in := range shared.inputs {
 		shared.inputs[id] = p.narrow(in)
 	}
-	return shared.put(p.narrow(n)), nil
+	return shared.put(p.narrow(n))
 }
 
 type set map[uint32]bool
 
 func (s set) add(es ...expr.Expr) set {
 	out := set{}
-	for id := range s {
-		out[id] = true
-	}
+	maps.Copy(out, s)
 	for _, e := range es {
 		if e != nil {
 			for _, id := range expr.Columns(e) {
@@ -54,7 +71,10 @@ func (s set) keep(fields []logical.Field) []logical.Field {
 }
 
 // pruner has the columns of each shared subtree, by its ID: those that its uses need, and those that it has kept.
-type pruner struct{ wanted, kept map[uint32]set }
+type pruner struct {
+	wanted, kept map[uint32]set
+	only         set // the columns that may be removed; nil: all
+}
 
 // narrow removes the columns from the uses of shared subtrees in n that these no longer return.
 func (p *pruner) narrow(n logical.Node) logical.Node {
@@ -73,6 +93,12 @@ func (p *pruner) narrow(n logical.Node) logical.Node {
 
 // prune returns n with at least the columns in want, in their old order.
 func (p *pruner) prune(n logical.Node, want set) logical.Node {
+	if p.only != nil {
+		want = want.add()
+		for _, f := range n.Fields() {
+			want[f.ID] = want[f.ID] || !p.only[f.ID]
+		}
+	}
 	//exhaustive:logical.Node
 	switch n := n.(type) {
 	case *logical.Scan:

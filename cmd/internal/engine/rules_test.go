@@ -64,9 +64,6 @@ func TestRulesOff(t *testing.T) {
 	for _, off := range append(all, strings.Join(all, ",")) {
 		enginetest.SortedRows(t, conn, "set winnow.rules.off="+off)
 		for i, sql := range queries {
-			if strings.Contains(off, "prunecolumns") && strings.Contains(sql, " labels") {
-				continue // a Parquet table cannot give the virtual columns of text, which only that rule leaves out
-			}
 			if got := enginetest.SortedRows(t, conn, sql); got != want[i] {
 				t.Errorf("%s without %s:\n%swant:\n%s", sql, off, got, want[i])
 			}

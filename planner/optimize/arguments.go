@@ -1,7 +1,7 @@
-package fragment
+package optimize
 
 import (
-	"math"
+	"context"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -9,9 +9,18 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// argumentsFirst returns n over a projection of its keys and arguments, if it has DISTINCT and takes texts apart. Its rows pass an exchange, which
-// would otherwise send the whole texts, and they would be parsed on both sides. Other aggregates are returned unchanged.
-func argumentsFirst(n *logical.Aggregate) *logical.Aggregate {
+// projectArguments computes the keys and arguments of an aggregate in a projection below it, if it has DISTINCT and takes texts apart. Its rows
+// pass an exchange, which would otherwise send the whole texts, and they would be parsed on both sides.
+func projectArguments(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		if a, ok := n.(*logical.Aggregate); ok {
+			return argumentsFirst(env, a), nil
+		}
+		return n, nil
+	})
+}
+
+func argumentsFirst(env *Env, n *logical.Aggregate) *logical.Aggregate {
 	distinct, parses := false, slices.ContainsFunc(n.Keys, readsText)
 	for _, call := range n.Calls {
 		if call.Filter != nil { // it guards the arguments
@@ -32,8 +41,7 @@ func argumentsFirst(n *logical.Aggregate) *logical.Aggregate {
 			at := slices.IndexFunc(below.Exprs, func(x expr.Expr) bool { return expr.Equal(x, e) })
 			if at < 0 || expr.IsVolatile(e) {
 				at = len(below.Exprs)
-				// The binder counts IDs up, so these are free.
-				below.Exprs, below.Out = append(below.Exprs, e), append(below.Out, logical.Field{ID: math.MaxUint32 - uint32(at), Name: "argument", T: e.Type()})
+				below.Exprs, below.Out = append(below.Exprs, e), append(below.Out, logical.Field{ID: env.NewID(), Name: "argument", T: e.Type()})
 			}
 			es[i] = &expr.Column{ID: below.Out[at].ID, Name: expr.Print(e), T: e.Type()}
 		}
