@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"strings"
 	"sync"
 	"time"
@@ -247,17 +246,8 @@ func (n *Conn) dropTemporary(ctx context.Context) error {
 	var errs []error
 	for _, db := range snap.Databases {
 		for t := range db.Tables.All() {
-			errs = append(errs, n.coord.removeTemporary(ctx, t))
+			errs = append(errs, n.coord.trash.RemoveTemporary(ctx, t))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// removeTemporary deletes the files of t if they are in the folder of temporary tables.
-func (c *Coordinator) removeTemporary(ctx context.Context, t *catalog.Table) error {
-	if !t.Temporary || t.Kind != catalog.Managed || path.Dir(path.Dir(t.Location)) != path.Join(c.cfg.Warehouse, ".temporary") {
-		return nil
-	}
-	folder := path.Dir(t.Location) // of its own
-	return errors.Join(c.cfg.Set.Remove(ctx, folder), c.cfg.Set.RemoveEmpty(ctx, path.Dir(folder), path.Dir(path.Dir(folder))))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -107,7 +108,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 		q, ok := st.(*ast.Query)
 		if !ok {
-			_, err := targetsOf(env, st)
+			_, err := commands.Targets(env, st)
 			return err
 		}
 		env.Shown = true

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/inspect"
@@ -43,15 +44,14 @@ type statement struct {
 	run     *Running
 	session *funcs.Session
 	params  []expr.Expr
-	warned  []string          // warnings for the user
-	snap    *catalog.Snapshot // the catalog as the statement sees it; nil before the first use
-	changed int64             // number of rows written
-	stats   *winnowpb.Stats   // counts of the plans that an INSERT has run
+	warned  []string            // warnings for the user
+	snap    *catalog.Snapshot   // the catalog as the statement sees it; nil before the first use
+	writes  *commands.Statement // nil until it is needed
+	stats   *winnowpb.Stats     // counts of the plans that an INSERT has run
 	// stores remembers the listings made for the last plan.
 	stores *connectors.Set
 	// scheduled is set if the statement is a run of a scheduled query.
 	scheduled *Scheduled
-	checked   bool // its rows have passed Scheduled.Check
 	// found has the files that were listed to make the last plan, by the ID of the scan.
 	found map[uint32]*splits.Found
 	// own has what only winnow has of what the statement reads: files, and tables such as sys.queries.
@@ -168,7 +168,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	}
 	if s.scheduled != nil && s.scheduled.Keep {
 		p = nil
-		if n, err = (writer{statement: s}).saveRows(ctx, n, answerTable(n)); err != nil {
+		if n, err = s.commands().SaveRows(ctx, n, answerTable(n)); err != nil {
 			return nil, err
 		}
 	}

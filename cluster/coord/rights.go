@@ -426,7 +426,7 @@ func (s *statement) changeRights(ctx context.Context, st ast.Statement) (*Result
 	if err != nil {
 		return nil, err
 	}
-	return s.apply(ctx, changes...)
+	return s.c.done(), s.commands().Apply(ctx, changes...)
 }
 
 // showRights runs SHOW GRANT and similar statements.

@@ -5,15 +5,13 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -50,12 +48,6 @@ func (n *Conn) Scheduled(ctx context.Context, sql string, run *Scheduled) (*Resu
 	return n.Query(ctx, sql)
 }
 
-// sum returns the figures so far of a statement that writes.
-func (s *statement) sum() Summary { return Summary{Changed: s.changed, Stats: s.stats} }
-
-// savedHandler is the handler of tables that keep the rows of a run in a file.
-const savedHandler = "saved"
-
 // answerTable returns a table with the columns of a query.
 func answerTable(n logical.Node) *catalog.Table {
 	t := &catalog.Table{Name: "answer"}
@@ -63,33 +55,6 @@ func answerTable(n logical.Node) *catalog.Table {
 		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: f.T})
 	}
 	return t
-}
-
-// saveRows runs plan and saves its rows to a file, unless an earlier attempt has done so, and returns a plan that reads the file. If a spreadsheet
-// needs several attempts, all of them send the same rows.
-func (w writer) saveRows(ctx context.Context, plan logical.Node, t *catalog.Table) (logical.Node, error) {
-	kept := t.Clone()
-	kept.Handler, kept.Location = savedHandler, ""
-	path := filepath.FromSlash(w.scheduled.Saved)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		kept.Props = map[string]string{"path": w.scheduled.Saved + ".new"}
-		if _, err := w.runWrite(ctx, w.writeNode(plan, target{table: kept})); err != nil {
-			return nil, err
-		}
-		if err := w.scheduled.Check(w.sum()); err != nil {
-			return nil, errors.Join(err, os.Remove(path+".new"))
-		}
-		if err := os.Rename(path+".new", path); err != nil {
-			return nil, diag.Errorf(diag.Config, "the rows of the report could not be kept: %w", err)
-		}
-	}
-	w.checked, w.changed = true, 0 // they are counted when they arrive
-	kept.Props = map[string]string{"path": w.scheduled.Saved}
-	scan := &logical.Scan{Table: kept, ID: 1}
-	for i, c := range kept.Columns {
-		scan.Columns = append(scan.Columns, logical.ScanColumn{Field: logical.Field{ID: uint32(i + 1), Name: c.Name, T: c.Type}, Index: i})
-	}
-	return scan, nil
 }
 
 // Files describes the files that a statement would read now.
@@ -320,7 +285,7 @@ func (r scheduleRunner) checkDefinition(ctx context.Context, q *schedule.Query, 
 		}
 		_, err = bind.Query(env, st)
 	case *ast.Insert, *ast.MultiInsert:
-		_, err = targetsOf(env, st)
+		_, err = commands.Targets(env, st)
 	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
 		err = diag.At(st.Span(), diag.Unsupported, "a scheduled query cannot create or change scheduled queries")
 	}

@@ -86,7 +86,7 @@ func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, para
 	}
 	for try := 1; ; try++ {
 		res, err = s.carryOut(ctx, text, st)
-		if !errors.Is(err, catalog.ErrStale) || s.changed > 0 {
+		if !errors.Is(err, catalog.ErrStale) || s.writes != nil && s.writes.Rows > 0 {
 			return res, err
 		}
 		if try == maxPlans {
@@ -144,16 +144,7 @@ func (s *statement) carryOut(ctx context.Context, text string, st ast.Statement)
 		return s.maintain(ctx, st)
 	}
 	s.warnLeftOut(text)
-	env, err := s.ddlEnv(ctx)
-	if err != nil {
-		return nil, err
-	}
-	w := writer{s, env}
-	switch st.(type) {
-	case *ast.Insert, *ast.MultiInsert, *ast.Unload, *ast.Load, *ast.Truncate:
-		return w.run(ctx, st)
-	}
-	return ddlRunner{w}.run(ctx, st)
+	return s.command(ctx, st)
 }
 
 // sessionRunner carries out the statements that change or show the state of the connection.

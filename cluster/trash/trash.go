@@ -228,3 +228,12 @@ func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string, 
 	}
 	return nil
 }
+
+// RemoveTemporary deletes the files of a table if they are in the folder of temporary tables.
+func (t *Trash) RemoveTemporary(ctx context.Context, table *catalog.Table) error {
+	if !table.Temporary || table.Kind != catalog.Managed || path.Dir(path.Dir(table.Location)) != path.Join(t.Warehouse, ".temporary") {
+		return nil
+	}
+	folder := path.Dir(table.Location) // of its own
+	return errors.Join(t.Set.Remove(ctx, folder), t.Set.RemoveEmpty(ctx, path.Dir(folder), path.Dir(path.Dir(folder))))
+}

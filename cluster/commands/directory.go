@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -20,39 +20,39 @@ import (
 )
 
 // writeDirectory runs INSERT OVERWRITE DIRECTORY.
-func (w writer) writeDirectory(ctx context.Context, b *bind.Target) error {
-	t, err := w.env.Directory(b.Target.Dir, b.Plan.Fields())
+func (s *Statement) writeDirectory(ctx context.Context, b *bind.Target) error {
+	t, err := s.env.Directory(b.Target.Dir, b.Plan.Fields())
 	if err != nil {
 		return err
 	}
-	return w.writeFolder(ctx, b.Plan, target{table: t, location: t.Location})
+	return s.writeFolder(ctx, b.Plan, target{table: t, location: t.Location})
 }
 
 // writeFolder writes the rows of plan to a folder that belongs to no table. The folder must be empty, unless winnow.force.overwrite allows its
 // files to be moved to the trash. A new folder appears with all its files at once if the store can move it.
-func (w writer) writeFolder(ctx context.Context, plan logical.Node, t target) error {
-	old, err := w.objectsIn(ctx, t.location, false)
+func (s *Statement) writeFolder(ctx context.Context, plan logical.Node, t target) error {
+	old, err := s.objectsIn(ctx, t.location, false)
 	if err != nil {
 		return err
 	}
-	if len(old) > 0 && !w.force() {
+	if len(old) > 0 && !s.force() {
 		return diag.Errorf(diag.Denied, "%s has files: external data is never moved or deleted", t.location).
 			WithHint("write to an empty place, or set winnow.force.overwrite=true to move the old files to the trash")
 	}
-	store, err := w.c.cfg.Set.Store(t.location)
+	store, err := s.Set.Store(t.location)
 	if err != nil {
 		return err
 	}
 	mover, _ := store.(connectors.Mover)
-	node := w.writeNode(plan, t)
+	node := s.writeNode(plan, t)
 	fresh, number := false, uint64(0)
 	if mover != nil {
-		fresh = diag.KindOf(splits.Missing(ctx, w.c.cfg.Set, "", t.location)) == diag.NotFound
+		fresh = diag.KindOf(splits.Missing(ctx, s.Set, "", t.location)) == diag.NotFound
 		beside := t.location
 		if fresh {
 			beside = path.Dir(t.location)
 		}
-		tx := w.begin()
+		tx := s.begin()
 		defer tx.end()
 		if node.Staging, err = tx.aside(ctx, beside); err != nil {
 			return err
@@ -61,12 +61,12 @@ func (w writer) writeFolder(ctx context.Context, plan logical.Node, t target) er
 			number = tx.write.Number
 		}
 	}
-	files, err := w.runWrite(ctx, node)
+	files, err := s.runWrite(ctx, node)
 	if err != nil {
 		return err
 	}
 	if mover == nil {
-		return w.trashReport(ctx, w.c.cfg.Set.MoveByCopy, t.location, number, old)
+		return s.trashReport(ctx, s.Set.MoveByCopy, t.location, number, old)
 	}
 	if f, ok := store.(connectors.Flusher); ok {
 		if err := f.Flush(ctx, node.Staging); err != nil {
@@ -84,13 +84,13 @@ func (w writer) writeFolder(ctx context.Context, plan logical.Node, t target) er
 	}
 	done, err := mover.MoveAll(ctx, in)
 	if err == nil {
-		err = w.trashReport(ctx, mover.MoveAll, t.location, number, old)
+		err = s.trashReport(ctx, mover.MoveAll, t.location, number, old)
 	}
 	if err == nil {
 		return nil
 	}
 	for _, f := range in[:done] { // the old files are still there, and are not to have others beside them
-		err = errors.Join(err, w.c.cfg.Set.Remove(context.WithoutCancel(ctx), f.To))
+		err = errors.Join(err, s.Set.Remove(context.WithoutCancel(ctx), f.To))
 	}
 	return fmt.Errorf("put files into %s: %w", t.location, err)
 }
@@ -98,8 +98,8 @@ func (w writer) writeFolder(ctx context.Context, plan logical.Node, t target) er
 // trashReport moves the old files of a folder to the trash of the warehouse, or to one in the folder if that is on another disk.
 // number is the statement's: another statement can replace files of the same names within the same second. On an error it moves
 // all files back.
-func (w writer) trashReport(ctx context.Context, moveAll func(context.Context, []connectors.Rename) (int, error), folder string, number uint64, old []connectors.Object) error {
-	entry := trash.EntryPath(&catalog.Discarded{When: w.session.Now, Number: number, Name: path.Base(folder)})
+func (s *Statement) trashReport(ctx context.Context, moveAll func(context.Context, []connectors.Rename) (int, error), folder string, number uint64, old []connectors.Object) error {
+	entry := trash.EntryPath(&catalog.Discarded{When: s.Session.Now, Number: number, Name: path.Base(folder)})
 	moveTo := func(trash string) error {
 		var moves, back []connectors.Rename
 		for _, f := range old {
@@ -116,43 +116,40 @@ func (w writer) trashReport(ctx context.Context, moveAll func(context.Context, [
 		return errors.Join(err, failed)
 	}
 	if connectors.Scheme(folder) == "" {
-		if err := moveTo(strings.TrimSuffix(w.c.cfg.Warehouse, "/")); !errors.Is(err, syscall.EXDEV) {
+		if err := moveTo(strings.TrimSuffix(s.Trash.Warehouse, "/")); !errors.Is(err, syscall.EXDEV) {
 			return err
 		}
 	}
 	if len(old) > 0 {
-		w.warned = append(w.warned, fmt.Sprintf("the old files are in %s/%s: delete them when you like", folder, trash.Folder))
+		s.Warn(fmt.Sprintf("the old files are in %s/%s: delete them when you like", folder, trash.Folder))
 	}
 	return moveTo(folder)
 }
 
 // unload runs UNLOAD (query) TO 'path' WITH (…).
-func (w writer) unload(ctx context.Context, st *ast.Unload) (*Result, error) {
-	n, err := bind.Query(w.env.Bind, st.Query)
+func (s *Statement) unload(ctx context.Context, st *ast.Unload) error {
+	n, err := bind.Query(s.env.Bind, st.Query)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	t, err := w.env.UnloadTable(st, n.Fields())
+	t, err := s.env.UnloadTable(st, n.Fields())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n, err = inOrder(n, t); err != nil {
-		return nil, err
+		return err
 	}
 	if len(t.Partition) > 0 {
-		if err := w.wantEmpty(ctx, t.Location); err != nil {
-			return nil, err
+		if err := s.wantEmpty(ctx, t.Location); err != nil {
+			return err
 		}
 	}
-	if err := w.writeFolder(ctx, n, target{table: t, dynamic: len(t.Partition), location: t.Location}); err != nil {
-		return nil, err
-	}
-	return w.c.done(), nil
+	return s.writeFolder(ctx, n, target{table: t, dynamic: len(t.Partition), location: t.Location})
 }
 
 // wantEmpty returns an error if there are files in a folder or below it.
-func (w writer) wantEmpty(ctx context.Context, folder string) error {
-	store, err := w.c.cfg.Set.Store(folder)
+func (s *Statement) wantEmpty(ctx context.Context, folder string) error {
+	store, err := s.Set.Store(folder)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -42,11 +42,11 @@ func writable(t *catalog.Table) error {
 }
 
 // staticDestination returns where the rows go if the statement has the values of all partition columns. A table without partitions is its own.
-func (w writer) staticDestination(ctx context.Context, t *catalog.Table, values []catalog.Value) (ddl.Destination, error) {
+func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, values []catalog.Value) (ddl.Destination, error) {
 	if !t.IsPartitioned() {
 		return ddl.Destination{PartitionSpec: catalog.PartitionSpec{Location: t.Location}}, nil
 	}
-	found, err := w.env.Destinations(ctx, t, [][]catalog.Value{values})
+	found, err := s.env.Destinations(ctx, t, [][]catalog.Value{values})
 	if err != nil {
 		return ddl.Destination{}, err
 	}
@@ -55,13 +55,13 @@ func (w writer) staticDestination(ctx context.Context, t *catalog.Table, values 
 
 // dynamicDestinations returns the partitions for which tasks have written files. Tasks know only default folders, so it redirects the files of
 // partitions that lie elsewhere.
-func (w writer) dynamicDestinations(ctx context.Context, tx *transaction, t target, files []written) ([]ddl.Destination, error) {
+func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t target, files []written) ([]ddl.Destination, error) {
 	names := partitionsOf(files)
 	values := make([][]catalog.Value, len(names))
 	for i, name := range names {
 		values[i] = slices.Concat(t.static, catalog.ParsePartitionName(name))
 	}
-	found, err := w.env.Destinations(ctx, t.seen, values)
+	found, err := s.env.Destinations(ctx, t.seen, values)
 	if err != nil {
 		return nil, err
 	}
@@ -91,11 +91,11 @@ func (t target) takeFormat(tx *transaction, to *ddl.Destination) {
 }
 
 // fill adds the changes to tx by which new files in the destinations belong to t. With overwrite they replace the files that are there now.
-func (w writer) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
+func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
 	if t.Catalog != "" && t.Kind == catalog.Managed {
-		w.warned = append(w.warned, "the metastore's statistics of "+t.FullName()+" do not count the new rows: run ANALYZE TABLE in the engines that use them")
+		s.Warn("the metastore's statistics of " + t.FullName() + " do not count the new rows: run ANALYZE TABLE in the engines that use them")
 	}
 	if !overwrite {
 		return nil
@@ -109,7 +109,7 @@ func (w writer) fill(ctx context.Context, tx *transaction, t *catalog.Table, ove
 	}
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {
-		if err := w.replace(ctx, tx, t, folder); err != nil {
+		if err := s.replace(ctx, tx, t, folder); err != nil {
 			return err
 		}
 	}

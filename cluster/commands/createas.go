@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -17,18 +17,18 @@ import (
 )
 
 // createAs runs CREATE TABLE … AS SELECT. The table appears with all its rows, or not at all.
-func (d ddlRunner) createAs(ctx context.Context, st *ast.CreateTable) (*Result, error) {
-	n, err := bind.Query(d.env.Bind, st.As)
+func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
+	n, err := bind.Query(s.env.Bind, st.As)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	t, err := d.env.CreateTable(st, n.Fields())
+	t, err := s.env.CreateTable(st, n.Fields())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	create := catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists}
-	return d.create(ctx, create, func(tx *transaction) error {
-		if n, _, err = d.handOver(ctx, n); err != nil {
+	return s.create(ctx, create, func(tx *transaction) error {
+		if n, err = s.HandOver(ctx, n); err != nil {
 			return err
 		}
 		if n, err = inOrder(n, t); err != nil {
@@ -36,9 +36,9 @@ func (d ddlRunner) createAs(ctx context.Context, st *ast.CreateTable) (*Result, 
 		}
 		to := target{table: t, dynamic: len(t.Partition), location: strings.TrimSuffix(t.Location, "/")}
 		if t.Handler != "" {
-			return d.write(ctx, tx, n, to)
+			return s.write(ctx, tx, n, to)
 		}
-		files, err := d.writeFiles(ctx, tx, n, to)
+		files, err := s.writeFiles(ctx, tx, n, to)
 		if err != nil {
 			return err
 		}
@@ -86,33 +86,33 @@ func isKey(t *catalog.Table, name string) bool {
 }
 
 // create adds a table; write writes its files. With IF NOT EXISTS it does nothing if the table exists.
-func (d ddlRunner) create(ctx context.Context, create catalog.CreateTable, write func(*transaction) error) (*Result, error) {
-	old := d.env.Bind.Snapshot.Table(create.Table.Database, create.Table.Name)
+func (s *Statement) create(ctx context.Context, create catalog.CreateTable, write func(*transaction) error) error {
+	old := s.env.Bind.Snapshot.Table(create.Table.Database, create.Table.Name)
 	hides := old != nil && create.Table.Temporary && !old.Temporary && !create.IfNotExists
 	if !hides {
-		next, err := d.env.Bind.Snapshot.Apply(create)
-		if err != nil || next == d.env.Bind.Snapshot {
-			return d.c.done(), err
+		next, err := s.env.Bind.Snapshot.Apply(create)
+		if err != nil || next == s.env.Bind.Snapshot {
+			return err
 		}
 	}
 	var err error
-	tx := d.begin()
+	tx := s.begin()
 	defer tx.end()
 	if create.Table.Kind == catalog.Managed && create.Table.Handler == "" {
-		if create.Fresh, err = tx.makeRoom(ctx, d.env, create.Table); err != nil {
-			return nil, err
+		if create.Fresh, err = tx.makeRoom(ctx, s.env, create.Table); err != nil {
+			return err
 		}
 	}
-	if r, t := d.env.Bind.Rights, create.Table; r != nil && !r.Admin() && t.Kind == catalog.External && inDefaultFolder(d.env, t) {
+	if r, t := s.env.Bind.Rights, create.Table; r != nil && !r.Admin() && t.Kind == catalog.External && inDefaultFolder(s.env, t) {
 		// The default folder may be that of a table which had this name, or will have it.
 		if err := tx.open(ctx); err != nil {
-			return nil, err
+			return err
 		}
 		t.Location = tx.numbered(t.Location)
 	}
 	if !create.Fresh && !create.Table.Temporary && create.Table.Handler == "" {
-		if err := d.claim(ctx, tx, create.Table); err != nil {
-			return nil, err
+		if err := s.claim(ctx, tx, create.Table); err != nil {
+			return err
 		}
 	}
 	tx.change(create)
@@ -121,33 +121,28 @@ func (d ddlRunner) create(ctx context.Context, create catalog.CreateTable, write
 		err = tx.commit(ctx)
 	}
 	if k := diag.KindOf(err); create.IfNotExists && (k == diag.Conflict || k == diag.Exists) {
-		if snap, lerr := d.conn.source.Load(ctx); lerr == nil && snap.Table(create.Table.Database, create.Table.Name) != nil {
-			return d.c.done(), nil // another statement has created it in the meantime
+		if snap, lerr := s.Source.Load(ctx); lerr == nil && snap.Table(create.Table.Database, create.Table.Name) != nil {
+			return nil // another statement has created it in the meantime
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	done := d.c.done()
-	done.summary.Changed = d.changed
-	return done, nil
+	return err
 }
 
 // claim prepares the folder of a new table if a dropped table still lies there. A managed table begins without the rows that were inserted into that
 // one. Files of other programs stay.
-func (d ddlRunner) claim(ctx context.Context, tx *transaction, t *catalog.Table) error {
-	dropped, err := d.conn.source.Claim(ctx, t.Location)
+func (s *Statement) claim(ctx context.Context, tx *transaction, t *catalog.Table) error {
+	dropped, err := s.Source.Claim(ctx, t.Location)
 	if err != nil || !dropped || t.Kind != catalog.Managed {
 		return err
 	}
-	snap, err := d.snapshot(ctx)
+	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	folder := strings.TrimSuffix(t.Location, "/")
-	files, err := d.filesIn(ctx, folder, true)
+	files, err := s.filesIn(ctx, folder, true)
 	files = slices.DeleteFunc(files, func(f catalog.File) bool { return !snap.Files.Wrote(f.Name) })
-	tx.change(catalog.Replace{At: d.session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files}})
+	tx.change(catalog.Replace{At: s.Session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files}})
 	return err
 }
 
@@ -155,7 +150,7 @@ func (d ddlRunner) claim(ctx context.Context, tx *transaction, t *catalog.Table)
 // it gets a folder with a number in its name. fresh: the folder is the default one, so the commit must check that no other table has taken it.
 func (t *transaction) makeRoom(ctx context.Context, env *ddl.Env, tab *catalog.Table) (fresh bool, err error) {
 	s := t.s
-	store, err := s.c.cfg.Set.Store(tab.Location)
+	store, err := s.Set.Store(tab.Location)
 	if err != nil {
 		return false, err
 	}
@@ -163,7 +158,7 @@ func (t *transaction) makeRoom(ctx context.Context, env *ddl.Env, tab *catalog.T
 		return false, err
 	}
 	if fresh = inDefaultFolder(env, tab); fresh {
-		taken, err := s.conn.source.Taken(ctx, tab.Location)
+		taken, err := s.Source.Taken(ctx, tab.Location)
 		if err != nil {
 			return false, err
 		}

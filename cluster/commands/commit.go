@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 // them until the catalog has committed that number. The commit makes all changes visible at the same moment. If the statement fails or is killed
 // before, nothing has changed.
 type transaction struct {
-	s       *statement
+	s       *Statement
 	write   *catalog.Write // nil before the first file
 	folders []string       // folders with new files
 	staging []string       // temporary folders outside of the warehouse
@@ -31,7 +31,7 @@ type transaction struct {
 }
 
 // begin starts a transaction; end must be called.
-func (s *statement) begin() *transaction { return &transaction{s: s} }
+func (s *Statement) begin() *transaction { return &transaction{s: s} }
 
 // into prepares a folder of a table for new files. It returns a temporary folder in which they are written first, or "" if the store cannot move
 // files, and the prefix of their names.
@@ -40,7 +40,7 @@ func (t *transaction) into(ctx context.Context, folder string) (staging, name st
 	if err := t.open(ctx); err != nil {
 		return "", "", err
 	}
-	store, err := s.c.cfg.Set.Store(folder)
+	store, err := s.Set.Store(folder)
 	if err != nil {
 		return "", "", err
 	}
@@ -52,7 +52,7 @@ func (t *transaction) into(ctx context.Context, folder string) (staging, name st
 	if _, ok := store.(connectors.Mover); !ok {
 		return "", name, nil
 	}
-	if s.c.trash.InWarehouse(folder) {
+	if s.Trash.InWarehouse(folder) {
 		return t.write.Folder + "/" + at, name, nil
 	}
 	staging = trash.Staging(folder, t.write) + "/" + at
@@ -65,28 +65,28 @@ func (t *transaction) open(ctx context.Context) error {
 	if t.write != nil {
 		return nil
 	}
-	snap, err := t.s.snapshot(ctx)
+	snap, err := t.s.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	t.write, err = t.s.conn.source.Begin(ctx, snap)
+	t.write, err = t.s.Source.Begin(ctx, snap)
 	return err
 }
 
 // enter records a folder in the catalog. If this process is killed, another one finds the files there and removes them.
 func (t *transaction) enter(folder string) error {
 	t.folders = append(t.folders, folder)
-	return t.s.conn.source.Enter(t.write, t.folders...)
+	return t.s.Source.Enter(t.write, t.folders...)
 }
 
 // aside returns a temporary folder below folder, which belongs to no table. The folder is recorded for the clean-up after a kill, unless the
 // catalog is read-only.
 func (t *transaction) aside(ctx context.Context, folder string) (string, error) {
-	snap, err := t.s.snapshot(ctx)
+	snap, err := t.s.Snapshot(ctx)
 	if err != nil {
 		return "", err
 	}
-	name := t.s.run.ID
+	name := t.s.ID
 	if snap.Files != nil {
 		if err := t.open(ctx); err == nil {
 			name = t.write.Name()
@@ -94,7 +94,7 @@ func (t *transaction) aside(ctx context.Context, folder string) (string, error) 
 			return "", err
 		}
 	}
-	if t.write != nil && t.s.c.trash.InWarehouse(folder) { // it is removed together with the folder of the write
+	if t.write != nil && t.s.Trash.InWarehouse(folder) { // it is removed together with the folder of the write
 		return t.write.Folder + "/0", nil
 	}
 	staging := folder + "/" + connectors.WritingFolder + "/" + name
@@ -121,9 +121,9 @@ func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.c
 
 // commit moves the files to their places and commits all changes.
 func (t *transaction) commit(ctx context.Context) error {
-	if run := t.s.scheduled; run != nil {
+	if run := t.s.Scheduled; run != nil {
 		if !t.s.checked {
-			if err := run.Check(t.s.sum()); err != nil {
+			if err := run.Check(); err != nil {
 				return err
 			}
 		}
@@ -135,16 +135,16 @@ func (t *transaction) commit(ctx context.Context) error {
 	if err := t.place(ctx); err != nil {
 		return err
 	}
-	if err := t.s.conn.source.Apply(ctx, t.write, t.changes...); err != nil {
+	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {
 		return err
 	}
 	w := t.write
 	t.write, t.changes = nil, nil
 	if w != nil {
-		t.s.warn("clean up", t.removeStaging())
+		t.s.warnCleanUp(t.removeStaging())
 	}
-	t.s.release()
-	t.s.warn("clean up", t.s.conn.source.Tidy(context.WithoutCancel(ctx), t.s.c.trash))
+	t.s.Release()
+	t.s.warnCleanUp(t.s.Source.Tidy(context.WithoutCancel(ctx), t.s.Trash))
 	return nil
 }
 
@@ -157,7 +157,7 @@ func (t *transaction) place(ctx context.Context) error {
 		if n < 0 {
 			n = len(t.moves)
 		}
-		store, err := t.s.c.cfg.Set.Store(to)
+		store, err := t.s.Set.Store(to)
 		if err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (t *transaction) place(ctx context.Context) error {
 		done, err := store.(connectors.Mover).MoveAll(ctx, t.moves[:n])
 		if errors.Is(err, syscall.EXDEV) { // the table's folder is on another disk
 			var copied int
-			copied, err = t.s.c.cfg.Set.MoveByCopy(ctx, t.moves[done:n])
+			copied, err = t.s.Set.MoveByCopy(ctx, t.moves[done:n])
 			done += copied
 		}
 		if err != nil {
@@ -191,7 +191,7 @@ func (t *transaction) copyIn(ctx context.Context, files []connectors.Object, fol
 			f.path = staging + "/" + path.Base(f.final)
 		}
 		t.add([]written{f})
-		if err := t.s.c.cfg.Set.Copy(ctx, o, f.path); err != nil {
+		if err := t.s.Set.Copy(ctx, o, f.path); err != nil {
 			return err
 		}
 	}
@@ -210,40 +210,40 @@ func (t *transaction) redirect(ctx context.Context, f written, folder string) (w
 		return f, nil
 	}
 	t.placed = append(t.placed, f.final)
-	_, err := t.s.c.cfg.Set.MoveByCopy(ctx, []connectors.Rename{{From: f.path, To: f.final}})
+	_, err := t.s.Set.MoveByCopy(ctx, []connectors.Rename{{From: f.path, To: f.final}})
 	f.path = f.final
 	return f, err
 }
 
 // end removes the files of a transaction that was not committed, also after the statement was cancelled.
 func (t *transaction) end() {
-	ctx := connectors.WithSettings(context.Background(), t.s.session.Settings)
+	ctx := connectors.WithSettings(context.Background(), t.s.Session.Settings)
 	errs := []error{t.removeStaging()}
 	if t.write == nil {
-		t.s.warn("clean up", errs[0])
+		t.s.warnCleanUp(errs[0])
 		return
 	}
 	for _, folder := range t.folders {
 		// If the store cannot move files, a task may have written one without being able to report it.
-		if store, err := t.s.c.cfg.Set.Store(folder); err == nil && !moves(store) {
-			errs = append(errs, t.s.c.trash.AbandonIn(ctx, t.write, folder, true))
+		if store, err := t.s.Set.Store(folder); err == nil && !moves(store) {
+			errs = append(errs, t.s.Trash.AbandonIn(ctx, t.write, folder, true))
 		}
 	}
 	for _, p := range t.placed {
-		errs = append(errs, t.s.c.cfg.Set.Remove(ctx, p))
+		errs = append(errs, t.s.Set.Remove(ctx, p))
 	}
 	for _, p := range t.placed {
 		for _, folder := range t.folders {
-			errs = append(errs, t.s.c.cfg.Set.RemoveEmpty(ctx, path.Dir(p), folder))
+			errs = append(errs, t.s.Set.RemoveEmpty(ctx, path.Dir(p), folder))
 		}
 	}
 	for _, folder := range t.made {
-		errs = append(errs, t.s.c.cfg.Set.RemoveEmpty(ctx, folder, path.Dir(folder)))
+		errs = append(errs, t.s.Set.RemoveEmpty(ctx, folder, path.Dir(folder)))
 	}
 	if err := errors.Join(errs...); err != nil { // the next statement that writes tries again
-		t.s.warn("clean up", err)
+		t.s.warnCleanUp(err)
 	}
-	t.s.warn("clean up", t.s.conn.source.Cancel(ctx, t.write))
+	t.s.warnCleanUp(t.s.Source.Cancel(ctx, t.write))
 	t.write = nil
 }
 
@@ -255,62 +255,15 @@ func moves(store connectors.Store) bool {
 func (t *transaction) removeStaging() error {
 	var errs []error
 	for _, folder := range t.staging {
-		errs = append(errs, t.s.c.cfg.Set.Remove(context.Background(), folder), t.s.c.cfg.Set.RemoveEmpty(context.Background(), path.Dir(folder), path.Dir(path.Dir(folder))))
+		errs = append(errs, t.s.Set.Remove(context.Background(), folder), t.s.Set.RemoveEmpty(context.Background(), path.Dir(folder), path.Dir(path.Dir(folder))))
 	}
 	t.staging = nil
 	return errors.Join(errs...)
 }
 
-// warn adds a warning unless err is nil.
-func (s *statement) warn(what string, err error) {
-	if err != nil {
-		s.warned = append(s.warned, what+": "+err.Error())
-	}
-}
-
-// snapshot returns the catalog as the statement sees it. Its files are not removed before the statement ends.
-func (s *statement) snapshot(ctx context.Context) (*catalog.Snapshot, error) {
-	if s.run == nil { // it reads nothing
-		return s.conn.source.Load(ctx)
-	}
-	if s.snap != nil {
-		return s.snap, nil
-	}
-	snap, release, err := s.conn.source.Hold(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s.snap = snap
-	s.c.mu.Lock()
-	defer s.c.mu.Unlock()
-	s.run.release = release
-	return snap, nil
-}
-
-// release drops the snapshot of the statement. The next call of snapshot returns the newest one.
-func (s *statement) release() {
-	s.snap = nil
-	s.c.release(s.run)
-}
-
-// release drops the snapshot of r, if it has one.
-func (c *Coordinator) release(r *Running) (held bool) {
-	c.mu.Lock()
-	release := r.release
-	r.release = nil
-	c.mu.Unlock()
-	if release != nil {
-		release()
-	}
-	return release != nil
-}
-
-// apply commits changes of the catalog, without new files, in one transaction.
-func (s *statement) apply(ctx context.Context, changes ...catalog.Change) (*Result, error) {
+// Apply commits changes of the catalog, without new files, in one transaction.
+func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error {
 	t := s.begin()
 	t.change(changes...)
-	if err := t.commit(ctx); err != nil {
-		return nil, err
-	}
-	return s.c.done(), nil
+	return t.commit(ctx)
 }

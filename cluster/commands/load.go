@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -16,49 +16,46 @@ import (
 )
 
 // load runs LOAD DATA by copying the files. Without LOCAL Hive moves them; winnow does not, since they are not its own.
-func (w writer) load(ctx context.Context, st *ast.Load) (*Result, error) {
-	t, err := w.env.DataTable(st.Table)
+func (s *Statement) load(ctx context.Context, st *ast.Load) error {
+	t, err := s.env.DataTable(st.Table)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return !hasValue(st.Partition, c.Name) }) {
-		return w.loadRows(ctx, t, st)
+		return s.loadRows(ctx, t, st)
 	}
 	if err := writable(t); err != nil && !t.Format.Links() { // lists of files can be loaded
-		return nil, err
+		return err
 	}
 	var values []catalog.Value
 	if st.Partition != nil {
-		if values, err = w.env.Values(t, st.Partition); err != nil {
-			return nil, err
+		if values, err = s.env.Values(t, st.Partition); err != nil {
+			return err
 		}
 	}
-	to, err := w.staticDestination(ctx, t, values)
+	to, err := s.staticDestination(ctx, t, values)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	files, err := w.loadable(ctx, st)
+	files, err := s.loadable(ctx, st)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	tx := w.begin()
+	tx := s.begin()
 	defer tx.end()
-	if err := w.fill(ctx, tx, t, st.Overwrite, to); err != nil {
-		return nil, err
+	if err := s.fill(ctx, tx, t, st.Overwrite, to); err != nil {
+		return err
 	}
 	if err := tx.copyIn(ctx, files, folderOf(to.PartitionSpec)); err != nil {
-		return nil, err
+		return err
 	}
-	if err := tx.commit(ctx); err != nil {
-		return nil, err
-	}
-	return w.c.done(), nil
+	return tx.commit(ctx)
 }
 
 // loadable returns the files of INPATH, which names a file or a folder, or is a pattern.
-func (w writer) loadable(ctx context.Context, st *ast.Load) ([]connectors.Object, error) {
+func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Object, error) {
 	dir := strings.TrimPrefix(st.Path, "file://")
-	store, err := w.c.cfg.Set.Store(dir)
+	store, err := s.Set.Store(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +84,7 @@ func (w writer) loadable(ctx context.Context, st *ast.Load) ([]connectors.Object
 		files = below
 	}
 	if len(files) == 0 && pattern == nil {
-		if files, err = w.loadedAs(ctx, store, dir); err != nil {
+		if files, err = s.loadedAs(ctx, store, dir); err != nil {
 			return nil, err
 		}
 	}
@@ -98,8 +95,8 @@ func (w writer) loadable(ctx context.Context, st *ast.Load) ([]connectors.Object
 }
 
 // loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.
-func (w writer) loadedAs(ctx context.Context, store connectors.Store, p string) (files []connectors.Object, err error) {
-	snap, err := w.snapshot(ctx)
+func (s *Statement) loadedAs(ctx context.Context, store connectors.Store, p string) (files []connectors.Object, err error) {
+	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -163,12 +160,12 @@ func pathPattern(p string) (*regexp.Regexp, error) {
 
 // loadRows runs LOAD DATA into a partitioned table if some partition columns have no value. As in Hive, the files have these columns after the
 // data columns, and their rows are inserted.
-func (w writer) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load) (*Result, error) {
+func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load) error {
 	if strings.ContainsAny(st.Path, "*?[") {
-		return nil, diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column takes one file or folder, not %q", st.Path)
+		return diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column takes one file or folder, not %q", st.Path)
 	}
-	if _, err := w.loadable(ctx, st); err != nil { // an error if there are no files
-		return nil, err
+	if _, err := s.loadable(ctx, st); err != nil { // an error if there are no files
+		return err
 	}
 	ins := &ast.Insert{Target: ast.InsertTarget{Pos: st.Pos, Overwrite: st.Overwrite, Table: &st.Table, Partition: st.Partition}}
 	src := t.Clone()
@@ -192,25 +189,22 @@ func (w writer) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load) (*
 		Items: []ast.SelectItem{{Pos: st.Pos, Expr: &ast.Star{Pos: st.Pos}}},
 		From:  &ast.Table{Pos: st.Pos, Name: ast.QName{Pos: st.Pos, Parts: []ast.Ident{{Name: src.Database}, {Name: src.Name}}}},
 	}}
-	b := *w.env.Bind
+	b := *s.env.Bind
 	next, err := b.Snapshot.Apply(catalog.CreateTable{Table: src})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	b.Snapshot = next
 	target, err := bind.Insert(&b, ins)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	tx := w.begin()
+	tx := s.begin()
 	defer tx.end()
-	if err := w.insert(ctx, tx, target); err != nil {
-		return nil, err
+	if err := s.insert(ctx, tx, target); err != nil {
+		return err
 	}
-	if err := tx.commit(ctx); err != nil {
-		return nil, err
-	}
-	return w.c.done(), nil
+	return tx.commit(ctx)
 }
 
 // hasValue reports whether spec has a value for the partition column called name.

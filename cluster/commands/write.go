@@ -1,10 +1,8 @@
-package coord
+package commands
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -15,11 +13,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/settings"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
-	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -31,42 +27,24 @@ const (
 	writeIDs = 1 << 30 // the IDs after it belong to the columns of the list of written files
 )
 
-// writer carries out the statements that write files.
-type writer struct {
-	*statement
-	env *ddl.Env // what the names of the statement mean; not set for saveRows
-}
-
-func (w writer) run(ctx context.Context, st ast.Statement) (*Result, error) {
-	switch st := st.(type) {
-	case *ast.Load:
-		return w.load(ctx, st)
-	case *ast.Truncate:
-		return w.truncate(ctx, st)
-	case *ast.Unload:
-		return w.unload(ctx, st)
-	}
-	targets, err := targetsOf(w.env.Bind, st)
+// insertAll runs an INSERT of one or several branches.
+func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
+	targets, err := Targets(s.env.Bind, st)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	tx := w.begin()
+	tx := s.begin()
 	defer tx.end()
 	for _, t := range targets {
-		if err := w.insert(ctx, tx, t); err != nil {
-			return nil, err
+		if err := s.insert(ctx, tx, t); err != nil {
+			return err
 		}
 	}
-	if err := tx.commit(ctx); err != nil {
-		return nil, err
-	}
-	done := w.c.done()
-	done.summary.Changed = w.changed
-	return done, nil
+	return tx.commit(ctx)
 }
 
-// targetsOf binds an INSERT of one or several branches.
-func targetsOf(env *bind.Env, st ast.Statement) ([]*bind.Target, error) {
+// Targets binds an INSERT of one or several branches.
+func Targets(env *bind.Env, st ast.Statement) ([]*bind.Target, error) {
 	switch st := st.(type) {
 	case *ast.Insert:
 		t, err := bind.Insert(env, st)
@@ -88,9 +66,9 @@ type target struct {
 }
 
 // insert runs one target of an INSERT.
-func (w writer) insert(ctx context.Context, tx *transaction, b *bind.Target) error {
+func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target) error {
 	if b.Target.Dir != nil {
-		return w.writeDirectory(ctx, b)
+		return s.writeDirectory(ctx, b)
 	}
 	if err := writable(b.Table); err != nil {
 		return err
@@ -98,7 +76,7 @@ func (w writer) insert(ctx context.Context, tx *transaction, b *bind.Target) err
 	t := target{table: b.Table, seen: b.Table, static: b.Static, dynamic: b.Dynamic, overwrite: b.Target.Overwrite}
 	t.location = strings.TrimSuffix(b.Table.PartitionLocation(t.static), "/")
 	if t.dynamic == 0 && b.Table.Handler == "" {
-		to, err := w.staticDestination(ctx, b.Table, t.static)
+		to, err := s.staticDestination(ctx, b.Table, t.static)
 		if err != nil || len(to.Existing) > 0 && b.Target.IfNotExists {
 			return err
 		}
@@ -112,15 +90,15 @@ func (w writer) insert(ctx context.Context, tx *transaction, b *bind.Target) err
 				WithHint("drop the partition and insert into a new one")
 		}
 		// Before the plan runs, so that files which others add meanwhile are not replaced.
-		if err := w.fill(ctx, tx, b.Table, t.overwrite, to); err != nil {
+		if err := s.fill(ctx, tx, b.Table, t.overwrite, to); err != nil {
 			return err
 		}
 	}
-	plan, _, err := w.handOver(ctx, b.Plan)
+	plan, err := s.HandOver(ctx, b.Plan)
 	if err != nil {
 		return err
 	}
-	return w.write(ctx, tx, plan, t)
+	return s.write(ctx, tx, plan, t)
 }
 
 // written is a file that a task has written.
@@ -130,33 +108,33 @@ type written struct {
 }
 
 // write runs plan and adds the new files to tx, with their dynamic partitions.
-func (w writer) write(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
+func (s *Statement) write(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
 	if t.table.Handler != "" {
-		handler, err := w.c.cfg.Set.Handler(t.table.Handler)
+		handler, err := s.Set.Handler(t.table.Handler)
 		if err != nil {
 			return err
 		}
 		if _, ok := handler.(connectors.Replacer); t.overwrite && !ok {
 			return diag.Errorf(diag.Unsupported, "existing rows of %s cannot be replaced", t.table.FullName()).WithHint("use INSERT INTO")
 		}
-		if w.scheduled != nil {
-			if plan, err = w.saveRows(ctx, plan, t.table); err != nil {
+		if s.Scheduled != nil {
+			if plan, err = s.SaveRows(ctx, plan, t.table); err != nil {
 				return err
 			}
 		}
-		_, err = w.runWrite(ctx, w.writeNode(plan, t))
+		_, err = s.runWrite(ctx, s.writeNode(plan, t))
 		return err
 	}
-	files, err := w.writeFiles(ctx, tx, plan, t)
+	files, err := s.writeFiles(ctx, tx, plan, t)
 	if err != nil {
 		return err
 	}
 	if t.dynamic > 0 {
-		destinations, err := w.dynamicDestinations(ctx, tx, t, files)
+		destinations, err := s.dynamicDestinations(ctx, tx, t, files)
 		if err != nil {
 			return err
 		}
-		if err := w.fill(ctx, tx, t.seen, t.overwrite, destinations...); err != nil {
+		if err := s.fill(ctx, tx, t.seen, t.overwrite, destinations...); err != nil {
 			return err
 		}
 	}
@@ -165,22 +143,22 @@ func (w writer) write(ctx context.Context, tx *transaction, plan logical.Node, t
 }
 
 // writeFiles runs plan and returns the files that it has written. The end of tx removes them unless they are added to it and committed.
-func (w writer) writeFiles(ctx context.Context, tx *transaction, plan logical.Node, t target) (files []written, err error) {
-	node := w.writeNode(plan, t)
+func (s *Statement) writeFiles(ctx context.Context, tx *transaction, plan logical.Node, t target) (files []written, err error) {
+	node := s.writeNode(plan, t)
 	if node.Staging, node.Name, err = tx.into(ctx, t.location); err != nil {
 		return nil, err
 	}
-	return w.runWrite(ctx, node)
+	return s.runWrite(ctx, node)
 }
 
-func (w writer) writeNode(plan logical.Node, t target) *logical.Write {
+func (s *Statement) writeNode(plan logical.Node, t target) *logical.Write {
 	props := t.table.Properties()
 	if f, err := serde.Lookup(t.table.Format.Reader()); err == nil && f.Name != serde.ParquetName && props["compression"] == "" {
 		props["compression"] = props["write.compression"] // Athena's name
 	}
-	if props["compression"] == "" && strings.EqualFold(w.conn.setting("hive.exec.compress.output", "false"), "true") {
-		props["compression"] = w.conn.setting("mapreduce.output.fileoutputformat.compress.codec",
-			w.conn.setting("mapred.output.compression.codec", "org.apache.hadoop.io.compress.DefaultCodec"))
+	if props["compression"] == "" && strings.EqualFold(s.setting("hive.exec.compress.output", "false"), "true") {
+		props["compression"] = s.setting("mapreduce.output.fileoutputformat.compress.codec",
+			s.setting("mapred.output.compression.codec", "org.apache.hadoop.io.compress.DefaultCodec"))
 	}
 	id := uint32(writeIDs)
 	out := func(name string, typ arrow.DataType) logical.Field {
@@ -188,12 +166,12 @@ func (w writer) writeNode(plan logical.Node, t target) *logical.Write {
 		return logical.Field{ID: id, Name: name, T: typ}
 	}
 	var run *winnowpb.Run
-	if t.table.Handler != "" && t.table.Handler != savedHandler {
-		run = w.conn.nextRun()
+	if t.table.Handler != "" && t.table.Handler != SavedHandler {
+		run = s.NextRun()
 	}
 	return &logical.Write{
 		Run: run, Replace: t.overwrite, Input: plan, Table: t.table, Static: t.static, Dynamic: t.dynamic, Location: t.location,
-		Format: t.table.Format.Reader(), Properties: props, MaxPartitions: w.conn.number(settings.DynamicPartitions, 0),
+		Format: t.table.Format.Reader(), Properties: props, MaxPartitions: s.number(settings.DynamicPartitions),
 		Out: []logical.Field{
 			out("path", datatype.String), out("rows", datatype.BigInt), out("bytes", datatype.BigInt),
 			out("partition", datatype.String), out("final", datatype.String),
@@ -215,57 +193,46 @@ func tooMany(files []written, limit int64) error {
 }
 
 // runWrite runs the plan, counts the rows and returns the files that were written.
-func (w writer) runWrite(ctx context.Context, node *logical.Write) ([]written, error) {
-	w.more = true
-	r, err := w.execute(ctx, node)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
+func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]written, error) {
 	var files []written
-	for {
-		rec, err := r.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			op.MergeStats(w.stats, r.Summary().Stats)
-			slices.SortFunc(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
-			return files, errors.Join(r.Close(), tooMany(files, node.MaxPartitions))
-		}
-		if err != nil {
-			return files, err
-		}
+	err := s.Execute(ctx, node, func(rec arrow.Record) {
 		text := func(col, i int) string { return strings.Clone(rec.Column(col).(*array.String).Value(i)) }
 		for i := range int(rec.NumRows()) {
 			files = append(files, written{path: text(0, i), partition: text(3, i), final: text(4, i)})
-			w.changed += rec.Column(1).(*array.Int64).Value(i)
+			s.Rows += rec.Column(1).(*array.Int64).Value(i)
 		}
-		rec.Release()
+	})
+	if err != nil {
+		return files, err
 	}
+	slices.SortFunc(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
+	return files, tooMany(files, node.MaxPartitions)
 }
 
 // replace adds the files in folder, as the statement sees them, to the files that tx replaces. It returns an error for files that winnow does not
 // own: those of an external table, and those of a partition outside the folder of its managed table.
-func (w writer) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
-	files, err := w.filesIn(ctx, folder, bind.Recursive(w.env.Bind, t))
+func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
+	files, err := s.filesIn(ctx, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
 	}
-	if len(files) > 0 && !owns(t, folder) && !w.force() {
+	if len(files) > 0 && !owns(t, folder) && !s.force() {
 		return diag.Errorf(diag.Denied, "%s is external and has files: external data is never moved or deleted", t.FullName()).
 			WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
 	}
-	store, err := w.c.cfg.Set.Store(folder)
+	store, err := s.Set.Store(folder)
 	if err != nil {
 		return err
 	}
 	if _, ok := store.(connectors.Mover); !ok && len(files) > 0 {
-		w.warned = append(w.warned, fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
+		s.Warn(fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
 	}
-	tx.change(catalog.Replace{At: w.session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files}})
+	tx.change(catalog.Replace{At: s.Session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files}})
 	return nil
 }
 
 // force reports whether the user allows external data to be moved to the trash.
-func (w writer) force() bool { return w.conn.setting("winnow.force.overwrite", "false") == "true" }
+func (s *Statement) force() bool { return s.setting("winnow.force.overwrite", "false") == "true" }
 
 // owns reports whether winnow may move the files in a folder of t.
 func owns(t *catalog.Table, folder string) bool {
@@ -273,8 +240,8 @@ func owns(t *catalog.Table, folder string) bool {
 }
 
 // filesIn returns the files in folder, as the statement sees them; with deep also those in the folders below it.
-func (w writer) filesIn(ctx context.Context, folder string, deep bool) ([]catalog.File, error) {
-	objects, err := w.objectsIn(ctx, folder, deep)
+func (s *Statement) filesIn(ctx context.Context, folder string, deep bool) ([]catalog.File, error) {
+	objects, err := s.objectsIn(ctx, folder, deep)
 	out := make([]catalog.File, len(objects))
 	for i, o := range objects {
 		out[i] = catalog.FileOf(o)
@@ -283,12 +250,12 @@ func (w writer) filesIn(ctx context.Context, folder string, deep bool) ([]catalo
 	return out, err
 }
 
-func (w writer) objectsIn(ctx context.Context, folder string, deep bool) ([]connectors.Object, error) {
-	snap, err := w.snapshot(ctx)
+func (s *Statement) objectsIn(ctx context.Context, folder string, deep bool) ([]connectors.Object, error) {
+	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	store, err := w.c.cfg.Set.Store(folder)
+	store, err := s.Set.Store(folder)
 	if err != nil {
 		return nil, err
 	}
@@ -307,13 +274,13 @@ func (w writer) objectsIn(ctx context.Context, folder string, deep bool) ([]conn
 }
 
 // truncate removes the rows of a managed table, or of some of its partitions.
-func (w writer) truncate(ctx context.Context, st *ast.Truncate) (*Result, error) {
-	t, err := w.env.DataTable(st.Name)
+func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
+	t, err := s.env.DataTable(st.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if t.Kind == catalog.External || t.Catalog != "" {
-		return nil, diag.At(st.Name.Span(), diag.Denied, "%s is external: its data is never moved or deleted", t.FullName())
+		return diag.At(st.Name.Span(), diag.Denied, "%s is external: its data is never moved or deleted", t.FullName())
 	}
 	folders := []string{t.Location}
 	if t.IsPartitioned() {
@@ -321,26 +288,23 @@ func (w writer) truncate(ctx context.Context, st *ast.Truncate) (*Result, error)
 		if st.Partition != nil {
 			specs = append(specs, *st.Partition)
 		}
-		parts, err := w.env.Partitions(ctx, t, specs...)
+		parts, err := s.env.Partitions(ctx, t, specs...)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if st.Partition != nil && len(parts) == 0 {
-			return nil, diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
+			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
 		}
 		folders = nil
 		for _, p := range parts {
 			folders = append(folders, p.Location)
 		}
 	}
-	tx := w.begin()
+	tx := s.begin()
 	for _, f := range folders {
-		if err := w.replace(ctx, tx, t, strings.TrimSuffix(f, "/")); err != nil {
-			return nil, err
+		if err := s.replace(ctx, tx, t, strings.TrimSuffix(f, "/")); err != nil {
+			return err
 		}
 	}
-	if err := tx.commit(ctx); err != nil {
-		return nil, err
-	}
-	return w.c.done(), nil
+	return tx.commit(ctx)
 }

@@ -1,4 +1,4 @@
-package coord
+package commands
 
 import (
 	"context"
@@ -13,13 +13,13 @@ import (
 )
 
 // repair runs MSCK. It registers folders that have the name of a partition, and with DROP removes partitions without a folder.
-func (d ddlRunner) repair(ctx context.Context, st *ast.Msck) (*Result, error) {
-	t, err := d.env.DataTable(st.Name)
+func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
+	t, err := s.env.DataTable(st.Name)
 	if err != nil {
-		return nil, err
+		return Outcome{}, err
 	}
 	if !t.IsPartitioned() || t.PathPartitioned() && !t.Found { // there is no list of partitions to repair
-		return d.c.done(), nil
+		return Outcome{}, nil
 	}
 	var specs []ast.PartSpec
 	if st.Partition != nil {
@@ -27,19 +27,21 @@ func (d ddlRunner) repair(ctx context.Context, st *ast.Msck) (*Result, error) {
 	}
 	var have []catalog.PartitionSpec
 	if !t.Found {
-		if have, err = d.env.Partitions(ctx, t, specs...); err != nil {
-			return nil, err
+		if have, err = s.env.Partitions(ctx, t, specs...); err != nil {
+			return Outcome{}, err
 		}
 	}
-	found, err := discover.Walk(ctx, d.c.cfg.Set, t, nil)
+	found, err := discover.Walk(ctx, s.Set, t, nil)
 	if err != nil {
-		return nil, err
+		return Outcome{}, err
 	}
-	d.warned = append(d.warned, found.Warnings...)
+	for _, text := range found.Warnings {
+		s.Warn(text)
+	}
 	wanted := found.Partitions
 	if st.Partition != nil {
-		if wanted, err = d.env.Among(ctx, t, wanted, specs...); err != nil {
-			return nil, err
+		if wanted, err = s.env.Among(ctx, t, wanted, specs...); err != nil {
+			return Outcome{}, err
 		}
 	}
 	missing, gone := difference(have, wanted)
@@ -54,12 +56,12 @@ func (d ddlRunner) repair(ctx context.Context, st *ast.Msck) (*Result, error) {
 	}
 	added, dropped := 0, 0
 	if st.Repair && st.Add && len(missing) > 0 {
-		if err := d.env.WarnUnreadable(ctx, t, missing); err != nil {
-			return nil, err
+		if err := s.env.WarnUnreadable(ctx, t, missing); err != nil {
+			return Outcome{}, err
 		}
 		add := catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: missing, IfNotExists: true}
-		if _, err := d.apply(ctx, append(listed(t), add)...); err != nil {
-			return nil, err
+		if err := s.Apply(ctx, append(listed(t), add)...); err != nil {
+			return Outcome{}, err
 		}
 		added = len(missing)
 	}
@@ -67,25 +69,23 @@ func (d ddlRunner) repair(ctx context.Context, st *ast.Msck) (*Result, error) {
 		drop := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 		for _, p := range gone {
 			if p.Location != t.PartitionLocation(p.Values) { // it may lie where the listing has not looked
-				if err := splits.Missing(ctx, d.c.cfg.Set, t.FullName(), p.Location); err == nil {
+				if err := splits.Missing(ctx, s.Set, t.FullName(), p.Location); err == nil {
 					continue
 				} else if diag.KindOf(err) != diag.NotFound {
-					return nil, err
+					return Outcome{}, err
 				}
 			}
 			drop.Values = append(drop.Values, p.Values)
 		}
-		if _, err := d.apply(ctx, drop); err != nil {
-			return nil, err
+		if err := s.Apply(ctx, drop); err != nil {
+			return Outcome{}, err
 		}
 		dropped = len(drop.Values)
 	}
 	if st.Repair {
-		done := d.c.done()
-		done.summary.Outcome = fmt.Sprintf("partitions found %d, added %d, dropped %d", len(wanted), added, dropped)
-		return done, nil
+		return Outcome{Text: fmt.Sprintf("partitions found %d, added %d, dropped %d", len(wanted), added, dropped)}, nil
 	}
-	return d.c.lines("result", lines), nil
+	return Outcome{Listed: true, Lines: lines}, nil
 }
 
 // difference returns the partitions that are only in found, and those that are only in have. Both lists are sorted.

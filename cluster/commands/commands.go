@@ -1,0 +1,105 @@
+// Package commands runs the statements that change the catalog or write files: DDL, INSERT, LOAD DATA and exports. Each is one transaction. The
+// coordinator checks privileges first, and runs the plans.
+//
+// Read Statement first, then transaction.
+package commands
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Host is what a command needs of the statement that runs it.
+type Host interface {
+	// Env returns the environment in which the names of the statement are resolved.
+	Env(ctx context.Context) (*ddl.Env, error)
+	// Snapshot returns the catalog as the statement sees it. Its files are not removed before Release.
+	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
+	// Release drops the snapshot. The next call of Snapshot returns the newest one.
+	Release()
+	// HandOver returns the plan for the rows of a query, which another engine may compute.
+	HandOver(ctx context.Context, query logical.Node) (logical.Node, error)
+	// Execute runs a plan and calls each with its batches.
+	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
+	// Warn adds a warning for the user.
+	Warn(text string)
+}
+
+// Statement is one running command.
+type Statement struct {
+	Host
+	Set       *connectors.Set
+	Source    catalog.Warehouse
+	Trash     *trash.Trash
+	Session   *funcs.Session
+	ID        string
+	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
+	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
+
+	Rows int64 // written so far
+
+	env     *ddl.Env // set by Run
+	checked bool     // the rows have passed Scheduled.Check
+}
+
+// Outcome is the result of a command.
+type Outcome struct {
+	Rows   int64  // the count that clients are told
+	Text   string // what the command has found or done; may be empty
+	Listed bool   // the result has a row for each of Lines
+	Lines  []string
+}
+
+// Run runs st.
+func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err error) {
+	if s.env, err = s.Env(ctx); err != nil {
+		return out, err
+	}
+	switch st := st.(type) {
+	case *ast.Msck:
+		return s.repair(ctx, st)
+	case *ast.Load:
+		return out, s.load(ctx, st)
+	case *ast.Unload:
+		return out, s.unload(ctx, st)
+	case *ast.Truncate:
+		err = s.truncate(ctx, st)
+	case *ast.Insert, *ast.MultiInsert:
+		err = s.insertAll(ctx, st)
+	default:
+		err = s.define(ctx, st)
+	}
+	return Outcome{Rows: s.Rows}, err
+}
+
+// setting returns the session's value of key, which is in lower case, or def.
+func (s *Statement) setting(key, def string) string {
+	if v, ok := s.Session.Settings[key]; ok {
+		return v
+	}
+	return def
+}
+
+// number returns the value of a setting that SET has checked to be a number; 0 if it is not set.
+func (s *Statement) number(key string) int64 {
+	n, _ := strconv.ParseInt(s.Session.Settings[key], 10, 64)
+	return n
+}
+
+// warnCleanUp adds a warning unless err is nil. The next statement that writes tries again.
+func (s *Statement) warnCleanUp(err error) {
+	if err != nil {
+		s.Warn("clean up: " + err.Error())
+	}
+}

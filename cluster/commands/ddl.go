@@ -1,0 +1,176 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// define runs a statement that changes the catalog, and moves the files that belong to the change.
+func (s *Statement) define(ctx context.Context, st ast.Statement) error {
+	switch st := st.(type) {
+	case *ast.CreateTable:
+		return s.createTable(ctx, st)
+	case *ast.DropTable:
+		return s.dropTable(ctx, st.Name, st.IfExists, false)
+	case *ast.DropView:
+		return s.dropTable(ctx, st.Name, st.IfExists, true)
+	case *ast.UndropTable:
+		return s.undrop(ctx, st)
+	case *ast.AlterTable:
+		return s.alterTable(ctx, st)
+	case *ast.DropDatabase:
+		return s.Apply(ctx, catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade})
+	}
+	change, err := simpleChange(s.env, st)
+	if err != nil {
+		return err
+	}
+	if change == nil { // IF NOT EXISTS
+		return nil
+	}
+	return s.Apply(ctx, change)
+}
+
+// simpleChange returns the change of a statement that does nothing but change the catalog; nil: there is nothing to do.
+func simpleChange(env *ddl.Env, st ast.Statement) (catalog.Change, error) {
+	switch st := st.(type) {
+	case *ast.CreateDatabase:
+		return env.CreateDatabase(st)
+	case *ast.AlterDatabase:
+		return env.AlterDatabase(st)
+	case *ast.CreateView:
+		return env.CreateView(st)
+	case *ast.AlterViewAs:
+		return env.AlterViewAs(st)
+	case *ast.CreateMacro:
+		return env.CreateMacro(st)
+	case *ast.DropMacro:
+		return catalog.DropMacro{Database: strings.ToLower(env.Bind.Session.Database), Name: st.Name.Name, IfExists: st.IfExists}, nil
+	case *ast.CreateFunction:
+		return env.CreateFunction(st)
+	case *ast.DropFunction:
+		database := env.Bind.Session.Database
+		if len(st.Name.Parts) > 1 {
+			database = st.Name.Parts[0].Name
+		}
+		return catalog.DropMacro{Database: strings.ToLower(database), Name: st.Name.Name(), IfExists: st.IfExists}, nil
+	}
+	return nil, diag.At(st.Span(), diag.Unsupported, "this statement is not supported for text tables")
+}
+
+func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error {
+	if st.As != nil {
+		return s.createAs(ctx, st)
+	}
+	t, err := s.env.CreateTable(st, nil)
+	if err != nil {
+		return err
+	}
+	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
+		s.Warn(fmt.Sprintf("%s exists with other columns", t.FullName()))
+	}
+	return s.create(ctx, catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists}, func(*transaction) error { return nil })
+}
+
+func sameColumns(a, b *catalog.Table) bool {
+	x, y := a.AllColumns(), b.AllColumns()
+	for i := range x {
+		if len(x) != len(y) || x[i].Name != y[i].Name {
+			return false
+		}
+	}
+	return len(x) == len(y)
+}
+
+// dropTable removes a table or view from the catalog. The files of a managed table go to the trash.
+func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, view bool) error {
+	t, err := s.env.Table(name)
+	if err != nil && t == nil { // a table with an error in its definition can still be dropped
+		if ifExists && diag.KindOf(err) == diag.Unknown {
+			return nil
+		}
+		return err
+	}
+	if (t.Kind == catalog.View) != view {
+		if ifExists {
+			return nil
+		}
+		hint, what := "write DROP VIEW", "a view"
+		if view {
+			hint, what = "write DROP TABLE", "a table"
+		}
+		return diag.At(name.Span(), diag.Type, "%s is %s", t.FullName(), what).WithHint("%s", hint)
+	}
+	if err := s.Apply(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}); err != nil {
+		return err
+	}
+	return s.Trash.RemoveTemporary(ctx, t)
+}
+
+// alterTable runs ALTER TABLE.
+func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
+	change, ok, err := s.env.Alter(st)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return s.alterPartitions(ctx, st)
+	}
+	if change == nil {
+		return nil
+	}
+	replace := change.(catalog.ReplaceTable)
+	if old := replace.Old.Location; replace.New.Location != old && replace.Old.FullName() != replace.New.FullName() {
+		// The folder is renamed when no statement reads it any more. Folders on other machines keep their names.
+		if connectors.Scheme(old) == "" {
+			replace.New.Wanted = replace.New.Location
+		}
+		replace.New.Location = old
+	}
+	partitions, err := s.env.Follow(ctx, replace, st.Action)
+	if err != nil {
+		return err
+	}
+	return s.Apply(ctx, append([]catalog.Change{replace}, partitions...)...)
+}
+
+// undrop restores the last dropped table of a name.
+func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
+	db := st.Name.Database()
+	if db == "" {
+		db = s.Session.Database
+	}
+	full := strings.ToLower(db) + "." + strings.ToLower(st.Name.Name())
+	all, err := s.Source.Discarded(ctx)
+	if err != nil {
+		return err
+	}
+	var last *catalog.Discarded
+	for _, d := range all {
+		if d.Table != nil && strings.EqualFold(d.Name, full) {
+			last = d
+		}
+	}
+	if last == nil {
+		return diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
+	}
+	if s.env.Bind.Snapshot.Table(last.Table.Database, last.Table.Name) != nil {
+		return diag.At(st.Name.Span(), diag.Exists, "table %s exists", full).WithHint("rename it first")
+	}
+	if r := s.env.Bind.Rights; r != nil && !r.Owns(last.Table) {
+		return diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
+	}
+	t := last.Table.Clone()
+	if len(last.Trash) > 0 { // it is read from the trash until its folder has been moved back
+		t.Location, t.Wanted = last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location))
+	}
+	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
+}

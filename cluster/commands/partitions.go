@@ -1,0 +1,253 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) error {
+	t, err := s.env.DataTable(st.Name)
+	if err != nil {
+		return err
+	}
+	if _, adds := st.Action.(*ast.AddPartitions); t.Found && !adds {
+		if s.env, t, err = s.register(ctx, st.Name); err != nil {
+			return err
+		}
+	}
+	if t.PathPartitioned() && !t.Found {
+		return diag.At(st.Span(), diag.Conflict, "the partitions of %s are its folders (winnow.partitions=path)", t.FullName())
+	}
+	switch a := st.Action.(type) {
+	case *ast.AddPartitions:
+		return s.addPartitions(ctx, t, a)
+	case *ast.DropPartitions:
+		return s.dropPartitions(ctx, t, a)
+	case *ast.RenamePartition:
+		return s.renamePartition(ctx, t, st, a)
+	case *ast.SetLocation:
+		old, err := s.env.One(ctx, t, st.Partition)
+		if err != nil {
+			return err
+		}
+		next := old
+		if next.Location, err = s.env.Locate(a.Location, a.Span()); err != nil {
+			return err
+		}
+		return s.Apply(ctx, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
+	case *ast.ExchangePartition:
+		return s.exchangePartition(ctx, t, a)
+	}
+	if st.Partition != nil {
+		if changes, ok, err := s.env.AlterPartitions(ctx, t, st); err != nil {
+			return err
+		} else if ok {
+			return s.Apply(ctx, changes...)
+		}
+	}
+	return diag.At(st.Span(), diag.Unsupported, "this form of ALTER TABLE is not supported for text tables")
+}
+
+// register adds the folders that are found as partitions of a table to the catalog, which has the list from then on.
+func (s *Statement) register(ctx context.Context, name ast.QName) (*ddl.Env, *catalog.Table, error) {
+	t, err := s.env.DataTable(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := s.env.Partitions(ctx, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err = s.Apply(ctx, append(listed(t), catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: found})...); err != nil {
+		return nil, nil, err
+	}
+	if s.env, err = s.Env(ctx); err != nil {
+		return nil, nil, err
+	}
+	t, err = s.env.DataTable(name)
+	return s.env, t, err
+}
+
+// listed returns the change that registers the partitions of t, if they have been found by their folders so far.
+func listed(t *catalog.Table) []catalog.Change {
+	if !t.Found {
+		return nil
+	}
+	next := t.Clone()
+	next.Found = false
+	return []catalog.Change{catalog.ReplaceTable{Old: t, New: next}}
+}
+
+// warnUnlisted warns about folders of t that are no longer read, because add registers the first partitions of t.
+func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) {
+	added := map[catalog.Value]bool{}
+	for _, p := range add.Partitions {
+		added[p.Values[0]] = true
+	}
+	others := 0
+	_, err := discover.Walk(ctx, s.Set, t, func(_ context.Context, keys arrow.Record) ([]bool, error) {
+		for i, first := 0, keys.Column(0); i < first.Len(); i++ {
+			if !added[catalog.Value{Text: first.ValueStr(i)}] {
+				others++
+			}
+		}
+		return make([]bool, keys.NumRows()), nil // one level tells enough
+	})
+	if err == nil && others > 0 { // a folder that cannot be listed was not read before either
+		s.Warn(fmt.Sprintf("%s now reads the partitions that are registered, and none of its other folders (%d): msck repair table %s registers them",
+			t.FullName(), others, t.Name))
+	}
+}
+
+func (s *Statement) addPartitions(ctx context.Context, t *catalog.Table, a *ast.AddPartitions) error {
+	change, err := s.env.AddPartitions(ctx, t, a)
+	if err != nil {
+		return err
+	}
+	if t.Found {
+		s.warnUnlisted(ctx, t, change)
+	}
+	err = s.Apply(ctx, append(listed(t), change)...)
+	if err != nil || t.Kind != catalog.Managed {
+		return err
+	}
+	for _, p := range change.Partitions {
+		store, err := s.Set.Store(p.Location)
+		if err != nil {
+			return err
+		}
+		if m, ok := store.(connectors.DirMaker); ok {
+			if err := m.MakeDir(ctx, p.Location); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast.DropPartitions) error {
+	parts, err := s.env.DropPartitions(ctx, t, a)
+	if err != nil {
+		return err
+	}
+	tx := s.begin()
+	change := catalog.DropPartitions{Database: t.Database, Name: t.Name}
+	for _, p := range parts {
+		change.Values = append(change.Values, p.Values)
+		if err := s.discard(ctx, tx, t, p); err != nil {
+			return err
+		}
+	}
+	tx.change(change)
+	return tx.commit(ctx)
+}
+
+// discard adds the files of the removed partition p of t to the files that tx replaces, if winnow may move them.
+func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
+	folder := folderOf(p)
+	if !owns(t, folder) {
+		return nil
+	}
+	files, err := s.filesIn(ctx, folder, bind.Recursive(s.env.Bind, t))
+	if err != nil {
+		return err
+	}
+	tx.change(catalog.Replace{At: s.Session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files, Gone: true}})
+	return nil
+}
+
+func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *ast.AlterTable, a *ast.RenamePartition) error {
+	old, err := s.env.One(ctx, t, st.Partition)
+	if err != nil {
+		return err
+	}
+	values, err := s.env.Values(t, &a.To)
+	if err != nil {
+		return err
+	}
+	next := catalog.PartitionSpec{Values: values, Location: old.Location, Own: old.Own}
+	tx := s.begin()
+	defer tx.end()
+	if t.Kind == catalog.Managed && old.Location == t.PartitionLocation(old.Values) {
+		next.Location = t.PartitionLocation(values)
+		if err := s.copyPartition(ctx, tx, t, old, next.Location); err != nil {
+			return err
+		}
+	}
+	tx.change(catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
+	return tx.commit(ctx)
+}
+
+// copyPartition copies the files of a partition of t to another folder, and discards the old files.
+func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, to string) error {
+	files, err := s.objectsIn(ctx, folderOf(p), bind.Recursive(s.env.Bind, t))
+	if err != nil {
+		return err
+	}
+	if err := tx.copyIn(ctx, files, to); err != nil {
+		return err
+	}
+	return s.discard(ctx, tx, t, p)
+}
+
+// exchangePartition moves partitions of another table into t. Both tables must have the same columns.
+func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *ast.ExchangePartition) error {
+	from, err := s.env.DataTable(a.With)
+	if err != nil {
+		return err
+	}
+	if from.PathPartitioned() {
+		return diag.At(a.With.Span(), diag.Conflict, "the partitions of %s are its folders, so it cannot give one away", from.FullName()).
+			WithHint("msck repair table %s registers them, unless the table's properties say how they are found", from.Name)
+	}
+	parts, err := s.env.Partitions(ctx, from, a.Spec)
+	if err != nil {
+		return err
+	}
+	have, err := s.env.Partitions(ctx, t, a.Spec)
+	if err != nil {
+		return err
+	}
+	if len(parts) == 0 {
+		return diag.At(a.Spec.Span(), diag.Unknown, "no partition of %s matches", from.FullName())
+	}
+	if len(have) > 0 {
+		return diag.At(a.Spec.Span(), diag.Exists, "partition %s of %s exists", t.PartitionName(have[0].Values), t.FullName())
+	}
+	if !sameColumns(t, from) {
+		return diag.At(a.With.Span(), diag.Type, "%s and %s have different columns", t.FullName(), from.FullName())
+	}
+	tx := s.begin()
+	defer tx.end()
+	add := catalog.AddPartitions{Database: t.Database, Name: t.Name}
+	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name}
+	for _, p := range parts {
+		to := catalog.PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}
+		if p.Own == "" && !reflect.DeepEqual(from.Format, t.Format) {
+			if to.Own, err = from.Own(); err != nil {
+				return err
+			}
+		}
+		if owns(from, p.Location) { // its files would be dropped with the other table
+			to.Location = t.PartitionLocation(p.Values)
+			if err := s.copyPartition(ctx, tx, from, p, to.Location); err != nil {
+				return err
+			}
+		}
+		add.Partitions = append(add.Partitions, to)
+		drop.Values = append(drop.Values, p.Values)
+	}
+	tx.change(add, drop)
+	return tx.commit(ctx)
+}

@@ -1,0 +1,117 @@
+package coord
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// ddlEnv returns the environment in which DDL is checked.
+func (s *statement) ddlEnv(ctx context.Context) (*ddl.Env, error) {
+	b, err := s.bindEnv(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &ddl.Env{
+		Bind: b, Source: s.conn.source, Warehouse: s.c.cfg.Warehouse, Now: s.session.Now, Check: inspect.Check, Allow: s.allowedTable(ctx),
+		Handler: func(name string) error {
+			if strings.EqualFold(name, commands.SavedHandler) || strings.EqualFold(name, handover.Handler) { // winnow's own
+				name = ""
+			}
+			_, err := s.c.cfg.Set.Handler(name)
+			return err
+		},
+		Absolute: func(location string) (string, error) {
+			if _, err := s.c.cfg.Set.Store(location); err != nil {
+				return "", err
+			}
+			return connectors.Absolute(location)
+		},
+		Warn: func(text string) { s.warned = append(s.warned, text) },
+	}, nil
+}
+
+// command runs a statement that changes the catalog or writes files.
+func (s *statement) command(ctx context.Context, st ast.Statement) (*Result, error) {
+	if create, ok := st.(*ast.CreateTable); ok && create.As == nil && create.LikeFile != nil {
+		if format := create.LikeFile.Format; !format.Given() || strings.EqualFold(format.Name, "parquet") {
+			var err error
+			if st, err = s.likeFile(ctx, create); err != nil {
+				return nil, err
+			}
+		}
+	}
+	out, err := s.commands().Run(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	if out.Listed {
+		return s.c.lines("result", out.Lines), nil
+	}
+	done := s.c.done()
+	done.summary.Changed, done.summary.Outcome = out.Rows, out.Text
+	return done, nil
+}
+
+// commands returns the part of s that changes the catalog and writes files.
+func (s *statement) commands() *commands.Statement {
+	if s.writes != nil {
+		return s.writes
+	}
+	s.writes = &commands.Statement{
+		Host: host{s}, Set: s.c.cfg.Set, Source: s.conn.source, Trash: s.c.trash, Session: s.session, ID: s.run.ID, NextRun: s.conn.nextRun,
+	}
+	if run := s.scheduled; run != nil {
+		s.writes.Scheduled = &commands.Scheduled{Saved: run.Saved, Commit: run.Commit, Check: func() error {
+			return run.Check(Summary{Changed: s.writes.Rows, Stats: s.stats})
+		}}
+	}
+	return s.writes
+}
+
+// host implements commands.Host.
+type host struct{ s *statement }
+
+func (h host) Env(ctx context.Context) (*ddl.Env, error)               { return h.s.ddlEnv(ctx) }
+func (h host) Snapshot(ctx context.Context) (*catalog.Snapshot, error) { return h.s.snapshot(ctx) }
+func (h host) Release()                                                { h.s.release() }
+func (h host) Warn(text string)                                        { h.s.warned = append(h.s.warned, text) }
+
+func (h host) HandOver(ctx context.Context, query logical.Node) (logical.Node, error) {
+	query, _, err := h.s.handOver(ctx, query)
+	return query, err
+}
+
+func (h host) Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error {
+	h.s.more = true
+	r, err := h.s.execute(ctx, plan)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	for {
+		rec, err := r.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			op.MergeStats(h.s.stats, r.Summary().Stats)
+			return r.Close()
+		}
+		if err != nil {
+			return err
+		}
+		each(rec)
+		rec.Release()
+	}
+}
