@@ -48,6 +48,9 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 			_, err = tx.CreateBucketIfNotExists(partitionsBucket)
 		}
 	}
+	if err == nil && now.format < format {
+		err = c.upgrade()
+	}
 	if err != nil {
 		return nil, err
 	}

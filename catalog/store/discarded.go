@@ -96,7 +96,7 @@ func (s *Store) Discarded(context.Context) (all []*catalog.Discarded, err error)
 	}
 	err = s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format < format {
+		if err != nil || now.format < secondFormat {
 			return err
 		}
 		for _, bucket := range [][]byte{replacedBucket, trashBucket} {

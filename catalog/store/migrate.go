@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,27 +16,27 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A catalog in the first format is read as it is. The first change copies the file and then writes the newest format in its place.
+// A catalog in an older format is read as it is. The first change copies the file and then writes the newest format in its place.
 
 const (
-	firstCopy   = ".1" // last part of the name of the copy
 	trashFolder = ".trash"
 	// In the first format a dropped table was a folder in the trash with two entries.
 	firstDefinition = "_table.json"
 	firstData       = "data"
 )
 
-// backUp copies a file in the first format, unless a copy exists. The caller has locked the file.
+// backUp copies a file in an older format to a name that ends with the number of the format. The caller has locked the file.
 func (s *Store) backUp(db *bbolt.DB) error {
 	return db.View(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format != firstFormat {
+		if err != nil || now.format == 0 || now.format == format {
 			return err
 		}
-		if err := tx.CopyFile(s.path+firstCopy+".new", 0o666); err != nil {
+		name := fmt.Sprint(s.path, ".", now.format)
+		if err := tx.CopyFile(name+".new", 0o666); err != nil {
 			return err
 		}
-		return os.Rename(s.path+firstCopy+".new", s.path+firstCopy)
+		return os.Rename(name+".new", name)
 	})
 }
 
@@ -113,7 +114,12 @@ func (s *Store) readFirst(tx *bbolt.Tx, snap *catalog.Snapshot) error {
 	return err
 }
 
-// migrate rewrites the whole catalog in the newest format.
+// upgrade adds what the newest format has to a catalog that is new or in the second format.
+func (c *change) upgrade() error {
+	return nil
+}
+
+// migrate rewrites a catalog of the first format in the second.
 func (c *change) migrate() error {
 	f := c.s.firstOf(c.tx.Bucket(databasesBucket))
 	if err := c.migrateDatabases(f); err != nil {

@@ -117,7 +117,7 @@ func (s *Store) Locations(context.Context) (all []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err = s.view(func(tx *bbolt.Tx) error {
-		if now, err := stateOf(tx); err != nil || now.format < format {
+		if now, err := stateOf(tx); err != nil || now.format < secondFormat {
 			return err
 		}
 		return s.eachLocation(tx, func(location string) { all = append(all, location) })

@@ -46,8 +46,9 @@ var (
 
 // format is the version of the file's layout. The first format had tables by database.name with absolute locations, and no numbers.
 const (
-	firstFormat = 1
-	format      = 2
+	firstFormat  = 1
+	secondFormat = 2
+	format       = 3
 )
 
 // state has the values that show whether the catalog has changed.
@@ -85,7 +86,7 @@ func numberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 // read returns the snapshot of a transaction. It uses the databases and tables in s.databases that have not changed.
 func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	snap := catalog.Empty(s.warehouse)
-	if s.databases == nil || now.format != format || s.state.format != format || now.definitions != s.state.definitions {
+	if s.databases == nil || now.format < secondFormat || now.format != s.state.format || now.definitions != s.state.definitions {
 		if err := s.readDatabases(tx, now, snap); err != nil {
 			return nil, err
 		}
@@ -96,7 +97,7 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err := readPrincipals(tx, snap); err != nil {
 		return nil, err
 	}
-	if now.format < format {
+	if now.format < secondFormat {
 		return snap, nil
 	}
 	snap.Files = &catalog.Files{Open: map[string]bool{}, Replaced: map[string]catalog.File{}}
@@ -169,7 +170,7 @@ func (s *Store) readDatabases(tx *bbolt.Tx, now state, snap *catalog.Snapshot) e
 	if b == nil {
 		return nil
 	}
-	if now.format < format {
+	if now.format < secondFormat {
 		return s.readFirst(tx, snap)
 	}
 	for name, db := range snap.Databases {

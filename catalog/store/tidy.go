@@ -85,7 +85,7 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 	s.mu.Lock()
 	err = s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format < format {
+		if err != nil || now.format < secondFormat {
 			return err
 		}
 		open = tx.Bucket(openBucket).Get([]byte(w.Name())) != nil
@@ -134,7 +134,7 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 	s.mu.Lock()
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format < format {
+		if err != nil || now.format < secondFormat {
 			return err
 		}
 		all, err := s.discarded(tx, replacedBucket)
@@ -201,7 +201,7 @@ func (s *Store) tidyMoves() error {
 	waiting := false
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err == nil && now.format == format {
+		if err == nil && now.format >= secondFormat {
 			k, _ := tx.Bucket(movesBucket).Cursor().First()
 			waiting = k != nil
 		}

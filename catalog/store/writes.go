@@ -105,7 +105,7 @@ func (s *Store) spare() (w *catalog.Write, err error) {
 	}
 	err = s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format < format {
+		if err != nil || now.format < secondFormat {
 			return err
 		}
 		meta := tx.Bucket(metaBucket)
