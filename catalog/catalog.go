@@ -142,6 +142,11 @@ type Macro struct {
 // IsPartitioned reports whether t has partition columns.
 func (t *Table) IsPartitioned() bool { return len(t.Partition) > 0 }
 
+// InFiles reports whether the rows of t are in files, and not in a service or the result of a query.
+func (t *Table) InFiles() bool {
+	return t.Kind != View && slices.Contains([]string{"", "xlsx", "csv", "html"}, t.Handler)
+}
+
 // FullName returns db.name.
 func (t *Table) FullName() string { return t.Database + "." + t.Name }
 

@@ -21,6 +21,11 @@ func (s *Set) Copy(ctx context.Context, from Object, to string) error {
 		return err
 	}
 	defer r.Close()
+	return s.Put(ctx, to, r)
+}
+
+// Put writes a file with the contents of r. It is not visible before it is complete.
+func (s *Set) Put(ctx context.Context, to string, r io.Reader) error {
 	store, err := s.Store(to)
 	if err != nil {
 		return err
@@ -33,7 +38,7 @@ func (s *Set) Copy(ctx context.Context, from Object, to string) error {
 		if a, ok := w.(Aborter); ok {
 			a.Abort() // the error of the copy is returned
 		}
-		return fmt.Errorf("copy %s: %w", from.Path, err)
+		return fmt.Errorf("copy to %s: %w", to, err)
 	}
 	return w.Close()
 }

@@ -49,7 +49,7 @@ func (s *Store) renew() error {
 	if err := s.update(func(*change) error { return nil }); err != nil {
 		return err
 	}
-	if err := s.refresh(func() error { return nil }); err != nil {
+	if err := s.refresh(nil); err != nil {
 		return err
 	}
 	return catalog.ErrStale

@@ -64,11 +64,18 @@ func Open(warehouse string, m *sys.Machine) (*Store, error) {
 	if err != nil {
 		return nil, diag.Errorf(diag.Config, "warehouse %q: %w", warehouse, err)
 	}
-	path := filepath.Join(abs, ".catalog.db")
+	return storedAt(filepath.Join(abs, File), abs, m), nil
+}
+
+// File is the name of the catalog in the folder of its warehouse. The names of its lock file and of its copies begin with it.
+const File = ".catalog.db"
+
+// storedAt returns the catalog of warehouse that is stored at path.
+func storedAt(path, warehouse string, m *sys.Machine) *Store {
 	return &Store{
-		path: path, warehouse: abs, machine: m, boot: boot(), parts: map[string]*cached{},
+		path: path, warehouse: warehouse, machine: m, boot: boot(), parts: map[string]*cached{},
 		locks: &locks{path: path + locksSuffix, held: map[int64]int{}},
-	}, nil
+	}
 }
 
 // boot returns an ID of the current boot of the machine, or "".
@@ -205,7 +212,7 @@ func whole(db *bbolt.DB) error {
 func (s *Store) Load(context.Context) (*catalog.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.refresh(func() error { return nil }); err != nil {
+	if err := s.refresh(nil); err != nil {
 		return nil, err
 	}
 	return s.snap, nil
@@ -213,10 +220,18 @@ func (s *Store) Load(context.Context) (*catalog.Snapshot, error) {
 
 // Hold returns the newest snapshot. Its files are not removed before release is called.
 func (s *Store) Hold(context.Context) (snap *catalog.Snapshot, release func(), err error) {
+	return s.hold(func(*bbolt.Tx) error { return nil })
+}
+
+// hold is Hold, and calls also with the version of the snapshot, unless there is no catalog.
+func (s *Store) hold(also func(*bbolt.Tx) error) (snap *catalog.Snapshot, release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at := int64(0)
-	err = s.refresh(func() error { // the catalog is locked, so it cannot change before the lock of the version is taken
+	err = s.refresh(func(tx *bbolt.Tx) error { // the catalog is locked, so it cannot change before the lock of the version is taken
+		if err := also(tx); err != nil {
+			return err
+		}
 		ok, err := s.locks.share(firstVersion + int64(s.snap.Version))
 		if ok {
 			at = firstVersion + int64(s.snap.Version)
@@ -236,8 +251,8 @@ func (s *Store) Hold(context.Context) (snap *catalog.Snapshot, release func(), e
 	}), nil
 }
 
-// refresh reads the changes since the last read and then calls then, before the catalog can change again. The caller holds s.mu.
-func (s *Store) refresh(then func() error) error {
+// refresh reads the changes since the last read and then calls then, if any, before the catalog can change again. The caller holds s.mu.
+func (s *Store) refresh(then func(*bbolt.Tx) error) error {
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
 		if err != nil {
@@ -250,7 +265,10 @@ func (s *Store) refresh(then func() error) error {
 			}
 			s.state = now
 		}
-		return then()
+		if then == nil {
+			return nil
+		}
+		return then(tx)
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		s.snap, s.state, s.databases = catalog.Empty(s.warehouse), state{}, nil

@@ -188,7 +188,7 @@ func (e *Env) location(t *catalog.Table, written string) string {
 
 // locateTable checks the location of t and makes it absolute, if it is a path.
 func (e *Env) locateTable(t *catalog.Table, at diag.Span) (err error) {
-	if slices.Contains([]string{"", "xlsx", "csv", "html"}, t.Handler) {
+	if t.InFiles() {
 		t.Location, err = e.Locate(t.Location, at)
 	}
 	return err

@@ -1,0 +1,147 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Copy is a catalog file outside of its warehouse, which no other process uses. Its changes touch nothing in the warehouse.
+type Copy struct{ s *Store }
+
+// OpenCopy returns the catalog in file. Locations that it stores relative to a warehouse are those in warehouse, an absolute path.
+func OpenCopy(file, warehouse string, m *sys.Machine) *Copy { return &Copy{storedAt(file, warehouse, m)} }
+
+// Close closes the lock file, which lies beside the copy.
+func (c *Copy) Close() error {
+	if c.s.locks.file == nil {
+		return nil
+	}
+	return c.s.locks.file.Close()
+}
+
+// HoldCopy is Hold, and also writes the catalog to file at exactly the version of the snapshot.
+func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), err error) {
+	copied := false
+	snap, release, err = s.hold(func(tx *bbolt.Tx) error {
+		copied = true
+		return tx.CopyFile(file, 0o600)
+	})
+	if err == nil && !copied {
+		release()
+		return nil, nil, diag.Errorf(diag.NotFound, "%s has no catalog: %w", s.warehouse, fs.ErrNotExist).WithHint("name the warehouse's folder with --warehouse")
+	}
+	return snap, release, err
+}
+
+// Contents is what a catalog has at one version.
+type Contents struct {
+	Databases  map[string]*catalog.Database
+	Partitions map[uint64][]catalog.PartitionSpec // the registered ones, by the ID of their table
+	Discarded  []*catalog.Discarded
+}
+
+// Read rewrites the copy in the newest format and returns its contents.
+func (c *Copy) Read(ctx context.Context) (*Contents, error) {
+	if err := c.update(func(*change) error { return nil }); err != nil {
+		return nil, err
+	}
+	snap, err := c.s.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := snap.List(); err != nil {
+		return nil, err
+	}
+	all := &Contents{Databases: snap.Databases, Partitions: map[uint64][]catalog.PartitionSpec{}}
+	for _, db := range snap.Databases {
+		for t := range db.Tables.All() {
+			if t.Damaged != nil {
+				return nil, t.Damaged
+			}
+			if !t.IsPartitioned() {
+				continue
+			}
+			rec, _, err := c.s.Partitions(ctx, t, nil)
+			if err != nil {
+				return nil, err
+			}
+			all.Partitions[t.ID] = catalog.Specs(t, rec)
+			rec.Release()
+		}
+	}
+	all.Discarded, err = c.s.Discarded(ctx)
+	return all, err
+}
+
+func (c *Copy) update(f func(*change) error) error {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	return c.s.update(f)
+}
+
+// Relocation has the objects of a catalog whose locations change, each with its new ones.
+type Relocation struct {
+	Databases  []*catalog.Database
+	Tables     []*catalog.Table                   // partitions in the folder of a table follow it
+	Partitions map[uint64][]catalog.PartitionSpec // of those tables, by ID
+}
+
+// Relocate stores new locations. It moves no file, and leaves none to be moved.
+func (c *Copy) Relocate(r Relocation) error {
+	return c.update(func(c *change) error {
+		for _, db := range r.Databases {
+			bare := *db
+			bare.Tables = nil
+			if err := c.writeDatabase(db.Name, nil, &bare); err != nil {
+				return err
+			}
+		}
+		for _, t := range r.Tables {
+			if err := c.putTable(t); err != nil {
+				return err
+			}
+			for _, p := range r.Partitions[t.ID] {
+				if err := c.changePartitions(t, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: p.Values, New: p}); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// Detach makes the copy the catalog of a warehouse of its own, which has exactly the files that count. The catalog gets a new tag, and
+// forgets all writes and everything that was dropped or replaced, so that it never removes a file of the original. pause changes its
+// scheduled queries.
+func (c *Copy) Detach(pause func(schedule.State) error) error {
+	return c.update(func(c *change) error {
+		for _, bucket := range [][]byte{replacedBucket, trashBucket} {
+			old, err := c.s.discarded(c.tx, bucket)
+			for _, d := range old {
+				err = errors.Join(err, c.forgetDiscarded(d))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if err := c.tx.DeleteBucket(openBucket); err != nil {
+			return err
+		}
+		if _, err := c.tx.CreateBucket(openBucket); err != nil {
+			return err
+		}
+		c.tag = newTag(c.s.machine.Rand())
+		if err := c.tx.Bucket(metaBucket).Put(tagKey, []byte(c.tag)); err != nil {
+			return err
+		}
+		return c.schedules(pause)
+	})
+}

@@ -1,0 +1,144 @@
+// Package backup copies a warehouse as it is at one moment, while statements run, and makes a new warehouse from such a copy. It holds a
+// snapshot as a query does, so it stops no write and needs no server.
+//
+// Read Create first, then Restore.
+package backup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Create writes a backup of the warehouse in a folder to dest, a new or empty folder on disk or in S3. After an error it removes what it
+// has written.
+func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
+	defer func() { err = explain("backup", err) }()
+	if dest, err = locate(dest); err != nil {
+		return nil, err
+	}
+	if used, err := hasFiles(ctx, set, dest); err != nil {
+		return nil, err
+	} else if used {
+		return nil, diag.Errorf(diag.Exists, "%s is not empty", dest).WithHint("a backup replaces nothing: name a new folder")
+	}
+	live, err := store.Open(warehouse, m)
+	if err != nil {
+		return nil, err
+	}
+	temp, err := os.MkdirTemp("", "winnow-backup-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(temp)) }()
+	file := filepath.Join(temp, catalogFile)
+	snap, release, err := live.HoldCopy(file)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	p := newPlan(set, snap, filepath.ToSlash(live.Warehouse()), m.Now())
+	copied := store.OpenCopy(file, live.Warehouse(), m)
+	if err := errors.Join(p.make(ctx, copied, dest), copied.Close()); err != nil {
+		return nil, err
+	}
+	if err := begin(dest); err != nil {
+		return nil, err
+	}
+	if err := p.write(ctx, filepath.ToSlash(file), dest); err != nil {
+		return nil, errors.Join(err, set.Remove(context.WithoutCancel(ctx), dest+"/"+dataFolder))
+	}
+	return &p.Summary, nil
+}
+
+// begin creates the folder for the data of a backup on disk. Only its owner may enter it, because the catalog has secrets in clear and the
+// folders of the original may have been closed too.
+func begin(dest string) error {
+	if !isLocal(dest) {
+		return nil
+	}
+	if err := os.MkdirAll(dest, 0o777); err != nil {
+		return err
+	}
+	err := os.Mkdir(dest+"/"+dataFolder, 0o700)
+	if errors.Is(err, fs.ErrExist) {
+		return diag.Errorf(diag.Exists, "another backup has begun in %s", dest).WithHint("name a new folder")
+	}
+	return err
+}
+
+// write copies the catalog and the files to dest, and then writes the manifest.
+func (p *plan) write(ctx context.Context, catalog, dest string) (err error) {
+	data := dest + "/" + dataFolder + "/"
+	if p.Catalog, err = p.copy(ctx, source{Object: connectors.Object{Path: catalog}, to: catalogFile}, data); err != nil {
+		return err
+	}
+	p.Catalog.Mode = modeOf(path.Join(p.Warehouse, store.File))
+	p.Entries = make([]entry, len(p.sources))
+	err = each(ctx, len(p.sources), func(ctx context.Context, i int) (err error) {
+		p.Entries[i], err = p.copy(ctx, p.sources[i], data+filesFolder+"/")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	p.Entries = slices.DeleteFunc(p.Entries, func(e entry) bool { return e.Path == "" })
+	p.Files = len(p.Entries)
+	for _, e := range p.Entries {
+		p.Bytes += e.Size
+	}
+	return p.manifest.write(ctx, p.set, dest)
+}
+
+// attempts is how often a file is tried that changes while it is copied, such as a workbook: the snapshot does not hold those.
+const attempts = 5
+
+// copy copies a file into folder. The entry is empty if the file belongs to no table and has been removed since it was listed.
+func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error) {
+	store, err := p.set.Store(s.Path)
+	if err != nil {
+		return entry{}, err
+	}
+	for i := range attempts {
+		if i > 0 || s.ModTime.IsZero() {
+			now, err := connectors.Find(ctx, store, s.Path)
+			if err != nil {
+				return entry{}, err
+			}
+			if now == nil && !p.isRead(s.Path) {
+				return entry{}, nil
+			}
+			if now == nil {
+				break
+			}
+			s.Object = *now
+		}
+		e := entry{Path: relative(s.to), Mode: modeOf(s.Path), Size: s.Size, Modified: s.ModTime.UTC()}
+		if e.SHA256, err = copyFile(ctx, p.set, s.Object, folder+s.to); !errors.Is(err, connectors.ErrChanged) {
+			return e, err
+		}
+	}
+	return entry{}, diag.Errorf(diag.Changed, "%s was changed or removed during the backup", s.Path).
+		WithHint("run it again; only a user who may write the warehouse can keep its files in place meanwhile")
+}
+
+// modeOf returns the permissions of a file or folder, or 0 if it is not on disk.
+func modeOf(location string) fs.FileMode {
+	if !isLocal(location) {
+		return 0
+	}
+	info, err := os.Stat(location)
+	if err != nil {
+		return 0
+	}
+	return info.Mode().Perm()
+}

@@ -1,0 +1,224 @@
+package backup
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// plan decides which files a backup has, and where each lies in a restored warehouse.
+type plan struct {
+	manifest
+	set     *connectors.Set
+	snap    *catalog.Snapshot
+	sources []source
+
+	dest    string            // of the backup, with its links resolved
+	read    map[string]bool   // the locations of all tables and partitions
+	dropped map[string]bool   // the folders of dropped tables that are not in the trash yet
+	folders map[string]string // the original of each folder in the backup, by relative path; "": it has none
+	taken   map[string]bool   // the relative paths of all files and locations, and of the folders above them
+	moved   map[string]string // the new folders of managed tables, by their old ones
+}
+
+// source is a file of the original.
+type source struct {
+	connectors.Object
+	to string // relative to the warehouse
+}
+
+func newPlan(set *connectors.Set, snap *catalog.Snapshot, warehouse string, now time.Time) *plan {
+	p := &plan{
+		set: set, snap: snap,
+		read: map[string]bool{}, dropped: map[string]bool{}, folders: map[string]string{".": warehouse}, taken: map[string]bool{}, moved: map[string]string{},
+	}
+	p.Warehouse, p.Taken = warehouse, now.UTC()
+	return p
+}
+
+// make lists the files, and changes the copy of the catalog so that all that it manages lies in its warehouse.
+func (p *plan) make(ctx context.Context, copied *store.Copy, dest string) error {
+	all, err := copied.Read(ctx)
+	if err != nil {
+		return err
+	}
+	p.dest = resolved(dest)
+	tables := tablesOf(all)
+	p.Tables = len(tables)
+	for _, t := range tables {
+		p.reserve(t.Wanted)
+		if t.InFiles() {
+			p.addLocation(t.Location, t.Kind == catalog.Managed)
+		}
+		for _, part := range all.Partitions[t.ID] {
+			p.addLocation(part.Location, t.Kind == catalog.Managed)
+		}
+	}
+	for _, d := range all.Discarded {
+		if d.Table != nil && len(d.Trash) == 0 {
+			p.dropped[catalog.Canonical(d.Table.Location)] = true
+		}
+	}
+	if err := p.addWarehouse(ctx); err != nil {
+		return err
+	}
+	r, err := p.relocate(ctx, all, tables)
+	if err != nil {
+		return err
+	}
+	for _, folder := range slices.Sorted(maps.Keys(p.folders)) {
+		p.Folders = append(p.Folders, entry{Path: relative(folder), Mode: modeOf(p.folders[folder])})
+	}
+	return copied.Relocate(r)
+}
+
+// tablesOf returns all tables and views in the order of their names.
+func tablesOf(all *store.Contents) (tables []*catalog.Table) {
+	for _, name := range slices.Sorted(maps.Keys(all.Databases)) {
+		tables = slices.AppendSeq(tables, all.Databases[name].Tables.All())
+	}
+	return tables
+}
+
+// folderOf returns the folder of a location, or the one above its first pattern, and a function that matches the pattern; nil if it has none.
+func folderOf(location string) (string, func(string) bool) {
+	folder, matches := connectors.Glob(catalog.Canonical(location))
+	return strings.TrimSuffix(folder, "/"), matches
+}
+
+// inside returns the relative path of a location. ok is false unless it is in the part of the warehouse that is copied as it is.
+func (p *plan) inside(location string) (rel string, ok bool) {
+	location = catalog.Canonical(location)
+	if location == p.Warehouse {
+		return ".", true
+	}
+	rel, ok = strings.CutPrefix(location, p.Warehouse+"/")
+	top, _, _ := strings.Cut(rel, "/")
+	return rel, ok && !passedOver(top)
+}
+
+// passedOver reports whether an entry of the warehouse's folder is left out: the catalog, which is copied in another way, the rows of
+// running reports, temporary tables, and what belongs to the file system.
+func passedOver(name string) bool {
+	return strings.HasPrefix(name, store.File) || name == ".reports" || name == ".temporary" || name == lostAndFound || transient(name)
+}
+
+// lostAndFound is a folder at the top of a file system.
+const lostAndFound = "lost+found"
+
+// transient reports whether a name in any folder is that of a trash, or of what winnow keeps while it runs.
+func transient(name string) bool { return name == trash.Folder || strings.HasPrefix(name, ".winnow-") }
+
+// addLocation notes the location of a table or partition. Its folder is restored even if it has no files.
+func (p *plan) addLocation(location string, managed bool) {
+	folder, _ := folderOf(location)
+	p.read[folder] = true
+	p.reserve(folder)
+	if rel, ok := p.inside(folder); ok {
+		if info, err := os.Stat(folder); err == nil && info.IsDir() || err != nil && managed {
+			p.addFolder(rel, folder)
+		}
+	}
+}
+
+// reserve keeps moved tables away from a location.
+func (p *plan) reserve(location string) {
+	for rel, ok := p.inside(location); ok && rel != "." && !p.taken[rel]; rel = path.Dir(rel) {
+		p.taken[rel] = true
+	}
+}
+
+// addFolder adds the folder rel, whose original is from, and the folders above it.
+func (p *plan) addFolder(rel, from string) {
+	if _, ok := p.folders[rel]; ok {
+		return
+	}
+	p.folders[rel], p.taken[rel] = from, true
+	p.addFolder(path.Dir(rel), strings.TrimSuffix(from, "/"+path.Base(from)))
+}
+
+// isRead reports whether a file is at or below the location of a table or partition.
+func (p *plan) isRead(file string) bool { return within(p.read, file) != "" }
+
+// within returns the deepest of folders that is location or lies above it, or "".
+func within[V any](folders map[string]V, location string) string {
+	for at := location; ; at = at[:strings.LastIndexByte(at, '/')] {
+		if _, ok := folders[at]; ok {
+			return at
+		}
+		if !strings.Contains(at, "/") {
+			return ""
+		}
+	}
+}
+
+// addWarehouse adds the files in the warehouse's folder.
+func (p *plan) addWarehouse(ctx context.Context) error {
+	if err := p.apart(p.Warehouse); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(p.Warehouse)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if passedOver(e.Name()) {
+			continue
+		}
+		files, err := p.visible(ctx, p.Warehouse+"/"+e.Name())
+		if err != nil {
+			return err
+		}
+		for _, o := range files {
+			if within(p.dropped, o.Path) == "" || p.isRead(o.Path) {
+				p.addFile(o, strings.TrimPrefix(o.Path, p.Warehouse+"/"))
+			}
+		}
+	}
+	return nil
+}
+
+func (p *plan) addFile(o connectors.Object, rel string) {
+	p.sources = append(p.sources, source{o, rel})
+	p.taken[rel] = true
+	p.addFolder(path.Dir(rel), strings.TrimSuffix(o.Path, "/"+path.Base(o.Path)))
+}
+
+// visible returns the files at or below location that count in the snapshot.
+func (p *plan) visible(ctx context.Context, location string) ([]connectors.Object, error) {
+	all, err := list(ctx, p.set, location)
+	return slices.DeleteFunc(all, func(o connectors.Object) bool {
+		names := strings.Split(strings.TrimPrefix(o.Path, location), "/")
+		return !p.snap.Counts(o) || slices.ContainsFunc(names, transient) || slices.Contains(names, "..")
+	}), err
+}
+
+// apart returns an error if the backup would lie in a folder that it copies.
+func (p *plan) apart(folder string) error {
+	if connectors.Below(p.dest, resolved(folder)) {
+		return diag.Errorf(diag.Conflict, "the backup would lie in %s, whose files it copies", folder).WithHint("name a place outside of the warehouse and of its tables")
+	}
+	return nil
+}
+
+// resolved returns a location without symbolic links. Its last parts need not exist.
+func resolved(location string) string {
+	if !isLocal(location) || path.Dir(location) == location {
+		return location
+	}
+	if real, err := filepath.EvalSymlinks(location); err == nil {
+		return filepath.ToSlash(real)
+	}
+	return path.Join(resolved(path.Dir(location)), path.Base(location))
+}

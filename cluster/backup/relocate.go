@@ -1,0 +1,184 @@
+package backup
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// A restored warehouse must not write to or delete from the folders of the original, which may still be in use. So whatever the original
+// manages outside of its folder gets a place inside. The new locations are written as if they were in the original's folder: the catalog
+// stores those relative to its warehouse.
+
+// relocate adds the files of the managed tables that lie outside, and returns the new locations.
+func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*catalog.Table) (store.Relocation, error) {
+	r := store.Relocation{Partitions: map[uint64][]catalog.PartitionSpec{}}
+	homes := map[string]string{} // the folder of each database
+	for _, name := range slices.Sorted(maps.Keys(all.Databases)) {
+		db := *all.Databases[name]
+		if _, ok := p.inside(db.Location); !ok {
+			to := p.Warehouse
+			if name != catalog.DefaultDatabase {
+				to = p.free(catalog.NamedFolder(p.Warehouse, name) + ".db")
+			}
+			p.note("database "+name, db.Location, to)
+			db.Location = to
+			r.Databases = append(r.Databases, &db)
+		}
+		homes[name] = catalog.Canonical(db.Location)
+	}
+	next := make([]*catalog.Table, len(tables))
+	for i, t := range tables { // first, because other tables may read their folders
+		next[i] = t.Clone()
+		if _, ok := p.inside(t.Location); ok || t.Kind != catalog.Managed {
+			continue
+		}
+		from, _ := folderOf(t.Location)
+		to := p.free(catalog.NamedFolder(homes[t.Database], t.Name))
+		var err error
+		if next[i].Location, err = p.bring(ctx, "table "+t.FullName(), t.Location, to); err != nil {
+			return r, err
+		}
+		p.moved[from], next[i].Wanted = to, ""
+	}
+	for i, t := range tables {
+		parts, err := p.relocateTable(ctx, t, next[i], all.Partitions[t.ID])
+		if err != nil {
+			return r, err
+		}
+		if len(parts) > 0 || next[i].Location != t.Location || next[i].Wanted != t.Wanted || templateOf(next[i]) != templateOf(t) {
+			r.Tables, r.Partitions[t.ID] = append(r.Tables, next[i]), parts
+		}
+	}
+	return r, nil
+}
+
+// relocateTable completes the locations of next, which is t in the backup, and returns the partitions that get another one.
+func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec) (changed []catalog.PartitionSpec, err error) {
+	if t.Kind == catalog.View {
+		return nil, nil
+	}
+	elsewhere := ""
+	follow := func(location string) string {
+		location, ok := p.follow(location)
+		if !ok && elsewhere == "" {
+			elsewhere = location
+		}
+		return location
+	}
+	switch {
+	case !t.InFiles():
+		elsewhere = "the storage handler " + t.Handler
+	case t.Format.Links():
+		elsewhere = "the files that its lists name"
+	}
+	next.Location = follow(next.Location)
+	if _, ok := p.inside(next.Wanted); !ok {
+		next.Wanted = ""
+	}
+	changeTemplate(next, follow)
+	for _, part := range parts {
+		if connectors.Below(catalog.Canonical(part.Location), catalog.Canonical(t.Location)) {
+			continue
+		}
+		old := part.Location
+		if _, ok := p.follow(old); ok || t.Kind != catalog.Managed {
+			part.Location = follow(old)
+		} else {
+			to := next.PartitionLocation(part.Values)
+			if rel, _ := p.inside(to); p.taken[rel] { // a numbered folder in the table's would look like another partition
+				to = p.free(next.Location) + "/" + t.PartitionName(part.Values)
+			}
+			if part.Location, err = p.bring(ctx, "partition "+t.PartitionName(part.Values)+" of "+t.FullName(), old, to); err != nil {
+				return nil, err
+			}
+		}
+		if part.Location != old {
+			changed = append(changed, part)
+		}
+	}
+	if elsewhere != "" {
+		p.Elsewhere = append(p.Elsewhere, Elsewhere{t.FullName(), elsewhere})
+	}
+	return changed, nil
+}
+
+// follow returns where a location is in the backup. If it is not in the backup, ok is false and it is returned as it is.
+func (p *plan) follow(location string) (_ string, ok bool) {
+	canonical := catalog.Canonical(location)
+	if from := within(p.moved, canonical); from != "" {
+		return p.moved[from] + strings.TrimPrefix(canonical, from), true
+	}
+	if _, ok := p.inside(location); ok {
+		return canonical, true
+	}
+	return location, false
+}
+
+// free reserves and returns folder, with a number if it is taken.
+func (p *plan) free(folder string) string {
+	for n, name := 2, folder; ; n, name = n+1, folder+"-"+strconv.Itoa(n) {
+		if rel, _ := p.inside(name); !p.taken[rel] {
+			p.reserve(name)
+			return name
+		}
+	}
+}
+
+// bring adds the files at location to the backup, in the folder to, and returns the location that has them there.
+func (p *plan) bring(ctx context.Context, name, location, to string) (string, error) {
+	from, matches := folderOf(location)
+	if err := p.apart(from); err != nil {
+		return "", err
+	}
+	files, err := p.visible(ctx, from)
+	if err != nil {
+		return "", err
+	}
+	rel, _ := p.inside(to)
+	p.addFolder(path.Dir(rel), path.Dir(to))
+	if len(files) == 1 && files[0].Path == from { // the location is a file, whose name tells how it is compressed
+		p.addFolder(rel, "")
+		p.addFile(files[0], rel+"/"+path.Base(from))
+		files = nil
+	}
+	p.addFolder(rel, from)
+	for _, o := range files {
+		if matches == nil || matches(o.Path) {
+			p.addFile(o, path.Join(rel, strings.TrimPrefix(o.Path, from)))
+		}
+	}
+	p.note(name, location, to)
+	return to + strings.TrimPrefix(catalog.Canonical(location), from), nil
+}
+
+// note adds a move to the summary, unless it is that of a table which UNDROP has brought back and which is still in the trash.
+func (p *plan) note(name, from, to string) {
+	if !connectors.Below(catalog.Canonical(from), p.Warehouse) {
+		rel, _ := p.inside(to)
+		p.Moved = append(p.Moved, Moved{name, from, rel})
+	}
+}
+
+const templateProperty = "storage.location.template"
+
+// templateOf returns the template for the locations of t's partitions, or "".
+func templateOf(t *catalog.Table) string { return t.Properties()[templateProperty] }
+
+// changeTemplate replaces the template of t, if it has one, by the result of f.
+func changeTemplate(t *catalog.Table, f func(string) string) {
+	for _, props := range []map[string]string{t.Props, t.Format.Props} {
+		for key, template := range props {
+			if strings.EqualFold(key, templateProperty) {
+				props[key] = f(template)
+			}
+		}
+	}
+}

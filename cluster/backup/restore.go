@@ -1,0 +1,271 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Restored describes a restored warehouse.
+type Restored struct {
+	Summary          // of the backup
+	Paused  []string // the scheduled queries that were enabled in the original
+}
+
+// stagingFolder is the folder in the new warehouse that has everything until all of it is checked. The name of the lock file begins with it.
+const stagingFolder = ".winnow-restore"
+
+// Restore makes a warehouse in a new or empty folder from the backup at source. After an error the folder is as it was before.
+func Restore(ctx context.Context, set *connectors.Set, m *sys.Machine, source, warehouse string) (_ *Restored, err error) {
+	defer func() { err = explain("restore", err) }()
+	r := &restore{set: set, machine: m}
+	if r.source, err = locate(source); err != nil {
+		return nil, err
+	}
+	if r.warehouse, err = connectors.Absolute(catalog.Canonical(warehouse)); err != nil {
+		return nil, err
+	}
+	r.staging = r.warehouse + "/" + stagingFolder
+	if err := r.vacant(); err != nil {
+		return nil, err
+	}
+	if r.manifest, err = readManifest(ctx, set, r.source); err != nil {
+		return nil, err
+	}
+	if err := r.find(ctx); err != nil {
+		return nil, err
+	}
+	_, missing := os.Stat(r.warehouse)
+	paused, err := r.build(ctx)
+	if err != nil && missing != nil {
+		err = errors.Join(err, set.RemoveEmpty(context.WithoutCancel(ctx), r.warehouse, filepath.ToSlash(filepath.Dir(r.warehouse))))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Restored{r.Summary, paused}, nil
+}
+
+// restore is one run of Restore.
+type restore struct {
+	*manifest
+	set                        *connectors.Set
+	machine                    *sys.Machine
+	source, warehouse, staging string
+	files                      []stored
+}
+
+// stored is a file in the data folder of a backup.
+type stored struct {
+	entry
+	object connectors.Object
+}
+
+// vacant returns an error if the folder of the warehouse has anything but the remains of a restore.
+func (r *restore) vacant() error {
+	entries, err := os.ReadDir(r.warehouse)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	const hint = "a restore replaces nothing: name a new folder with --warehouse, or move this one away"
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == store.File }) {
+		return diag.Errorf(diag.Exists, "%s is a warehouse already", r.warehouse).WithHint(hint)
+	}
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name(), stagingFolder) && e.Name() != lostAndFound {
+			return diag.Errorf(diag.Exists, "%s is not empty: it has %s", r.warehouse, e.Name()).WithHint(hint)
+		}
+	}
+	return nil
+}
+
+// find looks for every file of the manifest, so that an incomplete backup is refused before anything is copied.
+func (r *restore) find(ctx context.Context) error {
+	data := r.source + "/" + dataFolder + "/"
+	objects, err := list(ctx, r.set, data)
+	if err != nil {
+		return err
+	}
+	there := make(map[relative]connectors.Object, len(objects))
+	for _, o := range objects {
+		there[relative(strings.TrimPrefix(o.Path, data))] = o
+	}
+	entries := []entry{r.Catalog}
+	for _, e := range r.Entries {
+		e.Path = filesFolder + "/" + e.Path
+		entries = append(entries, e)
+	}
+	for _, e := range entries {
+		o, ok := there[e.Path]
+		if !ok {
+			return damaged(r.source, "%s/%s is missing", dataFolder, e.Path)
+		}
+		if o.Size != e.Size {
+			return damaged(r.source, "%s/%s has %d bytes instead of %d", dataFolder, e.Path, o.Size, e.Size)
+		}
+		r.files = append(r.files, stored{e, o})
+	}
+	return nil
+}
+
+// build makes the warehouse in the staging folder and then moves it up. It returns the scheduled queries that it has paused.
+func (r *restore) build(ctx context.Context) (paused []string, err error) {
+	disk, err := r.set.Store(r.warehouse)
+	if err != nil {
+		return nil, err
+	}
+	if locker, ok := disk.(connectors.Locker); ok {
+		unlock, err := locker.Lock(ctx, r.warehouse+"/"+strings.TrimPrefix(stagingFolder, "."))
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+	}
+	if err := r.vacant(); err != nil { // another restore may have had the lock
+		return nil, err
+	}
+	if err := os.RemoveAll(r.staging); err != nil { // of a restore that was killed
+		return nil, err
+	}
+	if err := os.MkdirAll(r.staging, 0o700); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(r.staging)) }()
+	if err := r.fetch(ctx); err != nil {
+		return nil, err
+	}
+	copied := store.OpenCopy(r.staging+"/"+catalogFile, filepath.FromSlash(r.warehouse), r.machine)
+	paused, err = r.detach(ctx, copied)
+	if err := errors.Join(err, copied.Close()); err != nil {
+		return nil, err
+	}
+	return paused, r.publish(ctx, disk.(connectors.Mover))
+}
+
+// fetch copies the catalog and the files to the staging folder, with their permissions and times.
+func (r *restore) fetch(ctx context.Context) error {
+	for _, e := range r.Folders {
+		folder := filepath.Join(r.staging, filesFolder, string(e.Path))
+		if err := os.MkdirAll(folder, 0o777); err != nil {
+			return err
+		}
+		if e.Mode != 0 {
+			if err := os.Chmod(folder, e.Mode|0o700); err != nil {
+				return err
+			}
+		}
+	}
+	return each(ctx, len(r.files), func(ctx context.Context, i int) error {
+		f := r.files[i]
+		file := r.staging + "/" + string(f.Path)
+		sum, err := copyFile(ctx, r.set, f.object, file)
+		if err != nil {
+			return err
+		}
+		if sum != f.SHA256 {
+			return damaged(r.source, "%s/%s does not have its checksum", dataFolder, f.Path)
+		}
+		if f.Path == r.Catalog.Path {
+			f.Mode |= 0o600
+		}
+		if f.Mode == 0 { // it lay in S3, and is now as open as the catalog
+			f.Mode = r.Catalog.Mode
+		}
+		return errors.Join(os.Chmod(file, f.Mode), os.Chtimes(file, time.Time{}, f.Modified))
+	})
+}
+
+// detach makes the catalog independent of the original, and returns the scheduled queries that it has paused.
+func (r *restore) detach(ctx context.Context, copied *store.Copy) (paused []string, err error) {
+	err = copied.Detach(func(s schedule.State) (err error) {
+		paused, err = pause(s, r.machine.Now().UTC())
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	all, err := copied.Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var templates store.Relocation // unlike locations, they are not stored relative to the warehouse
+	for _, t := range tablesOf(all) {
+		if connectors.Below(templateOf(t), r.Warehouse) {
+			t = t.Clone()
+			changeTemplate(t, func(template string) string { return r.warehouse + strings.TrimPrefix(template, r.Warehouse) })
+			templates.Tables = append(templates.Tables, t)
+		}
+	}
+	return paused, copied.Relocate(templates)
+}
+
+// pause disables all scheduled queries, and ends their runs and notices: the original may still be sending the same rows and messages.
+func pause(s schedule.State, now time.Time) (paused []string, err error) {
+	queries, err := s.Queries()
+	if err != nil {
+		return nil, err
+	}
+	for _, q := range queries {
+		open, err := s.Open(q.ID)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range open {
+			e.Status, e.Ended, e.Owner, e.Saved, e.Reason = schedule.Skipped, now, 0, "", "the run had not ended when the backup was taken"
+			if err := s.Put(e); err != nil {
+				return nil, err
+			}
+		}
+		if !q.Disabled {
+			q.Disabled, paused = true, append(paused, q.Name)
+			if err := s.PutQuery(q); err != nil {
+				return nil, err
+			}
+		}
+	}
+	notices, err := s.Messages()
+	for _, m := range notices {
+		err = errors.Join(err, s.DropMessage(m.ID))
+	}
+	return paused, err
+}
+
+// publish moves the files to the warehouse's folder, and then the catalog, which makes it a warehouse.
+func (r *restore) publish(ctx context.Context, disk connectors.Mover) error {
+	files := r.staging + "/" + filesFolder
+	if now, was := modeOf(r.warehouse), modeOf(files); now&^was != 0 {
+		if err := os.Chmod(r.warehouse, now&was); err != nil {
+			return err
+		}
+	}
+	entries, err := os.ReadDir(files)
+	if err != nil {
+		return err
+	}
+	var moves []connectors.Rename
+	for _, e := range entries {
+		moves = append(moves, connectors.Rename{From: files + "/" + e.Name(), To: r.warehouse + "/" + e.Name()})
+	}
+	done, err := disk.MoveAll(ctx, moves)
+	if err == nil {
+		err = disk.Move(ctx, r.staging+"/"+catalogFile, r.warehouse+"/"+store.File)
+	}
+	if err != nil {
+		for _, m := range moves[:done] {
+			err = errors.Join(err, os.RemoveAll(m.To))
+		}
+	}
+	return err
+}
