@@ -17,7 +17,9 @@ import (
 type Copy struct{ s *Store }
 
 // OpenCopy returns the catalog in file. Locations that it stores relative to a warehouse are those in warehouse, an absolute path.
-func OpenCopy(file, warehouse string, m *sys.Machine) *Copy { return &Copy{storedAt(file, warehouse, m)} }
+func OpenCopy(file, warehouse string, m *sys.Machine) *Copy {
+	return &Copy{storedAt(file, warehouse, m)}
+}
 
 // Close closes the lock file, which lies beside the copy.
 func (c *Copy) Close() error {

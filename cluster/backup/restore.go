@@ -245,8 +245,12 @@ func pause(s schedule.State, now time.Time) (paused []string, err error) {
 // publish moves the files to the warehouse's folder, and then the catalog, which makes it a warehouse.
 func (r *restore) publish(ctx context.Context, disk connectors.Mover) error {
 	files := r.staging + "/" + filesFolder
-	if now, was := modeOf(r.warehouse), modeOf(files); now&^was != 0 {
-		if err := os.Chmod(r.warehouse, now&was); err != nil {
+	info, err := os.Stat(r.warehouse)
+	if err != nil {
+		return err
+	}
+	if wider := info.Mode().Perm() &^ modeOf(files); wider != 0 {
+		if err := os.Chmod(r.warehouse, info.Mode()&^wider); err != nil {
 			return err
 		}
 	}

@@ -295,6 +295,8 @@ func (f *serveFlags) check(s *settings) {
 	f.security.check(f.join, bad)
 	_, err := f.engine.Zone()
 	bad("time-zone", err)
+	_, err = f.engine.Folder()
+	bad("warehouse", err)
 	_, err = f.engine.QueryBytes()
 	bad("memory", err)
 	if f.engine.SpillDir != "" {

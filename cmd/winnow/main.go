@@ -92,7 +92,7 @@ func rootCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
-	root.AddCommand(sqlCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), versionCommand())
+	root.AddCommand(sqlCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
 	root.AddCommand(manCommand(root))
 	root.SetHelpCommand(helpCommand(root))
 	return root

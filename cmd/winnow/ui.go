@@ -69,9 +69,9 @@ func listenUI(at string, asked bool) (net.Listener, error) {
 
 // serveUI serves the page on l until the context ends.
 func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener) (err error) {
-	warehouse, err := filepath.Abs(f.Warehouse)
+	warehouse, err := f.Folder()
 	if err != nil {
-		return diag.Errorf(diag.Config, "--warehouse: %w", err)
+		return err
 	}
 	log := engine.NewLog(os.Stderr)
 	past, err := history.Open(filepath.Join(warehouse, historyFolder), 7*24*time.Hour, log)

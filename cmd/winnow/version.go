@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/winnowdb/winnow/cmd/internal/bom"
 )
 
 // version and commit are set by the linker for packages.
@@ -20,7 +22,7 @@ func versionCommand() *cobra.Command {
 		Use: "version", Short: "print the version and the commit it was built from", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if materials {
-				return writeBOM(cmd.OutOrStdout())
+				return bom.Write(cmd.OutOrStdout(), version, commit)
 			}
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "winnow %s (%s, %s %s/%s)\n", version, source(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err

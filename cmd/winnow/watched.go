@@ -9,7 +9,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cmd/internal/monitor"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // historyFolder is where a warehouse has the statements that ran.
@@ -29,9 +28,9 @@ func (n *node) watched() error {
 		n.history = history.New()
 		return nil
 	}
-	warehouse, err := filepath.Abs(n.flags.engine.Warehouse)
+	warehouse, err := n.flags.engine.Folder()
 	if err != nil {
-		return diag.Errorf(diag.Config, "--warehouse: %w", err)
+		return err
 	}
 	n.history, err = history.Open(filepath.Join(warehouse, historyFolder), time.Duration(n.flags.historyDays)*24*time.Hour, n.log)
 	return err

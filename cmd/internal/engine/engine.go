@@ -84,9 +84,7 @@ type Flags struct {
 
 // Register adds the flags to fs.
 func (f *Flags) Register(fs *pflag.FlagSet) {
-	f.flags = fs
-	fs.StringVar(&f.Warehouse, "warehouse", Env("WINNOW_WAREHOUSE", defaultWarehouse),
-		"folder of the catalog and of managed tables; by default also searched for in the folders above and in the user's data folder")
+	f.RegisterWarehouse(fs)
 	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory of a query in one process before it spills (default: half of what there is beyond 256MiB, at most 4GiB)")
 	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for spilled rows (default: the system's)")
 	fs.StringVar(&f.CacheDir, "cache-dir", os.Getenv("WINNOW_CACHE_DIR"), "folder for copies of files read from S3 (default: none)")
@@ -171,6 +169,8 @@ type Engine struct {
 	Machine *sys.Machine
 	Set     *connectors.Set
 	Reports *report.Runner
+
+	Warehouse string // its folder, absolute
 }
 
 // Cluster describes the other nodes of an engine, and the users of its server. The zero value is an engine of its own.
@@ -208,9 +208,9 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	warehouse, err := filepath.Abs(f.findWarehouse())
+	warehouse, err := f.Folder()
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "--warehouse: %w", err)
+		return nil, err
 	}
 	kept, err := f.cache(m)
 	if err != nil {
@@ -235,7 +235,7 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	if cl.Paths != nil {
 		roots = append([]string{warehouse}, cl.Paths...)
 	}
-	e := &Engine{Machine: m, Set: connectorSet(m, kept, cl.Locations, roots, login)}
+	e := &Engine{Warehouse: warehouse, Machine: m, Set: connectorSet(m, kept, cl.Locations, roots, login)}
 	e.Base = f.base(m, e.Set)
 	engines, err := f.elsewhere.open(m, version)
 	if err != nil {

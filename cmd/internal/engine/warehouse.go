@@ -3,9 +3,42 @@ package engine
 import (
 	"os"
 	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const defaultWarehouse = "warehouse"
+
+// RegisterWarehouse adds only --warehouse to fs, for commands that run no queries.
+func (f *Flags) RegisterWarehouse(fs *pflag.FlagSet) {
+	f.flags = fs
+	fs.StringVar(&f.Warehouse, "warehouse", Env("WINNOW_WAREHOUSE", defaultWarehouse),
+		"folder of the catalog and of managed tables; by default also searched for in the folders above and in the user's data folder")
+}
+
+// Folder returns the absolute path of the warehouse. It refuses every URL but one of a local file.
+func (f *Flags) Folder() (string, error) {
+	folder := f.findWarehouse()
+	if connectors.Scheme(folder) == "file" {
+		if local := catalog.Canonical(folder); filepath.IsAbs(local) { // otherwise it names a host
+			folder = local
+		}
+	}
+	if connectors.Scheme(folder) != "" && filepath.VolumeName(folder) == "" {
+		return "", diag.Errorf(diag.Config, "the warehouse %s is not a folder of this machine: its catalog is a file that needs locks", folder).
+			WithHint("name a folder on a disk or on NFS; tables can lie elsewhere, as with create database d location 's3://bucket/d', and so can backups")
+	}
+	abs, err := filepath.Abs(folder)
+	if err != nil {
+		return "", diag.Errorf(diag.Config, "--warehouse: %w", err)
+	}
+	return abs, nil
+}
 
 // findWarehouse returns the folder of the catalog: that of the flag, else the nearest folder called warehouse with a catalog, in this folder or
 // above it, else the user's own if it exists, else one in this folder, which the first change creates. It ignores folders that another user could
@@ -32,7 +65,7 @@ func (f *Flags) findWarehouse() string {
 }
 
 func hasCatalog(warehouse string) bool {
-	st, err := os.Stat(filepath.Join(warehouse, ".catalog.db"))
+	st, err := os.Stat(filepath.Join(warehouse, store.File))
 	return err == nil && ownFile(st)
 }
 

@@ -1,4 +1,4 @@
-package main
+package bom
 
 import (
 	"bytes"
@@ -10,10 +10,10 @@ import (
 // TestBOM: the bill names what is surely in the program, each once.
 func TestBOM(t *testing.T) {
 	var b, again bytes.Buffer
-	if err := writeBOM(&b); err != nil {
+	if err := Write(&b, "1.0.0", ""); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeBOM(&again); err != nil || again.String() != b.String() {
+	if err := Write(&again, "1.0.0", ""); err != nil || again.String() != b.String() {
 		t.Errorf("the same program has another bill: %v", err)
 	}
 	var got bom

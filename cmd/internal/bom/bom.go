@@ -1,4 +1,7 @@
-package main
+// Package bom writes the bill of materials of the running program.
+//
+// Read Write first.
+package bom
 
 import (
 	"encoding/json"
@@ -47,8 +50,9 @@ func library(kind, name, version string) bomComponent {
 	return bomComponent{Type: "library", Ref: purl, Name: name, Version: version, Purl: purl}
 }
 
-// writeBOM writes what this program was built from: its modules of Go with their hashes, Go's own library, and the packages of the page.
-func writeBOM(w io.Writer) error {
+// Write writes what this program was built from: its modules of Go with their hashes, Go's own library, and the packages of the page.
+// version and commit are those of the program; commit may be "".
+func Write(w io.Writer, version, commit string) error {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return diag.Errorf(diag.Unsupported, "this program was built without the list of its modules").WithHint("build it with go build")

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/winnowdb/winnow/cluster/backup"
+	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/redact"
+)
+
+func backupCommand() *cobra.Command {
+	var f engine.Flags
+	cmd := &cobra.Command{
+		Use:   "backup DEST",
+		Short: "copy the warehouse, as it is at one moment, to a new folder or to S3",
+		Long: "backup copies the catalog, the files of all managed tables and the other files in the warehouse's folder. Servers and shells may\n" +
+			"write meanwhile. It names the tables whose external data it leaves out. The page on backups (winnow help backup) has more.",
+		Example: "  winnow backup /backups/2024-03-01 --warehouse /data/warehouse\n" +
+			"  winnow backup s3://backups/winnow/2024-03-01",
+		Args: onePlace("want one new folder or place in S3, as in winnow backup /backups/2024-03-01"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := f.Open(version, engine.Cluster{})
+			if err != nil {
+				return err
+			}
+			s, err := backup.Create(cmd.Context(), e.Set, e.Machine, e.Warehouse, args[0])
+			if err != nil {
+				return err
+			}
+			var b strings.Builder
+			fmt.Fprintf(&b, "backed up %s\n", contents(s))
+			for _, t := range s.Elsewhere {
+				fmt.Fprintf(&b, "not in the backup: the external data of %s (%s)\n", t.Table, redact.Text(t.Where))
+			}
+			_, err = io.WriteString(cmd.OutOrStdout(), b.String())
+			return err
+		},
+	}
+	f.RegisterWarehouse(cmd.Flags())
+	return cmd
+}
+
+func restoreCommand() *cobra.Command {
+	var f engine.Flags
+	cmd := &cobra.Command{
+		Use:   "restore SOURCE",
+		Short: "make a new warehouse from a backup",
+		Long: "restore checks a backup and makes a warehouse of it, in a folder that is new or empty. Managed tables that lay outside of the\n" +
+			"original are put inside, so the original may still be in use. Scheduled queries start paused.",
+		Example: "  winnow restore /backups/2024-03-01 --warehouse /data/restored\n" +
+			"  winnow restore s3://backups/winnow/2024-03-01 --warehouse /data/warehouse",
+		Args: onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := f.Open(version, engine.Cluster{})
+			if err != nil {
+				return err
+			}
+			r, err := backup.Restore(cmd.Context(), e.Set, e.Machine, args[0], e.Warehouse)
+			if err != nil {
+				return err
+			}
+			_, err = io.WriteString(cmd.OutOrStdout(), describeRestored(r, e.Warehouse))
+			return err
+		},
+	}
+	f.RegisterWarehouse(cmd.Flags())
+	return cmd
+}
+
+// onePlace accepts exactly one argument.
+func onePlace(want string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) != 1 {
+			return &usageError{errors.New(want)}
+		}
+		return nil
+	}
+}
+
+func contents(s *backup.Summary) string {
+	return fmt.Sprintf("%s as of %s: %d tables and views, %d files, %d bytes", s.Warehouse, s.Taken.Format(time.RFC3339), s.Tables, s.Files, s.Bytes)
+}
+
+// describeRestored says how a restored warehouse differs from its original.
+func describeRestored(r *backup.Restored, warehouse string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "restored %s from the backup of %s\n", warehouse, contents(&r.Summary))
+	for _, m := range r.Moved {
+		fmt.Fprintf(&b, "moved into the warehouse: %s, from %s to %s\n", m.Name, redact.Text(m.From), m.To)
+	}
+	for _, t := range r.Elsewhere {
+		fmt.Fprintf(&b, "shared with the original: the external data of %s (%s)\n", t.Table, redact.Text(t.Where))
+	}
+	if len(r.Paused) > 0 {
+		b.WriteString("the reports are paused; when the original no longer runs them, resume them in winnow sql:\n")
+	}
+	for _, name := range r.Paused {
+		fmt.Fprintf(&b, "  alter scheduled query %s enable;\n", ast.QuoteName(name))
+	}
+	return b.String()
+}
