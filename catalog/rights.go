@@ -194,3 +194,18 @@ func keysOf[V any](m map[string]V) []string {
 	}
 	return out
 }
+
+// HasUsers reports whether s has an owner, grant, role, quota or group, which only users who log in can create.
+func (s *Snapshot) HasUsers() bool {
+	for _, db := range s.Databases {
+		if len(db.Grants) > 0 {
+			return true
+		}
+		for t := range db.Tables.All() {
+			if t.Claimed || len(t.Grants) > 0 {
+				return true
+			}
+		}
+	}
+	return len(s.Roles)+len(s.Quotas)+len(s.Groups) > 0
+}

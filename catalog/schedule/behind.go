@@ -31,6 +31,24 @@ func Behind(s State, now time.Time) (failed, late int, err error) {
 	return failed, late, nil
 }
 
+// Left returns the names of the queries with a due run that a process without logins must leave to the server.
+func Left(s State, now time.Time) (names []string, err error) {
+	all, err := s.Queries()
+	for _, q := range all {
+		if !q.NeedsLogins(s) {
+			continue
+		}
+		due, err := oldestDue(s, q)
+		if err != nil {
+			return nil, err
+		}
+		if !due.IsZero() && !due.After(now) {
+			names = append(names, q.Name)
+		}
+	}
+	return names, err
+}
+
 // oldestDue returns the planned time of the first run of q that has not begun. It can be in the future.
 func oldestDue(s State, q *Query) (time.Time, error) {
 	open, err := s.Open(q.ID)
@@ -43,7 +61,7 @@ func oldestDue(s State, q *Query) (time.Time, error) {
 		}
 	}
 	when, err := q.Schedule()
-	if err != nil {
+	if err != nil || q.Disabled {
 		return time.Time{}, err
 	}
 	return when.Next(q.Entered).At, nil // no process has entered it yet

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 const (
@@ -37,12 +35,24 @@ func Enter(s State, q *Query, now time.Time) error {
 	if len(due) == 0 {
 		return nil
 	}
+	covered, err := s.Covered(q.ID, due[0].At)
+	if err != nil {
+		return err
+	}
+	if q.Previous.IsZero() {
+		q.Previous = when.Before(due[0]).Clock
+	}
 	wanted := q.wanted(due, now)
 	for i, t := range due {
-		if have, err := s.Find(q.ID, t.At, 0); err != nil || have != nil {
-			if err != nil {
-				return err
-			}
+		have, err := s.Find(q.ID, t.At, 0)
+		if err != nil {
+			return err
+		}
+		ran, err := covers(covered, t, when)
+		if err != nil {
+			return err
+		}
+		if have != nil || ran {
 			continue
 		}
 		e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: q.Previous, Status: Waiting}
@@ -52,7 +62,7 @@ func Enter(s State, q *Query, now time.Time) error {
 			}
 			e.Status, e.Ended, e.Reason = Skipped, now, "the time was missed, and the property catch.up does not want a late run"
 		} else {
-			q.Previous = t.Clock
+			q.Previous, e.Extends = t.Clock, true
 		}
 		if err := s.Put(e); err != nil {
 			return err
@@ -89,20 +99,24 @@ type Owners interface {
 }
 
 // Claim creates the due executions of all queries and gives owner the oldest one that is ready, or nil. A query has at most one running
-// execution. If its owner has died, the execution is ready again.
-func Claim(s State, now time.Time, owner uint64, owners Owners) (*Query, *Execution, error) {
+// execution. If its owner has died, the execution is ready again. logins says whether the process knows the privileges of users.
+func Claim(s State, now time.Time, owner uint64, owners Owners, logins bool) (*Query, *Execution, error) {
 	queries, err := s.Queries()
+	if err == nil && logins {
+		err = s.SetLogins()
+	}
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, q := range queries {
+	allowed := slices.DeleteFunc(slices.Clone(queries), func(q *Query) bool { return !logins && q.NeedsLogins(s) })
+	for _, q := range allowed {
 		if err := Enter(s, q, now); err != nil {
 			return nil, nil, err
 		}
 	}
 	var mine *Execution
 	var of *Query
-	for _, q := range queries {
+	for _, q := range allowed {
 		e, err := ready(s, queries, q, now, owners)
 		if err != nil {
 			return nil, nil, err
@@ -208,8 +222,14 @@ func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if len(ended) == 0 {
-			return name + " has not run", nil
+		if len(ended) == 0 { // the history may have forgotten it
+			spans, err := s.Covered(other.ID, previous)
+			if err != nil {
+				return "", err
+			}
+			if !slices.ContainsFunc(spans, func(p Span) bool { return p.After.Before(e.Planned) }) {
+				return name + " has not run", nil
+			}
 		}
 		well := map[time.Time]bool{} // a repeated run can succeed after a failure
 		for _, o := range ended {
@@ -242,128 +262,5 @@ func (e *Execution) Fail(q *Query, now time.Time, reason string, passing bool) {
 	}
 	if e.Status == Delivering {
 		e.Attempts++
-	}
-}
-
-// Change changes the schedule of q. If both the old and the new schedule run at most once a day, there is one run today.
-func (q *Query) Change(when, zone string, now time.Time) error {
-	old, err := q.Schedule()
-	if err != nil {
-		return err
-	}
-	q.When, q.Zone = when, zone
-	next, err := q.Schedule()
-	if err != nil {
-		return err
-	}
-	ran := q.Entered
-	q.Entered = now
-	if !old.Daily() || !next.Daily() {
-		return nil
-	}
-	today := func(t time.Time) bool {
-		return !t.IsZero() && next.Clock(t).Format(time.DateOnly) == next.Clock(now).Format(time.DateOnly)
-	}
-	first := next.Next(now)
-	switch start := next.instant(next.Clock(now).Truncate(24 * time.Hour)); {
-	case today(ran) && today(first.At):
-		q.Entered = first.At // today's run is done
-	case !today(ran) && today(old.Next(now).At) && !today(first.At):
-		q.Entered = start.Add(-time.Second) // its new time has passed, so it runs now
-	}
-	return nil
-}
-
-// Order returns an error if a query waits for itself, directly or through others.
-func Order(s State, q *Query) error {
-	all, err := s.Queries()
-	if err != nil {
-		return err
-	}
-	names := make([]string, len(all))
-	after := map[string][]string{}
-	for i, o := range all {
-		names[i] = o.Name
-		after[o.Name] = o.After()
-	}
-	after[q.Name] = q.After()
-	for _, name := range q.After() {
-		if after[name] == nil && !slices.Contains(names, name) && name != q.Name {
-			return diag.Errorf(diag.Unknown, "no scheduled query %q to run after", name).WithHint("%s", diag.DidYouMean(name, names))
-		}
-	}
-	var path []string
-	var visit func(name string) bool
-	visit = func(name string) bool {
-		path = append(path, name)
-		for _, next := range after[name] {
-			if next == q.Name || !slices.Contains(path, next) && visit(next) {
-				return true
-			}
-		}
-		path = path[:len(path)-1]
-		return false
-	}
-	if visit(q.Name) {
-		return diag.Errorf(diag.Conflict, "%s would wait for itself: %s", q.Name, strings.Join(append(path, q.Name), " after "))
-	}
-	return nil
-}
-
-// Skip marks the executions of q that have not begun as skipped.
-func Skip(s State, q *Query, now time.Time, reason string) error {
-	open, err := s.Open(q.ID)
-	if err != nil {
-		return err
-	}
-	for _, e := range open {
-		if e.Status == Waiting && e.Owner == 0 {
-			e.Status, e.Ended, e.Reason = Skipped, now, reason
-			if err := s.Put(e); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// Now creates an execution for the current time, as EXECUTE does.
-func Now(s State, q *Query, now time.Time) (*Execution, error) {
-	when, err := q.Schedule()
-	if err != nil {
-		return nil, err
-	}
-	now = now.Truncate(time.Second).UTC()
-	return Again(s, q, Time{At: now, Clock: when.Clock(now)}, q.Previous)
-}
-
-// Again creates another execution for a time.
-func Again(s State, q *Query, t Time, previous time.Time) (*Execution, error) {
-	e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: previous, Status: Waiting, Repeat: 1}
-	for {
-		have, err := s.Find(q.ID, e.Planned, e.Repeat)
-		if err != nil {
-			return nil, err
-		}
-		if have == nil {
-			return e, s.Put(e)
-		}
-		e.Repeat++
-	}
-}
-
-// Ran reports whether a run for t has succeeded or will still come.
-func Ran(s State, q *Query, t Time) (bool, error) {
-	for repeat := 0; ; repeat++ {
-		e, err := s.Find(q.ID, t.At, repeat)
-		if err != nil {
-			return false, err
-		}
-		if e == nil && repeat > 0 {
-			return false, nil
-		}
-		if e != nil && e.Status != Failed && e.Status != Skipped {
-			return true, nil
-		}
 	}
 }

@@ -14,6 +14,8 @@ type memory struct {
 	queries []*Query
 	all     []*Execution
 	last    uint64
+	spans   map[uint64][]Span
+	logins  bool
 }
 
 func (m *memory) Queries() ([]*Query, error) { return m.queries, nil }
@@ -71,6 +73,25 @@ func (m *memory) History(query uint64, after, until time.Time, limit int) (out [
 		}
 	}
 	return out, nil
+}
+
+func (m *memory) Covered(query uint64, since time.Time) ([]Span, error) {
+	return slices.DeleteFunc(slices.Clone(m.spans[query]), func(p Span) bool { return p.Until.Before(since) }), nil
+}
+
+func (m *memory) PutCovered(query uint64, since time.Time, spans []Span) error {
+	if m.spans == nil {
+		m.spans = map[uint64][]Span{}
+	}
+	m.spans[query] = append(slices.DeleteFunc(m.spans[query], func(p Span) bool { return !p.Until.Before(since) }), spans...)
+	return nil
+}
+
+func (m *memory) Logins() bool { return m.logins }
+
+func (m *memory) SetLogins() error {
+	m.logins = true
+	return nil
 }
 
 func (m *memory) Messages() ([]*Message, error) { return nil, nil }
@@ -137,6 +158,9 @@ func TestRunsOnce(t *testing.T) {
 					w.e.Fail(w.q, now, "no answer", true)
 				default:
 					w.e.Status, w.e.Ended, w.e.Owner = Done, now, 0
+					if err := Cover(s, w.q, w.e); err != nil {
+						t.Fatal(err)
+					}
 					got[w.q.ID] = append(got[w.q.ID], w.e)
 				}
 				delete(under, o)
@@ -147,7 +171,7 @@ func TestRunsOnce(t *testing.T) {
 			for range 2 {
 				owner++
 				alive[owner] = true
-				q, e, err := Claim(s, now, owner, alive)
+				q, e, err := Claim(s, now, owner, alive, false)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -160,7 +184,11 @@ func TestRunsOnce(t *testing.T) {
 			if len(got[q.ID]) < len(want[q.ID]) {
 				t.Fatalf("seed %d: %s ran %d times, want %d", seed, q.Name, len(got[q.ID]), len(want[q.ID]))
 			}
-			previous := time.Time{}
+			when, err := q.Schedule()
+			if err != nil {
+				t.Fatal(err)
+			}
+			previous := when.Before(want[q.ID][0]).Clock
 			for i, w := range want[q.ID] {
 				e := got[q.ID][i]
 				if !e.Planned.Equal(w.At) || !e.Previous.Equal(previous) {

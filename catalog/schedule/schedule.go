@@ -223,16 +223,19 @@ func (s *Schedule) Between(from, to time.Time) ([]Time, error) {
 // At returns the moment at which the clock shows a time.
 func (s *Schedule) At(clock time.Time) Time { return Time{At: s.instant(clock), Clock: clock} }
 
-// Before returns the clock time of the run before t. It looks back for a year.
-func (s *Schedule) Before(t Time) time.Time {
-	for back := time.Hour; back < 366*24*time.Hour; back *= 4 {
-		var last time.Time
+// includes reports whether t is a time of the schedule.
+func (s *Schedule) includes(t time.Time) bool { return s.Next(t.Add(-time.Second)).At.Equal(t) }
+
+// Before returns the time before t. If there is none within two years, it returns the time a year before t.
+func (s *Schedule) Before(t Time) Time {
+	for back := time.Second; back < 3*366*24*time.Hour; back *= 4 {
+		var last Time
 		for p := s.Next(t.At.Add(-back)); p.At.Before(t.At) && !p.At.IsZero(); p = s.Next(p.At) {
-			last = p.Clock
+			last = p
 		}
-		if !last.IsZero() {
+		if !last.At.IsZero() {
 			return last
 		}
 	}
-	return t.Clock.AddDate(-1, 0, 0)
+	return s.At(t.Clock.AddDate(-1, 0, 0))
 }

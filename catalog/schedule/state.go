@@ -19,7 +19,8 @@ type Query struct {
 	When      string            // a cron expression
 	Zone      string            // of its times
 	User      string            // EXECUTED AS, or who made it
-	Settings  map[string]string // settings of the session that created it, for its statement
+	Local     bool              `json:",omitempty"` // User is the account of a process without logins, and stands for no privileges
+	Settings  map[string]string // settings of the session in which Statement was checked
 	Props     map[string]string // PROPERTIES, by lower-case name
 	Disabled  bool
 	Created   time.Time
@@ -35,6 +36,9 @@ func (q *Query) Schedule() (*Schedule, error) {
 	}
 	return Parse(q.When, zone)
 }
+
+// NeedsLogins reports whether only a process that knows the privileges and rules of users may run q.
+func (q *Query) NeedsLogins(s State) bool { return !q.Local && s.Logins() }
 
 // Status is the state of an Execution.
 type Status string
@@ -62,6 +66,7 @@ type Execution struct {
 	Repeat   int       // number of the repetition by hand, or 0
 	Clock    time.Time // Planned as the schedule's clock shows it
 	Previous time.Time // Clock of the run before
+	Extends  bool      `json:",omitempty"` // it was the latest run when it was created, and has set Query.Previous
 	Status   Status
 	Owner    uint64 // the process that runs it; 0: none
 	Attempts int
@@ -80,17 +85,6 @@ type Execution struct {
 	Settings map[string]string `json:",omitempty"` // settings of this run only
 }
 
-// SettingsOf returns the settings of q, overridden by those of one run.
-func (q *Query) SettingsOf(run map[string]string) map[string]string {
-	if len(run) == 0 {
-		return q.Settings
-	}
-	out := map[string]string{}
-	maps.Copy(out, q.Settings)
-	maps.Copy(out, run)
-	return out
-}
-
 // Variables returns the values of the run's ${run.…} variables.
 func (e *Execution) Variables() Run {
 	return Run{ID: e.Run, Name: e.Name, Time: e.Clock, Previous: e.Previous}
@@ -102,7 +96,7 @@ type State interface {
 	Queries() ([]*Query, error)
 	// PutQuery adds q or replaces the query with its name. It sets the ID if there is none.
 	PutQuery(q *Query) error
-	// DropQuery removes a query and those of its executions that have not begun.
+	// DropQuery removes a query, its spans and those of its executions that have not begun.
 	DropQuery(q *Query) error
 	// Open returns the executions of a query that have not ended, oldest first.
 	Open(query uint64) ([]*Execution, error)
@@ -112,6 +106,12 @@ type State interface {
 	Put(e *Execution) error
 	// Find returns the execution that was planned for a time, open or ended, or nil.
 	Find(query uint64, planned time.Time, repeat int) (*Execution, error)
+	// Covered returns the spans of a query whose Until is not before since, sorted by Until. PutCovered replaces these spans.
+	Covered(query uint64, since time.Time) ([]Span, error)
+	PutCovered(query uint64, since time.Time, spans []Span) error
+	// Logins reports whether a server with logins has used the warehouse. SetLogins records that.
+	Logins() bool
+	SetLogins() error
 	// Messages returns the notices that have not been delivered, oldest first.
 	Messages() ([]*Message, error)
 	// PutMessage adds or replaces a notice, and sets its ID if there is none. DropMessage removes it.

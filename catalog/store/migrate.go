@@ -116,6 +116,9 @@ func (s *Store) readFirst(tx *bbolt.Tx, snap *catalog.Snapshot) error {
 
 // upgrade adds what the newest format has to a catalog that is new or in the second format.
 func (c *change) upgrade() error {
+	if err := c.upgradeSchedules(); err != nil {
+		return err
+	}
 	return nil
 }
 

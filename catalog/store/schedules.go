@@ -23,6 +23,7 @@ var (
 	schedulesBucket = []byte("schedules") // name: JSON of a schedule.Query
 	dueBucket       = []byte("due")       // executionKey: JSON of a schedule.Execution that has not ended
 	historyBucket   = []byte("history")   // executionKey: JSON of one that has ended
+	coveredBucket   = []byte("covered")   // spanKey: JSON of a schedule.Span
 	noticesBucket   = []byte("notices")   // number: JSON of a schedule.Message
 )
 
@@ -59,7 +60,7 @@ func (s *Store) ChangeSchedules(_ context.Context, f func(schedule.State) error)
 }
 
 func (c *change) schedules(f func(schedule.State) error) error {
-	for _, name := range [][]byte{schedulesBucket, dueBucket, historyBucket, noticesBucket} {
+	for _, name := range [][]byte{schedulesBucket, dueBucket, historyBucket, coveredBucket, noticesBucket} {
 		if _, err := c.tx.CreateBucketIfNotExists(name); err != nil {
 			return err
 		}
@@ -147,6 +148,9 @@ func (s scheduled) DropQuery(q *schedule.Query) error {
 				return err
 			}
 		}
+	}
+	if err := s.PutCovered(q.ID, time.Time{}, nil); err != nil {
+		return err
 	}
 	return s.bucket(schedulesBucket).Delete([]byte(q.Name))
 }

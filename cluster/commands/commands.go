@@ -49,8 +49,8 @@ type Statement struct {
 
 	Rows int64 // written so far
 
-	env     *ddl.Env // set by Run
-	checked bool     // the rows have passed Scheduled.Check
+	env   *ddl.Env // set by Run
+	saved []saved  // rows of a scheduled run that the commit delivers
 }
 
 // Outcome is the result of a command.
@@ -63,6 +63,7 @@ type Outcome struct {
 
 // Run runs st.
 func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err error) {
+	s.saved = nil
 	if s.env, err = s.Env(ctx); err != nil {
 		return out, err
 	}

@@ -122,10 +122,8 @@ func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.c
 // commit moves the files to their places and commits all changes.
 func (t *transaction) commit(ctx context.Context) error {
 	if run := t.s.Scheduled; run != nil {
-		if !t.s.checked {
-			if err := run.Check(); err != nil {
-				return err
-			}
+		if err := t.s.deliver(ctx); err != nil {
+			return err
 		}
 		t.change(run.Commit)
 	}

@@ -118,9 +118,7 @@ func (s *Statement) write(ctx context.Context, tx *transaction, plan logical.Nod
 			return diag.Errorf(diag.Unsupported, "existing rows of %s cannot be replaced", t.table.FullName()).WithHint("use INSERT INTO")
 		}
 		if s.Scheduled != nil {
-			if plan, err = s.SaveRows(ctx, plan, t.table); err != nil {
-				return err
-			}
+			return s.save(ctx, plan, t.table, &t)
 		}
 		_, err = s.runWrite(ctx, s.writeNode(plan, t))
 		return err

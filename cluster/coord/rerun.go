@@ -49,9 +49,8 @@ func (n *Conn) Rehearse(ctx context.Context, id string, settings map[string]stri
 	if err != nil {
 		return err
 	}
-	as := n.coord.Connect(q.User)
+	as := n.coord.ConnectFor(q, q.User, settings)
 	defer as.Close(context.WithoutCancel(ctx)) // it has no temporary tables
-	as.Resume(State{Database: q.Database, Zone: q.Zone, Settings: q.SettingsOf(settings)})
 	res, err := as.Query(ctx, "explain analyze "+text)
 	if err != nil {
 		return err

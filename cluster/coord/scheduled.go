@@ -1,25 +1,18 @@
 package coord
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"maps"
-	"strings"
-	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Schedules stores the scheduled queries of a warehouse for all its processes. ChangeSchedules stores all changes that f makes, or none if f
@@ -46,6 +39,20 @@ func (n *Conn) Scheduled(ctx context.Context, sql string, run *Scheduled) (*Resu
 	n.scheduled = run
 	defer func() { n.scheduled = nil }()
 	return n.Query(ctx, sql)
+}
+
+// Logins reports whether users log in, so that their privileges and rules are known.
+func (c *Coordinator) Logins() bool { return c.cfg.Rights != nil }
+
+// ConnectFor opens a connection with the database, time zone, dialect and settings of q, whatever the defaults of this process are. settings
+// override those of q.
+func (c *Coordinator) ConnectFor(q *schedule.Query, user string, settings map[string]string) *Conn {
+	all := map[string]string{dialect.Setting: dialect.Hive.Name}
+	maps.Copy(all, q.Settings)
+	maps.Copy(all, settings)
+	n := c.Connect(user)
+	n.Resume(State{Database: q.Database, Zone: q.Zone, Settings: all})
+	return n
 }
 
 // answerTable returns a table with the columns of a query.
@@ -96,243 +103,4 @@ func (n *Conn) Files(ctx context.Context, sql string) (files Files, err error) {
 	d := resultcache.FilesDigest(listed)
 	files.Fingerprint = hex.EncodeToString(d[:])
 	return files, err
-}
-
-// scheduleRunner carries out the statements about scheduled queries.
-type scheduleRunner struct{ *statement }
-
-func (r scheduleRunner) run(ctx context.Context, st ast.Statement) (*Result, error) {
-	if r.c.cfg.Schedules == nil {
-		return nil, diag.At(st.Span(), diag.Unsupported, "this catalog does not support scheduled queries")
-	}
-	now := r.session.Now.UTC()
-	var do func(schedule.State) error
-	switch st := st.(type) {
-	case *ast.CreateSchedule:
-		q, err := r.newSchedule(ctx, st)
-		if err != nil {
-			return nil, err
-		}
-		do = func(state schedule.State) error {
-			if old, err := schedule.Find(state, q.Name); err == nil {
-				return diag.At(st.Name.Span(), diag.Exists, "the scheduled query %q exists", old.Name)
-			}
-			if err := schedule.Order(state, q); err != nil {
-				return err
-			}
-			return state.PutQuery(q)
-		}
-	case *ast.DropSchedule:
-		do = func(state schedule.State) error {
-			q, err := findSchedule(state, st.Name)
-			if err != nil {
-				return err
-			}
-			return state.DropQuery(q)
-		}
-	case *ast.AlterSchedule:
-		var q *schedule.Query
-		do = func(state schedule.State) (err error) {
-			if q, err = findSchedule(state, st.Name); err != nil {
-				return err
-			}
-			return alterSchedule(state, q, st, now)
-		}
-		// The names in the changed query are looked up first: nobody can load the catalog while its schedules change. One that is
-		// only ended needs no table any more.
-		if st.Action == ast.ScheduleDisable || st.Action == ast.ScheduleExecute {
-			break
-		}
-		errTried := errors.New("tried, and not kept")
-		err := r.c.cfg.Schedules.ChangeSchedules(ctx, func(state schedule.State) error { return cmp.Or(do(state), errTried) })
-		if !errors.Is(err, errTried) {
-			return nil, err
-		}
-		if err := r.checkSchedule(ctx, q, st.Definition, st.Span(), now); err != nil {
-			return nil, err
-		}
-	}
-	if err := r.c.cfg.Schedules.ChangeSchedules(ctx, do); err != nil {
-		return nil, err
-	}
-	return r.c.done(), nil
-}
-
-func findSchedule(state schedule.State, name ast.Ident) (*schedule.Query, error) {
-	q, err := schedule.Find(state, name.Name)
-	var d *diag.Error
-	if errors.As(err, &d) {
-		d.Span = name.Span()
-	}
-	return q, err
-}
-
-// NewSchedule checks CREATE SCHEDULED QUERY and returns the scheduled query, without storing it.
-func (n *Conn) NewSchedule(ctx context.Context, sql string) (*schedule.Query, error) {
-	st, err := parseOne(n.Dialect(), sql)
-	if err != nil {
-		return nil, err
-	}
-	create, ok := st.(*ast.CreateSchedule)
-	if !ok {
-		return nil, diag.At(st.Span(), diag.Syntax, "want one scheduled query")
-	}
-	s := &statement{c: n.coord, conn: n, session: n.session()}
-	return scheduleRunner{s}.newSchedule(ctx, create)
-}
-
-func (r scheduleRunner) newSchedule(ctx context.Context, st *ast.CreateSchedule) (*schedule.Query, error) {
-	state := r.conn.State()
-	now := r.session.Now.UTC()
-	q := &schedule.Query{
-		Name: strings.ToLower(st.Name.Name), Database: r.conn.Database(), Statement: st.Definition.Text, User: st.User, Disabled: st.Disabled,
-		Settings: state.Settings, Props: props(st.Props), Zone: r.conn.Zone().String(), Created: now, Entered: now,
-	}
-	if q.User == "" {
-		q.User = r.session.User
-	}
-	if zone := q.Props["zone"]; zone != "" {
-		q.Zone = zone
-	}
-	when, err := cronOf(&st.Schedule)
-	if err != nil {
-		return nil, err
-	}
-	q.When = when
-	return q, r.checkSchedule(ctx, q, st.Definition, st.Schedule.Span(), now)
-}
-
-func props(list []ast.Property) map[string]string {
-	out := map[string]string{}
-	for _, p := range list {
-		out[strings.ToLower(p.Key)] = p.Value
-	}
-	return out
-}
-
-// cronOf returns s as a cron expression.
-func cronOf(s *ast.Schedule) (string, error) {
-	if s.Unit == "" {
-		return s.Cron, nil
-	}
-	offset := time.Duration(0)
-	if s.Offset != "" {
-		t, err := time.Parse("15:04:05", s.Offset)
-		if err != nil {
-			return "", diag.At(s.Span(), diag.BadValue, "%q is not a time of day", s.Offset).WithHint("write it as '6:30:00'")
-		}
-		offset = time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute + time.Duration(t.Second())*time.Second
-	}
-	when, err := schedule.Every(int(s.Every), s.Unit, offset)
-	return when, diag.Place(err, s.Span())
-}
-
-// checkSchedule returns an error if the schedule, the properties or the statement of q are invalid, or if nothing receives its rows. It binds the
-// statement with the variables of the next run.
-func (r scheduleRunner) checkSchedule(ctx context.Context, q *schedule.Query, text ast.Definition, when diag.Span, now time.Time) error {
-	if err := q.Check(now); err != nil {
-		return diag.Place(err, when)
-	}
-	if r.c.cfg.CheckReceiver != nil {
-		for _, to := range strings.Fields(q.Props["notify"]) {
-			if err := r.c.cfg.CheckReceiver(to); err != nil {
-				return diag.Place(err, when)
-			}
-		}
-	}
-	plan, err := q.Schedule()
-	if err != nil {
-		return err
-	}
-	next := plan.Next(now)
-	run := schedule.Run{ID: "run-1", Name: q.Name, Time: next.Clock, Previous: plan.Clock(now)}
-	err = r.checkDefinition(ctx, q, run)
-	var d *diag.Error
-	if errors.As(err, &d) && text.Text != "" {
-		moved := *d
-		moved.Span = parse.Place(q.Statement, run, d.Span)
-		moved.Span.Start += text.Start
-		moved.Span.End += text.Start
-		return &moved
-	}
-	return err
-}
-
-func (r scheduleRunner) checkDefinition(ctx context.Context, q *schedule.Query, run schedule.Run) error {
-	sql, err := parse.Expand(q.Statement, run)
-	if err == nil {
-		err = parse.Missing(sql)
-	}
-	if err != nil {
-		return err
-	}
-	list, err := parse.Parse(r.conn.Dialect(), sql)
-	if err != nil {
-		return err
-	}
-	if len(list) != 1 {
-		return diag.Errorf(diag.Syntax, "want one statement, found %d", len(list))
-	}
-	env, err := r.bindEnv(ctx)
-	if err != nil {
-		return err
-	}
-	switch st := list[0].(type) {
-	case *ast.Query:
-		if q.Props["notify"] == "" {
-			return diag.At(st.Span(), diag.BadValue, "nobody gets these rows").
-				WithHint("write INSERT INTO a table or sheet before the query, or say who gets them: properties ('notify'='ann@example.org')")
-		}
-		_, err = bind.Query(env, st)
-	case *ast.Insert, *ast.MultiInsert:
-		_, err = commands.Targets(env, st)
-	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
-		err = diag.At(st.Span(), diag.Unsupported, "a scheduled query cannot create or change scheduled queries")
-	}
-	return err
-}
-
-func alterSchedule(state schedule.State, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
-	switch st.Action {
-	case ast.ScheduleEnable:
-		if q.Disabled {
-			q.Disabled, q.Entered = false, now
-		}
-	case ast.ScheduleDisable:
-		q.Disabled = true
-		if err := schedule.Skip(state, q, now, "the scheduled query was disabled"); err != nil {
-			return err
-		}
-	case ast.ScheduleExecute:
-		_, err := schedule.Now(state, q, now)
-		return err
-	case ast.ScheduleWho:
-		q.User = st.User
-	case ast.ScheduleWhen:
-		when, err := cronOf(st.Schedule)
-		if err == nil {
-			err = diag.Place(q.Change(when, q.Zone, now), st.Schedule.Span())
-		}
-		if err != nil {
-			return err
-		}
-	case ast.ScheduleProperties:
-		q.Props = maps.Clone(q.Props)
-		for k, v := range props(st.Props) {
-			if q.Props[k] = v; v == "" {
-				delete(q.Props, k)
-			}
-		}
-		if zone := q.Props["zone"]; zone != "" && zone != q.Zone {
-			if err := diag.Place(q.Change(q.When, zone, now), st.Span()); err != nil {
-				return err
-			}
-		}
-		if err := schedule.Order(state, q); err != nil {
-			return diag.Place(err, st.Span())
-		}
-	case ast.ScheduleRedefine:
-		q.Statement = st.Definition.Text
-	}
-	return state.PutQuery(q)
 }

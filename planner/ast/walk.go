@@ -22,6 +22,40 @@ func Walk(n Node, f func(Node) bool) {
 	}
 }
 
+// TableNames returns the names of the tables that st reads or changes. A name can also be that of a CTE.
+func TableNames(st Statement) []QName {
+	var names []QName
+	target := func(t *InsertTarget) {
+		if t.Table != nil {
+			names = append(names, *t.Table)
+		}
+	}
+	Walk(st, func(n Node) bool {
+		switch n := n.(type) {
+		case *Table:
+			if n.Path == "" {
+				names = append(names, n.Name)
+			}
+		case *Insert:
+			target(&n.Target)
+		case *MultiInsert:
+			for i := range n.Inserts {
+				target(&n.Inserts[i].Target)
+			}
+		case *Load:
+			names = append(names, n.Table)
+		case *Truncate:
+			names = append(names, n.Name)
+		case *AlterTable:
+			names = append(names, n.Name)
+		case *DropTable:
+			names = append(names, n.Name)
+		}
+		return true
+	})
+	return names
+}
+
 // leftOf returns the left child of n if n can be a link of a long chain such as a + b + c. below does not visit that child.
 func leftOf(n Node) (left Node, leans bool) {
 	switch n := n.(type) {

@@ -168,7 +168,12 @@ func (r *Runner) replace(ctx context.Context, q *schedule.Query) error {
 				return err
 			}
 		}
-		old.Statement, old.Props, old.Disabled, old.Database, old.Settings = q.Statement, q.Props, q.Disabled, q.Database, q.Settings
+		if old.Disabled != q.Disabled {
+			if err := schedule.SetDisabled(s, old, q.Disabled, r.Now()); err != nil {
+				return err
+			}
+		}
+		old.Statement, old.Props, old.Database, old.Settings = q.Statement, q.Props, q.Database, q.Settings
 		return s.PutQuery(old)
 	})
 }

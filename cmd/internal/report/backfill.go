@@ -36,29 +36,11 @@ func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, 
 		if len(times) == 0 {
 			times = []schedule.Time{when.At(from)}
 		}
-		for i, t := range times {
-			if t.At.After(r.Now()) {
-				return diag.Errorf(diag.BadValue, "%s is in the future", t.Clock.Format(time.DateTime))
-			}
-			if !again {
-				have, err := schedule.Ran(s, q, t)
-				if err != nil {
-					return err
-				}
-				if have {
-					continue
-				}
-			}
-			previous := when.Before(t)
-			if i > 0 {
-				previous = times[i-1].Clock
-			}
-			if _, err := schedule.Again(s, q, t, previous); err != nil {
-				return err
-			}
-			added++
+		if last := times[len(times)-1]; last.At.After(r.Now()) {
+			return diag.Errorf(diag.BadValue, "%s is in the future", last.Clock.Format(time.DateTime))
 		}
-		return nil
+		added, err = schedule.Backfill(s, q, times, r.Now(), again)
+		return err
 	})
 	return added, err
 }

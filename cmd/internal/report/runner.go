@@ -2,12 +2,13 @@ package report
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,6 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
 )
 
 // Schedules stores the scheduled queries for all processes of a warehouse.
@@ -51,6 +51,9 @@ const look = 30 * time.Second
 // Serve runs reports until ctx ends, up to n at once.
 func (r *Runner) Serve(ctx context.Context, n int) {
 	places := make(chan struct{}, n)
+	if err := r.warnLeft(ctx); err != nil {
+		r.Log.Error("scheduled queries", "err", err)
+	}
 	for {
 		places <- struct{}{}
 		found := make(chan bool, 1)
@@ -105,8 +108,11 @@ func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 	for ctx.Err() == nil {
 		status := schedule.Status("")
 		ran, err := r.run(ctx, func() {}, &status)
-		if !ran || err != nil {
+		if err != nil {
 			return done, failed, err
+		}
+		if !ran {
+			return done, failed, r.warnLeft(ctx)
 		}
 		switch status {
 		case schedule.Done, schedule.Skipped:
@@ -116,6 +122,20 @@ func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 		}
 	}
 	return done, failed, ctx.Err()
+}
+
+// warnLeft names the queries whose due runs this process may not execute.
+func (r *Runner) warnLeft(ctx context.Context) error {
+	if r.Coord.Logins() {
+		return nil
+	}
+	return r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		names, err := schedule.Left(s, r.Now())
+		for _, name := range names {
+			r.Log.Warn("left to winnow serve --users-file, which knows the privileges of its user", "report", name)
+		}
+		return err
+	})
 }
 
 func (r *Runner) one(ctx context.Context, claimed func()) (bool, error) {
@@ -133,7 +153,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	var q *schedule.Query
 	var e *schedule.Execution
 	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) (err error) {
-		q, e, err = schedule.Claim(s, r.Now(), owner, r.Schedules)
+		q, e, err = schedule.Claim(s, r.Now(), owner, r.Schedules, r.Coord.Logins())
 		return err
 	})
 	if err != nil {
@@ -184,6 +204,9 @@ func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution,
 		e.Fail(q, now, err.Error(), passes(err))
 	default:
 		e.Status, e.Reason, e.Ended, e.Owner = schedule.Done, "", now, 0
+		if err := schedule.Cover(s, q, e); err != nil {
+			return err
+		}
 	}
 	if e.Status.Ended() {
 		if err := r.notices(s, q, e, table); err != nil {
@@ -208,9 +231,8 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	if err != nil {
 		return nil, false, err
 	}
-	conn := r.Coord.Connect(q.User)
+	conn := r.Coord.ConnectFor(q, q.User, e.Settings)
 	defer conn.Close(context.WithoutCancel(ctx)) // temporary tables: none
-	conn.Resume(coord.State{Database: q.Database, Zone: q.Zone, Settings: q.SettingsOf(e.Settings)})
 	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
 		return nil, false, err
 	}
@@ -218,7 +240,8 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	if err != nil {
 		return nil, false, err
 	}
-	saved := r.Folder + "/" + e.Run
+	// Rows that an attempt has saved before the query was redefined are not those of this statement.
+	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
 	res, err := conn.Scheduled(ctx, text, &coord.Scheduled{
 		Run: connectors.Run{ID: e.Run, Open: open, Time: e.Clock}, Saved: saved, Keep: q.Props["attach"] != "",
 		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
@@ -234,7 +257,7 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 		return nil, false, err
 	}
 	defer func() {
-		if err := errors.Join(res.Close(), os.RemoveAll(saved)); err != nil {
+		if err := errors.Join(res.Close(), r.removeSaved(e)); err != nil {
 			r.Log.Warn("rows that were delivered stay", "file", saved, "err", err)
 		}
 	}()
@@ -252,6 +275,20 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 		}
 	}
 	return table, false, err
+}
+
+// removeSaved removes the files with the rows of e.
+func (r *Runner) removeSaved(e *schedule.Execution) error {
+	files, err := os.ReadDir(r.Folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, f := range files {
+		if run, _, _ := strings.Cut(f.Name(), "."); run == e.Run {
+			err = errors.Join(err, os.RemoveAll(r.Folder+"/"+f.Name()))
+		}
+	}
+	return err
 }
 
 // mostAttached is the size of the largest file that a mail gets, in bytes: servers refuse more.
@@ -291,115 +328,6 @@ func (t *Table) add(rec arrow.Record) {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-}
-
-// notices stores the notices about e that must be sent.
-func (r *Runner) notices(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table) error {
-	receivers := strings.Fields(q.Props["notify"])
-	status, err := outcome(s, q, e)
-	if err != nil || status == "" || len(receivers) == 0 {
-		return err
-	}
-	wanted := q.Props["notify.on"]
-	if wanted == "" {
-		if wanted = "failure recovery"; table != nil { // who gets rows wants them
-			wanted = "success failure recovery"
-		}
-	}
-	if !slices.Contains(strings.FieldsFunc(strings.ToLower(wanted), func(c rune) bool { return c == ',' || c == ' ' }), status) {
-		return nil
-	}
-	n := &Notice{
-		ID: e.Run, Report: q.Name, Planned: e.Clock.Format("2006-01-02 15:04"), Status: status, Reason: e.Reason, Written: e.Rows,
-		Table: table, Chart: strings.ToLower(q.Props["chart"]), Subject: q.Props["subject"],
-	}
-	if table != nil {
-		n.File, table.File = table.File, nil
-	}
-	if n.Subject != "" {
-		if n.Subject, err = parse.Expand(n.Subject, e.Variables()); err != nil {
-			return err
-		}
-	}
-	b, err := json.Marshal(n)
-	if err != nil {
-		return err
-	}
-	for _, to := range receivers {
-		if err := s.PutMessage(&schedule.Message{To: to, Notice: b}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// outcome returns success, failure or recovery, or "" if no notice is wanted.
-func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string, error) {
-	switch e.Status {
-	case schedule.Failed:
-		return "failure", nil
-	case schedule.Skipped:
-		return "", nil
-	}
-	before, err := s.History(q.ID, time.Time{}, e.Planned.Add(-time.Second), 1)
-	if err == nil && len(before) == 1 && before[0].Status == schedule.Failed {
-		return "recovery", nil
-	}
-	return "success", err
-}
-
-// lease is how long a notice belongs to the process that sends it; tries end after a day.
-const (
-	lease  = 2 * sendLimit
-	giveUp = 10
-)
-
-// deliver sends the notices that wait. One that does not arrive waits longer each time; no run waits for it.
-func (r *Runner) deliver(ctx context.Context) error {
-	for ctx.Err() == nil {
-		var m *schedule.Message
-		waiting := false
-		err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
-			all, err := s.Messages()
-			waiting = slices.ContainsFunc(all, func(m *schedule.Message) bool { return !m.After.After(r.Now()) })
-			return err
-		})
-		if err != nil || !waiting {
-			return err
-		}
-		err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
-			all, err := s.Messages()
-			if i := slices.IndexFunc(all, func(m *schedule.Message) bool { return !m.After.After(r.Now()) }); i >= 0 {
-				m = all[i]
-				m.After = r.Now().Add(lease)
-				m.Attempts++
-				return s.PutMessage(m)
-			}
-			return err
-		})
-		if err != nil || m == nil {
-			return err
-		}
-		n := &Notice{}
-		err = json.Unmarshal(m.Notice, n)
-		if err == nil {
-			err = r.Senders.Send(ctx, m.To, n, r.Now())
-		}
-		if err != nil {
-			r.Log.Warn("notice", "run", n.ID, "to", redact.Receivers(m.To), "attempt", m.Attempts, "err", err)
-		}
-		err = r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
-			if err == nil || m.Attempts >= giveUp || diag.KindOf(err) == diag.Denied {
-				return s.DropMessage(m.ID)
-			}
-			m.After = r.Now().Add(time.Minute << m.Attempts)
-			return s.PutMessage(m)
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // skipped ends a run that has nothing to do, which is not a failure.

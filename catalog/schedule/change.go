@@ -1,0 +1,139 @@
+package schedule
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Change changes the schedule of q. If both the old and the new schedule run at most once a day, there is one run today.
+func (q *Query) Change(when, zone string, now time.Time) error {
+	old, err := q.Schedule()
+	if err != nil {
+		return err
+	}
+	q.When, q.Zone = when, zone
+	next, err := q.Schedule()
+	if err != nil {
+		return err
+	}
+	ran := q.Entered
+	q.Entered = now
+	if !old.Daily() || !next.Daily() {
+		return nil
+	}
+	today := func(t time.Time) bool {
+		return !t.IsZero() && next.Clock(t).Format(time.DateOnly) == next.Clock(now).Format(time.DateOnly)
+	}
+	first := next.Next(now)
+	switch start := next.instant(next.Clock(now).Truncate(24 * time.Hour)); {
+	case today(ran) && today(first.At):
+		q.Entered = first.At // today's run is done
+	case !today(ran) && today(old.Next(now).At) && !today(first.At):
+		q.Entered = start.Add(-time.Second) // its new time has passed, so it runs now
+	}
+	return nil
+}
+
+// Order returns an error if a query waits for itself, directly or through others.
+func Order(s State, q *Query) error {
+	all, err := s.Queries()
+	if err != nil {
+		return err
+	}
+	names := make([]string, len(all))
+	after := map[string][]string{}
+	for i, o := range all {
+		names[i] = o.Name
+		after[o.Name] = o.After()
+	}
+	after[q.Name] = q.After()
+	for _, name := range q.After() {
+		if after[name] == nil && !slices.Contains(names, name) && name != q.Name {
+			return diag.Errorf(diag.Unknown, "no scheduled query %q to run after", name).WithHint("%s", diag.DidYouMean(name, names))
+		}
+	}
+	var path []string
+	var visit func(name string) bool
+	visit = func(name string) bool {
+		path = append(path, name)
+		for _, next := range after[name] {
+			if next == q.Name || !slices.Contains(path, next) && visit(next) {
+				return true
+			}
+		}
+		path = path[:len(path)-1]
+		return false
+	}
+	if visit(q.Name) {
+		return diag.Errorf(diag.Conflict, "%s would wait for itself: %s", q.Name, strings.Join(append(path, q.Name), " after "))
+	}
+	return nil
+}
+
+// SetDisabled disables or enables q. Disabling skips the executions that have not begun; an enabled query goes on from now. The caller stores q.
+func SetDisabled(s State, q *Query, disabled bool, now time.Time) error {
+	if q.Disabled && !disabled {
+		q.Entered = now
+	}
+	if q.Disabled = disabled; !disabled {
+		return nil
+	}
+	open, err := s.Open(q.ID)
+	if err != nil {
+		return err
+	}
+	for _, e := range slices.Backward(open) {
+		if e.Status != Waiting || e.Owner != 0 {
+			continue
+		}
+		e.Status, e.Ended, e.Reason = Skipped, now, "the scheduled query was disabled"
+		if err := s.Put(e); err != nil {
+			return err
+		}
+		if e.Extends && e.Clock.Equal(q.Previous) { // the next run takes over its range
+			q.Previous = e.Previous
+		}
+	}
+	return nil
+}
+
+// Now creates an execution for the current time, as EXECUTE does. It follows the runs that are due, and the next run begins where it ends.
+func Now(s State, q *Query, now time.Time) (*Execution, error) {
+	when, err := q.Schedule()
+	if err != nil {
+		return nil, err
+	}
+	if err := Enter(s, q, now); err != nil {
+		return nil, err
+	}
+	now = now.Truncate(time.Second).UTC()
+	t, previous := Time{At: now, Clock: when.Clock(now)}, q.Previous
+	if previous.IsZero() {
+		previous = when.Before(t).Clock
+	}
+	return Again(s, q, t, previous)
+}
+
+// Again creates another execution for a time.
+func Again(s State, q *Query, t Time, previous time.Time) (*Execution, error) {
+	e := &Execution{Query: q.ID, Name: q.Name, Planned: t.At, Clock: t.Clock, Previous: previous, Status: Waiting, Repeat: 1}
+	if e.Extends = t.Clock.After(q.Previous); e.Extends {
+		q.Previous = t.Clock
+		if err := s.PutQuery(q); err != nil {
+			return nil, err
+		}
+	}
+	for {
+		have, err := s.Find(q.ID, e.Planned, e.Repeat)
+		if err != nil {
+			return nil, err
+		}
+		if have == nil {
+			return e, s.Put(e)
+		}
+		e.Repeat++
+	}
+}

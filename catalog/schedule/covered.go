@@ -1,0 +1,205 @@
+package schedule
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Span is a set of times for which the runs of a query have succeeded. Consecutive runs share one span, so the record stays small and is kept
+// for as long as the query exists.
+type Span struct {
+	After, Until time.Time // the times in (After, Until]; if both are equal, only that time
+	// When and Zone limit the span to the times of that schedule. They are empty for a statement with ${run.previous}, which has read everything
+	// in between.
+	When, Zone string `json:",omitempty"`
+}
+
+func (p Span) single() bool { return p.After.Equal(p.Until) }
+
+func (p Span) contains(t time.Time) bool {
+	return t.Equal(p.Until) || t.After(p.After) && t.Before(p.Until)
+}
+
+// sameDay is longer than two times of one calendar day can be apart, in any two zones.
+const sameDay = 50 * time.Hour
+
+// has reports whether p includes the run at t of the schedule when. A daily report that has moved to another hour has still run on its days.
+func (p Span) has(t Time, when *Schedule) (bool, error) {
+	if p.When == "" || t.At.Before(p.After.Add(-sameDay)) || t.At.After(p.Until.Add(sameDay)) {
+		return p.contains(t.At), nil
+	}
+	then, err := (&Query{When: p.When, Zone: p.Zone}).Schedule()
+	if err != nil {
+		return false, err
+	}
+	if !then.Daily() || !when.Daily() {
+		return p.contains(t.At) && then.includes(t.At), nil
+	}
+	day := t.Clock.Truncate(24 * time.Hour)
+	ran := then.Next(then.instant(day).Add(-time.Second))
+	return ran.Clock.Truncate(24*time.Hour).Equal(day) && p.contains(ran.At), nil
+}
+
+// readsRange reports whether the statement of q reads everything since the run before.
+func (q *Query) readsRange() bool {
+	return strings.Contains(strings.ToLower(q.Statement), "${run.previous")
+}
+
+// spanOf returns the times that e covers if it succeeds.
+func spanOf(q *Query, when *Schedule, e *Execution) Span {
+	p := Span{After: e.Planned, Until: e.Planned}
+	if q.readsRange() {
+		if after := when.instant(e.Previous); after.Before(p.Until) {
+			p.After = after
+		}
+	} else if when.includes(e.Planned) {
+		p.After, p.When, p.Zone = when.Before(Time{At: e.Planned, Clock: e.Clock}).At, q.When, q.Zone
+	}
+	return p
+}
+
+// join adds p to spans, which are sorted by Until, and merges it with those of its kind that it touches.
+func join(spans []Span, p Span) []Span {
+	spans = slices.DeleteFunc(spans, func(o Span) bool {
+		if o.When != p.When || o.Zone != p.Zone || o.After.After(p.Until) || p.After.After(o.Until) {
+			return false
+		}
+		if o.single() && !p.contains(o.Until) || p.single() && !o.contains(p.Until) {
+			return false
+		}
+		if o.After.Before(p.After) {
+			p.After = o.After
+		}
+		if o.Until.After(p.Until) {
+			p.Until = o.Until
+		}
+		return true
+	})
+	at, _ := slices.BinarySearchFunc(spans, p, func(a, b Span) int { return a.Until.Compare(b.Until) })
+	return slices.Insert(spans, at, p)
+}
+
+// Cover records that e, a run of q, has succeeded.
+func Cover(s State, q *Query, e *Execution) error {
+	when, err := q.Schedule()
+	if err != nil {
+		return err
+	}
+	p := spanOf(q, when, e)
+	spans, err := s.Covered(q.ID, p.After)
+	if err != nil {
+		return err
+	}
+	return s.PutCovered(q.ID, p.After, join(spans, p))
+}
+
+// CoverHistory makes the record of q from its history, for a catalog that had none.
+func CoverHistory(s State, q *Query) error {
+	ended, err := s.History(q.ID, time.Time{}, time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC), math.MaxInt)
+	if err != nil {
+		return err
+	}
+	for _, e := range slices.Backward(ended) {
+		if e.Status != Done {
+			continue
+		}
+		if err := Cover(s, q, e); err != nil {
+			return err
+		}
+		if e.Clock.After(q.Previous) {
+			q.Previous = e.Clock
+		}
+	}
+	return s.PutQuery(q)
+}
+
+// taken returns the spans from about since on that q has covered, or will cover with the runs that have not ended.
+func taken(s State, q *Query, when *Schedule, since time.Time) ([]Span, error) {
+	spans, err := s.Covered(q.ID, since.Add(-sameDay))
+	if err != nil {
+		return nil, err
+	}
+	open, err := s.Open(q.ID)
+	for _, e := range open {
+		if !e.Planned.Before(since.Add(-sameDay)) {
+			spans = join(spans, spanOf(q, when, e))
+		}
+	}
+	return spans, err
+}
+
+// covers reports whether any of spans includes the run at t.
+func covers(spans []Span, t Time, when *Schedule) (bool, error) {
+	for _, p := range spans {
+		if has, err := p.has(t, when); has || err != nil {
+			return has, err
+		}
+	}
+	return false, nil
+}
+
+// run has the two times of an execution.
+type run struct{ previous, time Time }
+
+// missing returns the runs that cover the part of r that spans leave open. A statement with ${run.previous} gets one for each gap.
+func missing(spans []Span, q *Query, when *Schedule, r run) ([]run, error) {
+	var ranges, others []Span
+	for _, p := range spans {
+		if q.readsRange() && p.When == "" && !p.single() {
+			ranges = append(ranges, p)
+		} else if !q.readsRange() || !p.single() {
+			others = append(others, p)
+		}
+	}
+	if has, err := covers(others, r.time, when); has || err != nil {
+		return nil, err
+	}
+	var gaps []run
+	for _, p := range ranges {
+		if !p.Until.After(r.previous.At) || !p.After.Before(r.time.At) {
+			continue
+		}
+		if p.After.After(r.previous.At) {
+			gaps = append(gaps, run{r.previous, Time{At: p.After, Clock: when.Clock(p.After)}})
+		}
+		r.previous = Time{At: p.Until, Clock: when.Clock(p.Until)}
+	}
+	if r.previous.At.Before(r.time.At) {
+		gaps = append(gaps, r)
+	}
+	return gaps, nil
+}
+
+// Backfill creates executions for times, which are in order and have passed, and returns their number. Unless again is set, it leaves out what
+// other runs cover, because those rows would be added twice.
+func Backfill(s State, q *Query, times []Time, now time.Time, again bool) (added int, err error) {
+	when, err := q.Schedule()
+	if err != nil {
+		return 0, err
+	}
+	if err := Enter(s, q, now); err != nil { // the runs that are due count as coming
+		return 0, err
+	}
+	previous := when.Before(times[0])
+	spans, err := taken(s, q, when, previous.At)
+	if err != nil {
+		return 0, err
+	}
+	for _, t := range times {
+		runs := []run{{previous, t}}
+		if !again {
+			if runs, err = missing(spans, q, when, runs[0]); err != nil {
+				return 0, err
+			}
+		}
+		for _, r := range runs {
+			if _, err := Again(s, q, r.time, r.previous.Clock); err != nil {
+				return 0, err
+			}
+		}
+		added, previous = added+len(runs), t
+	}
+	return added, nil
+}
