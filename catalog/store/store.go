@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"syscall"
@@ -148,6 +149,7 @@ func (s *Store) update(f func(*change) error) error {
 
 // with opens the file and calls f.
 func (s *Store) with(readOnly bool, f func(*bbolt.DB) error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a damaged page can point beyond the mapped file
 	defer func() {
 		if r := recover(); r != nil { // bbolt panics on a damaged page
 			err = s.damaged(r)
