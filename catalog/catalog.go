@@ -147,6 +147,11 @@ func (t *Table) InFiles() bool {
 	return t.Kind != View && slices.Contains([]string{"", "xlsx", "csv", "html"}, t.Handler)
 }
 
+// TemporaryFolder returns the folder that has the default folder of t, a temporary table, and is deleted with it.
+func (t *Table) TemporaryFolder(warehouse string) string {
+	return strings.TrimSuffix(warehouse, "/") + "/.temporary/" + t.Created.UTC().Format("20060102T150405.000000000")
+}
+
 // FullName returns db.name.
 func (t *Table) FullName() string { return t.Database + "." + t.Name }
 
@@ -262,12 +267,10 @@ type Warehouse interface {
 	Hold(ctx context.Context) (s *Snapshot, release func(), err error)
 	// Begin returns a number for a statement that writes files. s is the snapshot that the statement uses.
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
-	// Taken reports whether a managed table has the location, or a dropped table whose files are still there.
-	Taken(ctx context.Context, location string) (bool, error)
-	// Claim keeps a folder in its place for a new table, and reports whether it is that of a dropped table. CreateTable forgets such a table.
-	Claim(ctx context.Context, location string) (dropped bool, err error)
-	// Locations returns the locations of the warehouse's own tables, and of their partitions that are not in their default folders.
-	Locations(ctx context.Context) ([]string, error)
+	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
+	Owners(ctx context.Context, q Question) ([]Owner, error)
+	// Claim keeps the folders of dropped tables at or above a location in their place, for a new table. CreateTable forgets those at it.
+	Claim(ctx context.Context, location string) error
 	// Enter records the folders in which w writes files. If w is killed, its files are removed from them. Enter is called before the first
 	// file is written.
 	Enter(w *Write, folders ...string) error

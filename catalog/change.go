@@ -29,7 +29,6 @@ type AlterDatabase struct{ Database *Database }
 // CreateTable adds a table or view. With Replace it replaces a view of that name.
 type CreateTable struct {
 	Table       *Table
-	Fresh       bool // no other managed table may have its location
 	IfNotExists bool
 	Replace     bool
 }
@@ -77,6 +76,12 @@ type Replace struct {
 	Folder
 }
 
+// CheckOwners makes a commit fail if Check refuses the owners that Locations have at that moment. Check must not use the catalog.
+type CheckOwners struct {
+	Locations []string
+	Check     func([]Owner) error
+}
+
 // Undrop restores Of, a dropped table, as Table, with its partitions.
 type Undrop struct {
 	Of    *Discarded
@@ -111,6 +116,7 @@ func (DropPartitions) sealed()   {}
 func (ReplacePartition) sealed() {}
 func (Into) sealed()             {}
 func (Replace) sealed()          {}
+func (CheckOwners) sealed()      {}
 func (Undrop) sealed()           {}
 func (Schedules) sealed()        {}
 func (SetMacro) sealed()         {}

@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -80,6 +81,26 @@ func (l *Layered) Partition(ctx context.Context, t *Table, values []Value) (*Par
 	return l.Warehouse.Partition(ctx, t, values)
 }
 
+// Owners adds the temporary tables.
+func (l *Layered) Owners(ctx context.Context, q Question) ([]Owner, error) {
+	snap, err := l.Temp.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	tables, err := snap.Tables(func(*Database) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	temp, err := Scan(ctx, tables, l.Temp)
+	if err != nil {
+		return nil, err
+	}
+	q = q.With(temp)
+	shared, err := l.Warehouse.Owners(ctx, q)
+	q.Depth = Indexed // nothing reads the lists of temporary link tables here
+	return append(shared, q.Filter(&Resolver{}, temp)...), err
+}
+
 // Apply applies each change to the layer that has its table or macro. The changes of the shared layer are committed first, in one
 // transaction.
 func (l *Layered) Apply(ctx context.Context, w *Write, changes ...Change) error {
@@ -96,11 +117,17 @@ func (l *Layered) Apply(ctx context.Context, w *Write, changes ...Change) error 
 		if d, ok := c.(DropDatabase); ok { // both layers have it
 			c, is = DropDatabase{Name: d.Name, IfExists: true, Cascade: true}, true
 		}
-		if is {
-			if database != "" && temp.Database(database) == nil {
-				local = append(local, CreateDatabase{Database: &Database{Name: database}, IfNotExists: true})
-			}
-			local = append(local, c)
+		if !is {
+			continue
+		}
+		local = append(local, c)
+		if database != "" && temp.Database(database) == nil {
+			db := &Database{Name: database}
+			local = slices.Insert(local, len(local)-1, Change(CreateDatabase{Database: db}))
+			temp = temp.withDatabase(db)
+		}
+		if temp, err = temp.Apply(c); err != nil { // later changes can be for a table that this one makes
+			return err
 		}
 	}
 	if w != nil || len(shared) > 0 {
@@ -111,7 +138,7 @@ func (l *Layered) Apply(ctx context.Context, w *Write, changes ...Change) error 
 	return l.Temp.Apply(ctx, local...)
 }
 
-// temporary reports whether c changes a temporary table or macro. database is the database in which c creates one.
+// temporary reports whether c changes a temporary table or macro. database is the database in which c puts one.
 func temporary(temp *Snapshot, c Change) (database string, is bool) {
 	has := func(database, name string) bool { return temp.Table(database, name) != nil }
 	switch c := c.(type) {
@@ -120,7 +147,7 @@ func temporary(temp *Snapshot, c Change) (database string, is bool) {
 	case DropTable:
 		return "", has(c.Database, c.Name)
 	case ReplaceTable:
-		return "", c.Old.Temporary
+		return c.New.Database, c.Old.Temporary
 	case Into:
 		return "", c.Table.Temporary
 	case AddPartitions:

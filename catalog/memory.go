@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 	"maps"
-	"strings"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -13,12 +12,12 @@ import (
 type Memory struct {
 	mu    sync.Mutex
 	snap  *Snapshot
-	parts map[string]*Registry // by full table name
+	parts map[[2]string]*Registry // by database and table
 }
 
 // NewMemory returns a Source that begins with snap.
 func NewMemory(snap *Snapshot) *Memory {
-	return &Memory{snap: snap, parts: map[string]*Registry{}}
+	return &Memory{snap: snap, parts: map[[2]string]*Registry{}}
 }
 
 // Load returns the snapshot.
@@ -32,7 +31,7 @@ func (m *Memory) Load(context.Context) (*Snapshot, error) {
 func (m *Memory) Partitions(_ context.Context, t *Table, _ Pruner) (arrow.Record, int, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	parts := m.registry(t.FullName()).Parts()
+	parts := m.registry(t).Parts()
 	return PartitionRecord(t, parts), len(parts), nil
 }
 
@@ -40,11 +39,13 @@ func (m *Memory) Partitions(_ context.Context, t *Table, _ Pruner) (arrow.Record
 func (m *Memory) Partition(_ context.Context, t *Table, values []Value) (*PartitionSpec, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.registry(t.FullName()).Get(values), nil
+	return m.registry(t).Get(values), nil
 }
 
-func (m *Memory) registry(name string) *Registry {
-	if r := m.parts[name]; r != nil {
+func nameOf(t *Table) [2]string { return [2]string{t.Database, t.Name} }
+
+func (m *Memory) registry(t *Table) *Registry {
+	if r := m.parts[nameOf(t)]; r != nil {
 		return r
 	}
 	return NewRegistry(nil)
@@ -68,20 +69,20 @@ func (m *Memory) apply(c Change) error {
 		return err
 	}
 	if t := TableOf(m.snap, c); t != nil {
-		r := m.registry(t.FullName())
+		r := m.registry(t)
 		put, drop, err := ChangePartitions(t, r.Get, c)
 		if err != nil {
 			return err
 		}
-		m.parts[t.FullName()] = r.with(put, drop)
+		m.parts[nameOf(t)] = r.with(put, drop)
 	}
 	renamed := maps.Clone(m.parts)
 	if c, ok := c.(ReplaceTable); ok && c.Old.FullName() != c.New.FullName() {
-		renamed[c.New.FullName()] = Relocate(c.Old, c.New, m.registry(c.Old.FullName()))
-		delete(renamed, c.Old.FullName())
+		renamed[nameOf(c.New)] = Relocate(c.Old, c.New, m.registry(c.Old))
+		delete(renamed, nameOf(c.Old))
 	}
 	for name := range m.parts {
-		if database, table, _ := strings.Cut(name, "."); next.Table(database, table) == nil {
+		if next.Table(name[0], name[1]) == nil {
 			delete(renamed, name)
 		}
 	}

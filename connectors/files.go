@@ -1,6 +1,7 @@
 package connectors
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -89,4 +90,24 @@ func (s *Set) RemoveEmpty(ctx context.Context, folder, top string) error {
 		}
 	}
 	return nil
+}
+
+// Lines returns the lines of o that are not blank.
+func (s *Set) Lines(ctx context.Context, o Object) (lines []string, err error) {
+	store, err := s.Store(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	r, err := store.OpenRange(ctx, o, 0, o.Size)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	in := bufio.NewScanner(r)
+	for in.Scan() {
+		if line := strings.TrimSpace(in.Text()); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines, in.Err()
 }

@@ -18,12 +18,13 @@ import (
 
 // change is one transaction. It makes the next version of the catalog.
 type change struct {
-	s       *Store
-	tx      *bbolt.Tx
-	version uint64 // the version that it makes
-	tag     string
-	defined bool               // a database or table has changed
-	old     *catalog.Discarded // the files that the transaction replaces
+	s        *Store
+	tx       *bbolt.Tx
+	version  uint64 // the version that it makes
+	tag      string
+	resolver catalog.Resolver
+	defined  bool               // a database or table has changed
+	old      *catalog.Discarded // the files that the transaction replaces
 	// reserved is the number that the transaction opens for the next write of this process; nil: none. The number is locked.
 	reserved *catalog.Write
 }
@@ -35,7 +36,7 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 		return nil, err
 	}
 	c := &change{s: s, tx: tx, version: now.version + 1}
-	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, placesBucket, movesBucket, openBucket, replacedBucket, trashBucket} {
+	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, ownersBucket, foldersBucket, movesBucket, openBucket, replacedBucket, trashBucket} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return nil, err
 		}
@@ -207,16 +208,13 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		if t.ID, err = c.next(); err != nil {
 			return nil, err
 		}
-		if id := c.holder(t.Location); of.Fresh && id != 0 {
-			return nil, diag.Errorf(diag.Conflict, "another table has taken %s since the statement began", t.Location).WithHint("run it again")
-		}
-		if !of.Fresh {
-			if err := c.takeOver(t); err != nil {
-				return nil, err
-			}
+		if err := c.takeOver(t); err != nil {
+			return nil, err
 		}
 		of.Table = t
 		ch = of
+	case catalog.CheckOwners:
+		return now, c.checkOwners(of)
 	case catalog.Schedules:
 		return now, c.schedules(of.Do)
 	case catalog.ReplaceTable:
@@ -253,7 +251,7 @@ func (c *change) write(first, now *catalog.Snapshot, changes []catalog.Change) e
 			continue
 		}
 		c.defined = true
-		if err := c.tx.Bucket(databasesBucket).Delete([]byte(name)); err != nil {
+		if err := errors.Join(c.tx.Bucket(databasesBucket).Delete([]byte(name)), c.indexDatabase(name, nil)); err != nil {
 			return err
 		}
 		for t := range db.Tables.All() {
@@ -300,7 +298,7 @@ func (c *change) writeDatabase(name string, old, db *catalog.Database) error {
 	}
 	if b := c.tx.Bucket(databasesBucket); old == nil || string(b.Get([]byte(name))) != string(v) {
 		c.defined = true
-		if err := b.Put([]byte(name), v); err != nil {
+		if err := errors.Join(b.Put([]byte(name), v), c.indexDatabase(name, db)); err != nil {
 			return err
 		}
 	}
@@ -322,15 +320,8 @@ func (c *change) putTable(t *catalog.Table) error {
 		return err
 	}
 	key := tableKey(t.Database, t.Name)
-	if old := (within{c, strings.ToLower(t.Database)}).Table(strings.ToLower(t.Name)); old != nil && old.Location != t.Location {
-		if err := c.leave(old); err != nil {
-			return err
-		}
-	}
-	if t.Kind == catalog.Managed && t.Location != "" && c.holder(t.Location) == 0 {
-		if err := c.tx.Bucket(placesBucket).Put(c.s.placeKey(t.Location), numberKey(t.ID)); err != nil {
-			return err
-		}
+	if err := c.indexTable(t); err != nil {
+		return err
 	}
 	if err := c.tx.Bucket(tablesBucket).Put(key, entry); err != nil {
 		return fmt.Errorf("store table %s: %w", t.FullName(), err)
@@ -359,7 +350,7 @@ func (c *change) forget(t *catalog.Table, changes []catalog.Change) error {
 		return nil
 	}
 	if t.Kind != catalog.Managed || t.Damaged != nil {
-		return errors.Join(c.leave(t), c.dropPartitions(t.ID))
+		return errors.Join(c.unindexTable(t), c.dropPartitions(t.ID))
 	}
 	n, err := c.next()
 	if err != nil {
@@ -374,7 +365,7 @@ func (c *change) forget(t *catalog.Table, changes []catalog.Change) error {
 			d.When = of.At
 		}
 	}
-	return c.discard(replacedBucket, d)
+	return errors.Join(c.discard(replacedBucket, d), c.indexDropped(d))
 }
 
 // changePartitions stores the partitions that ch changes in t. If a partition is removed or gets another location, the table counts as
@@ -391,7 +382,7 @@ func (c *change) changePartitions(t *catalog.Table, ch catalog.Change) error {
 	lists := c.tx.Bucket(listsBucket)
 	_, n := listOf(lists, t.ID)
 	for _, v := range drop {
-		if err := b.Delete(partitionKey(v)); err != nil {
+		if err := errors.Join(b.Delete(partitionKey(v)), c.unindexPartition(t, v)); err != nil {
 			return err
 		}
 		n--
@@ -402,7 +393,7 @@ func (c *change) changePartitions(t *catalog.Table, ch catalog.Change) error {
 		if b.Get(key) == nil {
 			added++
 		}
-		if err := b.Put(key, c.s.encodePartition(t, p)); err != nil {
+		if err := errors.Join(b.Put(key, c.s.encodePartition(t, p)), c.indexPartition(t, p)); err != nil {
 			return err
 		}
 	}

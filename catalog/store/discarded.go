@@ -56,24 +56,32 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 // discarded returns the entries of such a bucket, oldest first.
 func (s *Store) discarded(tx *bbolt.Tx, bucket []byte) (all []*catalog.Discarded, err error) {
 	err = tx.Bucket(bucket).ForEach(func(k, v []byte) error {
-		var in storedDiscarded
-		if err := json.Unmarshal(v, &in); err != nil {
-			return damagedEntry("discarded files", k, err)
-		}
-		d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Folders: in.Folders}
-		if in.Table != nil {
-			d.Table = s.decode("", "", in.Table)
-		}
-		for i := range d.Folders {
-			d.Folders[i].Path = s.absolute(d.Folders[i].Path)
-		}
-		for _, t := range in.Trash {
-			d.Trash = append(d.Trash, s.absolute(t))
+		d, err := s.decodeDiscarded(k, v)
+		if err != nil {
+			return err
 		}
 		all = append(all, d)
 		return nil
 	})
 	return all, err
+}
+
+func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
+	var in storedDiscarded
+	if err := json.Unmarshal(v, &in); err != nil {
+		return nil, damagedEntry("discarded files", k, err)
+	}
+	d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Folders: in.Folders}
+	if in.Table != nil {
+		d.Table = s.decode("", "", in.Table)
+	}
+	for i := range d.Folders {
+		d.Folders[i].Path = s.absolute(d.Folders[i].Path)
+	}
+	for _, t := range in.Trash {
+		d.Trash = append(d.Trash, s.absolute(t))
+	}
+	return d, nil
 }
 
 // undiscard removes d, a dropped table, from its bucket and keeps its partitions.
@@ -126,5 +134,5 @@ func (c *change) forgetDiscarded(d *catalog.Discarded) error {
 	if err := c.undiscard(d); err != nil || d.Table == nil {
 		return err
 	}
-	return errors.Join(c.leave(d.Table), c.dropPartitions(d.Table.ID))
+	return errors.Join(c.unindexTable(d.Table), c.dropPartitions(d.Table.ID))
 }

@@ -119,7 +119,7 @@ func (c *change) upgrade() error {
 	if err := c.upgradeSchedules(); err != nil {
 		return err
 	}
-	return nil
+	return c.buildIndex()
 }
 
 // migrate rewrites a catalog of the first format in the second.

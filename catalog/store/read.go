@@ -24,7 +24,6 @@ var (
 	tablesBucket     = []byte("tables")     // database, NUL, name: ID, version of the last change, JSON
 	partitionsBucket = []byte("partitions") // ID of a table: a bucket; its keys are the values of the partitions, its values what encodePartition returns
 	listsBucket      = []byte("lists")      // ID of a table: version and length of its list of partitions
-	placesBucket     = []byte("places")     // location of a managed table, also of a dropped one whose folder still exists: its ID
 	movesBucket      = []byte("moves")      // key of a table whose folder will be moved: nothing
 	openBucket       = []byte("open")       // name of a write that has not committed: its state
 	replacedBucket   = []byte("replaced")   // number: replaced files and dropped tables that are still in their place, JSON

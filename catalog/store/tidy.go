@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -181,7 +180,7 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 			if d.Stays {
 				to = replacedBucket
 			} else if d.Table != nil {
-				if err := c.leave(d.Table); err != nil {
+				if err := c.unindexTable(d.Table); err != nil {
 					return err
 				}
 			}
@@ -230,7 +229,11 @@ func (s *Store) tidyMoves() error {
 			return err
 		}
 		for _, t := range tables {
-			t.Location, t.Wanted = moveFolder(t), ""
+			to, err := c.destination(t)
+			if err != nil {
+				return err
+			}
+			t.Location, t.Wanted = moveFolder(t, to), ""
 			if err := c.putTable(t); err != nil {
 				return err
 			}
@@ -243,18 +246,15 @@ func (s *Store) tidyMoves() error {
 	return err
 }
 
-// moveFolder moves the folder of t to its new name, or to one with a number if that name is taken, and returns the folder in which the
-// table is then.
-func moveFolder(t *catalog.Table) string {
+// moveFolder moves the folder of t to another location, and returns the one in which the table is then.
+func moveFolder(t *catalog.Table, location string) string {
 	switch {
 	case !exists(t.Location) && exists(t.Wanted): // it was moved before
 		return t.Wanted
-	case !exists(t.Location):
+	case !exists(t.Location), location == t.Location:
 		return t.Location
-	case exists(t.Wanted):
-		t.Wanted += "-" + strconv.FormatUint(t.ID, 10)
 	}
-	from, to := filepath.FromSlash(t.Location), filepath.FromSlash(t.Wanted)
+	from, to := filepath.FromSlash(t.Location), filepath.FromSlash(location)
 	err := os.MkdirAll(filepath.Dir(to), 0o777)
 	if err == nil {
 		err = os.Rename(from, to)
@@ -268,7 +268,7 @@ func moveFolder(t *catalog.Table) string {
 	for dir := filepath.Dir(from); strings.Contains(filepath.ToSlash(dir), "/"+trashFolder+"/"); dir = filepath.Dir(dir) {
 		os.Remove(dir) // it fails if the folder is not empty
 	}
-	return t.Wanted
+	return location
 }
 
 var errRead = errors.New("a statement began")

@@ -130,6 +130,9 @@ func (t *transaction) commit(ctx context.Context) error {
 	if t.write == nil && len(t.changes) == 0 {
 		return nil
 	}
+	if err := t.checkOwners(ctx); err != nil {
+		return err
+	}
 	if err := t.place(ctx); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -77,7 +78,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
 		s.Warn(fmt.Sprintf("%s exists with other columns", t.FullName()))
 	}
-	return s.create(ctx, catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists}, func(*transaction) error { return nil })
+	return s.create(ctx, st, t, func(*transaction) error { return nil })
 }
 
 func sameColumns(a, b *catalog.Table) bool {
@@ -129,8 +130,7 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	}
 	replace := change.(catalog.ReplaceTable)
 	if old := replace.Old.Location; replace.New.Location != old && replace.Old.FullName() != replace.New.FullName() {
-		// The folder is renamed when no statement reads it any more. Folders on other machines keep their names.
-		if connectors.Scheme(old) == "" {
+		if s.movable(ctx, replace.Old) { // it is renamed when no statement reads it any more
 			replace.New.Wanted = replace.New.Location
 		}
 		replace.New.Location = old
@@ -140,6 +140,22 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		return err
 	}
 	return s.Apply(ctx, append([]catalog.Change{replace}, partitions...)...)
+}
+
+// movable reports whether the folder of t can follow a new name. It keeps its name on other machines, and if another table reads it or may read it.
+func (s *Statement) movable(ctx context.Context, t *catalog.Table) bool {
+	if connectors.Scheme(t.Location) != "" {
+		return false
+	}
+	owners, err := s.Source.Owners(ctx, catalog.Question{Locations: []string{t.Location}, Depth: catalog.Attached})
+	if err != nil {
+		s.Warn("the folder of " + t.FullName() + " keeps its name: " + err.Error())
+		return false
+	}
+	var r catalog.Resolver
+	return !slices.ContainsFunc(owners, func(o catalog.Owner) bool {
+		return !o.Is(t) && o.Needs(r.Folder(t.Location), r.Folder(s.env.Warehouse))
+	})
 }
 
 // undrop restores the last dropped table of a name.

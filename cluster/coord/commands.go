@@ -71,8 +71,10 @@ func (s *statement) commands() *commands.Statement {
 	if s.writes != nil {
 		return s.writes
 	}
+	withTemporary := *s.c.trash // it leaves the folders that the temporary tables of the connection read
+	withTemporary.Source = s.conn.source
 	s.writes = &commands.Statement{
-		Host: host{s}, Set: s.c.cfg.Set, Source: s.conn.source, Trash: s.c.trash, Session: s.session, ID: s.run.ID, NextRun: s.conn.nextRun,
+		Host: host{s}, Set: s.c.cfg.Set, Source: s.conn.source, Trash: &withTemporary, Session: s.session, ID: s.run.ID, NextRun: s.conn.nextRun,
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{Saved: run.Saved, Commit: run.Commit, Check: func() error {

@@ -77,10 +77,7 @@ func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	}
 	out.Pos, out.Name, out.IfNotExists, out.Comment = st.Pos, st.Name, st.IfNotExists, st.Comment
 	out.Props = append(out.Props, st.Props...)
-	if st.Kind == ast.TemporaryTable {
-		out.Kind = st.Kind
-		out.Props = append(out.Props, ast.Property{Key: "EXTERNAL", Value: "TRUE"})
-	}
+	out.Temporary = st.Temporary
 	if st.Location != "" {
 		out.Location = st.Location
 	}

@@ -3,10 +3,6 @@ package coord
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,8 +17,9 @@ import (
 
 // place is a path that a statement names.
 type place struct {
-	path string
-	at   ast.Node
+	path        string
+	at          ast.Node
+	overwritten bool
 }
 
 // placesOf returns the paths in st: of tables and partitions, and of files that are loaded, read or written. fixed is false if a path is not known
@@ -31,12 +28,12 @@ func placesOf(st ast.Statement) (all []place, fixed bool) {
 	fixed = true
 	add := func(path string, at ast.Node) {
 		if path != "" {
-			all = append(all, place{path, at})
+			all = append(all, place{path: path, at: at})
 		}
 	}
 	dir := func(t *ast.InsertTarget) {
 		if t.Dir != nil {
-			add(t.Dir.Path, t.Dir)
+			all = append(all, place{t.Dir.Path, t.Dir, true})
 		}
 	}
 	switch st := st.(type) {
@@ -61,7 +58,7 @@ func placesOf(st ast.Statement) (all []place, fixed bool) {
 	case *ast.Load:
 		add(st.Path, st)
 	case *ast.Unload:
-		add(st.Path, st)
+		all = append(all, place{st.Path, st, true})
 	case *ast.Insert:
 		dir(&st.Target)
 	case *ast.MultiInsert:
@@ -94,9 +91,12 @@ func (s *statement) checkPlaces(ctx context.Context, st ast.Statement) error {
 	if s.c.cfg.Rights == nil && s.c.cfg.Paths == nil {
 		return nil
 	}
+	if err := s.checkTargets(ctx, st); err != nil {
+		return err
+	}
 	all, fixed := placesOf(st)
 	if db := s.session.Settings[funcs.GeoDatabase]; db != "" {
-		all = append(all, place{db, st})
+		all = append(all, place{path: db, at: st})
 	}
 	if len(all) == 0 && fixed {
 		return nil
@@ -124,11 +124,8 @@ func (s *statement) checkPlace(ctx context.Context, r *rights.Rights, path strin
 	if s.c.cfg.Rights == nil && s.c.cfg.Paths == nil || r != nil && r.Admin() && s.c.cfg.Paths == nil {
 		return nil
 	}
-	return s.reaches(ctx, r, place{path, &ast.Literal{}})
+	return s.reaches(ctx, r, place{path: path, at: &ast.Literal{}})
 }
-
-// templateProperty is the table property with the pattern of its partitions' locations.
-const templateProperty = "storage.location.template"
 
 // allowedTable returns a function that refuses table definitions which lead to files in other ways than by LOCATION; nil if all are allowed.
 func (s *statement) allowedTable(ctx context.Context) func(t *catalog.Table) *diag.Error {
@@ -149,7 +146,7 @@ func (s *statement) allowedTable(ctx context.Context) func(t *catalog.Table) *di
 			}
 		}
 		for k, v := range t.Props {
-			if !strings.EqualFold(k, templateProperty) {
+			if !strings.EqualFold(k, catalog.TemplateProperty) {
 				continue
 			}
 			var refused *diag.Error
@@ -168,12 +165,13 @@ var fileHandlers = []string{"xlsx", "csv", "html"}
 
 // reaches returns an error if the user may not use a path.
 func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) error {
-	at, err := realPath(p.path)
+	var resolver catalog.Resolver
+	at, err := resolver.Resolve(p.path)
 	if err != nil {
 		return denied(p.at, "the path cannot be checked: it is refused")
 	}
 	open := func(root string) bool {
-		root, err := realPath(root)
+		root, err := resolver.Resolve(root)
 		return err == nil && connectors.Below(at, root)
 	}
 	if !slices.ContainsFunc(s.c.cfg.Paths, open) {
@@ -182,102 +180,32 @@ func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) erro
 	if r == nil || r.Admin() {
 		return nil
 	}
-	near := func(location string) bool {
-		location, err := realPath(location)
-		return err != nil || connectors.Below(at, location) || connectors.Below(location, at)
-	}
 	closed := denied(p.at, "a table lies there that you may not see all of")
-	if near(s.c.cfg.Warehouse) {
+	if catalog.Overlaps(at, resolver.Folder(s.c.cfg.Warehouse)) {
 		return closed
 	}
-	whole := r.Whole()
-	for name, why := range whole.Away {
-		return diag.At(p.at.Span(), diag.Unavailable, "the path cannot be checked, since a table of %s may lie there: %w", name, why)
+	owners, err := s.conn.source.Owners(ctx, catalog.Question{Locations: []string{p.path}, Depth: catalog.Exhaustive})
+	if err != nil {
+		return diag.Place(err, p.at.Span())
 	}
-	if err := whole.List(); err != nil {
+	for _, o := range owners {
+		if o.Table != nil && !r.MayUseFiles(o.Table) {
+			return closed
+		}
+	}
+	kept := slices.IndexFunc(owners, func(o catalog.Owner) bool { return o.Table != nil && !r.May(rights.Delete, o.Table) })
+	if !p.overwritten || kept < 0 {
+		return nil
+	}
+	store, err := s.c.cfg.Set.Store(p.path)
+	if err != nil {
 		return err
 	}
-	for _, db := range whole.Databases {
-		for t := range db.Tables.All() {
-			if t.Damaged != nil && t.Catalog != "" && (t.Location != "" && near(t.Location) || diag.KindOf(t.Damaged) == diag.Unavailable) {
-				return closed // without an answer of the other catalog the table may be anywhere
-			}
-			if t.Kind == catalog.View || t.Damaged != nil || r.SeesAll(t) && r.May(rights.Insert, t) {
-				continue
-			}
-			if near(t.Location) {
-				return closed
-			}
-			elsewhere, err := s.partitionsNear(ctx, t, near)
-			if err != nil {
-				return err
-			}
-			if elsewhere {
-				return closed
-			}
+	for _, err := range store.List(ctx, at+"/") { // writing to an empty folder only adds rows
+		if err != nil {
+			return err
 		}
+		return denied(p.at, "%s has no right to remove rows of %s, which lies there", r.User(), owners[kept].Table.FullName())
 	}
 	return nil
-}
-
-// partitionsNear reports whether the folder of a partition of t contains a path, or is below it.
-func (s *statement) partitionsNear(ctx context.Context, t *catalog.Table, near func(string) bool) (bool, error) {
-	if !t.IsPartitioned() || t.PathPartitioned() || t.Handler != "" {
-		return false, nil
-	}
-	rec, _, err := s.conn.source.Partitions(ctx, t, nil)
-	if err != nil {
-		return false, err
-	}
-	defer rec.Release()
-	root := strings.TrimSuffix(t.Location, "/") + "/"
-	return slices.ContainsFunc(catalog.Specs(t, rec), func(p catalog.PartitionSpec) bool {
-		return !strings.HasPrefix(p.Location, root) && near(p.Location)
-	}), nil
-}
-
-// realPath returns the real path of a location: without ., .., patterns and symbolic links. The missing end of a path is added to the real path of
-// the nearest folder that exists.
-func realPath(location string) (string, error) {
-	if strings.ContainsRune(location, 0) {
-		return "", errors.New("it holds a zero byte")
-	}
-	if connectors.Scheme(location) == "file" {
-		location = "/" + strings.TrimLeft(location[len("file:"):], "/")
-	}
-	location, err := connectors.Absolute(location)
-	if err != nil {
-		return "", err
-	}
-	folder, _ := connectors.Glob(location)
-	if scheme := connectors.Scheme(folder); scheme != "" {
-		head, rest, _ := strings.Cut(folder, "://")
-		if slices.Contains(strings.Split(rest, "/"), "..") {
-			return "", errors.New("it has .. for a folder")
-		}
-		switch head = strings.ToLower(head); head {
-		case "s3a", "s3n":
-			head = "s3"
-		}
-		host, key, _ := strings.Cut(rest, "/")
-		return head + "://" + strings.ToLower(host) + path.Clean("/"+key), nil
-	}
-	at := filepath.Clean(filepath.FromSlash(folder))
-	rest := ""
-	for {
-		real, err := filepath.EvalSymlinks(at)
-		if err == nil {
-			return filepath.ToSlash(filepath.Join(real, rest)), nil
-		}
-		up := filepath.Dir(at)
-		if !errors.Is(err, fs.ErrNotExist) || up == at {
-			return "", err
-		}
-		// A link without a target could get one later.
-		if _, err := os.Lstat(at); err == nil {
-			return "", err
-		}
-		rest = filepath.Join(filepath.Base(at), rest)
-		at = up
-	}
 }

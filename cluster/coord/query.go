@@ -98,6 +98,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			return s.file(ctx, how, path)
 		},
 		Place: func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
+		Files: func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
 		Warn:  func(text string) { s.warned = append(s.warned, text) },
 	}, nil
 }
@@ -107,6 +108,11 @@ func (s *statement) virtual(ctx context.Context, snap *catalog.Snapshot, r *righ
 	v := virtualTables{s}
 	if err := virtualDenied(r, snap, db, table); err != nil {
 		return nil, err
+	}
+	if name, _, ok := strings.Cut(table, "$"); ok && snap.Table(db, name) != nil {
+		if err := s.checkShared(ctx, r, snap.Table(db, name), false); err != nil {
+			return nil, err
+		}
 	}
 	if name, ok := strings.CutSuffix(table, "$partitions"); ok && snap.Table(db, name) != nil {
 		return v.partitionsTable(ctx, snap.Table(db, name))

@@ -299,7 +299,7 @@ func (c check) createTable(st *ast.CreateTable) error {
 			return denied(*st.Like, "%s may not copy the definition of %s", c.r.User(), t.FullName())
 		}
 	}
-	if st.Kind == ast.TemporaryTable {
+	if st.Temporary {
 		return nil
 	}
 	return c.creates(st.Name, false)

@@ -1,7 +1,6 @@
 package splits
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"strings"
@@ -15,7 +14,7 @@ import (
 func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object) ([]connectors.Object, error) {
 	var out []connectors.Object
 	for _, list := range lists {
-		paths, err := readLines(ctx, set, list)
+		paths, err := set.Lines(ctx, list)
 		if err != nil {
 			return nil, err
 		}
@@ -42,24 +41,4 @@ func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object)
 		}
 	}
 	return out, nil
-}
-
-// readLines returns the lines of o that are not blank.
-func readLines(ctx context.Context, set *connectors.Set, o connectors.Object) (lines []string, err error) {
-	store, err := set.Store(o.Path)
-	if err != nil {
-		return nil, err
-	}
-	r, err := store.OpenRange(ctx, o, 0, o.Size)
-	if err != nil {
-		return nil, err
-	}
-	defer r.Close()
-	s := bufio.NewScanner(r)
-	for s.Scan() {
-		if line := strings.TrimSpace(s.Text()); line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines, s.Err()
 }

@@ -77,14 +77,13 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	if err != nil {
 		return err
 	}
-	used, err := t.used(ctx)
-	if err != nil {
-		return err
-	}
 	m, ok := store.(connectors.Mover)
-	if !ok || connectors.Scheme(from) != "" || used(from) {
-		d.Stays = true
+	if d.Stays = !ok || connectors.Scheme(from) != ""; d.Stays {
 		return nil
+	}
+	keepers, err := t.keepers(ctx, from, catalog.Attached)
+	if d.Stays = err != nil || slices.ContainsFunc(keepers, func(o catalog.Owner) bool { return !o.Is(d.Table) }); d.Stays {
+		return err // without an answer the folder is safer in its place, and vacuum asks again
 	}
 	to := t.pathOf(d, from)
 	if !t.InWarehouse(from) {
@@ -107,19 +106,13 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// used returns a function that reports whether a table reads files in a folder, which must then be neither moved nor deleted.
-func (t *Trash) used(ctx context.Context) (func(folder string) bool, error) {
-	locations, err := t.Source.Locations(ctx)
-	locations = append(locations, t.Warehouse)
-	for i, location := range locations {
-		location, _ = connectors.Glob(location)
-		locations[i] = catalog.Canonical(location)
-	}
-	return func(folder string) bool {
-		folder = catalog.Canonical(folder)
-		outside := !t.InWarehouse(folder) // a table over the whole warehouse does not keep its folders from the trash
-		return slices.ContainsFunc(locations, func(l string) bool { return connectors.Below(l, folder) || outside && connectors.Below(folder, l) })
-	}, err
+// keepers returns the owners because of which a folder must be neither moved nor deleted.
+func (t *Trash) keepers(ctx context.Context, folder string, depth catalog.Depth) ([]catalog.Owner, error) {
+	owners, err := t.Source.Owners(ctx, catalog.Question{Locations: []string{folder}, Depth: depth})
+	var r catalog.Resolver
+	folder, warehouse := r.Folder(folder), r.Folder(t.Warehouse)
+	owners = append(owners, catalog.Owner{Kind: catalog.OfDatabase, Location: t.Warehouse, Folder: warehouse})
+	return slices.DeleteFunc(owners, func(o catalog.Owner) bool { return !o.Needs(folder, warehouse) }), err
 }
 
 // discardFiles moves the replaced files of f to the trash, unless they have changed since.
@@ -231,9 +224,9 @@ func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string, 
 
 // RemoveTemporary deletes the files of a table if they are in the folder of temporary tables.
 func (t *Trash) RemoveTemporary(ctx context.Context, table *catalog.Table) error {
-	if !table.Temporary || table.Kind != catalog.Managed || path.Dir(path.Dir(table.Location)) != path.Join(t.Warehouse, ".temporary") {
+	folder := table.TemporaryFolder(t.Warehouse)
+	if !table.Temporary || !connectors.Below(table.Location, folder) {
 		return nil
 	}
-	folder := path.Dir(table.Location) // of its own
 	return errors.Join(t.Set.Remove(ctx, folder), t.Set.RemoveEmpty(ctx, path.Dir(folder), path.Dir(path.Dir(folder))))
 }

@@ -1,6 +1,7 @@
 package trash
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -32,10 +34,6 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	used, err := t.used(ctx)
-	if err != nil {
-		return nil, err
-	}
 	var out []Entry
 	known := map[string]bool{}
 	for _, d := range all {
@@ -56,7 +54,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 				return nil, err
 			}
 		}
-		if d.Stays && d.Table != nil && !used(d.Table.Location) {
+		if d.Stays && d.Table != nil {
 			if err := t.stayedTable(ctx, &e, d); err != nil {
 				return nil, err
 			}
@@ -64,10 +62,51 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 		out = append(out, e)
 	}
 	more, err := t.unknown(ctx, known)
-	// A table that UNDROP has restored is read from the trash until no statement runs.
-	out = append(out, slices.DeleteFunc(more, func(e Entry) bool { return used(e.paths[0]) })...)
-	slices.SortStableFunc(out, func(a, b Entry) int { return a.When.Compare(b.When) })
-	return out, err
+	if err != nil {
+		return nil, err
+	}
+	var free []Entry
+	for _, e := range append(out, more...) { // a table that UNDROP has restored is read from the trash until no statement runs
+		used, err := t.used(ctx, e.folders())
+		if err != nil {
+			return nil, err
+		}
+		if !used {
+			free = append(free, e)
+		}
+	}
+	slices.SortStableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
+	return free, nil
+}
+
+// used reports whether a table reads files in any of folders, or the warehouse lies there.
+func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
+	for _, folder := range folders {
+		hidden := strings.Contains(folder, "/"+Folder+"/") // tables above do not read it, and no other catalog knows it
+		depth := catalog.Exhaustive
+		if hidden {
+			depth = catalog.Indexed
+		}
+		keepers, err := t.keepers(ctx, folder, depth)
+		resolved := new(catalog.Resolver).Folder(folder)
+		if err != nil || slices.ContainsFunc(keepers, func(o catalog.Owner) bool {
+			return o.Kind != catalog.OfDropped && (!hidden || connectors.Below(o.Folder, resolved))
+		}) {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// folders returns the folders from which Vacuum deletes files that a table could read. No table reads replaced files in their place.
+func (e Entry) folders() []string {
+	switch {
+	case e.known == nil || len(e.paths) == 0:
+		return e.paths
+	case e.known.Stays && e.known.Table != nil:
+		return []string{e.known.Table.Location}
+	}
+	return e.known.Trash
 }
 
 // entryOf returns the entry of the warehouse's trash that has the path p, or "" if p is not in that trash.
@@ -121,6 +160,9 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 // stayedTable adds the folder of d, a dropped table that could not be moved, to e. If files were put there since, it adds only the others.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
+	if used, err := t.used(ctx, []string{folder}); used {
+		return err
+	}
 	store, err := t.Set.Store(folder)
 	if err != nil {
 		return err
@@ -189,6 +231,9 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		if !slices.ContainsFunc(now, func(d *catalog.Discarded) bool { return d.Number == e.known.Number }) {
 			return diag.Errorf(diag.Conflict, "%s has left the trash since it was listed", e.Name).WithHint("run winnow vacuum again")
 		}
+	}
+	if used, err := t.used(ctx, e.folders()); used {
+		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "a table reads the files of %s since they were listed", e.Name).WithHint("run winnow vacuum again"))
 	}
 	for _, p := range e.paths {
 		if err := t.Set.Remove(ctx, p); err != nil {

@@ -33,6 +33,7 @@ func TestRights(t *testing.T) {
 		policy := &rights.Policy{Admins: []string{"root"}}
 		data := func(f txtar.File) {
 			if f.Name != "rules.json" {
+				f.Data = []byte(strings.ReplaceAll(string(f.Data), "$DIR", dir))
 				enginetest.Write(t, dir, f)
 				return
 			}

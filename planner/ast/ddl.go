@@ -33,20 +33,11 @@ type Use struct {
 	Database Ident
 }
 
-// TableKind is the word between CREATE and TABLE.
-type TableKind string
-
-// The forms of a TableKind.
-const (
-	ManagedTable   TableKind = "" // no word, or MANAGED
-	ExternalTable  TableKind = "external"
-	TemporaryTable TableKind = "temporary"
-)
-
 // CreateTable is CREATE TABLE in all its forms. The columns come from exactly one of: a column list, Like, LikeFile, As, or the SerDe or handler.
 type CreateTable struct {
 	Pos
-	Kind          TableKind
+	Temporary     bool
+	External      bool
 	Name          QName
 	IfNotExists   bool
 	Columns       []ColumnDef

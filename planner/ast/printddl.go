@@ -148,9 +148,8 @@ func (p *printer) schedule(s *Schedule) {
 
 func (p *printer) createTable(s *CreateTable) {
 	p.WriteString("create ")
-	if s.Kind != ManagedTable {
-		p.words(string(s.Kind), " ")
-	}
+	p.when(s.Temporary, "temporary ")
+	p.when(s.External, "external ")
 	p.WriteString("table ")
 	p.when(s.IfNotExists, "if not exists ")
 	p.qname(s.Name)

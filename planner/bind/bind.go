@@ -44,6 +44,8 @@ type Env struct {
 	// Place returns an error if the user with these rights may not read a file that in_file names. In a view they are the rights of its owner. It may
 	// be nil.
 	Place func(r *rights.Rights, path string) error
+	// Files returns an error if the user with these rights may not read t because another table has its files too. It may be nil.
+	Files func(r *rights.Rights, t *catalog.Table) error
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
 	Star func(at diag.Span, columns string)

@@ -82,6 +82,11 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 	} else if tab.Refused != nil {
 		return relation{}, false, diag.Place(tab.Refused, t.Name.Span())
 	}
+	if b.env.Rights != nil && b.env.Files != nil {
+		if err := b.env.Files(b.env.Rights, tab); err != nil {
+			return relation{}, false, diag.Place(err, t.Name.Span())
+		}
+	}
 	if b.env.Rights != nil && !tab.Temporary {
 		rel, isScan, err = b.readable(tab, alias, t.Span())
 	} else if tab.Kind == catalog.View {

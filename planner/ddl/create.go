@@ -70,10 +70,10 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Table, error) {
 	t := &catalog.Table{
 		Database: e.database(st.Name), Name: strings.ToLower(st.Name.Name()), Kind: catalog.Managed,
-		Temporary: st.Kind == ast.TemporaryTable, Comment: st.Comment, Owner: e.Bind.Session.User, Claimed: e.Bind.Rights != nil, Created: e.Now,
+		Temporary: st.Temporary, Comment: st.Comment, Owner: e.Bind.Session.User, Claimed: e.Bind.Rights != nil, Created: e.Now,
 		Props: map[string]string{},
 	}
-	if st.Kind == ast.ExternalTable {
+	if st.External {
 		t.Kind = catalog.External
 	}
 	db := e.snapshot().Database(t.Database)
@@ -181,7 +181,7 @@ func (e *Env) location(t *catalog.Table, written string) string {
 	}
 	base := e.snapshot().Database(t.Database).Location
 	if t.Temporary {
-		base = strings.TrimSuffix(e.Warehouse, "/") + "/.temporary/" + e.Now.UTC().Format("20060102T150405.000000000")
+		base = t.TemporaryFolder(e.Warehouse)
 	}
 	return catalog.NamedFolder(base, t.Name)
 }

@@ -33,6 +33,8 @@ func createStatement(t *catalog.Table) string {
 	}
 	var b strings.Builder
 	switch {
+	case t.Temporary && t.Kind == catalog.External:
+		b.WriteString("CREATE TEMPORARY EXTERNAL TABLE ")
 	case t.Temporary:
 		b.WriteString("CREATE TEMPORARY TABLE ")
 	case t.Kind == catalog.External:

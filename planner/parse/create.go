@@ -29,10 +29,10 @@ func (p *parser) create() ast.Statement {
 	for p.err == nil {
 		switch p.acceptAny("external", "temporary", "managed") {
 		case "external":
-			t.Kind = ast.ExternalTable
+			t.External = true
 			continue
 		case "temporary":
-			t.Kind = ast.TemporaryTable
+			t.Temporary = true
 			continue
 		case "managed":
 			continue
@@ -128,7 +128,7 @@ func (p *parser) trinoProperties(t *ast.CreateTable) {
 			t.Format.Pos = p.from(start)
 		case "external_location", "location":
 			t.Location = *text()
-			t.Kind = ast.ExternalTable
+			t.External = true
 		case "partitioned_by", "partitioning":
 			p.expect("array", "[")
 			t.PartitionedBy = list(p, func() ast.ColumnDef {

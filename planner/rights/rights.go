@@ -310,6 +310,9 @@ func (r *Rights) SeesAll(t *catalog.Table) bool {
 	return a.has[Select].all && !a.rule.limits()
 }
 
+// MayUseFiles reports whether the user may read the files of t and add others without going through t.
+func (r *Rights) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
+
 // SeesRows reports whether the user sees all rows of t, because no filter applies.
 func (r *Rights) SeesRows(t *catalog.Table) bool {
 	rule := r.to(r.original(t)).rule

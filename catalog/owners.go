@@ -1,0 +1,241 @@
+package catalog
+
+import (
+	"context"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// OwnerKind says what a location is to its owner. The values are stored.
+type OwnerKind byte
+
+// The kinds of owners.
+const (
+	OfTable     OwnerKind = 'a' // the location of a table
+	OfTemplate  OwnerKind = 'b' // the pattern of the locations of projected partitions
+	OfDropped   OwnerKind = 'c' // the folder of a dropped table that is not in the trash
+	OfDatabase  OwnerKind = 'd' // the folder for the managed tables of a database
+	OfLinks     OwnerKind = 'l' // anything that the lists of a link table may name; only the reader of the lists knows more
+	OfLinked    OwnerKind = 'm' // a file or folder that such a list names
+	OfPartition OwnerKind = 'p' // a registered partition outside its default folder
+	// OfDefaultPartition is a registered partition in its default folder. For a location above it, only its table need be reported.
+	OfDefaultPartition OwnerKind = 'q'
+)
+
+// Owner is a table, partition or database that has a location.
+type Owner struct {
+	Kind     OwnerKind
+	Location string  // as in the definition; a template is a pattern
+	Folder   string  // resolved
+	Table    *Table  // nil for a database
+	Values   []Value // of a partition
+	Since    uint64  // the version of the catalog since which it has the location
+}
+
+// Depth says which owners a question includes besides those of the warehouse's index and temporary tables. Each step costs more.
+type Depth int
+
+// The depths of a question.
+const (
+	Indexed Depth = iota
+	// Linked adds the files that link tables name.
+	Linked
+	// Attached adds the tables of an attached catalog.
+	Attached
+	// Exhaustive adds the partitions of an attached catalog, and tables that a symbolic link has led elsewhere since they were stored.
+	Exhaustive
+)
+
+// Question asks for the owners at, above and below some locations.
+type Question struct {
+	Locations []string
+	Of        *Table // adds the locations of this table and its partitions; may be nil
+	Depth     Depth
+}
+
+// At returns the question for the indexed owners of locations.
+func At(locations ...string) Question { return Question{Locations: locations} }
+
+// Overlaps reports whether one of two resolved folders is the other or contains it.
+func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Below(b, a) }
+
+// Live reports whether the owner is a table that can be queried, or a part of one.
+func (o Owner) Live() bool { return o.Table != nil && o.Kind != OfDropped }
+
+// Is reports whether the owner is t, or a part of it.
+func (o Owner) Is(t *Table) bool {
+	return o.Table != nil && t != nil && o.Table.ID == t.ID && o.Table.Temporary == t.Temporary && (t.ID != 0 || o.Table.FullName() == t.FullName())
+}
+
+// Pattern returns the part of the location after its folder; "" if it is not a pattern.
+func (o Owner) Pattern() string {
+	folder, _ := connectors.Glob(o.Location)
+	return o.Location[len(folder):]
+}
+
+// Needs reports whether a resolved folder must stay in its place because of the owner. A table over the whole warehouse, whose resolved folder is
+// given too, does not keep the folders in it from being moved.
+func (o Owner) Needs(folder, warehouse string) bool {
+	if connectors.Below(o.Folder, folder) {
+		return true
+	}
+	overAll := connectors.Below(folder, warehouse) && connectors.Below(warehouse, o.Folder) && o.Pattern() == ""
+	return o.Live() && connectors.Below(folder, o.Folder) && !overAll
+}
+
+// Vacant reports whether none of owners is at a resolved folder or below it.
+func Vacant(owners []Owner, folder string) bool {
+	return !slices.ContainsFunc(owners, func(o Owner) bool { return connectors.Below(o.Folder, folder) })
+}
+
+// Numbered returns the name of a folder beside one that is taken.
+func Numbered(folder string, n uint64) string { return folder + "-" + strconv.FormatUint(n, 10) }
+
+// Reader returns a function that reports whether queries read a file, given by its resolved path, through this owner. recursive: the session
+// reads subfolders.
+func (o Owner) Reader(recursive bool) func(file string) bool {
+	if !o.Live() || o.Kind == OfTable && o.Table.IsPartitioned() && !o.Table.PathPartitioned() { // registered partitions are owners themselves
+		return func(string) bool { return false }
+	}
+	var levels []Column // of the folders between the owner's and the files
+	if o.Kind == OfTable {
+		levels = o.Table.Partition
+	}
+	matches := func(string) bool { return true }
+	if pattern := o.Pattern(); pattern != "" {
+		recursive = true
+		if len(levels) == 0 {
+			_, matches = connectors.Glob(o.Folder + "/" + pattern)
+		}
+	}
+	recursive = recursive || o.Kind == OfLinked || strings.EqualFold(o.Table.Props["recursive"], "true")
+	return func(file string) bool {
+		rest, ok := strings.CutPrefix(file, o.Folder+"/")
+		if !ok {
+			return file == o.Folder
+		}
+		names := strings.Split(rest, "/")
+		folders := len(names) - 1
+		if folders < len(levels) || folders > len(levels) && !recursive || slices.ContainsFunc(names, connectors.Hidden) {
+			return false
+		}
+		for i, column := range levels {
+			if key, _, ok := strings.Cut(names[i], "="); !ok || !strings.EqualFold(UnescapeValue(key).Text, column.Name) {
+				return false
+			}
+		}
+		return matches(file)
+	}
+}
+
+// TemplateProperty is the table property with the pattern of its partitions' locations.
+const TemplateProperty = "storage.location.template"
+
+// Owners returns the owners that the definition of t makes, without partitions. Their folders are not resolved yet.
+func (t *Table) Owners() (all []Owner) {
+	if t.Location == "" {
+		return nil
+	}
+	all = append(all, Owner{Kind: OfTable, Location: t.Location, Table: t})
+	if t.Format.Links() {
+		all = append(all, Owner{Kind: OfLinks, Location: t.Location, Table: t})
+	}
+	if template := t.Properties()[TemplateProperty]; template != "" && t.PathPartitioned() {
+		pattern := regexp.MustCompile(`\$\{[^}]*\}`).ReplaceAllString(strings.TrimSuffix(template, "/"), "**") // a value can have slashes
+		all = append(all, Owner{Kind: OfTemplate, Location: pattern, Table: t})
+	}
+	return all
+}
+
+// Owner returns p as a partition of t. Its folder is not resolved yet.
+func (p PartitionSpec) Owner(t *Table) Owner {
+	o := Owner{Kind: OfPartition, Location: p.Location, Table: t, Values: p.Values}
+	if p.Location == t.PartitionLocation(p.Values) {
+		o.Kind = OfDefaultPartition
+	}
+	return o
+}
+
+// Scan returns the owners of tables that no index has, by reading all their definitions and, if parts is not nil, their partitions. They count as
+// newer than any others.
+func Scan(ctx context.Context, tables []*Table, parts Source) (all []Owner, err error) {
+	for _, t := range tables {
+		all = append(all, t.Owners()...)
+		if parts == nil || t.Damaged != nil || !t.IsPartitioned() || t.PathPartitioned() {
+			continue
+		}
+		rec, _, err := parts.Partitions(ctx, t, nil)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range Specs(t, rec) {
+			all = append(all, p.Owner(t))
+		}
+		rec.Release()
+	}
+	for i := range all {
+		all[i].Since = math.MaxUint64
+	}
+	return all, nil
+}
+
+// With returns q with the locations of those owners that belong to q.Of.
+func (q Question) With(owners []Owner) Question {
+	q.Locations = slices.Clip(q.Locations)
+	for _, o := range owners {
+		if o.Is(q.Of) && o.Kind != OfDefaultPartition {
+			q.Locations = append(q.Locations, o.Location)
+		}
+	}
+	return q
+}
+
+// Filter resolves the folders of candidates, and returns those that answer q.
+func (q Question) Filter(r *Resolver, candidates []Owner) (answer []Owner) {
+	if len(candidates) == 0 {
+		return nil
+	}
+	asked, above := map[string]bool{}, map[string]bool{}
+	for _, location := range q.Locations {
+		folder := r.Folder(location)
+		asked[folder] = true
+		for _, up := range Upwards(folder) {
+			above[up] = true
+		}
+	}
+	for _, o := range candidates {
+		o.Folder = r.Folder(o.Location)
+		overlaps := above[o.Folder] || slices.ContainsFunc(Upwards(o.Folder), func(up string) bool { return asked[up] })
+		if o.Kind == OfLinks && q.Depth >= Linked || o.Kind != OfLinks && overlaps {
+			answer = append(answer, o)
+		}
+	}
+	return answer
+}
+
+// Upwards returns a resolved folder and all folders above it.
+func Upwards(folder string) (all []string) {
+	for end := len(folder); end >= 0; end = strings.LastIndexByte(folder[:end], '/') {
+		all = append(all, folder[:end])
+	}
+	return all
+}
+
+// Tables returns the tables of the databases that keep accepts.
+func (s *Snapshot) Tables(keep func(*Database) bool) (all []*Table, err error) {
+	for _, db := range s.Databases {
+		if !keep(db) {
+			continue
+		}
+		if err := db.Tables.List(); err != nil {
+			return nil, err
+		}
+		all = slices.AppendSeq(all, db.Tables.All())
+	}
+	return all, nil
+}

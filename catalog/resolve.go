@@ -1,0 +1,98 @@
+package catalog
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// Resolver finds the folders that locations lead to. It caches what it has seen on disk, so it serves one statement at most.
+type Resolver struct{ seen map[string]resolved }
+
+type resolved struct {
+	path string
+	err  error
+}
+
+// Resolve returns the folder of a location in the form in which folders are compared: absolute, without ., .., a pattern, symbolic links and a slash
+// at the end. The folder need not exist. After an error the result is resolved as far as that was possible.
+func (r *Resolver) Resolve(location string) (string, error) {
+	folder, err := Spelled(location)
+	if err != nil || connectors.Scheme(location) != "" && connectors.Scheme(location) != "file" {
+		return folder, err
+	}
+	found := r.follow(folder)
+	return found.path, found.err
+}
+
+// Folder is Resolve for callers to whom a location that cannot be followed is as good as it is written: nothing can be read there.
+func (r *Resolver) Folder(location string) string {
+	folder, _ := r.Resolve(location)
+	return folder
+}
+
+// follow replaces the symbolic links in a clean local path.
+func (r *Resolver) follow(local string) resolved {
+	slash := strings.LastIndexByte(local, '/')
+	if slash < 0 {
+		return resolved{path: local}
+	}
+	if found, ok := r.seen[local]; ok {
+		return found
+	}
+	found := r.follow(local[:slash])
+	found.path += local[slash:]
+	if found.err == nil {
+		info, err := os.Lstat(filepath.FromSlash(found.path))
+		switch {
+		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
+		case err != nil:
+			found.err = err
+		case info.Mode()&fs.ModeSymlink != 0:
+			var target string
+			if target, found.err = filepath.EvalSymlinks(filepath.FromSlash(found.path)); found.err == nil { // a link without a target could get one later
+				found.path = strings.TrimSuffix(filepath.ToSlash(target), "/")
+			}
+		}
+	}
+	if r.seen == nil {
+		r.seen = map[string]resolved{}
+	}
+	r.seen[local] = found
+	return found
+}
+
+// Spelled is Resolve without following symbolic links.
+func Spelled(location string) (string, error) {
+	if strings.ContainsRune(location, 0) {
+		return strings.ReplaceAll(location, "\x00", "%00"), errors.New("it holds a zero byte")
+	}
+	if connectors.Scheme(location) == "file" {
+		location = "/" + strings.TrimLeft(location[len("file:"):], "/")
+	}
+	absolute, err := connectors.Absolute(location)
+	if err != nil {
+		return location, err
+	}
+	folder, _ := connectors.Glob(absolute)
+	scheme := connectors.Scheme(folder)
+	if scheme == "" {
+		return strings.TrimSuffix(filepath.ToSlash(filepath.Clean(filepath.FromSlash(folder))), "/"), nil
+	}
+	_, rest, _ := strings.Cut(folder, ":/")
+	host, key, _ := strings.Cut(strings.TrimPrefix(rest, "/"), "/")
+	if slices.Contains(strings.Split(rest, "/"), "..") {
+		err = errors.New("it has .. for a folder")
+	}
+	if scheme == "s3a" || scheme == "s3n" {
+		scheme = "s3"
+	}
+	return strings.TrimRight(scheme+"://"+strings.ToLower(host)+path.Clean("/"+key), "/"), err
+}

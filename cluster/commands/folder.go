@@ -1,0 +1,185 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// settle prepares the folder of the table that st creates.
+func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.CreateTable) (err error) {
+	s, filled := t.s, st.As != nil
+	switch {
+	case table.Temporary && st.Location == "": // it has a folder of its own
+	case table.Handler != "" && (st.Location != "" || table.Kind == catalog.Managed || !s.limited()): // the handler decides what its location means
+	case st.Location == "", s.namesDefaultFolder(table):
+		err = t.chooseFolder(ctx, table, filled)
+	default:
+		err = t.useFolder(ctx, table, filled)
+	}
+	if err != nil || table.Kind != catalog.Managed || table.Handler != "" {
+		return err
+	}
+	store, err := s.Set.Store(table.Location)
+	if err != nil {
+		return err
+	}
+	if err := t.open(ctx); err != nil {
+		return err
+	}
+	m, ok := store.(connectors.DirMaker)
+	if !ok {
+		return nil
+	}
+	folder := strings.TrimSuffix(table.Location, "/")
+	if err := t.enter(folder); err != nil {
+		return err
+	}
+	t.made = append(t.made, folder)
+	return m.MakeDir(ctx, table.Location)
+}
+
+// limited reports whether the user has logged in and is not an administrator.
+func (s *Statement) limited() bool { return s.env.Bind.Rights != nil && !s.env.Bind.Rights.Admin() }
+
+// namesDefaultFolder reports whether a table is managed and names its default folder, as the text of SHOW CREATE TABLE does.
+func (s *Statement) namesDefaultFolder(t *catalog.Table) bool {
+	return t.Kind == catalog.Managed && t.Location == catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
+}
+
+// chooseFolder gives a table its default folder, or one with a number in its name if that one has files or belongs to another table.
+// filled: the table is made from a query, and must have no other rows.
+func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, filled bool) error {
+	s, named := t.s, table.Location
+	n := s.env.Bind.Snapshot.Version
+	if s.limited() && table.Kind == catalog.External {
+		// The default folder may be that of a table which had this name, or will have it.
+		table.Location = catalog.Numbered(named, n)
+		n++
+	} else if table.Kind == catalog.External && !filled { // it is meant to read the files that are there, unless a managed table has them
+		owners, err := s.Source.Owners(ctx, catalog.At(named))
+		if err != nil {
+			return err
+		}
+		if _, taken := managedAt(owners, named); !taken {
+			return t.useFolder(ctx, table, false)
+		}
+	}
+	for ; ; n++ {
+		free, err := s.free(ctx, table.Location)
+		if err != nil {
+			return err
+		}
+		if free {
+			break
+		}
+		table.Location = catalog.Numbered(named, n)
+	}
+	folder := new(catalog.Resolver).Folder(table.Location)
+	return t.require(ctx, table, []string{table.Location}, func(owners []catalog.Owner) error {
+		if catalog.Vacant(owners, folder) {
+			return nil
+		}
+		return takenMeanwhile(table)
+	})
+}
+
+func takenMeanwhile(table *catalog.Table) error {
+	return diag.Errorf(diag.Conflict, "another table has taken %s since the statement began", table.Location).WithHint("run it again")
+}
+
+// managedAt returns the managed table of owners that has a location.
+func managedAt(owners []catalog.Owner, location string) (catalog.Owner, bool) {
+	folder := new(catalog.Resolver).Folder(location)
+	for _, o := range owners {
+		if o.Live() && o.Folder == folder && owns(o.Table, o.Location) {
+			return o, true
+		}
+	}
+	return catalog.Owner{}, false
+}
+
+// free reports whether a location has neither an owner nor a file.
+func (s *Statement) free(ctx context.Context, location string) (bool, error) {
+	owners, err := s.Source.Owners(ctx, catalog.At(location))
+	if err != nil || !catalog.Vacant(owners, new(catalog.Resolver).Folder(location)) {
+		return false, err
+	}
+	store, err := s.Set.Store(location)
+	if err != nil {
+		return false, err
+	}
+	for _, err := range store.List(ctx, location+"/") {
+		return false, err
+	}
+	return true, nil
+}
+
+// useFolder prepares the folder that a table must have.
+func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, filled bool) error {
+	s := t.s
+	owners, err := s.Source.Owners(ctx, catalog.At(table.Location))
+	if err != nil {
+		return err
+	}
+	inherited, err := t.inherit(ctx, table, owners)
+	if err != nil || !filled {
+		return err
+	}
+	if o, taken := managedAt(owners, table.Location); taken {
+		return diag.Errorf(diag.Exists, "%s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or leave it out")
+	}
+	files, err := s.filesIn(ctx, strings.TrimSuffix(table.Location, "/"), table.IsPartitioned() || bind.Recursive(s.env.Bind, table))
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(files, func(f catalog.File) bool { return !inherited[f.Name] }) {
+		return diag.Errorf(diag.Exists, "%s has files: the new table would have their rows besides those of its query", table.Location).
+			WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
+	}
+	folder := new(catalog.Resolver).Folder(table.Location)
+	return t.require(ctx, table, []string{table.Location}, func(now []catalog.Owner) error {
+		for _, o := range now {
+			if o.Table != nil && connectors.Below(o.Folder, folder) && !slices.ContainsFunc(owners, func(before catalog.Owner) bool { return before.Is(o.Table) }) {
+				return takenMeanwhile(table)
+			}
+		}
+		return nil
+	})
+}
+
+// inherit keeps the folder of a new table in its place if it is in that of a dropped table. A managed table begins without the rows that were
+// inserted into a dropped one at its location; inherit returns the names of their files. Files of other programs stay, and so do all files if
+// another table reads them.
+func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
+	s, folder := t.s, new(catalog.Resolver).Folder(table.Location)
+	above := slices.DeleteFunc(slices.Clone(owners), func(o catalog.Owner) bool { return o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) })
+	if len(above) == 0 || table.Temporary {
+		return nil, nil
+	}
+	if err := s.Source.Claim(ctx, table.Location); err != nil || table.Kind != catalog.Managed || catalog.Vacant(above, folder) {
+		return nil, err
+	}
+	old := catalog.Folder{Path: strings.TrimSuffix(table.Location, "/")}
+	files, err := s.filesIn(ctx, old.Path, true)
+	if err != nil {
+		return nil, err
+	}
+	old.Files = slices.DeleteFunc(files, func(f catalog.File) bool { return !s.env.Bind.Snapshot.Files.Wrote(f.Name) })
+	readers, err := s.readers(ctx, catalog.Linked, old)
+	if err != nil || len(readers(old)) > 0 {
+		return nil, err
+	}
+	t.change(catalog.Replace{At: s.Session.Now, Table: table.FullName(), Folder: old})
+	names := map[string]bool{}
+	for _, f := range old.Files {
+		names[f.Name] = true
+	}
+	return names, nil
+}

@@ -1,0 +1,251 @@
+package commands
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// checkOwners returns an error if the changes of t would remove rows of another table, or give a new partition the rows of another one.
+func (t *transaction) checkOwners(ctx context.Context) error {
+	if err := t.checkReplaced(ctx); err != nil {
+		return err
+	}
+	for _, change := range t.changes {
+		var err error
+		switch c := change.(type) {
+		case catalog.AddPartitions:
+			err = t.checkPartitions(ctx, c.Database, c.Name, c.Partitions)
+		case catalog.ReplacePartition:
+			if catalog.CompareValues(c.Old, c.New.Values) != 0 {
+				err = t.checkPartitions(ctx, c.Database, c.Name, []catalog.PartitionSpec{c.New})
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// require calls check with the owners of locations, and makes the commit call it again: another statement may take a folder meanwhile. table is
+// the one that gets the locations.
+func (t *transaction) require(ctx context.Context, table *catalog.Table, locations []string, check func([]catalog.Owner) error) error {
+	owners, err := t.s.Source.Owners(ctx, catalog.At(locations...))
+	if err != nil {
+		return err
+	}
+	if !table.Temporary && table.Catalog == "" { // others are not committed in the warehouse
+		t.changes = slices.Insert(slices.Clip(t.changes), 0, catalog.Change(catalog.CheckOwners{Locations: locations, Check: check}))
+	}
+	return check(owners)
+}
+
+// leaves returns a function that reports whether o is a partition that the transaction drops or moves.
+func (t *transaction) leaves() func(o catalog.Owner) bool {
+	gone := map[[3]string]bool{}
+	add := func(database, name string, values []catalog.Value) {
+		gone[[3]string{database, name, valuesKey(values)}] = true
+	}
+	for _, change := range t.changes {
+		switch c := change.(type) {
+		case catalog.DropPartitions:
+			for _, values := range c.Values {
+				add(c.Database, c.Name, values)
+			}
+		case catalog.ReplacePartition:
+			add(c.Database, c.Name, c.Old)
+		}
+	}
+	return func(o catalog.Owner) bool {
+		return o.Values != nil && gone[[3]string{o.Table.Database, o.Table.Name, valuesKey(o.Values)}]
+	}
+}
+
+func valuesKey(values []catalog.Value) (key string) {
+	for _, v := range values {
+		key += catalog.EscapeValue(v) + "/"
+	}
+	return key
+}
+
+// checkPartitions refuses new partitions whose default folders belong to another partition, as they do after that one was renamed or exchanged.
+// Partitions may share a folder if one of them names it after the other has got it.
+func (t *transaction) checkPartitions(ctx context.Context, database, name string, parts []catalog.PartitionSpec) error {
+	table := t.s.env.Bind.Snapshot.Table(database, name)
+	if table == nil { // CREATE TABLE AS has checked the whole folder
+		return nil
+	}
+	var r catalog.Resolver
+	var locations []string
+	wanted := map[string]catalog.PartitionSpec{} // by folder
+	for _, p := range parts {
+		if p.Owner(table).Kind == catalog.OfDefaultPartition {
+			locations = append(locations, p.Location)
+			wanted[r.Folder(p.Location)] = p
+		}
+	}
+	if len(locations) == 0 {
+		return nil
+	}
+	leaves, writes := t.leaves(), t.write != nil
+	takes := func(o catalog.Owner, p catalog.PartitionSpec) bool {
+		switch {
+		case !o.Live() || leaves(o):
+			return false
+		case o.Is(table):
+			return o.Kind == catalog.OfPartition && catalog.CompareValues(o.Values, p.Values) != 0
+		case o.Kind == catalog.OfPartition: // tables over the same folder are meant to have the same partitions
+			return writes && r.Folder(o.Table.Location) != r.Folder(table.Location)
+		}
+		return writes && o.Kind == catalog.OfTable && o.Table.Kind == catalog.Managed
+	}
+	return t.require(ctx, table, locations, func(owners []catalog.Owner) error {
+		registered := map[string]bool{}
+		for _, o := range owners {
+			registered[o.Folder] = registered[o.Folder] || o.Kind == catalog.OfDefaultPartition && o.Is(table)
+		}
+		for _, o := range owners {
+			if p, ok := wanted[o.Folder]; ok && !registered[o.Folder] && takes(o, p) {
+				return diag.Errorf(diag.Exists, "the folder for the new partition %s of %s belongs to %s", table.PartitionName(p.Values), table.FullName(), t.s.ownerName(o)).
+					WithHint("give the new partition another folder first: ALTER TABLE %s ADD PARTITION (…) LOCATION '…'", table.Name)
+			}
+		}
+		return nil
+	})
+}
+
+// ownerName returns the name of a live owner for a message. It does not name tables that the user cannot see, nor their partitions.
+func (s *Statement) ownerName(o catalog.Owner) string {
+	r := s.env.Bind.Rights
+	switch {
+	case r != nil && !r.SeesAll(o.Table):
+		return "another table"
+	case o.Values != nil:
+		return "partition " + o.Table.PartitionName(o.Values) + " of " + o.Table.FullName()
+	}
+	return "table " + o.Table.FullName()
+}
+
+// readers returns a function that gives the owners through which queries read any of the files of one of folders.
+func (s *Statement) readers(ctx context.Context, depth catalog.Depth, folders ...catalog.Folder) (func(catalog.Folder) []catalog.Owner, error) {
+	q := catalog.Question{Depth: depth}
+	for _, f := range folders {
+		for _, file := range f.Files {
+			q.Locations = append(q.Locations, f.Path+path.Dir("/"+file.Name))
+		}
+	}
+	if q.Locations = slices.Compact(q.Locations); len(q.Locations) == 0 {
+		return func(catalog.Folder) []catalog.Owner { return nil }, nil
+	}
+	owners, err := s.Source.Owners(ctx, q)
+	byFolder := map[string][]int{}
+	reads := make([]func(string) bool, len(owners))
+	recursive := bind.Recursive(s.env.Bind, &catalog.Table{})
+	for i, o := range owners {
+		byFolder[o.Folder] = append(byFolder[o.Folder], i)
+		reads[i] = o.Reader(recursive)
+	}
+	var r catalog.Resolver
+	return func(f catalog.Folder) (readers []catalog.Owner) {
+		folder, found := r.Folder(f.Path), map[int]bool{}
+		for _, file := range f.Files {
+			name := folder + "/" + file.Name
+			for _, up := range catalog.Upwards(name) {
+				for _, i := range byFolder[up] {
+					if !found[i] && reads[i](name) {
+						found[i] = true
+						readers = append(readers, owners[i])
+					}
+				}
+			}
+		}
+		return readers
+	}, err
+}
+
+// checkReplaced refuses to remove files that another table reads, unless the session forces it. The commit need not check this again: a table that
+// is made meanwhile might as well have been made afterwards.
+func (t *transaction) checkReplaced(ctx context.Context) error {
+	var r catalog.Resolver
+	var folders []catalog.Folder
+	emptied, depth := map[string]bool{}, catalog.Indexed
+	for _, change := range t.changes {
+		if c, ok := change.(catalog.Replace); ok {
+			folders = append(folders, c.Folder)
+			emptied[r.Folder(c.Path)] = true
+			if depth == catalog.Indexed && !t.overwrites(c) { // reading all lists costs too much for each run of a job
+				depth = catalog.Linked
+			}
+		}
+	}
+	if len(folders) == 0 {
+		return nil
+	}
+	readers, err := t.s.readers(ctx, depth, folders...)
+	if err != nil {
+		return err
+	}
+	leaves, warned := t.leaves(), map[string]bool{}
+	var kept []catalog.Change
+	for _, change := range t.changes {
+		c, ok := change.(catalog.Replace)
+		if !ok {
+			kept = append(kept, change)
+			continue
+		}
+		own := func(o catalog.Owner) bool {
+			return o.Table.FullName() == c.Table && o.Is(t.s.env.Bind.Snapshot.Table(o.Table.Database, o.Table.Name))
+		}
+		others := slices.DeleteFunc(readers(c.Folder), leaves)
+		if c.Gone && slices.ContainsFunc(others, func(o catalog.Owner) bool { return own(o) && o.Values != nil }) {
+			continue // the files stay for the other partition
+		}
+		kept = append(kept, change)
+		for _, o := range others {
+			if own(o) && (o.Values == nil || emptied[o.Folder]) {
+				continue
+			}
+			if !t.s.force() && (own(o) || !t.renews(c, o)) {
+				return diag.Errorf(diag.Denied, "%s would lose rows: it reads files in %s too", t.s.ownerName(o), c.Path).
+					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
+			}
+			if name := o.Table.FullName(); !warned[name] && t.isTable(c.Table) {
+				warned[name] = true
+				t.s.Warn(t.s.ownerName(o) + " reads the files in " + c.Path + " too: its rows change as well")
+			}
+		}
+	}
+	t.changes = kept
+	return nil
+}
+
+// renews reports whether c is part of an overwrite that may also change the rows of o. That is so if o is external, and either the warehouse has
+// written the files or o reads whatever matches a pattern.
+func (t *transaction) renews(c catalog.Replace, o catalog.Owner) bool {
+	foreign := func(f catalog.File) bool { return !t.s.env.Bind.Snapshot.Files.Wrote(f.Name) }
+	return t.overwrites(c) && !owns(o.Table, o.Location) && (o.Kind == catalog.OfTable && o.Pattern() != "" || !slices.ContainsFunc(c.Files, foreign))
+}
+
+// overwrites reports whether new files take the place of those of c.
+func (t *transaction) overwrites(c catalog.Replace) bool {
+	return !t.isTable(c.Table) || slices.ContainsFunc(t.changes, func(change catalog.Change) bool {
+		into, ok := change.(catalog.Into)
+		return ok && into.Table.FullName() == c.Table
+	})
+}
+
+// isTable reports whether the origin of replaced files is a table, and not the folder of an export.
+func (t *transaction) isTable(origin string) bool {
+	for name, db := range t.s.env.Bind.Snapshot.Databases {
+		if table, ok := strings.CutPrefix(origin, name+"."); ok && db.Tables.Table(table) != nil {
+			return true
+		}
+	}
+	return false
+}

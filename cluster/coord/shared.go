@@ -1,0 +1,75 @@
+package coord
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// checkTargets is checkShared for the tables whose files st adds, moves or removes.
+func (s *statement) checkTargets(ctx context.Context, st ast.Statement) error {
+	targets := changedBy(st)
+	if len(targets) == 0 || s.c.cfg.Rights == nil {
+		return nil
+	}
+	env, err := s.ddlEnv(ctx)
+	if err != nil {
+		return err
+	}
+	for _, target := range targets {
+		t, _ := env.Table(*target.Table)
+		if t == nil { // the statement itself reports why
+			continue
+		}
+		if err := s.checkShared(ctx, env.Bind.Rights, t, target.Overwrite); err != nil {
+			return diag.Place(err, target.Table.Span())
+		}
+	}
+	return nil
+}
+
+// changedBy returns the tables whose files st changes. Overwrite is set for those that lose files.
+func changedBy(st ast.Statement) (all []ast.InsertTarget) {
+	add := func(name *ast.QName, removes bool) {
+		if name != nil {
+			all = append(all, ast.InsertTarget{Table: name, Overwrite: removes})
+		}
+	}
+	switch st := st.(type) {
+	case *ast.Insert:
+		add(st.Target.Table, st.Target.Overwrite)
+	case *ast.MultiInsert:
+		for _, insert := range st.Inserts {
+			add(insert.Target.Table, insert.Target.Overwrite)
+		}
+	case *ast.Load:
+		add(&st.Table, st.Overwrite)
+	case *ast.Truncate:
+		add(&st.Name, true)
+	case *ast.AlterTable:
+		switch a := st.Action.(type) {
+		case *ast.DropPartitions, *ast.RenamePartition:
+			add(&st.Name, true)
+		case *ast.ExchangePartition:
+			add(&st.Name, false)
+			add(&a.With, true)
+		}
+	}
+	return all
+}
+
+// checkShared returns an error if t leads the user of r round the privileges of another table with the same files. It is asked at each use of t,
+// since privileges can be revoked, and the other table can be made later.
+func (s *statement) checkShared(ctx context.Context, r *rights.Rights, t *catalog.Table, removes bool) error {
+	if r == nil || !r.MayShare(t, removes) {
+		return nil
+	}
+	owners, err := s.conn.source.Owners(ctx, catalog.Question{Of: t})
+	if err != nil {
+		return err
+	}
+	return r.CheckShared(t, owners, new(catalog.Resolver).Folder(s.c.cfg.Warehouse), removes)
+}
