@@ -5,6 +5,8 @@ import (
 	"compress/gzip"
 	"errors"
 	"io"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +16,11 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
 	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/planner/rights"
 )
 
 const warehouses = "../../testdata/warehouses"
@@ -43,6 +49,143 @@ func TestWarehouses(t *testing.T) {
 		} else if want := string(ar.Files[0].Data); got != want {
 			t.Errorf("%s: %s", filepath.Base(p), firstDifference(want, got))
 		}
+	}
+}
+
+// TestBackupOfEachFormat: a backup does not change a warehouse of an older format, and restores to one that answers the same.
+func TestBackupOfEachFormat(t *testing.T) {
+	ar, err := txtar.ParseFile(filepath.Join(warehouses, "session.txtar"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := strings.Replace(string(ar.Files[0].Data), "> undrop table dropped\n", "> create table dropped as select 55 x, 5 k\n", 1) // the trash is left out
+	for _, name := range []string{"format1.tar.gz", "format2.tar.gz"} {
+		old, dir := t.TempDir(), t.TempDir()
+		unpack(t, filepath.Join(warehouses, name), old)
+		before := contentsOf(t, old)
+		output(t, "backup", dir+"/backup", "--warehouse", "file://"+old+"/warehouse")
+		if !maps.Equal(before, contentsOf(t, old)) {
+			t.Errorf("%s: the backup has changed the warehouse", name)
+		}
+		output(t, "restore", dir+"/backup", "--warehouse", dir+"/warehouse")
+		if got := session(t, dir, want); got != want {
+			t.Errorf("%s: %s", name, firstDifference(want, got))
+		}
+	}
+}
+
+// contentsOf returns the files below dir that are not empty.
+func contentsOf(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	if err := filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(file)
+		if len(data) > 0 {
+			all[file] = string(data)
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// attempt runs a command line and returns what it prints.
+func attempt(t *testing.T, args ...string) (stdout, stderr string, err error) {
+	var out, errs strings.Builder
+	root := rootCommand()
+	root.SetArgs(args)
+	root.SetOut(&out)
+	root.SetErr(&errs)
+	err = root.ExecuteContext(t.Context())
+	return out.String(), errs.String(), err
+}
+
+// output is attempt for a command that must succeed.
+func output(t *testing.T, args ...string) string {
+	t.Helper()
+	out, errs, err := attempt(t, args...)
+	if err != nil {
+		t.Fatalf("%q: %v\n%s", args, err, errs)
+	}
+	return out
+}
+
+// TestDump runs testdata/warehouses/dump.txtar.
+func TestDump(t *testing.T) {
+	file := filepath.Join(warehouses, "dump.txtar")
+	ar, err := txtar.ParseFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data, first, second := t.TempDir(), t.TempDir(), t.TempDir()
+	sections := map[string]string{}
+	for _, f := range ar.Files {
+		if sections[f.Name] = strings.ReplaceAll(string(f.Data), "$DIR", data); strings.Contains(f.Name, "/") {
+			enginetest.Write(t, data, f)
+		}
+	}
+	dump := func(dir string, more ...string) string {
+		return output(t, append([]string{"export", "ddl", "--for", "winnow", "--warehouse", dir + "/warehouse"}, more...)...)
+	}
+	roundTrip := func(from, to string, logins bool) string {
+		script := dump(from, "--secrets")
+		runScript(t, to, script, logins)
+		if again := dump(to, "--secrets"); again != script {
+			t.Errorf("logins %v: the second dump differs: %s", logins, firstDifference(script, again))
+		}
+		if want, got := runScript(t, from, sections["questions"], false), runScript(t, to, sections["questions"], false); got != want {
+			t.Errorf("logins %v: %s", logins, firstDifference(want, got))
+		}
+		return script
+	}
+	runScript(t, first, sections["setup"], false)
+	roundTrip(first, t.TempDir(), false)
+	runScript(t, second, sections["setup"]+sections["users"], true)
+	got := roundTrip(second, t.TempDir(), true)
+	if *update {
+		ar.Files[len(ar.Files)-1].Data = []byte(strings.ReplaceAll(got, data, "$DIR"))
+		if err := os.WriteFile(file, txtar.Format(ar), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if got != sections["dump"] {
+		t.Error(firstDifference(sections["dump"], got))
+	}
+
+	if shown := dump(first); strings.Contains(shown, "mellon-42") || !strings.Contains(shown, "'password'='***'") {
+		t.Errorf("without --secrets:\n%s", shown)
+	}
+	if one := dump(first, "far.t"); strings.Count(one, "CREATE") != 2 || !strings.Contains(one, "CREATE TABLE `far`.`t`") {
+		t.Errorf("one table:\n%s", one)
+	}
+	runScript(t, first, "create table gone (n int); create view broken as select * from gone; drop table gone;", false)
+	script, errs, err := attempt(t, "export", "ddl", "--for", "winnow", "--secrets", "--warehouse", first+"/warehouse")
+	if err == nil || !strings.Contains(errs, "default.broken is left out") {
+		t.Errorf("with a view that is not valid: %v, %q", err, errs)
+	}
+	runScript(t, t.TempDir(), script, false)
+}
+
+// runScript runs statements in the warehouse in dir and returns their rows. With logins they are an administrator's.
+func runScript(t *testing.T, dir, script string, logins bool) string {
+	t.Helper()
+	var cluster engine.Cluster
+	if logins {
+		cluster.Rights = func() *rights.Policy { return &rights.Policy{Admins: []string{"root"}} }
+	}
+	conn := enginetest.Open(t, enginetest.Flags(dir), cluster).Coord.Connect("root")
+	defer engine.Close(conn)
+	var rows strings.Builder
+	for {
+		sql, rest, ended := parse.First(conn.Dialect(), script)
+		if !ended {
+			return rows.String()
+		}
+		rows.WriteString(enginetest.SortedRows(t, conn, sql))
+		script = rest
 	}
 }
 

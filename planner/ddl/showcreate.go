@@ -19,15 +19,16 @@ const leftOut = "-- " + redact.Mark + " stands for what is not shown: write the 
 
 // CreateStatement returns the CREATE statement of t, formatted as Hive does, without its secrets.
 func CreateStatement(t *catalog.Table) string {
-	whole := createStatement(t)
+	whole := Definition(t)
 	if shown := redact.SQL(whole); shown != whole {
 		return shown + "\n" + leftOut
 	}
 	return whole
 }
 
-func createStatement(t *catalog.Table) string {
-	name := "`" + t.Database + "`.`" + t.Name + "`"
+// Definition is CreateStatement with the secrets. If t has no location, the statement has none.
+func Definition(t *catalog.Table) string {
+	name := ast.HiveName(t.Database) + "." + ast.HiveName(t.Name)
 	if t.Kind == catalog.View {
 		return "CREATE VIEW " + name + columnNames(t.Columns) + " AS " + t.View.Text
 	}
@@ -50,7 +51,11 @@ func createStatement(t *catalog.Table) string {
 		b.WriteString("\nPARTITIONED BY ( \n" + columnDefs(t.Partition) + ")")
 	}
 	if t.Bucketing.Buckets > 0 {
-		b.WriteString("\nCLUSTERED BY ( \n  " + strings.Join(t.Bucketing.Columns, ", ") + ")")
+		columns := make([]string, len(t.Bucketing.Columns))
+		for i, c := range t.Bucketing.Columns {
+			columns[i] = ast.QuoteName(c)
+		}
+		b.WriteString("\nCLUSTERED BY ( \n  " + strings.Join(columns, ", ") + ")")
 		if len(t.Bucketing.Sorted) > 0 {
 			b.WriteString("\nSORTED BY ( \n  " + strings.Join(t.Bucketing.Sorted, ", ") + ")")
 		}
@@ -71,7 +76,9 @@ func createStatement(t *catalog.Table) string {
 		b.WriteString("\nSTORED AS INPUTFORMAT \n  " + ast.Quote(t.Format.InputFormat))
 		b.WriteString("\nOUTPUTFORMAT \n  " + ast.Quote(t.Format.OutputFormat))
 	}
-	b.WriteString("\nLOCATION\n  " + ast.Quote(t.Location))
+	if t.Location != "" {
+		b.WriteString("\nLOCATION\n  " + ast.Quote(t.Location))
+	}
 	props := maps.Clone(t.Props)
 	maps.DeleteFunc(props, func(k, _ string) bool { return strings.EqualFold(k, "EXTERNAL") })
 	if len(props) > 0 {

@@ -1,7 +1,7 @@
 // Package export writes the definitions of tables for other engines, which read the same files then. What an engine would read otherwise than
-// winnow is refused: no export gives other rows in silence.
+// winnow is refused: no export gives other rows in silence. For another winnow it dumps a whole catalog.
 //
-// Read Table first.
+// Read Table first, then Dump.
 package export
 
 import (

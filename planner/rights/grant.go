@@ -15,6 +15,9 @@ func (r *Rights) Grants(t *catalog.Table) []catalog.Grant {
 	return r.live(t.Grants, r.whole.Database(t.Database))
 }
 
+// DatabaseGrants is Grants for a database.
+func (r *Rights) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
+
 // Decided reports whether a rule of the file decides the rights of p to t, so that grants to p have no effect. It is false for roles.
 func (r *Rights) Decided(p catalog.Principal, t *catalog.Table) bool {
 	if p.Role {

@@ -1,0 +1,322 @@
+package export
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/redact"
+)
+
+// Winnow is the name of the engine for which Dump writes.
+const Winnow = "winnow"
+
+// Warehouse is what Dump reads.
+type Warehouse struct {
+	Folder    string
+	Snapshot  *catalog.Snapshot // with its tables listed
+	Schedules []*schedule.Query
+	// Partitions returns the registered partitions of a table.
+	Partitions func(*catalog.Table) ([]catalog.PartitionSpec, error)
+	// Check returns an error for a view whose query is no longer valid.
+	Check func(view *catalog.Table) error
+	// Secrets: passwords and keys are written in clear.
+	Secrets bool
+}
+
+// Script has the statements that make definitions again in another warehouse.
+type Script struct {
+	Text     string
+	Redacted int     // statements with *** in the place of a secret
+	LeftOut  []error // the objects that cannot be made again
+}
+
+// Dump returns the statements for the tables and views in only, and their databases. If only is nil it returns those for everything: also
+// functions, roles, grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
+func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
+	d := &dump{Warehouse: w, database: catalog.DefaultDatabase, dialect: dialect.Hive.Name}
+	d.add("SET %s=%s", dialect.Setting, d.dialect)
+	d.add("USE %s", ast.HiveName(d.database))
+	var databases []*catalog.Database
+	tables := only
+	for _, name := range sortedKeys(w.Snapshot.Databases) {
+		db := w.Snapshot.Databases[name]
+		if db.Catalog != "" || only != nil && !slices.ContainsFunc(only, func(t *catalog.Table) bool { return t.Database == name }) {
+			continue
+		}
+		databases = append(databases, db)
+		d.createDatabase(db)
+		if only == nil {
+			tables = slices.AppendSeq(tables, db.Tables.All())
+			d.functions(db)
+		}
+	}
+	var made, views []*catalog.Table
+	for _, t := range tables {
+		switch {
+		case errors.Is(t.Damaged, catalog.ErrStale):
+			return Script{}, t.Damaged
+		case t.Damaged != nil:
+			d.leaveOut(t.FullName(), t.Damaged)
+		case t.Catalog != "":
+			d.leaveOut(t.FullName(), diag.Errorf(diag.Unsupported, "its definition is in the metastore"))
+		case t.Kind == catalog.View:
+			views = append(views, t)
+		default:
+			made = append(made, t)
+			if err := d.table(t); err != nil {
+				return Script{}, err
+			}
+		}
+	}
+	for _, v := range inOrder(views, (*catalog.Table).FullName, readBy) {
+		if err := w.Check(v); err != nil {
+			d.leaveOut(v.FullName(), err)
+			continue
+		}
+		made = append(made, v)
+		d.view(v)
+	}
+	d.use(catalog.DefaultDatabase, "")
+	if only == nil {
+		d.locate(databases)
+		d.privileges(databases, made)
+		for _, q := range inOrder(w.Schedules, func(q *schedule.Query) string { return q.Name }, (*schedule.Query).After) {
+			d.schedule(q)
+		}
+		d.use(catalog.DefaultDatabase, "")
+	}
+	return Script{d.text.String(), d.redacted, d.leftOut}, nil
+}
+
+// dump is a script that is being written.
+type dump struct {
+	Warehouse
+	text              strings.Builder
+	database, dialect string // of the session that runs it, so far
+	redacted          int
+	leftOut           []error
+}
+
+// add adds a statement.
+func (d *dump) add(format string, args ...any) {
+	statement := fmt.Sprintf(format, args...)
+	if shown := redact.SQL(statement); !d.Secrets && shown != statement {
+		d.text.WriteString("-- " + redact.Mark + " stands for what is not shown: write the value itself to run this\n")
+		statement = shown
+		d.redacted++
+	}
+	d.text.WriteString(statement + ";\n")
+}
+
+func (d *dump) leaveOut(name string, reason error) {
+	err := diag.Errorf(diag.KindOf(reason), "%s is left out: %w", name, reason)
+	if known := (*diag.Error)(nil); errors.As(reason, &known) {
+		err.Msg, err.Hint = name+" is left out: "+known.Msg, known.Hint
+	}
+	d.leftOut = append(d.leftOut, err)
+}
+
+// use makes a database and a dialect those of the following statements; "" is Hive's.
+func (d *dump) use(database, language string) {
+	if database != d.database {
+		d.database = database
+		d.add("USE %s", ast.HiveName(database))
+	}
+	if language = cmp.Or(strings.ToLower(language), dialect.Hive.Name); language != d.dialect {
+		d.dialect = language
+		d.add("SET %s=%s", dialect.Setting, language)
+	}
+}
+
+// inWarehouse reports whether a location is in the warehouse's folder. The new warehouse chooses its own for those.
+func (d *dump) inWarehouse(location string) bool {
+	return strings.HasPrefix(catalog.Canonical(location)+"/", catalog.Canonical(d.Folder)+"/")
+}
+
+func (d *dump) createDatabase(db *catalog.Database) {
+	name, props := ast.HiveName(db.Name), properties("DBPROPERTIES", db.Props, ast.Quote)
+	if db.Name != catalog.DefaultDatabase {
+		d.add("CREATE DATABASE IF NOT EXISTS %s%s", name, comment(db.Comment, ast.Quote))
+	}
+	if props != "" {
+		d.add("ALTER DATABASE %s SET %s", name, props)
+	}
+}
+
+// locate gives databases their locations. That comes after the tables, because a managed table does not take its default folder if files are there.
+func (d *dump) locate(databases []*catalog.Database) {
+	for _, db := range databases {
+		if !d.inWarehouse(db.Location) {
+			d.add("ALTER DATABASE %s SET LOCATION %s", ast.HiveName(db.Name), ast.Quote(db.Location))
+		}
+	}
+}
+
+func comment(text string, quote func(string) string) string {
+	if text == "" {
+		return ""
+	}
+	return " COMMENT " + quote(text)
+}
+
+// properties returns a list of properties with its keyword before it, or "" if there are none.
+func properties(keyword string, props map[string]string, quote func(string) string) string {
+	if len(props) == 0 {
+		return ""
+	}
+	var list []string
+	for _, key := range sortedKeys(props) {
+		list = append(list, quote(key)+"="+quote(props[key]))
+	}
+	return keyword + " (" + strings.Join(list, ", ") + ")"
+}
+
+func typedColumns(columns []catalog.Column) string {
+	list := make([]string, len(columns))
+	for i, c := range columns {
+		list[i] = ast.HiveName(c.Name) + " " + datatype.Name(c.Type) + comment(c.Comment, ast.Quote)
+	}
+	return "(" + strings.Join(list, ", ") + ")"
+}
+
+func qualified(database, name string) string {
+	return ast.HiveName(database) + "." + ast.HiveName(name)
+}
+
+func (d *dump) functions(db *catalog.Database) {
+	for _, name := range sortedKeys(db.Macros) {
+		m := db.Macros[name]
+		language, returns, code := sourceOf(m.Body)
+		if language == "" {
+			d.leaveOut("function "+db.Name+"."+name, diag.Errorf(diag.Unsupported, "its code is in no language of this version"))
+			continue
+		}
+		d.add("CREATE FUNCTION %s%s RETURNS %s LANGUAGE %s AS %s", qualified(db.Name, name), typedColumns(m.Params), returns, language, ast.Quote(code))
+	}
+}
+
+// sourceOf returns the parts of CREATE FUNCTION from which the body of a macro was made. language is "" for any other body.
+func sourceOf(body string) (language, returns, code string) {
+	if rest, ok := strings.CutPrefix(body, "cast(("); ok {
+		if end := strings.LastIndex(rest, ") as "); end >= 0 {
+			return "sql", strings.TrimSuffix(rest[end+len(") as "):], ")"), rest[:end]
+		}
+	}
+	e, err := parse.ParseExpr(body)
+	if call, ok := e.(*ast.Call); err == nil && ok && call.Name.Name() == "cel" && len(call.Args) >= 2 {
+		code, isCode := call.Args[0].(*ast.Literal)
+		returns, isType := call.Args[1].(*ast.Literal)
+		if isCode && isType {
+			return "cel", returns.Text, code.Text
+		}
+	}
+	return "", "", ""
+}
+
+// view adds a view in its own dialect, and in the database that the names in its query refer to.
+func (d *dump) view(v *catalog.Table) {
+	d.use(d.existing(cmp.Or(strings.ToLower(v.View.Database), v.Database)), v.View.Dialect)
+	name, quote := d.quotes()
+	columns := make([]string, len(v.Columns))
+	for i, c := range v.Columns {
+		columns[i] = name(c.Name) + comment(c.Comment, quote)
+	}
+	d.add("CREATE VIEW %s.%s (%s)%s%s AS %s", name(v.Database), name(v.Name), strings.Join(columns, ", "), comment(v.Comment, quote),
+		properties(" TBLPROPERTIES", v.Props, quote), v.View.Text)
+}
+
+// existing returns database, or the default one if it has been dropped: no valid query has names that refer to it then.
+func (d *dump) existing(database string) string {
+	if d.Snapshot.Database(database) == nil {
+		return catalog.DefaultDatabase
+	}
+	return database
+}
+
+// quotes returns how names and texts are written in a statement with a query, in the current dialect.
+func (d *dump) quotes() (name, text func(string) string) {
+	if d.dialect == dialect.Hive.Name {
+		return ast.HiveName, ast.Quote
+	}
+	return ast.StandardName, ast.StandardText
+}
+
+// readBy returns the full names of the tables and views in the query of a view.
+func readBy(v *catalog.Table) (names []string) {
+	written, _ := dialect.Named(v.View.Dialect)
+	statements, err := parse.Parse(written, v.View.Text)
+	if err != nil {
+		return nil // Warehouse.Check reports it
+	}
+	for _, st := range statements {
+		ast.Walk(st, func(n ast.Node) bool {
+			if t, ok := n.(*ast.Table); ok {
+				names = append(names, strings.ToLower(cmp.Or(t.Name.Database(), v.View.Database, v.Database)+"."+t.Name.Name()))
+			}
+			return true
+		})
+	}
+	return names
+}
+
+// inOrder returns all so that each comes after those that it needs.
+func inOrder[T any](all []T, name func(T) string, needs func(T) []string) (ordered []T) {
+	waiting := map[string]T{}
+	for _, one := range all {
+		waiting[name(one)] = one
+	}
+	var visit func(string)
+	visit = func(name string) {
+		if one, ok := waiting[name]; ok {
+			delete(waiting, name)
+			for _, needed := range needs(one) {
+				visit(needed)
+			}
+			ordered = append(ordered, one)
+		}
+	}
+	for _, one := range all {
+		visit(name(one))
+	}
+	return ordered
+}
+
+// schedule adds a scheduled query between statements that give the session its settings and take them back.
+func (d *dump) schedule(q *schedule.Query) {
+	d.use(d.existing(q.Database), q.Settings[dialect.Setting])
+	keys := slices.DeleteFunc(sortedKeys(q.Settings), func(key string) bool { return key == dialect.Setting })
+	for _, key := range keys { // a client can send values that SET in a script cannot have
+		set := "SET " + key + "=" + q.Settings[key]
+		if read, _, _ := parse.First(dialect.Hive, set+";"); read != set {
+			d.leaveOut("scheduled query "+q.Name, diag.Errorf(diag.Unsupported, "its setting %s has a semicolon, a comment or an open quote", key))
+			return
+		}
+	}
+	for _, key := range keys {
+		d.add("SET %s=%s", key, q.Settings[key])
+	}
+	props := map[string]string{"zone": q.Zone} // otherwise it is the zone of the session that runs the script
+	maps.Copy(props, q.Props)
+	options := ""
+	if !q.Local {
+		options = " EXECUTED AS " + ast.Quote(q.User)
+	}
+	if q.Disabled {
+		options += " DISABLED"
+	}
+	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, properties(" PROPERTIES", props, ast.Quote), q.Statement)
+	for _, key := range keys {
+		d.add("RESET %s", key)
+	}
+}
