@@ -3,7 +3,6 @@ package serde
 import (
 	"encoding/base64"
 	"io"
-	"slices"
 	"strconv"
 	"time"
 
@@ -25,6 +24,8 @@ func appendPlain(dst []byte, a arrow.Array, i int) []byte {
 	return datatype.AppendTextIn(dst, a, i, time.UTC)
 }
 
+func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
+
 // recordEnd returns the bytes that end each record of a table.
 func recordEnd(p props) []byte {
 	if f, err := lineFraming(p); err == nil { // Open has returned the error
@@ -36,16 +37,13 @@ func recordEnd(p props) []byte {
 }
 
 // delimitedEncoder writes as LazySimpleSerDe does. If there is an escape character, it stands before separators, line ends and itself in
-// text. If not, such text is written as it is, as in Hive, and counted, because readers misread it.
+// text. If not, such text is written as it is, as in Hive.
 type delimitedEncoder struct {
 	*lazyOptions
-	sep      []byte // between fields
-	end      []byte
-	buf      []byte
-	broken   int64     // number of texts with a separator or line end, written without escapes
-	cut      int64     // number of other values with a separator
-	special  [256]byte // per byte: what to write after the escape character; 0: the byte needs no escape
-	inValues bool      // a separator can be part of a number or time, which are read without escapes
+	sep     []byte // between fields
+	end     []byte
+	buf     []byte
+	special [256]byte // per byte: what to write after the escape character; 0: the byte needs no escape
 }
 
 func newDelimitedEncoder(s *spec) (Encoder, error) {
@@ -84,7 +82,6 @@ func newLazyEncoder(s *spec, l *lazyOptions, sep []byte) *delimitedEncoder {
 	if end := e.end[0]; len(e.end) == 1 && end != '\n' {
 		e.special[end] = end
 	}
-	e.inValues = slices.ContainsFunc([]byte(" +-./:"), e.isSpecial)
 	if l.Escaped {
 		e.special[l.Escape] = l.Escape
 	}
@@ -115,7 +112,7 @@ func (e *delimitedEncoder) Encode(w io.Writer, rec arrow.Record) error {
 }
 
 func (e *delimitedEncoder) value(a arrow.Array, i, level int) {
-	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
+	if isNull(a, i) {
 		e.buf = append(e.buf, e.Null...)
 		return
 	}
@@ -156,8 +153,9 @@ func (e *delimitedEncoder) scalar(a arrow.Array, i int) {
 	switch v := a.(type) {
 	case *array.String:
 		e.buf = append(e.buf, datatype.Padded(v, i)...)
-		e.escapeFrom(start)
-		return
+		if e.Escaped {
+			e.escapeFrom(start)
+		}
 	case *array.Int32:
 		e.buf = strconv.AppendInt(e.buf, int64(v.Value(i)), 10)
 	case *array.Int64:
@@ -165,12 +163,7 @@ func (e *delimitedEncoder) scalar(a arrow.Array, i int) {
 	default:
 		e.buf = appendPlain(e.buf, a, i)
 	}
-	if e.inValues && slices.ContainsFunc(e.buf[start:], e.isSpecial) {
-		e.cut++
-	}
 }
-
-func (e *delimitedEncoder) isSpecial(c byte) bool { return e.special[c] != 0 }
 
 // escapeFrom escapes the text of buf that begins at start.
 func (e *delimitedEncoder) escapeFrom(start int) {
@@ -181,10 +174,6 @@ func (e *delimitedEncoder) escapeFrom(start int) {
 		}
 	}
 	if n == 0 {
-		return
-	}
-	if !e.Escaped {
-		e.broken++
 		return
 	}
 	old := len(e.buf)
@@ -229,7 +218,7 @@ func (e *csvEncoder) Encode(w io.Writer, rec arrow.Record) error {
 			if c > 0 {
 				e.buf = append(e.buf, e.sep)
 			}
-			if a.DataType().ID() == arrow.NULL || a.IsNull(r) {
+			if isNull(a, r) {
 				continue
 			}
 			field = appendPlain(field[:0], a, r)
@@ -288,7 +277,7 @@ func (e *jsonEncoder) Encode(w io.Writer, rec arrow.Record) error {
 }
 
 func appendJSONValue(dst []byte, a arrow.Array, i int) []byte {
-	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
+	if isNull(a, i) {
 		return append(dst, "null"...)
 	}
 	switch v := a.(type) {

@@ -18,7 +18,7 @@ func Formats() []*Format {
 				"org.apache.hadoop.hive.serde2.MetadataTypedColumnsetSerDe",
 				"org.apache.hadoop.hive.serde2.DelimitedJSONSerDe",
 			},
-			keys:  []string{fieldKey, itemsKey, itemsTypoKey, mapKeysKey, escapeKey, restKey, extendKey, extendMoreKey, extendedKey, booleansKey},
+			keys:  []string{fieldKey, itemsKey, itemsTypoKey, mapKeysKey, escapeKey, EscapeLineEndsProperty, restKey, extendKey, extendMoreKey, extendedKey, booleansKey},
 			check: checkDelimited, decoder: newDelimited, encoder: newDelimitedEncoder, where: true,
 		},
 		{

@@ -49,6 +49,9 @@ const (
 	regexGroupsKey = "input.regex.groups"
 )
 
+// EscapeLineEndsProperty makes Hive escape line ends in a table with an escape character. winnow always does.
+const EscapeLineEndsProperty = "serialization.escape.crlf"
+
 const (
 	defaultMaxLine = 16 << 20
 	maxSkip        = 1_000_000

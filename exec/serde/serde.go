@@ -167,6 +167,8 @@ type Table struct {
 	MaxLine int // bytes of the longest record; a longer record is a row of NULLs
 	spec    *spec
 	files   textfile.Opener
+
+	readBack *readBack // shared by the writers of files; nil before the first
 }
 
 // Open checks s and returns the table.

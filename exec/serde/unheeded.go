@@ -9,10 +9,24 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ofAll are the properties that all formats use, and those that Hive and Glue add to definitions, which have no further meaning.
+// ofAll are the properties that decide which rows files have in all text formats.
 var ofAll = []string{
-	nullKey, decimalKey, formatsKey, headerKey, footerKey, startKey, commentKey, blankKey, maxLineKey, encodingKey, lineKey, recordKey, onBadFileKey,
-	"strict", "bad.rows", formatKey, "serialization.lib", "serialization.ddl", "columns", "columns.types", "columns.comments", "paths",
+	nullKey, decimalKey, formatsKey, headerKey, footerKey, startKey, commentKey, blankKey, maxLineKey, encodingKey, lineKey, recordKey, formatKey,
+}
+
+// neutral are the properties that say which errors end a query, and those without further meaning that Hive and Glue add to definitions.
+var neutral = []string{
+	onBadFileKey, "strict", "bad.rows", "serialization.lib", "serialization.ddl", "columns", "columns.types", "columns.comments", "paths",
+}
+
+// ReadingProperties returns those of properties that decide which rows files of the format called name have. Keys are in lower case.
+func ReadingProperties(name string, properties map[string]string) map[string]string {
+	out := newProps(properties)
+	maps.DeleteFunc(out, func(key, value string) bool {
+		off := value == "" && key != nullKey || value == "0" && (key == headerKey || key == footerKey)
+		return off || IsParquet(name) || slices.Contains(neutral, key) || key == EscapeLineEndsProperty || !Heeds(name, key)
+	})
+	return out
 }
 
 // Heeds reports whether a property has an effect on the format called name, or says nothing more.
@@ -23,7 +37,7 @@ func Heeds(name, key string) bool {
 
 func (f *Format) heeds(key string) bool {
 	key = strings.ToLower(key)
-	return slices.Contains(ofAll, key) || slices.ContainsFunc(f.keys, func(k string) bool {
+	return slices.Contains(ofAll, key) || slices.Contains(neutral, key) || slices.ContainsFunc(f.keys, func(k string) bool {
 		return strings.ToLower(k) == key || strings.HasSuffix(k, ".") && strings.HasPrefix(key, k)
 	})
 }

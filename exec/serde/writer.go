@@ -2,7 +2,6 @@ package serde
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -13,98 +12,113 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
 // Writer writes the rows of one file.
 type Writer struct {
-	enc     Encoder
 	w       io.Writer
 	closers []io.Closer // in the order in which Close closes them
-	rows    int64
-	check   readBack
+	check   *readBack
+	lost    losses
 }
 
-// NewWriter returns a writer of one file of the table. The caller closes w after the Writer. If readers of the table skip header lines, the
-// file begins with lines of column names, and if they skip footer lines, it ends with empty lines. Hive writes neither and then does not
-// read all its rows.
-func (t *Table) NewWriter(w io.Writer, compression string) (*Writer, error) {
-	enc, err := t.NewEncoder()
-	if err != nil {
-		return nil, err
+// NewWriter returns a writer of one file of the table. The caller closes w after the Writer, and uses all writers of a table from one goroutine.
+// If readers of the table skip header lines, the file begins with lines of column names, and if they skip footer lines, it ends with empty
+// lines. Hive writes neither and then does not read all its rows.
+func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err error) {
+	if t.readBack == nil {
+		if t.readBack, err = newReadBack(t); err != nil {
+			return nil, err
+		}
 	}
-	out := &Writer{enc: enc}
 	packed, err := textfile.Compress(w, compression)
 	if err != nil {
 		return nil, err
 	}
-	out.w, out.closers = packed, []io.Closer{packed}
-	if e := t.files.Charset.Encoding(); e != nil {
-		tw := transform.NewWriter(packed, encoding.ReplaceUnsupported(e.NewEncoder()))
-		out.w, out.closers = tw, []io.Closer{tw, packed}
+	out = &Writer{check: t.readBack, lost: losses{values: make([]changedValues, len(t.Types))}}
+	out.push(packed)
+	charset := t.files.Charset
+	if !charset.IsUTF16() {
+		out.push(textfile.MarkAsText(out.w))
 	}
-	out.check = readBack{table: t, w: out.w}
-	for range t.Header {
-		if err := t.writeNames(out.w); err != nil {
-			return nil, err
-		}
+	if e := charset.Encoding(); e != nil {
+		out.push(transform.NewWriter(out.w, encoding.ReplaceUnsupported(e.NewEncoder())))
 	}
-	return out, nil
+	if charset.IsUTF16() { // readers look for the mark after they have converted such a file
+		out.push(textfile.MarkAsText(out.w))
+	}
+	if t.Header == 0 {
+		return out, nil
+	}
+	header, err := t.header()
+	if err == nil {
+		_, err = out.w.Write(bytes.Repeat(header, t.Header))
+	}
+	return out, err
 }
 
-// writeNames writes a record of the column names.
-func (t *Table) writeNames(w io.Writer) error {
-	names := *t.spec
-	names.types = make([]arrow.DataType, len(t.spec.types))
-	fields, columns := make([]arrow.Field, len(names.types)), make([]arrow.Array, len(names.types))
-	for i, c := range names.Columns {
-		names.types[i] = datatype.String
-		fields[i] = arrow.Field{Name: c.Name, Type: datatype.String}
+// push makes w, which writes to the writers so far, the first to get the text.
+func (w *Writer) push(next io.WriteCloser) {
+	w.w, w.closers = next, append([]io.Closer{next}, w.closers...)
+}
+
+// header returns a record of the column names, or a filler if readers would not count that as one record.
+func (t *Table) header() ([]byte, error) {
+	columns, names := make([]Column, len(t.Types)), make([]arrow.Array, len(t.Types))
+	for i, c := range t.spec.Columns {
+		columns[i] = Column{c.Name, datatype.String}
 		b := array.NewStringBuilder(memory.DefaultAllocator)
 		b.Append(c.Name)
-		columns[i] = b.NewArray()
-		defer columns[i].Release()
+		names[i] = b.NewArray()
 	}
-	enc, err := t.Format.encoder(&names)
+	defer vec.ReleaseAll(names)
+	text, err := t.encodeRow(columns, names, 0)
+	if t.ignored().Count(t.Framing, text) != 1 {
+		return t.filler(), err
+	}
+	return text, err
+}
+
+// filler returns a record without data that readers count as a header or footer line.
+func (t *Table) filler() []byte {
+	text := ""
+	for _, text = range []string{"", "end", "-"} {
+		if !t.ignored().Has([]byte(text)) {
+			break
+		}
+	}
+	return append([]byte(text), recordEnd(t.spec.props)...)
+}
+
+// encodeRow returns row r of values as a record of a table that has the format of t and the given columns.
+func (t *Table) encodeRow(columns []Column, values []arrow.Array, r int) ([]byte, error) {
+	s := &spec{Spec: Spec{Columns: columns}, props: t.spec.props}
+	fields := make([]arrow.Field, len(columns))
+	for i, c := range columns {
+		s.types = append(s.types, c.Type)
+		fields[i] = arrow.Field{Name: c.Name, Type: values[i].DataType()}
+	}
+	enc, err := t.Format.encoder(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	rec := array.NewRecord(arrow.NewSchema(fields, nil), columns, 1)
-	defer rec.Release()
-	return enc.Encode(w, rec)
+	all := array.NewRecord(arrow.NewSchema(fields, nil), values, -1)
+	defer all.Release()
+	row := all.NewSlice(int64(r), int64(r+1))
+	defer row.Release()
+	var text bytes.Buffer
+	err = enc.Encode(&text, row)
+	return text.Bytes(), err
 }
 
-// Write writes the rows of rec.
-func (w *Writer) Write(rec arrow.Record) error {
-	w.rows += rec.NumRows()
-	return w.enc.Encode(&w.check, rec)
-}
-
-// readBack passes whole records on, and notes what readers of the table will make of them.
-type readBack struct {
-	table    *Table
-	w        io.Writer
-	rows     int64
-	replaced bool // the table's encoding lacks a character
-}
-
-// Write implements io.Writer.
-func (r *readBack) Write(records []byte) (int, error) {
-	r.rows += int64(r.table.ignored().Count(r.table.Framing, records))
-	if e := r.table.files.Charset.Encoding(); e != nil && !r.replaced {
-		_, err := e.NewEncoder().Bytes(records)
-		r.replaced = err != nil
-	}
-	return r.w.Write(records)
-}
+// Write writes the rows of rec. It returns an error for a row that the table would not read as one row.
+func (w *Writer) Write(rec arrow.Record) error { return w.check.write(w.w, rec, &w.lost) }
 
 // Close writes the end of the file. It does not close the underlying writer.
 func (w *Writer) Close() error {
 	t := w.check.table
-	line := recordEnd(t.spec.props)
-	if t.ignored().Blank { // an empty line would not count as the footer, and the last row would
-		line = append([]byte("end"), line...)
-	}
-	_, err := w.w.Write(bytes.Repeat(line, t.Footer))
+	_, err := w.w.Write(bytes.Repeat(t.filler(), t.Footer))
 	for _, c := range w.closers {
 		if cerr := c.Close(); err == nil {
 			err = cerr
@@ -113,20 +127,5 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// Warnings returns messages about oddities of the rows that were written.
-func (w *Writer) Warnings() (out []string) {
-	e, delimited := w.enc.(*delimitedEncoder)
-	switch {
-	case delimited && e.broken > 0:
-		out = append(out, fmt.Sprintf("%d text values have a delimiter or line end in them: without ESCAPED BY they are read back wrongly", e.broken))
-	case delimited && e.cut > 0:
-		out = append(out, fmt.Sprintf("%d numbers or times have the delimiter in them and are read back wrongly: choose another one, such as '\\t'", e.cut))
-	case w.check.rows != w.rows:
-		out = append(out, fmt.Sprintf("%d rows are read back as %d, because values have line ends or look like lines that the table leaves out: STORED AS PARQUET keeps them",
-			w.rows, w.check.rows))
-	}
-	if w.check.replaced {
-		out = append(out, "characters that the table's serialization.encoding lacks are replaced")
-	}
-	return out
-}
+// Warnings returns messages about the rows that are not read back as they were written.
+func (w *Writer) Warnings() []string { return w.lost.warnings(w.check.table) }

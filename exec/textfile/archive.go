@@ -102,7 +102,7 @@ func dropLine(r *bufio.Reader) error {
 
 // isTar reports whether a file that begins with head is a tar archive.
 func isTar(head []byte) bool {
-	return len(head) > tarMagic+5 && string(head[tarMagic:tarMagic+5]) == "ustar"
+	return len(head) > tarMagic+5 && string(head[tarMagic:tarMagic+5]) == "ustar" && !hasMark(head)
 }
 
 const tarMagic = 257 // offset of "ustar"

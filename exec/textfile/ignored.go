@@ -9,7 +9,8 @@ type Ignored struct {
 	Separator byte   // between fields; 0 if it is not one byte
 }
 
-func (i Ignored) any() bool { return i.Blank || len(i.Comment) > 0 }
+// Any reports whether there can be ignored records.
+func (i Ignored) Any() bool { return i.Blank || len(i.Comment) > 0 }
 
 // Has reports whether rec, a record with or without its end, is ignored.
 func (i Ignored) Has(rec []byte) bool {
@@ -28,7 +29,7 @@ func (i Ignored) IsBlank(rec []byte) bool {
 
 // Count returns the number of records in b that are not ignored. b holds whole records only.
 func (i Ignored) Count(f Framing, b []byte) (n int) {
-	if !i.any() {
+	if !i.Any() {
 		return f.Count(b)
 	}
 	for len(b) > 0 {

@@ -10,7 +10,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
@@ -164,11 +164,11 @@ func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 		return diag.Errorf(diag.BadFile, "%s: "+format, append([]any{path}, args...)...).
 			WithHint("the table property 'on_bad_file'='skip' leaves such files out")
 	}
+	if hasMark(head) {
+		return nil
+	}
 	for _, m := range magics {
-		if bytes.HasPrefix(head, []byte(m.magic)) {
-			if strings.IndexFunc(m.magic, func(r rune) bool { return r < ' ' || r > '~' }) < 0 && !binaryTail(head) {
-				continue // a text may begin with these letters
-			}
+		if bytes.HasPrefix(head, []byte(m.magic)) && binaryStart(head) { // a text may begin with the same letters, and a delimiter
 			return bad("not text, but %s", m.name)
 		}
 	}
@@ -227,7 +227,14 @@ func mayHaveOdd(b []byte) bool {
 	return odd&high != 0
 }
 
-// binaryTail reports whether head soon has bytes that text does not have.
-func binaryTail(head []byte) bool {
-	return bytes.IndexFunc(head[:min(len(head), 64)], func(r rune) bool { return r < 9 || r == '\ufffd' }) >= 0
+// binaryStart reports whether head soon has bytes that text in UTF-8 does not have.
+func binaryStart(head []byte) bool {
+	for i := 0; i < min(len(head), 64); {
+		r, size := utf8.DecodeRune(head[i:])
+		if oddBytes[head[i]] != 0 || r == utf8.RuneError && size == 1 {
+			return true
+		}
+		i += size
+	}
+	return false
 }

@@ -91,7 +91,7 @@ func TestInput(t *testing.T) {
 		{"text named snappy", "a.snappy", "x", "x", "plain text", ""},
 		{"tar.gz", "a.tar.gz", string(gzipped(t, strings.Repeat("a", 257)+"ustar\x0000")), "", "", diag.BadFile},
 		{"parquet (D45)", "a", "PAR1\x15\x00", "", "", diag.BadFile},
-		{"orc", "a", "ORC\x01\x02", "", "", diag.BadFile},
+		{"orc", "a", "ORC\n\x06\n\x02\x00\x00", "", "", diag.BadFile},
 		{"text that begins as orc does", "a", "ORC,1\n", "ORC,1\n", "", ""},
 		{"png (D44)", "a", "\x89PNG\r\n\x1a\n", "", "", diag.BadFile},
 		{"control bytes (D44)", "a", strings.Repeat("\x0e\x1fab", 100), "", "", diag.BadFile},

@@ -84,7 +84,7 @@ func (r *Reader) HeaderLine() []byte { return r.names }
 // Next returns the next chunk. io.EOF is the end of the range. Another error comes from the source, after all complete records before it; a record
 // that the error interrupts is not returned.
 func (r *Reader) Next() (Chunk, error) {
-	if r.Ignored.any() {
+	if r.Ignored.Any() {
 		return r.nextData()
 	}
 	return r.next()

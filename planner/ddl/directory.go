@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -22,7 +23,10 @@ func (e *Env) Directory(d *ast.Directory, fields []logical.Field) (*catalog.Tabl
 func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
 	t := &catalog.Table{
 		Database: e.Bind.Session.Database, Name: "directory", Kind: catalog.External, Location: location,
-		Created: e.Now, Props: map[string]string{catalog.PartitionsProperty: catalog.PathPartitions}, // nothing to register them in
+		Created: e.Now, Props: map[string]string{
+			catalog.PartitionsProperty: catalog.PathPartitions, // nothing to register them in
+			serde.ExportProperty:       "true",
+		},
 	}
 	for _, f := range fields {
 		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: storable(f.T)})

@@ -1,0 +1,249 @@
+package serde
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// WrittenPrefix begins the warnings and errors about rows that are not read back. They reveal nothing but the rows that were written.
+const WrittenPrefix = "write: "
+
+// ExportProperty, if true, says that the files are for other programs. A row that is not read back as one row is then only a warning.
+const ExportProperty = "winnow.export"
+
+// readBack encodes rows, decodes the text as a query would, and compares. Text has many ways to lose a value, which differ with each format
+// and property; this finds them all.
+type readBack struct {
+	table  *Table
+	export bool
+	enc    Encoder
+	dec    Decoder
+	cols   *colbuf.Columns
+	end    []byte // of records
+	a, b   []byte // buffers for the texts of two values
+
+	// Of the batch that is being written:
+	out      io.Writer
+	records  int  // that readers find
+	doubtful bool // a record may be cut in the wrong place or too long, even if their number is right
+	replaced bool // the table's encoding lacks a character
+}
+
+// losses are the differences between what was written to a file and what is read from it.
+type losses struct {
+	rows, records int64
+	values        []changedValues // by column
+	replaced      bool
+}
+
+// changedValues counts the values of a column that are read back as others, and has the first of them as shown in messages.
+type changedValues struct {
+	count         int64
+	written, read string
+}
+
+func newReadBack(t *Table) (r *readBack, err error) {
+	r = &readBack{table: t, export: t.spec.props.isTrue(ExportProperty), end: recordEnd(t.spec.props)}
+	if r.enc, err = t.NewEncoder(); err != nil {
+		return nil, err
+	}
+	var need Need
+	for i := range t.Types {
+		need.Columns = append(need.Columns, i)
+	}
+	r.cols = t.NewColumns(need)
+	r.dec, err = t.Format.decoder(t.spec, need) // without the conversion from the table's encoding: the text is still UTF-8
+	return r, err
+}
+
+// write writes the rows of rec to out, and adds to lost what is not read back.
+func (r *readBack) write(out io.Writer, rec arrow.Record, lost *losses) error {
+	r.out, r.records, r.doubtful, r.replaced = out, 0, false, false
+	err := r.enc.Encode(r, rec)
+	rows, decoded := int(rec.NumRows()), r.cols.Rows()
+	read := r.cols.Finish()
+	defer vec.ReleaseAll(read)
+	if err == nil && !r.export && (r.doubtful || r.records != rows) {
+		err = r.refuse(rec)
+	}
+	if err != nil {
+		return err
+	}
+	lost.rows += int64(rows)
+	lost.records += int64(decoded)
+	lost.replaced = lost.replaced || r.replaced
+	if decoded == rows {
+		r.compare(rec.Columns(), read, lost)
+	}
+	return nil
+}
+
+// Write implements io.Writer for the encoder, which writes whole records.
+func (r *readBack) Write(records []byte) (int, error) {
+	t := r.table
+	if e := t.files.Charset.Encoding(); e != nil && !r.replaced {
+		_, err := e.NewEncoder().Bytes(records)
+		r.replaced = err != nil
+	}
+	switch f := t.Framing.(type) {
+	case textfile.AnyLine, textfile.Newline: // a CR at the end of the last value would become part of the line end
+		r.doubtful = r.doubtful || bytes.IndexByte(records, '\r') >= 0 && bytes.Contains(records, []byte("\r\n"))
+	case textfile.ExactEnd: // the end of the last value may begin an end such as "||"
+		r.doubtful = r.doubtful || f.Overlap() < 0
+	}
+	r.doubtful = r.doubtful || len(records) > t.MaxLine
+	if err := r.decode(records); err != nil {
+		return 0, err
+	}
+	return r.out.Write(records)
+}
+
+func (r *readBack) decode(records []byte) error {
+	framing, ignored := r.table.Framing, r.table.ignored()
+	n := ignored.Count(framing, records)
+	r.records += n
+	if chunks, ok := r.dec.(ChunkDecoder); ok && !ignored.Any() && n > 0 {
+		return chunks.DecodeChunk(records, r.cols)
+	}
+	for len(records) > 0 {
+		rec, advance := framing.Next(records, true)
+		if records = records[advance:]; ignored.Has(rec) {
+			continue
+		}
+		if err := r.dec.Decode(rec, r.cols); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuse returns an error for the first row of rec that is not read as one record, if there is one.
+func (r *readBack) refuse(rec arrow.Record) error {
+	t := r.table
+	var text bytes.Buffer
+	for i := range rec.NumRows() {
+		text.Reset()
+		row := rec.NewSlice(i, i+1)
+		err := r.enc.Encode(&text, row)
+		row.Release()
+		if err != nil {
+			return err
+		}
+		line := text.Bytes()[:text.Len()-len(r.end)]
+		switch {
+		case !r.whole(text.Bytes()):
+			return r.lineEnd(rec, int(i))
+		case t.ignored().Has(line):
+			return diag.Errorf(diag.BadValue, WrittenPrefix+"the row whose column %s is %s would not be read, because the table leaves out such lines",
+				t.spec.Columns[0].Name, shownValue(rec.Column(0), int(i))).
+				WithHint("write it to a table without the properties '%s' and '%s'", commentKey, blankKey)
+		case len(line) > t.MaxLine:
+			return diag.Errorf(diag.BadValue, WrittenPrefix+"a row has %d bytes, and the table reads at most %d", len(line), t.MaxLine).
+				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", maxLineKey)
+		}
+	}
+	return nil
+}
+
+// whole reports whether readers take the text of one row, with its end, as one record.
+func (r *readBack) whole(text []byte) bool {
+	rec, _ := r.table.Framing.Next(text, true)
+	return len(rec) >= len(text)-len(r.end)
+}
+
+// lineEnd returns the error for row i of rec, which has a line end in a value.
+func (r *readBack) lineEnd(rec arrow.Record, i int) error {
+	t, c := r.table, 0
+	for ; c < len(t.Types)-1; c++ {
+		text, err := t.encodeRow([]Column{{t.spec.Columns[c].Name, t.Types[c]}}, rec.Columns()[c:c+1], i)
+		if err != nil {
+			return err
+		}
+		if !r.whole(text) {
+			break
+		}
+	}
+	keeps := ""
+	switch t.Framing.(type) {
+	case textfile.AnyLine, textfile.Newline:
+		keeps = map[string]string{"delimited": `, or has ROW FORMAT DELIMITED … ESCAPED BY '\\'`, "csv": ", or has the SerDe property 'multiline'='true'"}[t.Format.Name]
+	}
+	return diag.Errorf(diag.BadValue, WrittenPrefix+"column %s has a line end, which would split the row in this table: %s", t.spec.Columns[c].Name, shownValue(rec.Column(c), i)).
+		WithHint("write to a table that is STORED AS PARQUET%s; or remove the line ends with regexp_replace", keeps)
+}
+
+// compare counts the first value of each row that is read back as another. A delimiter in one value also moves those after it.
+func (r *readBack) compare(written, read []arrow.Array, lost *losses) {
+	var counted []bool // by row
+	for c, a := range written {
+		if arrow.TypeEqual(a.DataType(), read[c].DataType()) && array.Equal(a, read[c]) {
+			continue
+		}
+		if counted == nil {
+			counted = make([]bool, a.Len())
+		}
+		for i, done := range counted {
+			if done || r.same(a, read[c], i) {
+				continue
+			}
+			counted[i] = true
+			v := &lost.values[c]
+			if v.count++; v.count == 1 {
+				v.written, v.read = shownValue(a, i), shownValue(read[c], i)
+			}
+		}
+	}
+}
+
+// same compares value i of two arrays by their texts, since the types may differ and NaN is not equal to itself.
+func (r *readBack) same(a, b arrow.Array, i int) bool {
+	r.a, r.b = r.a[:0], r.b[:0]
+	if !isNull(a, i) {
+		r.a = appendPlain(r.a, a, i)
+	}
+	if !isNull(b, i) {
+		r.b = appendPlain(r.b, b, i)
+	}
+	// For other programs NULL and the empty string are commonly written alike on purpose.
+	return bytes.Equal(r.a, r.b) && (r.export || isNull(a, i) == isNull(b, i))
+}
+
+// shownValue returns the start of a value for a message.
+func shownValue(a arrow.Array, i int) string {
+	if isNull(a, i) {
+		return "NULL"
+	}
+	return fmt.Sprintf("%.60q", appendPlain(nil, a, i))
+}
+
+func (l *losses) warnings(t *Table) (out []string) {
+	add := func(format string, args ...any) { out = append(out, WrittenPrefix+fmt.Sprintf(format, args...)) }
+	if l.records != l.rows {
+		add("%d rows are read back as %d, because values have line ends or look like lines that are left out: STORED AS PARQUET keeps them", l.rows, l.records)
+	}
+	advice := "STORED AS PARQUET keeps all values"
+	if e, ok := t.readBack.enc.(*delimitedEncoder); ok && !e.Escaped {
+		advice = "without ESCAPED BY a value cannot have a delimiter in it or be the text of NULL; " + advice
+	}
+	for c, v := range l.values {
+		switch name := t.spec.Columns[c].Name; {
+		case v.count == 1:
+			add("1 value of column %s is read back wrongly, %s as %s: %s", name, v.written, v.read, advice)
+		case v.count > 1:
+			add("%d values of column %s are read back wrongly, such as %s as %s: %s", v.count, name, v.written, v.read, advice)
+		}
+	}
+	if l.replaced {
+		add("characters that the table's serialization.encoding lacks are replaced")
+	}
+	return out
+}

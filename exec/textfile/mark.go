@@ -1,0 +1,50 @@
+package textfile
+
+import (
+	"bytes"
+	"io"
+)
+
+// MarkAsText returns a writer of a file's text to w. If Opener would take the start of the text for something else, such as an archive or a byte
+// order mark, it puts a byte order mark in front, which readers of winnow and Hadoop drop. Closing it does not close w.
+func MarkAsText(w io.Writer) io.WriteCloser { return &marker{w: w} }
+
+type marker struct {
+	w       io.Writer
+	head    []byte // held back until it has HeadBytes
+	decided bool
+}
+
+// Write implements io.Writer.
+func (m *marker) Write(p []byte) (int, error) {
+	held := 0
+	if !m.decided {
+		held = min(len(p), HeadBytes-len(m.head))
+		if m.head = append(m.head, p[:held]...); len(m.head) < HeadBytes {
+			return held, nil
+		}
+		if err := m.Close(); err != nil {
+			return 0, err
+		}
+	}
+	n, err := m.w.Write(p[held:])
+	return held + n, err
+}
+
+// Close writes what was held back.
+func (m *marker) Close() error {
+	if m.decided || len(m.head) == 0 {
+		return nil
+	}
+	head := m.head
+	m.head, m.decided = nil, true
+	_, packed := byMagic(head)
+	if packed || hasMark(head) || hasUTF16Mark(head) || new(Opener).checkText("", head, func(string) {}) != nil {
+		head = append([]byte(byteOrderMark), head...)
+	}
+	_, err := m.w.Write(head)
+	return err
+}
+
+// hasMark reports whether a file begins with the byte order mark of UTF-8. It is then text, whatever follows.
+func hasMark(head []byte) bool { return bytes.HasPrefix(head, []byte(byteOrderMark)) }
