@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/op/write"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -27,12 +28,17 @@ type Setting struct {
 	least        int64
 }
 
+// fileFormats are the formats that Hive's settings can name.
+var fileFormats = []string{"textfile", "jsonfile", "parquet", "orc", "sequencefile", "rcfile", "avro"}
+
 // All lists all settings by key. Other settings of Hive are accepted with a warning that they have no effect.
 var All = []Setting{
 	{Key: connectors.ArchiveSetting, Default: connectors.ReadAll, Names: []string{connectors.ReadAll, connectors.SkipArchived, connectors.ReadRestored}, Doc: "which S3 objects are read if some are archived"},
 	{Key: connectors.StyleSetting, Doc: "put the name of an S3 bucket into the path of URLs (true) or into the host name (false); default: what the server supports"},
 	{Key: connectors.PayerSetting, Default: "false", Doc: "pay for requests to S3 buckets that charge the requester"},
 	{Key: "hive.datetime.formatter", Default: "DATETIME", Doc: "SIMPLE: date functions use the patterns of Java's SimpleDateFormat"},
+	{Key: ddl.DefaultFormatSetting, Names: fileFormats, Doc: "the format of new tables that name none; the last four are not written, which a warning says"},
+	{Key: ddl.ManagedFormatSetting, Default: "none", Names: append([]string{"none"}, fileFormats...), Doc: "the same for managed tables only"},
 	{Key: "hive.default.nulls.last", Default: "true", Doc: "sort NULLs last; false: first"},
 	{Key: "hive.display.partition.cols.separately", Default: "true", Doc: "DESCRIBE shows partition columns in a part of their own"},
 	{Key: "hive.exec.compress.output", Default: "false", Doc: "compress the files that INSERT writes"},

@@ -100,10 +100,14 @@ func (e *Env) redefine(t *catalog.Table, a ast.AlterAction) (ok bool, err error)
 		t.Format.SerDe = a.SerDe
 		t.Format.Props = props(t.Format.Props, a.Props, true)
 	case *ast.SetFileFormat:
+		old := t.Format
 		t.Format.SerDe = ""
 		err = e.format(t, nil, a.Stored)
 		if a.SerDe != "" {
 			t.Format.SerDe = a.SerDe
+		}
+		if t.Format.SerDe == old.SerDe && len(t.Format.Props) == 0 { // the files still have their delimiters and escapes
+			t.Format.Props = old.Props
 		}
 	case *ast.AddColumns:
 		err = addColumns(t, a)

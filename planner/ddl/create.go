@@ -107,7 +107,12 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	if t.Catalog != "" && t.Kind == catalog.Managed {
 		return nil, diag.At(st.Name.Span(), diag.Unsupported, "winnow makes only external tables in %s", t.Catalog).WithHint("write CREATE EXTERNAL TABLE")
 	}
-	if err := e.format(t, st.Format, st.Stored); err != nil {
+	if st.Format == nil && st.Stored == nil && t.Format.SerDe == "" {
+		err = e.defaultFormat(t, st)
+	} else {
+		err = e.format(t, st.Format, st.Stored)
+	}
+	if err != nil {
 		return nil, err
 	}
 	if st.Format != nil {

@@ -37,6 +37,12 @@ func duckDB(x *table) (string, error) {
 			note = "-- quotes that follow each other, each with " + escape + " in front, are read as half as many\n"
 		} else {
 			separator = x.fields()
+			if mark := x.delimiter("escape.delim", ""); mark != "" && separator == "\x01" { // as CREATE TABLE AS has it
+				given = func(c catalog.Column) string { return unescaped(c, mark) }
+				note = "-- a text with the byte 1 in it is cut there\n"
+			} else if mark != "" {
+				return "", x.refuse("it does not read delimiters that are escaped")
+			}
 			options = append(options, "nullstr="+escaped(x.take("serialization.null.format", `\N`)))
 		}
 		options = append(options, "delim="+escaped(separator), "quote="+escaped(quote), "escape="+escaped(escape), "auto_detect=false", "header=false",
@@ -58,6 +64,16 @@ func duckDB(x *table) (string, error) {
 	}
 	return fmt.Sprintf("CREATE SCHEMA IF NOT EXISTS %s;\n%sCREATE VIEW %s.%s AS SELECT\n  %s\nFROM %s(%s, %s)", ast.StandardName(x.Database), note, ast.StandardName(x.Database), ast.StandardName(x.Name),
 		columns, read, ast.StandardText(files), strings.Join(options, ", ")), nil
+}
+
+// unescaped is cast for a table in which texts have an escape character before line ends and before itself.
+func unescaped(c catalog.Column, mark string) string {
+	if !datatype.IsText(c.Type) {
+		return cast(c)
+	}
+	name, text := ast.StandardName(c.Name), ast.StandardText
+	return fmt.Sprintf("array_to_string([replace(replace(part, %s, chr(10)), %s, chr(13)) FOR part IN string_split(%s, %s)], %s) AS %s",
+		text(mark+"n"), text(mark+"r"), name, text(mark+mark), text(mark), name)
 }
 
 // cast makes a column's value of its text, by Hive's rules where DuckDB would take more.

@@ -34,6 +34,7 @@ func TestTable(t *testing.T) {
 	}{
 		{"duckdb", logs("delimited", pipes, year), []string{`read_csv('/data/logs/*/[!._]*'`, `delim='|'`, `hive_types={"year": VARCHAR}`}},
 		{"duckdb", logs("delimited", nil), []string{`delim=E'\x01'`, `hive_partitioning=false`}},
+		{"duckdb", logs("delimited", map[string]string{"escape.delim": `\`}), []string{`replace(part, '\n', chr(10))`}},
 		{"duckdb", logs("csv", map[string]string{"separatorChar": ";"}), []string{`delim=';'`, `quote='"'`}},
 		{"trino", logs("delimited", map[string]string{"field.delim": `\t`, "skip.header.line.count": "1"}, year),
 			[]string{`external_location = 'file:///data/logs'`, `textfile_field_separator = U&'\0009'`, `skip_header_line_count = 1`, `ARRAY['year']`, `sync_partition_metadata('shop', 'logs', 'FULL')`}},

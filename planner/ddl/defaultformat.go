@@ -1,0 +1,98 @@
+package ddl
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// Settings with the format of tables that name none: of all tables, and of managed ones.
+const (
+	DefaultFormatSetting = "hive.default.fileformat"
+	ManagedFormatSetting = "hive.default.fileformat.managed"
+)
+
+// defaultFormat sets the format of a new table whose statement names none. The session may have chosen one. If not, a table that exists for
+// the rows that are written to it gets a format that keeps them all, and a table that may be for existing files is Hive's plain text.
+func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
+	chosen := e.chosenFormat(t)
+	if chosen == "jsonfile" {
+		return e.format(t, nil, &ast.Stored{As: chosen})
+	}
+	forRows := st.As != nil || t.Kind == catalog.Managed && st.Location == ""
+	needed := e.Bind.Session.Athena() && forRows || st.As != nil && anyType(t, ambiguousInText)
+	if chosen == "parquet" || chosen == "" && needed {
+		err := e.tryParquet(t)
+		if err == nil {
+			return nil
+		}
+		if chosen != "" {
+			e.Warn(t.FullName() + " is stored as text, though the session's default is Parquet: " + err.Error())
+		}
+	}
+	if err := e.format(t, nil, nil); err != nil {
+		return err
+	}
+	if given := t.Properties(); (st.As != nil || needed) && given["field.delim"] == "" && given["escape.delim"] == "" {
+		t.Format.Props["escape.delim"], t.Format.Props[serde.EscapeLineEndsProperty] = `\`, "true"
+	}
+	return nil
+}
+
+// chosenFormat returns the format that the settings choose for t, or "".
+func (e *Env) chosenFormat(t *catalog.Table) string {
+	settings := e.Bind.Session.Settings
+	name := settings[DefaultFormatSetting]
+	if managed := settings[ManagedFormatSetting]; t.Kind == catalog.Managed && !strings.EqualFold(managed, "none") {
+		name = cmp.Or(managed, name)
+	}
+	if name = strings.ToLower(name); slices.Contains([]string{"", "textfile", "jsonfile", "parquet"}, name) {
+		return name
+	}
+	e.Warn("the session's default format " + name + " is not used for " + t.FullName() + ": winnow keeps tables as text or Parquet")
+	return ""
+}
+
+// tryParquet makes t a table of Parquet files. It returns an error and changes nothing if t has a type or a property that only text has.
+func (e *Env) tryParquet(t *catalog.Table) error {
+	next := t.Clone()
+	if err := e.format(next, nil, &ast.Stored{As: "parquet"}); err != nil {
+		return err
+	}
+	if t.Properties()[parquet.TimestampKey] == "" && anyType(t, isTimestamp) {
+		next.Props[parquet.TimestampKey] = "int96" // as Hive and Athena write them; no other type has both all years and all digits
+	}
+	_, err := e.Check(next)
+	if err == nil {
+		*t = *next
+	}
+	return err
+}
+
+// ambiguousInText reports whether delimited text writes two values of a type alike, even with escapes: [] and [""], or NULL and [NULL].
+func ambiguousInText(t arrow.DataType) bool {
+	s, isStruct := t.(*arrow.StructType)
+	return t.ID() == arrow.LIST || isStruct && s.NumFields() == 1
+}
+
+func isTimestamp(t arrow.DataType) bool {
+	return datatype.Equal(t, datatype.Timestamp) || datatype.Equal(t, datatype.TimestampLTZ)
+}
+
+// anyType reports whether f is true for the type of a data column of t, or for a type within one.
+func anyType(t *catalog.Table, f func(arrow.DataType) bool) bool {
+	var within func(arrow.DataType) bool
+	within = func(t arrow.DataType) bool {
+		nested, ok := t.(arrow.NestedType)
+		return f(t) || ok && slices.ContainsFunc(nested.Fields(), func(field arrow.Field) bool { return within(field.Type) })
+	}
+	return slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return within(c.Type) })
+}
