@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"io"
+	"math"
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
@@ -23,10 +24,15 @@ const byteOrderMark = "\ufeff"
 type values struct {
 	delimiter rune // 0: not said, and no file read yet
 	mark      bool
+	columns   []sheet.Column // of the table, by whose headers the delimiter of a file is found
 }
 
 func newCSV(props map[string]string) (format, error) {
-	f := &values{mark: strings.EqualFold(props[MarkProperty], "true")}
+	columns, err := sheet.Columns(props, MappingProperty)
+	if err != nil {
+		return nil, err
+	}
+	f := &values{columns: columns, mark: strings.EqualFold(props[MarkProperty], "true")}
 	text := strings.NewReplacer(`\t`, "\t", "tab", "\t").Replace(props[DelimiterProperty])
 	if text != "" {
 		f.delimiter = []rune(text)[0]
@@ -90,12 +96,16 @@ func (f *values) rows(r io.Reader, yield func([]string) bool) error {
 	if mark, _ := in.Peek(len(byteOrderMark)); string(mark) == byteOrderMark {
 		in.Discard(len(byteOrderMark))
 	}
-	c := csv.NewReader(in)
-	c.FieldsPerRecord, c.LazyQuotes, c.ReuseRecord = -1, true, true
 	if f.delimiter == 0 {
-		f.delimiter = delimiterOf(in)
+		start, _ := in.Peek(in.Size()) // the reader of the rows gets the error again
+		f.delimiter = delimiterOf(string(start), f.columns)
 	}
-	c.Comma = f.delimiter
+	return eachRow(in, f.delimiter, yield)
+}
+
+func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
+	c := csv.NewReader(in)
+	c.Comma, c.FieldsPerRecord, c.LazyQuotes, c.ReuseRecord = delimiter, -1, true, true
 	for {
 		row, err := c.Read()
 		if err == io.EOF {
@@ -113,12 +123,26 @@ func (f *values) rows(r io.Reader, yield func([]string) bool) error {
 	}
 }
 
-// delimiterOf returns the delimiter that the beginning of a file has most of.
-func delimiterOf(in *bufio.Reader) rune {
-	start, _ := in.Peek(4096)
-	best, most := ',', 0
-	for _, d := range ",;\t|" {
-		if n := strings.Count(string(start), string(d)); n > most {
+// delimiterOf returns the delimiter with which the start of a file has the headers of the columns earliest, since values may have any character.
+// If no row has them all, it returns the most frequent one.
+func delimiterOf(start string, columns []sheet.Column) rune {
+	const candidates = ",;\t|"
+	best, first := ',', math.MaxInt
+	for _, d := range candidates {
+		rows, err := headRows(func(yield func([]string) bool) error { return eachRow(strings.NewReader(start), d, yield) })
+		if err != nil || len(columns) == 0 {
+			continue
+		}
+		if head, _ := sheet.FindHead(columns, rows, "", false); head != nil && head.Rows < first {
+			best, first = d, head.Rows
+		}
+	}
+	if first < math.MaxInt {
+		return best
+	}
+	most := 0
+	for _, d := range candidates {
+		if n := strings.Count(start, string(d)); n > most {
 			best, most = d, n
 		}
 	}

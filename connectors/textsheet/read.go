@@ -74,7 +74,9 @@ func (t *target) readAll(ctx context.Context, file io.Reader, head *sheet.Head) 
 	}()
 	row, n := 0, 0
 	err := t.format.rows(file, func(texts []string) bool {
-		if row++; row <= head.Rows || !slices.ContainsFunc(texts, func(s string) bool { return strings.TrimSpace(s) != "" }) {
+		// Blank rows separate the parts of a sheet. With one column, an empty cell is the only way to write NULL.
+		single := len(head.Texts) == 1 && len(texts) == 1
+		if row++; row <= head.Rows || !single && !slices.ContainsFunc(texts, func(s string) bool { return !isBlank(s) }) {
 			return true
 		}
 		for i, p := range head.Positions {
@@ -101,3 +103,5 @@ func (t *target) readAll(ctx context.Context, file io.Reader, head *sheet.Head) 
 	r.RecordReader, err = array.NewRecordReader(schema, records)
 	return r, err
 }
+
+func isBlank(text string) bool { return strings.TrimSpace(text) == "" }

@@ -70,6 +70,7 @@ type target struct {
 	format  format
 	path    string
 	columns []sheet.Column
+	blank   int64 // rows that were written and are not read
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -89,7 +90,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 		return nil, err
 	}
 	columns, err := sheet.Columns(props, MappingProperty)
-	return &target{store, f, file, columns}, err
+	return &target{store: store, format: f, path: file, columns: columns}, err
 }
 
 // head finds the header among the first rows of the file. It returns nil if the file is empty.
@@ -99,15 +100,20 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 		return nil, err
 	}
 	defer r.Close()
-	var rows [][]string
-	err = t.format.rows(r, func(row []string) bool {
-		rows = append(rows, slices.Clone(row))
-		return len(rows) < sheet.HeadRows
-	})
+	rows, err := headRows(func(yield func([]string) bool) error { return t.format.rows(r, yield) })
 	if err != nil {
 		return nil, diag.Errorf(diag.BadFile, "%s: %w", t.path, err)
 	}
 	return sheet.FindHead(t.columns, rows, t.path, reading)
+}
+
+// headRows returns as many rows of each as can have the header.
+func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
+	err = each(func(row []string) bool {
+		rows = append(rows, slices.Clone(row))
+		return len(rows) < sheet.HeadRows
+	})
+	return rows, err
 }
 
 // Schema returns the columns that props name, or a string column for each header of the file.
@@ -167,7 +173,11 @@ func (h *Handler) write(ctx context.Context, props map[string]string, run connec
 		old = nil
 	}
 	n, err := t.replace(ctx, old, rows, done)
-	return connectors.Added{Rows: n}, err
+	added := connectors.Added{Rows: n}
+	if t.blank > 0 {
+		added.Warnings = append(added.Warnings, fmt.Sprintf("%d rows without any value are written to %s as blank rows, which are not read back", t.blank, t.path))
+	}
+	return added, err
 }
 
 func (h *Handler) lock(ctx context.Context, t *target) (unlock func(), err error) {
@@ -246,6 +256,9 @@ func (t *target) writeRows(ctx context.Context, out *bufio.Writer, rows array.Re
 			clear(cells)
 			for c, enc := range encoders {
 				cells[positions[c]] = enc(i)
+			}
+			if width > 1 && !slices.ContainsFunc(cells, func(c sheet.Cell) bool { return c.Kind != sheet.Empty && (c.Kind != sheet.Text || !isBlank(c.Text)) }) {
+				t.blank++
 			}
 			buf = t.format.appendRow(buf[:0], cells)
 			if _, err := out.Write(buf); err != nil {
