@@ -135,6 +135,9 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		}
 		replace.New.Location = old
 	}
+	if err := s.checkFormatChange(ctx, replace); err != nil {
+		return err
+	}
 	partitions, err := s.env.Follow(ctx, replace, st.Action)
 	if err != nil {
 		return err

@@ -24,6 +24,10 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	if slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return !hasValue(st.Partition, c.Name) }) {
 		return s.loadRows(ctx, t, st)
 	}
+	if t.Handler != "" {
+		return diag.At(st.Table.Span(), diag.Unsupported, "%s is stored by %s, so it does not read files that are loaded", t.FullName(), t.Handler).
+			WithHint("INSERT … SELECT * FROM 'path' adds the rows of a file")
+	}
 	if err := writable(t); err != nil && !t.Format.Links() { // lists of files can be loaded
 		return err
 	}
@@ -43,6 +47,10 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	}
 	tx := s.begin()
 	defer tx.end()
+	target{seen: t, overwrite: st.Overwrite}.takeFormat(tx, &to)
+	if err := s.checkLoad(ctx, t, to.PartitionSpec, files); err != nil {
+		return err
+	}
 	if err := s.fill(ctx, tx, t, st.Overwrite, to); err != nil {
 		return err
 	}

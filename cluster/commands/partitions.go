@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"fmt"
-	"reflect"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -225,19 +224,14 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 	if len(have) > 0 {
 		return diag.At(a.Spec.Span(), diag.Exists, "partition %s of %s exists", t.PartitionName(have[0].Values), t.FullName())
 	}
-	if !sameColumns(t, from) {
-		return diag.At(a.With.Span(), diag.Type, "%s and %s have different columns", t.FullName(), from.FullName())
-	}
 	tx := s.begin()
 	defer tx.end()
 	add := catalog.AddPartitions{Database: t.Database, Name: t.Name}
 	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name}
 	for _, p := range parts {
-		to := catalog.PartitionSpec{Values: p.Values, Location: p.Location, Own: p.Own}
-		if p.Own == "" && !reflect.DeepEqual(from.Format, t.Format) {
-			if to.Own, err = from.Own(); err != nil {
-				return err
-			}
+		to := catalog.PartitionSpec{Values: p.Values, Location: p.Location}
+		if to.Own, err = ddl.Exchanged(t, from, p, a.With.Span()); err != nil {
+			return err
 		}
 		if owns(from, p.Location) { // its files would be dropped with the other table
 			to.Location = t.PartitionLocation(p.Values)

@@ -1,0 +1,78 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// misfit returns why t cannot read one of files, or "". Other errors, such as those of the store, are returned as errors.
+func (s *Statement) misfit(ctx context.Context, t *catalog.Table, files []connectors.Object, warn func(string)) (string, error) {
+	for _, o := range files {
+		err := inspect.Table{Table: t, Set: s.Set}.Readable(ctx, o, warn)
+		if d := new(*diag.Error); errors.As(err, d) && ((*d).Kind == diag.BadFile || (*d).Kind == diag.Unsupported) {
+			return (*d).Msg, nil
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return "", nil
+}
+
+// checkLoad returns an error unless partition p of t can read the files that LOAD DATA brings.
+func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.PartitionSpec, files []connectors.Object) error {
+	defined, err := p.Defined(t)
+	if err != nil || defined.Format.Links() { // such files are lists of files
+		return err
+	}
+	why, err := s.misfit(ctx, defined, files, s.Warn)
+	if why == "" {
+		return err
+	}
+	into, hint := t.FullName(), "LOAD DATA copies files as they are: INSERT … SELECT * FROM 'path' converts their rows"
+	if p.Own != "" {
+		into = "partition " + t.PartitionName(p.Values) + " of " + into
+		hint = "the partition has a format of its own, which OVERWRITE replaces by the table's; " + hint
+	}
+	return diag.Errorf(diag.BadFile, "a file does not match the file format of %s: %s", into, why).WithHint("%s", hint)
+}
+
+// checkFormatChange looks at the files of a table that changes between text and Parquet and has no registered partitions, which would keep
+// their format. If it could not read them any more, that is an error for a managed table, and a warning for an external one, whose owner
+// may replace them.
+func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTable) error {
+	t, toParquet := c.New, serde.IsParquet(c.New.Format.Reader())
+	if toParquet == serde.IsParquet(c.Old.Format.Reader()) || t.Handler != "" || t.IsPartitioned() && !t.PathPartitioned() {
+		return nil
+	}
+	files, err := s.objectsIn(ctx, strings.TrimSuffix(t.Location, "/"), t.IsPartitioned() || bind.Recursive(s.env.Bind, t))
+	if err != nil {
+		return err
+	}
+	files = slices.DeleteFunc(files, func(o connectors.Object) bool { return o.Size == 0 })
+	why, err := s.misfit(ctx, t, files[:min(len(files), 1)], func(string) {}) // the files of a table that could be read are all of one kind
+	if why == "" {
+		return err
+	}
+	if t.Kind != catalog.Managed {
+		s.Warn(fmt.Sprintf("%s cannot read the files that it has now: %s", t.FullName(), why))
+		return nil
+	}
+	format := "textfile"
+	if toParquet {
+		format = "parquet"
+	}
+	return diag.Errorf(diag.Unsupported, "%s has files that it could not read as %s", t.FullName(), format).
+		WithHint("convert its rows: create table %[1]s_copy as select * from %[1]s; truncate table %[1]s; alter table %[1]s set fileformat %[2]s; "+
+			"insert into %[1]s select * from %[1]s_copy; drop table %[1]s_copy", t.FullName(), format)
+}
