@@ -4,16 +4,19 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // A plan is closed if it reads data that its user may only see in part: rows behind a filter, values behind a mask, tables below a view. Metrics,
-// warnings and errors of files could reveal the rest. The user therefore gets only the rows and the time. The history has everything.
+// warnings and errors of files could reveal the rest. The user therefore gets only the rows, the time, and what is said about the rows that they
+// write. The history has everything.
 
 // close notes that the plan is closed.
 func (s *statement) close() {
@@ -50,12 +53,23 @@ func (c closedRows) Next(ctx context.Context) (arrow.Record, error) {
 func (c closedRows) Close() error { return tellable(c.of.Close()) }
 
 // Progress implements rowSource.
-func (closedRows) Progress() dispatch.Progress { return dispatch.Progress{Stats: &winnowpb.Stats{}} }
+func (c closedRows) Progress() dispatch.Progress {
+	stats := &winnowpb.Stats{}
+	for _, text := range c.of.Progress().Stats.GetWarnings() {
+		if strings.HasPrefix(text, serde.WrittenPrefix) {
+			stats.Warnings = append(stats.Warnings, text)
+		}
+	}
+	return dispatch.Progress{Stats: stats}
+}
 
 // tellable returns the error that the user of a closed plan gets for err.
 func tellable(err error) error {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
+	}
+	if d := new(*diag.Error); errors.As(err, d) && (*d).Kind == diag.BadValue && strings.HasPrefix((*d).Msg, serde.WrittenPrefix) {
+		return *d
 	}
 	switch kind := diag.KindOf(err); kind {
 	case diag.Cancelled, diag.Timeout, diag.Limit, diag.Denied:

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // ddlEnv returns the environment in which DDL is checked.
@@ -78,7 +79,7 @@ func (s *statement) commands() *commands.Statement {
 	}
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{Saved: run.Saved, Commit: run.Commit, Check: func() error {
-			return run.Check(Summary{Changed: s.writes.Rows, Stats: s.stats})
+			return run.Check(Summary{Changed: s.writes.Rows, Stats: s.withWarnings(&winnowpb.Stats{})})
 		}}
 	}
 	return s.writes

@@ -103,11 +103,16 @@ const maxPlans = 10
 // tell adds the counts and warnings of a completed statement to its result.
 func (s *statement) tell(res *Result) {
 	res.asked = s.asked
-	stats := res.Progress().Stats
+	s.withWarnings(res.Progress().Stats)
+}
+
+// withWarnings adds the counts and warnings of the statement so far to stats, and returns it.
+func (s *statement) withWarnings(stats *winnowpb.Stats) *winnowpb.Stats {
 	op.MergeStats(stats, s.stats)
 	for _, text := range s.run.hideAll(s.warned...) {
 		op.MergeStats(stats, &winnowpb.Stats{Warnings: []string{text}})
 	}
+	return stats
 }
 
 func (s *statement) carryOut(ctx context.Context, text string, st ast.Statement) (*Result, error) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -39,21 +40,22 @@ func (n *node) askedByHTTP(w http.ResponseWriter, r *http.Request) {
 		conn.Resume(coord.State{Database: db})
 	}
 	out := &started{ResponseWriter: w}
+	client := warningClient{shell.Embedded{Conn: conn}, out}
 	format := "csv"
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	switch accept := r.Header.Get("Accept"); {
 	case strings.Contains(accept, "arrow"):
 		format = "arrow"
 		w.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
-		err = writeArrow(r, conn, string(sql), out)
+		err = writeArrow(r, client, string(sql), out)
 	case strings.Contains(accept, "json"):
 		format = "jsonl"
 		w.Header().Set("Content-Type", "application/x-ndjson")
 	}
 	if format != "arrow" {
-		var said bytes.Buffer // warnings and the last line, which the log has too
+		var said bytes.Buffer // the last line, which the log has too
 		var sh *shell.Shell
-		sh, err = shell.New(shell.Options{Client: shell.Embedded{Conn: conn}, Out: out, Err: &said, Format: format, Header: true, Quiet: true, Progress: "never", Color: "never"})
+		sh, err = shell.New(shell.Options{Client: client, Out: out, Err: &said, Format: format, Header: true, Quiet: true, Progress: "never", Color: "never"})
 		if err == nil {
 			err = errors.Join(sh.Run(r.Context(), string(sql)), sh.Close())
 		}
@@ -88,13 +90,41 @@ func (s *started) Write(b []byte) (int, error) {
 	return s.ResponseWriter.Write(b)
 }
 
-func writeArrow(r *http.Request, conn *coord.Conn, sql string, out io.Writer) error {
+// warningClient puts the warnings of statements without rows, such as INSERT, into the headers of a response, or into its trailers if it has begun.
+type warningClient struct {
+	shell.Embedded
+	out *started
+}
+
+// Query implements shell.Client.
+func (c warningClient) Query(ctx context.Context, sql string) (shell.Rows, error) {
+	rows, err := c.Embedded.Query(ctx, sql)
+	if err != nil || rows.Schema().NumFields() > 0 {
+		return rows, err
+	}
+	name := shell.WarningHeader
+	if c.out.yes {
+		name = http.TrailerPrefix + name
+	}
+	for _, text := range shell.HeaderWarnings(rows.Summary().Stats) {
+		c.out.Header().Add(name, text)
+	}
+	if c.out.yes { // a short response that is not flushed is sent without trailers
+		err = http.NewResponseController(c.out.ResponseWriter).Flush()
+	}
+	if err != nil {
+		return nil, errors.Join(err, rows.Close())
+	}
+	return rows, nil
+}
+
+func writeArrow(r *http.Request, conn shell.Client, sql string, out io.Writer) error {
 	res, err := conn.Query(r.Context(), sql)
 	if err != nil {
 		return err
 	}
 	defer res.Close()
-	schema := flightsql.ClientSchema(res.Schema)
+	schema := flightsql.ClientSchema(res.Schema())
 	w := ipc.NewWriter(out, ipc.WithSchema(schema))
 	for {
 		rec, err := res.Next(r.Context())

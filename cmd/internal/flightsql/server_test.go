@@ -14,12 +14,15 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/flight"
 	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
+	pb "github.com/apache/arrow/go/v15/arrow/flight/gen/flight"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
@@ -405,4 +408,37 @@ func record(t testing.TB, schema *arrow.Schema, rows string) arrow.Record {
 		t.Fatal(err)
 	}
 	return rec
+}
+
+func TestWarningsOfWrites(t *testing.T) {
+	c, _ := client(t)
+	const create = "create table %s row format delimited fields terminated by ',' as select 'é,b' as note"
+	var executed metadata.MD
+	if _, err := c.Execute(t.Context(), fmt.Sprintf(create, "a"), grpc.Trailer(&executed)); err != nil {
+		t.Fatal(err)
+	}
+	stream, err := c.Client.DoPut(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	command, err := anypb.New(&pb.CommandStatementUpdate{Query: fmt.Sprintf(create, "b")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, err := proto.Marshal(command)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = errors.Join(stream.Send(&flight.FlightData{FlightDescriptor: &flight.FlightDescriptor{Type: flight.DescriptorCMD, Cmd: body}}), stream.CloseSend())
+	for err == nil {
+		_, err = stream.Recv()
+	}
+	if !errors.Is(err, io.EOF) {
+		t.Fatal(err)
+	}
+	for _, md := range []metadata.MD{executed, stream.Trailer()} {
+		if got := md.Get("winnow-warning"); len(got) != 1 || !strings.Contains(got[0], `column note is read back wrongly, "\u00e9,b"`) {
+			t.Errorf("trailers %v", md)
+		}
+	}
 }

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/stats"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // An unused session is closed: after gone if its client has no connection any more, after silent if it has one, because that can be the connection
@@ -147,10 +149,16 @@ func (s *server) HandleRPC(context.Context, stats.RPCStats) {}
 // call is one call of a client and whose it is.
 type call struct {
 	session *session
-	sent    string // the token that came, "" if none did
-	foreign bool   // the client logs in with each call by something that is not ours to replace
-	access  string // that is a token
-	told    bool   // the answer carries all that the client has to know
+	sent    string         // the token that came, "" if none did
+	foreign bool           // the client logs in with each call by something that is not ours to replace
+	access  string         // that is a token
+	told    bool           // the answer carries all that the client has to know
+	written winnowpb.Stats // with the warnings of the statements without rows that the call has run
+}
+
+// trailers returns the warnings of the call, for which Flight SQL has no message.
+func (c *call) trailers() metadata.MD {
+	return metadata.MD{shell.WarningHeader: shell.HeaderWarnings(&c.written)}
 }
 
 // begin finds out whose call this is.
@@ -217,6 +225,7 @@ func (s *server) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, ne
 	}
 	res, err := next(context.WithValue(ctx, callKey{}, c), req)
 	grpc.SetHeader(ctx, c.headers()) // fails only for a client that has gone
+	grpc.SetTrailer(ctx, c.trailers())
 	return res, err
 }
 
@@ -228,6 +237,7 @@ func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerI
 	t := &telling{ServerStream: stream, ctx: context.WithValue(stream.Context(), callKey{}, c), call: c}
 	err = next(srv, t)
 	stream.SetHeader(c.headers()) // fails only for a client that has gone, or has all headers
+	stream.SetTrailer(c.trailers())
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -307,7 +308,9 @@ func (o *outcome) take(ctx context.Context, a *answers) error {
 	for {
 		rec, err := a.read(ctx)
 		if errors.Is(err, io.EOF) {
-			o.changed += a.res.Summary().Changed
+			sum := a.res.Summary()
+			o.changed += sum.Changed
+			op.MergeStats(&ctx.Value(callKey{}).(*call).written, sum.Stats)
 			return a.close()
 		}
 		if err != nil {

@@ -558,3 +558,17 @@ func FuzzMessage(f *testing.F) {
 		(&client{server: s, user: "me"}).answer(context.Background(), b) // any answer is right, a panic is not
 	})
 }
+
+func TestWarningsOfWrites(t *testing.T) {
+	to, _, err := sasl(t, serve(t, nil).address, "me", "x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	session, _ := openSession(t, to, nil)
+	begun := execute(t, to, session, "create table t row format delimited fields terminated by ',' as select 'a,b' as note", false)
+	var log pb.TFetchResultsResp
+	ask(t, to, "FetchResults", &pb.TFetchResultsReq{OperationHandle: begun.OperationHandle, MaxRows: 10, FetchType: new(int16(logOnly))}, &log)
+	if got := strings.Join(firstTexts(&log), "\n"); !strings.Contains(got, "WARN  : write: 1 value of column note") {
+		t.Errorf("log %q", got)
+	}
+}

@@ -53,7 +53,7 @@ func notices(stats *winnowpb.Stats) []notice {
 		at[kind] = len(out)
 		out = append(out, n)
 	}
-	for _, b := range stats.Bad {
+	for _, b := range stats.GetBad() {
 		if slices.ContainsFunc(stats.Warnings, func(w string) bool {
 			if b.Column == "" {
 				return strings.Contains(w, " records of "+b.File+" ")
@@ -68,7 +68,7 @@ func notices(stats *winnowpb.Stats) []notice {
 		}
 		add(b.Table+"."+b.Column, notice{text: what, file: b.File, count: b.Count})
 	}
-	for _, w := range stats.Warnings {
+	for _, w := range stats.GetWarnings() {
 		mild := strings.Contains(w, "whatever its name") || strings.Contains(w, "though its name says") || strings.Contains(w, "after the end of the")
 		add(variable().ReplaceAllString(w, "…"), notice{text: w, mild: mild})
 	}
@@ -90,6 +90,28 @@ func Warnings(stats *winnowpb.Stats) []string {
 	var out []string
 	for _, n := range notices(stats) {
 		out = append(out, n.String())
+	}
+	return out
+}
+
+// WarningHeader is the name of the HTTP headers and gRPC trailers that have the warnings of a statement.
+const WarningHeader = "winnow-warning"
+
+// HeaderWarnings returns the first warnings as values of WarningHeader: printable ASCII, and short enough for the limits of clients and proxies.
+func HeaderWarnings(stats *winnowpb.Stats) []string {
+	const mostBytes = 600
+	all := Warnings(stats)
+	out := all[:min(len(all), mostWarnings)]
+	for i, text := range out {
+		var b []byte
+		for _, r := range text {
+			if r < ' ' || r > '~' {
+				b = fmt.Appendf(b, `\u%04x`, r)
+			} else {
+				b = append(b, byte(r))
+			}
+		}
+		out[i] = string(b[:min(len(b), mostBytes)])
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -139,7 +140,17 @@ type answer struct {
 	Error       *fault          `json:"error,omitempty"`
 	UpdateType  string          `json:"updateType,omitempty"`
 	UpdateCount *int64          `json:"updateCount,omitempty"`
-	Warnings    []any           `json:"warnings"`
+	Warnings    []warning       `json:"warnings"`
+}
+
+type warning struct {
+	Code    warningCode `json:"warningCode"`
+	Message string      `json:"message"`
+}
+
+type warningCode struct {
+	Code int    `json:"code"`
+	Name string `json:"name"`
 }
 
 type stats struct {
@@ -384,7 +395,7 @@ func (q *query) answer(r *http.Request, p page, number int) *answer {
 		scheme = "https"
 	}
 	base := scheme + "://" + r.Host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
-	a := &answer{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []any{}}
+	a := &answer{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []warning{}}
 	if a.Columns == nil {
 		a.Columns = q.columns
 	}
@@ -401,6 +412,9 @@ func (q *query) answer(r *http.Request, p page, number int) *answer {
 		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", faultOf(q.sql, p.at, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
+		for i, text := range shell.Warnings(sum.Stats) { // JDBC keeps one warning for each code
+			a.Warnings = append(a.Warnings, warning{warningCode{i + 1, "WINNOW_WARNING"}, text})
+		}
 		if p.update != "" && p.update != "EMPTY" {
 			a.UpdateCount = &p.changed
 		}

@@ -212,3 +212,14 @@ func TestKill(t *testing.T) {
 		t.Errorf("%+v", got.Error)
 	}
 }
+
+func TestWarningsOfWrites(t *testing.T) {
+	url := serve(t)
+	a, _, _ := call(t, "POST", url+statement, "create table t with (field_delimiter = ',') as select 'a,b' as note", nil)
+	for a.NextURI != "" {
+		a, _, _ = call(t, "GET", a.NextURI, "", nil)
+	}
+	if len(a.Warnings) != 1 || !strings.Contains(a.Warnings[0].Message, "column note") {
+		t.Errorf("warnings %+v, error %+v", a.Warnings, a.Error)
+	}
+}

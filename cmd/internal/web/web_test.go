@@ -301,3 +301,10 @@ func TestGuardPrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsOfWrites(t *testing.T) {
+	st := newClient(t).run("create table commas row format delimited fields terminated by ',' as select 'a,b' as note")
+	if len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "column note") {
+		t.Errorf("%+v", st)
+	}
+}
