@@ -74,6 +74,10 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 		return s.changeGrants(c)
 	case ChangeRole:
 		return s.changeRole(c)
+	case KeepGrants:
+		return s.sweep(c), nil
+	case ReplaceUser:
+		return s.replaceUser(c), nil
 	case ChangeQuota:
 		return s.changeQuota(c), nil
 	case ChangeGroups:

@@ -16,13 +16,14 @@ import (
 
 // Snapshot is the catalog at one moment, without partitions. It never changes.
 type Snapshot struct {
-	Databases map[string]*Database // by lower-case name; "default" is always there, unless the Only catalog is away
-	Version   uint64               // of the catalog; each change increases it
-	Files     *Files               // which files are visible; nil: all
-	Roles     map[string]*Role     // by lower-case name
-	Quotas    map[string]*Quota    // by Principal.Key
-	Groups    map[string]*Groups   // by the user's lower-case name
-	Away      map[string]error     // why attached catalogs are not there, by name; nil: all are
+	Databases map[string]*Database    // by lower-case name; "default" is always there, unless the Only catalog is away
+	Version   uint64                  // of the catalog; each change increases it
+	Files     *Files                  // which files are visible; nil: all
+	Roles     map[string]*Role        // by lower-case name
+	Quotas    map[string]*Quota       // by Principal.Key
+	Groups    map[string]*Groups      // by the user's lower-case name
+	Replaced  map[string]*ReplaceUser // the last that was applied, by the user's name
+	Away      map[string]error        // why attached catalogs are not there, by name; nil: all are
 	// Only is the name of the attached catalog if it has all databases, whose names then have no prefix; else "".
 	Only string
 	// Whole is the complete snapshot if this one shows only what a user may see; nil: this one is complete.
@@ -169,6 +170,12 @@ func (t *Table) SparkProvider() string {
 
 // AllColumns returns the data columns and then the partition columns.
 func (t *Table) AllColumns() []Column { return append(slices.Clone(t.Columns), t.Partition...) }
+
+// Has reports whether t has a data or partition column called name.
+func (t *Table) Has(name string) bool {
+	is := func(c Column) bool { return c.Name == name }
+	return slices.ContainsFunc(t.Columns, is) || slices.ContainsFunc(t.Partition, is)
+}
 
 // PartitionsProperty is the table property that says where the partitions come from. With the value PathPartitions they are the folders in
 // the table's location.

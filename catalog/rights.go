@@ -163,6 +163,9 @@ func (s *Snapshot) changeRole(c ChangeRole) (*Snapshot, error) {
 		out.Roles = map[string]*Role{}
 	}
 	delete(out.Roles, name)
+	if s.Roles[name] == nil && role != nil && name != "admin" || s.Roles[name] != nil && role == nil { // admin exists without an entry
+		out.Roles = withoutMember(out.Roles, Principal{Role: true, Name: name})
+	}
 	if role == nil {
 		return out.changeQuota(ChangeQuota{Principal{Role: true, Name: name}, func(Quota) Quota { return Quota{} }}), nil
 	}
@@ -173,11 +176,35 @@ func (s *Snapshot) changeRole(c ChangeRole) (*Snapshot, error) {
 // keepRights copies the owner and the grants of the view old to t, which replaces it.
 func keepRights(old, t *Table) *Table {
 	out := *t
-	out.Grants = old.Grants
+	out.Grants = ColumnGrants(old.Grants, func(column string) string {
+		if !old.Has(column) || !t.Has(column) {
+			return ""
+		}
+		return column
+	})
 	if old.Claimed {
 		out.Owner, out.Claimed = old.Owner, true
 	}
 	return &out
+}
+
+// ColumnGrants returns grants with each column under the name that rename returns for it. For "" the column is left out, and a grant ends with
+// its last column.
+func ColumnGrants(grants []Grant, rename func(column string) string) []Grant {
+	var out []Grant
+	for _, g := range grants {
+		old := g.Columns
+		g.Columns = nil
+		for _, column := range old {
+			if name := rename(column); name != "" {
+				g.Columns = append(g.Columns, name)
+			}
+		}
+		if old == nil || g.Columns != nil {
+			out = append(out, g)
+		}
+	}
+	return out
 }
 
 // NoRole returns the UNKNOWN error for a role that does not exist.

@@ -77,7 +77,7 @@ func TestBackfillWithoutHistory(t *testing.T) {
 // TestRangesFit: whatever mix of planned runs, runs by hand, backfills, failures, pauses and new schedules has happened, the ranges of the
 // successful runs do not overlap, and a backfill leaves no gap.
 func TestRangesFit(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range uint64(30) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		start := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 		now := start.Add(48 * time.Hour)

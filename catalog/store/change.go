@@ -221,6 +221,10 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		if err := c.keepPlaces(of.Old, of.New); err != nil {
 			return nil, err
 		}
+	case catalog.Sweep:
+		if err := c.sweepTrash(now, of); err != nil {
+			return nil, err
+		}
 	case catalog.Undrop:
 		of.Table = of.Table.Clone()
 		ch = of

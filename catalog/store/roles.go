@@ -9,7 +9,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// readPrincipals adds the roles, quotas and groups to snap.
+var usersBucket = []byte("users") // name: catalog.ReplaceUser, JSON
+
+// readPrincipals adds the roles, quotas, groups and replaced users to snap.
 func readPrincipals(tx *bbolt.Tx, snap *catalog.Snapshot) (err error) {
 	if snap.Roles, err = readNamed[catalog.Role](tx, rolesBucket); err == nil {
 		snap.Quotas, err = readNamed[catalog.Quota](tx, quotasBucket)
@@ -17,15 +19,43 @@ func readPrincipals(tx *bbolt.Tx, snap *catalog.Snapshot) (err error) {
 	if err == nil {
 		snap.Groups, err = readNamed[catalog.Groups](tx, groupsBucket)
 	}
+	if err == nil {
+		snap.Replaced, err = readNamed[catalog.ReplaceUser](tx, usersBucket)
+	}
 	return err
 }
 
-// writePrincipals stores the roles, quotas and groups that have changed.
+// sweepTrash applies a sweep to the dropped tables, so that UNDROP brings back no right that has ended.
+func (c *change) sweepTrash(now *catalog.Snapshot, sweep catalog.Sweep) error {
+	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
+		all, err := c.s.discarded(c.tx, bucket)
+		if err != nil {
+			return err
+		}
+		for _, d := range all {
+			if d.Table == nil {
+				continue
+			}
+			if t := sweep.Table(now, d.Table); t != nil {
+				d.Table = t
+				if err := c.discard(bucket, d); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// writePrincipals stores the roles, quotas, groups and replaced users that have changed.
 func (c *change) writePrincipals(old, now *catalog.Snapshot) error {
 	if err := writeNamed(c.tx, rolesBucket, old.Roles, now.Roles); err != nil {
 		return err
 	}
 	if err := writeNamed(c.tx, groupsBucket, old.Groups, now.Groups); err != nil {
+		return err
+	}
+	if err := writeNamed(c.tx, usersBucket, old.Replaced, now.Replaced); err != nil {
 		return err
 	}
 	return writeNamed(c.tx, quotasBucket, old.Quotas, now.Quotas)

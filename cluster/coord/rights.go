@@ -1,7 +1,9 @@
 package coord
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -9,7 +11,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -27,6 +28,9 @@ type seen struct {
 
 // Load implements catalog.Source.
 func (s *seen) Load(ctx context.Context) (*catalog.Snapshot, error) {
+	if err := s.replaceUsers(ctx); err != nil {
+		return nil, err
+	}
 	whole, err := s.Warehouse.Load(ctx)
 	if err != nil {
 		return nil, err
@@ -36,11 +40,34 @@ func (s *seen) Load(ctx context.Context) (*catalog.Snapshot, error) {
 
 // Hold implements catalog.Warehouse.
 func (s *seen) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
+	if err := s.replaceUsers(ctx); err != nil {
+		return nil, nil, err
+	}
 	whole, release, err := s.Warehouse.Hold(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	return s.show(whole), release, nil
+}
+
+// replaceUsers ends the rights of removed users whose names have been given out again. The users file changes without the catalog, so this comes
+// before anybody reads or grants a right.
+func (s *seen) replaceUsers(ctx context.Context) error {
+	for name, at := range s.policy().Replaced {
+		snap, err := s.Warehouse.Load(ctx)
+		if err != nil {
+			return err
+		}
+		change := catalog.ReplaceUser{Name: name, Removed: at}
+		if change.Applied(snap) {
+			continue
+		}
+		// A read-only catalog keeps the old rights. Only that user is refused then.
+		if err := s.Warehouse.Apply(ctx, nil, change); err != nil && (diag.KindOf(err) != diag.Denied || strings.EqualFold(name, s.user)) {
+			return fmt.Errorf("end the rights of the earlier user %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 func (s *seen) show(whole *catalog.Snapshot) *catalog.Snapshot {
@@ -105,12 +132,6 @@ func (c *Coordinator) Learn(ctx context.Context, user string, groups []string, a
 	return c.source.Apply(ctx, nil, change)
 }
 
-// check checks the rights for a statement. The binder checks the rights to read tables.
-type check struct {
-	r   *rights.Rights
-	env *ddl.Env
-}
-
 // allowed returns an error if the user may not run st. Statements that are not in its list are for administrators only.
 func (s *statement) allowed(ctx context.Context, st ast.Statement) error {
 	if err := s.checkPlaces(ctx, st); err != nil {
@@ -131,289 +152,21 @@ func (s *statement) allowed(ctx context.Context, st ast.Statement) error {
 	if err != nil || r == nil {
 		return err
 	}
-	env, err := s.ddlEnv(ctx)
+	snap, err := s.snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	return check{r, env}.statement(st)
+	if st, ok := st.(*ast.Msck); ok {
+		if t := snap.Table(cmp.Or(st.Name.Database(), s.session.Database), st.Name.Name()); t != nil && !r.SeesAll(t) {
+			s.close() // its warnings name folders
+		}
+	}
+	return r.Allows(st, snap, s.session.Database)
 }
 
 // denied returns the error for an action that the user may not do on something that they can see.
 func denied(n ast.Node, format string, args ...any) *diag.Error {
 	return diag.At(n.Span(), diag.Denied, format, args...)
-}
-
-func (c check) statement(st ast.Statement) error {
-	switch st := st.(type) {
-	case *ast.Insert:
-		return c.insert(&st.Target)
-	case *ast.MultiInsert:
-		for i := range st.Inserts {
-			if err := c.insert(&st.Inserts[i].Target); err != nil {
-				return err
-			}
-		}
-		return nil
-	case *ast.Unload: // its place is checked
-		return nil
-	case *ast.Load:
-		return c.writes(st.Table, st.Overwrite)
-	case *ast.Truncate:
-		return c.removes(st.Name)
-	case *ast.Msck:
-		if st.Drop {
-			return c.removes(st.Name)
-		}
-		return c.writes(st.Name, false)
-	case *ast.Analyze:
-		return c.writes(st.Name, false)
-	case *ast.CreateTable:
-		return c.createTable(st)
-	case *ast.CreateView:
-		return c.creates(st.Name, st.OrReplace)
-	case *ast.DropTable:
-		return c.ownsIfThere(st.Name, st.IfExists)
-	case *ast.DropView:
-		return c.ownsIfThere(st.Name, st.IfExists)
-	case *ast.AlterViewAs:
-		return c.owns(st.Name)
-	case *ast.AlterTable:
-		return c.alter(st)
-	case *ast.UndropTable: // whose it was is in the trash
-		return nil
-	case *ast.DropDatabase:
-		return c.dropDatabase(st)
-	case *ast.AlterDatabase:
-		return c.alterDatabase(st)
-	case *ast.CreateFunction:
-		if st.Temporary {
-			return nil
-		}
-	case *ast.DropFunction:
-		if st.Temporary {
-			return nil
-		}
-	case *ast.Resource:
-		if st.Verb == "list" {
-			return nil
-		}
-	case *ast.Show:
-		return c.show(st)
-	case *ast.Describe:
-		return c.describe(st)
-	}
-	if c.r.Admin() {
-		return nil
-	}
-	return denied(st, "only administrators may do this")
-}
-
-func (c check) insert(t *ast.InsertTarget) error {
-	if t.Table == nil {
-		return nil
-	}
-	return c.writes(*t.Table, t.Overwrite)
-}
-
-// writes checks the right to add rows to a table and, with replace, to remove the present ones.
-func (c check) writes(name ast.QName, replace bool) error {
-	t, err := c.env.Table(name)
-	if err != nil {
-		return err
-	}
-	if !c.r.May(rights.Insert, t) {
-		return denied(name, "%s has no right to insert into %s", c.r.User(), t.FullName())
-	}
-	if replace {
-		return c.removes(name)
-	}
-	return nil
-}
-
-// removes checks the right to remove rows. Users cannot remove rows that they cannot see.
-func (c check) removes(name ast.QName) error {
-	t, err := c.env.Table(name)
-	if err != nil {
-		return err
-	}
-	if !c.r.May(rights.Delete, t) {
-		return denied(name, "%s has no right to remove rows of %s", c.r.User(), t.FullName())
-	}
-	if !c.r.SeesRows(t) {
-		return denied(name, "%s may not remove rows of %s, of which a rule hides some", c.r.User(), t.FullName())
-	}
-	return nil
-}
-
-// owns returns an error if the user may not change a definition. Users who may see only a part of it cannot rewrite it.
-func (c check) owns(name ast.QName) error {
-	t, err := c.env.Table(name)
-	if t == nil {
-		return err
-	}
-	if !c.r.Owns(t) {
-		return denied(name, "only the owner of %s may change it", t.FullName())
-	}
-	if !c.r.SeesAll(t) {
-		return denied(name, "%s may not change %s, of which a rule hides a part", c.r.User(), t.FullName())
-	}
-	return nil
-}
-
-func (c check) ownsIfThere(name ast.QName, ifExists bool) error {
-	err := c.owns(name)
-	if ifExists && diag.KindOf(err) == diag.Unknown {
-		return nil
-	}
-	return err
-}
-
-// creates checks the right to create a table or view in a database and, with replace, to change an existing view.
-func (c check) creates(name ast.QName, replace bool) error {
-	database := name.Database()
-	if database == "" {
-		database = c.env.Bind.Session.Database
-	}
-	db := c.r.Whole().Database(database)
-	if db == nil || c.env.Bind.Snapshot.Database(database) == nil {
-		err := c.env.Bind.Snapshot.NoDatabase(database)
-		err.Span = name.Span()
-		return err
-	}
-	if !c.r.MayCreate(db) {
-		return denied(name, "%s has no right to create tables and views in %s", c.r.User(), db.Name)
-	}
-	if old := c.r.Whole().Table(database, name.Name()); replace && old != nil && !c.r.Owns(old) {
-		return denied(name, "only the owner of %s may change it", old.FullName())
-	}
-	return nil
-}
-
-func (c check) createTable(st *ast.CreateTable) error {
-	if st.Like != nil {
-		t, err := c.env.Table(*st.Like)
-		if err != nil {
-			return err
-		}
-		if !c.r.SeesAll(t) {
-			return denied(*st.Like, "%s may not copy the definition of %s", c.r.User(), t.FullName())
-		}
-	}
-	if st.Temporary {
-		return nil
-	}
-	return c.creates(st.Name, false)
-}
-
-func (c check) alter(st *ast.AlterTable) error {
-	switch a := st.Action.(type) {
-	case *ast.AddPartitions:
-		return c.writes(st.Name, false)
-	case *ast.DropPartitions:
-		return c.removes(st.Name)
-	case *ast.Touch, *ast.Compact:
-		return c.writes(st.Name, false)
-	case *ast.SetOwner:
-		if a.Kind == "role" || a.Kind == "group" {
-			return diag.At(a.Span(), diag.Unsupported, "a table belongs to a user").WithHint("grant the role its rights: GRANT ALL ON TABLE t TO ROLE r")
-		}
-		if !c.r.Admin() && a.Name.Name != c.r.User() {
-			return denied(a, "only administrators give a table to another user")
-		}
-	case *ast.ExchangePartition:
-		if err := c.owns(a.With); err != nil {
-			return err
-		}
-	case *ast.RenameTable:
-		if t, err := c.env.Table(st.Name); err == nil && c.r.Limited(t) {
-			return denied(st.Name, "a rule that hides a part of %s goes by its name: change the rules first", t.FullName())
-		}
-		if db := a.To.Database(); db != "" {
-			if err := c.creates(a.To, false); err != nil {
-				return err
-			}
-		}
-	}
-	return c.owns(st.Name)
-}
-
-func (c check) database(name ast.Ident) (*catalog.Database, error) {
-	db := c.env.Bind.Snapshot.Database(name.Name)
-	if db == nil {
-		err := c.env.Bind.Snapshot.NoDatabase(name.Name)
-		err.Span = name.Span()
-		return nil, err
-	}
-	if !c.r.OwnsDatabase(db) {
-		return nil, denied(name, "only the owner of database %s may change it", db.Name)
-	}
-	return db, nil
-}
-
-func (c check) dropDatabase(st *ast.DropDatabase) error {
-	db, err := c.database(st.Name)
-	if err != nil {
-		if st.IfExists && diag.KindOf(err) == diag.Unknown {
-			return nil
-		}
-		return err
-	}
-	whole := c.r.Whole().Database(db.Name)
-	if err := whole.Tables.List(); err != nil {
-		return err
-	}
-	for t := range whole.Tables.All() {
-		if st.Cascade && !c.r.Owns(t) {
-			return denied(st.Name, "database %s has tables of others", db.Name)
-		}
-	}
-	return nil
-}
-
-func (c check) alterDatabase(st *ast.AlterDatabase) error {
-	if st.Owner != "" && !c.r.Admin() {
-		return denied(st, "only administrators give a database to another user")
-	}
-	_, err := c.database(st.Name)
-	return err
-}
-
-func (c check) show(st *ast.Show) error {
-	switch st.Kind {
-	case ast.ShowProps, ast.ShowPartitions:
-		return c.seesAll(*st.Table)
-	case ast.ShowCreateTable:
-		t, err := c.env.Table(*st.Table)
-		if err != nil {
-			return err
-		}
-		if !c.r.Owns(t) && (t.Kind == catalog.View || !c.r.MayPass(rights.Select, nil, t)) || !c.r.SeesAll(t) {
-			return denied(*st.Table, "%s may not see the definition of %s", c.r.User(), t.FullName())
-		}
-	case ast.ShowCreateDB:
-		_, err := c.database(st.Database)
-		return err
-	}
-	return nil
-}
-
-func (c check) describe(st *ast.Describe) error {
-	if st.Kind != ast.DescribeTable || st.Mode == "" && st.Partition == nil {
-		return nil
-	}
-	return c.seesAll(st.Name)
-}
-
-// seesAll returns an error if the user may not see the whole table, or the text of a view.
-func (c check) seesAll(name ast.QName) error {
-	t, err := c.env.Table(name)
-	if err != nil {
-		return err
-	}
-	if !c.r.SeesAll(t) || t.Kind == catalog.View && !c.r.Owns(t) {
-		return denied(name, "%s may not see all of %s", c.r.User(), t.FullName())
-	}
-	return nil
 }
 
 // changeRights runs GRANT and REVOKE, and the statements that create and drop roles.

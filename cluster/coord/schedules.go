@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,7 +47,13 @@ func (r scheduleRunner) run(ctx context.Context, st ast.Statement) (*Result, err
 			if err != nil {
 				return err
 			}
-			return state.DropQuery(q)
+			all, err := state.Queries()
+			for _, other := range all {
+				if slices.Contains(other.After(), q.Name) {
+					r.warned = append(r.warned, other.Name+" runs after "+q.Name+": its runs fail unless a query of that name exists, or its property after is changed")
+				}
+			}
+			return cmp.Or(err, state.DropQuery(q))
 		}
 	case *ast.AlterSchedule:
 		var q *schedule.Query

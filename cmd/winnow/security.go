@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -219,7 +221,7 @@ type policy struct {
 }
 
 func (f *securityFlags) policy(users *login.Users, log *slog.Logger) (*policy, error) {
-	p := &policy{users: users, rules: f.rules, log: log, now: &rights.Policy{Admins: users.Admins()}}
+	p := &policy{users: users, rules: f.rules, log: log, now: &rights.Policy{Admins: users.Admins(), Replaced: users.Replaced()}}
 	if f.rules == "" {
 		return p, nil
 	}
@@ -257,7 +259,7 @@ func (p *policy) read() error {
 	if err != nil {
 		return err
 	}
-	p.now = &rights.Policy{Rules: rules, Admins: p.now.Admins}
+	p.now = &rights.Policy{Rules: rules, Admins: p.now.Admins, Replaced: p.now.Replaced}
 	return nil
 }
 
@@ -270,8 +272,8 @@ func (p *policy) current() *rights.Policy {
 			p.log.Error("the rules stay as they were", "err", err)
 		}
 	}
-	if admins := p.users.Admins(); admins[0] != p.now.Admins[0] {
-		p.now = &rights.Policy{Rules: p.now.Rules, Admins: admins}
+	if admins, replaced := p.users.Admins(), p.users.Replaced(); admins[0] != p.now.Admins[0] || !maps.EqualFunc(replaced, p.now.Replaced, time.Time.Equal) {
+		p.now = &rights.Policy{Rules: p.now.Rules, Admins: admins, Replaced: replaced}
 	}
 	return p.now
 }

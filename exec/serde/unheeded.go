@@ -35,6 +35,12 @@ func Heeds(name, key string) bool {
 	return err != nil || f.heeds(key)
 }
 
+// Splits reports whether a property decides which part of a file becomes which column in the format called name.
+func Splits(name, key string) bool {
+	key = strings.ToLower(key)
+	return slices.Contains([]string{formatKey, lineKey, recordKey, startKey, encodingKey}, key) || Heeds(name, key) && !slices.Contains(ofAll, key)
+}
+
 func (f *Format) heeds(key string) bool {
 	key = strings.ToLower(key)
 	return slices.Contains(ofAll, key) || slices.Contains(neutral, key) || slices.ContainsFunc(f.keys, func(k string) bool {

@@ -115,6 +115,8 @@ type binder struct {
 	views  []string        // the views that are being bound, outermost first
 	macros int             // number of macros that are being expanded
 	closed int             // tables read so far that the user may not read as they are stored
+	// partial are the full names of the tables that were read through a filter or mask.
+	partial []string
 }
 
 func newBinder(env *Env) *binder {

@@ -109,7 +109,14 @@ func (b *binder) insert(t *ast.InsertTarget, q *ast.Query, c queryCtx) (*Target,
 		out.Plan = b.uniqueNames(out.Plan)
 		return out, nil
 	}
-	out.Plan, err = b.toColumns(t, out, out.Plan)
+	p, err := b.toColumns(t, out, out.Plan)
+	if err != nil {
+		return nil, err
+	}
+	out.Plan = p
+	if b.env.Rights != nil {
+		err = b.writable(out, p)
+	}
 	return out, err
 }
 
@@ -264,7 +271,7 @@ func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, er
 }
 
 // toColumns casts the columns of n to those of the target, in the order of its column list or of the table.
-func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (logical.Node, error) {
+func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*logical.Project, error) {
 	want := slices.Clone(out.Table.Columns)
 	want = append(want, out.Table.Partition[len(out.Static):]...)
 	fields := n.Fields()

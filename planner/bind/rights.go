@@ -50,6 +50,7 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 		}
 		return rel, isScan, nil
 	}
+	b.partial = append(b.partial, g.Table.FullName())
 	rel, err = b.behindLimits(g, rel, alias, hidden)
 	if err != nil {
 		// The user has not written the rule, and its text could reveal hidden data.
@@ -57,6 +58,26 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 			WithHint("an administrator can correct the rules file")
 	}
 	return rel, false, nil
+}
+
+// writable extends a target that was bound to the columns that the user sees, and whose rows p returns, to the whole table. Hidden columns are NULL.
+func (b *binder) writable(out *Target, p *logical.Project) error {
+	seen, whole, at := out.Table, b.env.Rights.Original(out.Table), out.Target.Table.Span()
+	if out.Target.Overwrite && !whole.Temporary && slices.Contains(b.partial, whole.FullName()) {
+		return diag.At(at, diag.Denied, "%s cannot be overwritten with rows that were read from it through a filter or mask", whole.FullName()).
+			WithHint("the hidden values would be lost: a user who sees the whole table can read it without the view")
+	}
+	if len(seen.Partition) != len(whole.Partition) {
+		return diag.At(at, diag.Denied, "%s may not insert into %s, of which a rule hides a partition column", b.env.Rights.User(), whole.FullName())
+	}
+	for i, c := range whole.Columns {
+		if !slices.ContainsFunc(seen.Columns, func(s catalog.Column) bool { return s.Name == c.Name }) {
+			p.Exprs = slices.Insert(p.Exprs, i, expr.Expr(expr.Null(c.Type)))
+			p.Out = slices.Insert(p.Out, i, b.field("", c.Name, c.Type))
+		}
+	}
+	out.Table = whole
+	return nil
 }
 
 // close records that the plan reads data that the user may only see in part.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -73,6 +74,9 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	}
 	if err := e.check(next, st.Span()); err != nil {
 		return nil, false, err
+	}
+	if next.Grants, err = rights.Redefine(e.Bind.Rights, t, next, st.Action); err != nil {
+		return nil, false, diag.Place(err, st.Action.Span())
 	}
 	switch a := st.Action.(type) {
 	case *ast.SetProps:

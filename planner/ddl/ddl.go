@@ -61,11 +61,15 @@ func (e *Env) Table(n ast.QName) (*catalog.Table, error) {
 	return nil, err
 }
 
-// DataTable is Table for statements that do not work on views.
+// DataTable is Table for statements that work on the files or partitions of a table. It returns the whole definition, also if columns are hidden
+// from the user.
 func (e *Env) DataTable(n ast.QName) (*catalog.Table, error) {
 	t, err := e.Table(n)
 	if err == nil && t.Kind == catalog.View {
 		return nil, diag.At(n.Span(), diag.Type, "%s is a view", t.FullName())
+	}
+	if err == nil && e.Bind.Rights != nil {
+		t = e.Bind.Rights.Original(t)
 	}
 	return t, err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -70,8 +71,12 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 		return nil, true, diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
 	}
 	changes, err = redefineEach(t, parts, func(own *catalog.Table) error {
+		old := own.Clone()
 		if _, err := e.redefine(own, st.Action); err != nil {
 			return err
+		}
+		if _, err := rights.Redefine(e.Bind.Rights, old, own, nil); err != nil {
+			return diag.Place(err, st.Action.Span())
 		}
 		if err := distinct(own, st.Name.Span()); err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -47,6 +48,11 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 	}
 	if err := distinct(t, st.Name.Span()); err != nil {
 		return nil, err
+	}
+	if old := e.snapshot().Table(t.Database, t.Name); st.OrReplace && old != nil && old.Kind == catalog.View {
+		if _, err := rights.Redefine(e.Bind.Rights, old, t, nil); err != nil {
+			return nil, diag.Place(err, st.Name.Span())
+		}
 	}
 	return catalog.CreateTable{Table: t, IfNotExists: st.IfNotExists, Replace: st.OrReplace}, nil
 }
@@ -109,6 +115,9 @@ func (e *Env) AlterViewAs(st *ast.AlterViewAs) (catalog.Change, error) {
 	next.View = def
 	if next.Columns, err = viewColumns(nil, n.Fields(), st.Name.Span()); err != nil {
 		return nil, err
+	}
+	if next.Grants, err = rights.Redefine(e.Bind.Rights, t, next, nil); err != nil {
+		return nil, diag.Place(err, st.Name.Span())
 	}
 	return catalog.ReplaceTable{Old: t, New: next}, nil
 }

@@ -11,7 +11,7 @@ func (r *Rights) Has(p catalog.Principal) bool { return r.is(p) }
 
 // Grants returns the rights to t that were given and still count.
 func (r *Rights) Grants(t *catalog.Table) []catalog.Grant {
-	t = r.original(t)
+	t = r.Original(t)
 	return r.live(t.Grants, r.whole.Database(t.Database))
 }
 
@@ -25,6 +25,16 @@ func (r *Rights) Decided(p catalog.Principal, t *catalog.Table) bool {
 	}
 	rule := r.policy.Of(p.Name, r.whole).table(t)
 	return rule != nil && rule.decides
+}
+
+// Sweep returns the change that removes the grants which no longer count: those to a role that does not exist, and those that were passed on
+// with a grant option that has ended. If they stayed, a new role of that name or a new grant option would bring them back.
+func (r *Rights) Sweep() catalog.Change {
+	return catalog.KeepGrants{Keep: func(s *catalog.Snapshot, db *catalog.Database, grants []catalog.Grant) []catalog.Grant {
+		return r.policy.Of(r.user, s).live(slices.DeleteFunc(slices.Clone(grants), func(g catalog.Grant) bool {
+			return g.To.Role && g.To.Name != Public && g.To.Name != Admin && s.Roles[g.To.Name] == nil
+		}), db)
+	}}
 }
 
 // Give returns old with the rights of list. A right that exists is replaced, but keeps its grant option.

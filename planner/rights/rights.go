@@ -12,10 +12,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/dialect"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Right is something that a user may do with a table, a view or all tables of a database.
@@ -45,6 +45,8 @@ var Dialect = dialect.Athena
 type Policy struct {
 	Rules  *Rules   // nil: none
 	Admins []string // users who are administrators whatever the catalog says
+	// Replaced are the users who were removed and added again, with the time of the removal. They get nothing of the earlier user of their name.
+	Replaced map[string]time.Time
 }
 
 // Rights are the rights of one user in one snapshot of the catalog.
@@ -299,29 +301,23 @@ func (r *Rights) toDatabase(db *catalog.Database) access {
 }
 
 // May reports whether the user has a right to the whole of t.
-func (r *Rights) May(right Right, t *catalog.Table) bool { return r.to(r.original(t)).has[right].all }
+func (r *Rights) May(right Right, t *catalog.Table) bool { return r.to(r.Original(t)).has[right].all }
 
 // Owns reports whether the user may alter, drop and grant t.
-func (r *Rights) Owns(t *catalog.Table) bool { return r.to(r.original(t)).owner }
+func (r *Rights) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
 
 // SeesAll reports whether the user may read every row and column of t unchanged.
 func (r *Rights) SeesAll(t *catalog.Table) bool {
-	a := r.to(r.original(t))
+	a := r.to(r.Original(t))
 	return a.has[Select].all && !a.rule.limits()
 }
 
 // MayUseFiles reports whether the user may read the files of t and add others without going through t.
 func (r *Rights) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
 
-// SeesRows reports whether the user sees all rows of t, because no filter applies.
-func (r *Rights) SeesRows(t *catalog.Table) bool {
-	rule := r.to(r.original(t)).rule
-	return rule == nil || rule.filter == ""
-}
-
 // MayPass reports whether the user may grant others a right to t, or to some of its columns.
 func (r *Rights) MayPass(right Right, columns []string, t *catalog.Table) bool {
-	a := r.to(r.original(t))
+	a := r.to(r.Original(t))
 	return a.owner || covers(a.passes[right], columns)
 }
 
@@ -335,18 +331,13 @@ func (rule *tableRule) limits() bool {
 	return rule != nil && (rule.filter != "" || len(rule.columns) > 0)
 }
 
-// Limited reports whether a rule sets limits for t by its name, whoever they are for: under another name they would not hold.
-func (r *Rights) Limited(t *catalog.Table) bool {
-	if r.policy.Rules == nil {
-		return false
-	}
-	return slices.ContainsFunc(r.policy.Rules.tables, func(rule *tableRule) bool {
-		return rule.limits() && rule.table != nil && rule.names(t.Catalog, t.Database, t.Name)
-	})
+// hides reports whether the rule closes or masks a column.
+func (rule *tableRule) hides(column string) bool {
+	return rule != nil && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.name == column && (c.closed || c.mask != "") })
 }
 
-// original returns the complete table of t, which can be a reduced one.
-func (r *Rights) original(t *catalog.Table) *catalog.Table {
+// Original returns the complete table of t, which can be a reduced one.
+func (r *Rights) Original(t *catalog.Table) *catalog.Table {
 	if t.Temporary {
 		return t
 	}
@@ -364,86 +355,4 @@ func (r *Rights) As(owner string) *Rights {
 	out := r.policy.Of(owner, r.whole)
 	out.through = append(slices.Clip(r.through), r)
 	return out
-}
-
-// Asks returns the rights of the user who runs the statement, if r are the rights of the owner of a view.
-func (r *Rights) Asks() *Rights {
-	if len(r.through) > 0 {
-		return r.through[0]
-	}
-	return r
-}
-
-// Reading describes the part of a table or view that a query may see.
-type Reading struct {
-	Table   *catalog.Table // its whole definition
-	All     bool           // every row and column, hidden ones too, and so for everybody who reads through views
-	Filters []string       // conditions that hold for the rows that are shown, in Dialect
-	masks   []*tableRule   // innermost first
-	shown   held
-}
-
-// Shows reports whether there is a column of this name.
-func (g *Reading) Shows(column string) bool {
-	if !g.shown.has(column) {
-		return false
-	}
-	return len(g.masks) == 0 || !g.masks[0].closes(column)
-}
-
-// Masks returns the expressions that replace a column, innermost first. They are in Dialect, over the table's columns.
-func (g *Reading) Masks(column string) []string {
-	var out []string
-	for i, rule := range g.masks {
-		for _, c := range rule.columns {
-			switch {
-			case c.name != column:
-			case c.closed && i > 0: // closed to one who reads through a view that shows it
-				out = append(out, "null")
-			case c.mask != "":
-				out = append(out, c.mask)
-			}
-		}
-	}
-	return out
-}
-
-func (rule *tableRule) closes(column string) bool {
-	return slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.closed && c.name == column })
-}
-
-// Read returns the part of t that a query may see. t is from the Catalog of r. The error is DENIED if there is no such part.
-func (r *Rights) Read(t *catalog.Table) (*Reading, error) {
-	t = r.original(t)
-	a := r.to(t)
-	g := &Reading{Table: t, shown: a.has[Select], All: a.has[Select].all && !a.rule.limits()}
-	// The limits of all users in a chain of views apply. A rule that several share applies once. r's own is first.
-	seen := []*tableRule{a.rule}
-	through := true // everybody on the way may read t themselves
-	for i := len(r.through) - 1; i >= 0; i-- {
-		other := r.through[i].to(t)
-		g.All = g.All && other.has[Select].all && !other.rule.limits()
-		through = through && other.has[Select].all
-		if !slices.Contains(seen, other.rule) {
-			seen = append(seen, other.rule)
-		}
-	}
-	if !through && !a.owner {
-		g.shown = a.passes[Select]
-	}
-	if !g.shown.any() {
-		return nil, diag.Errorf(diag.Denied, "%s has no right to read %s", r.user, t.FullName()).WithHint("its owner or an administrator may GRANT SELECT")
-	}
-	for i, rule := range seen {
-		if rule == nil {
-			rule = &tableRule{}
-		}
-		if rule.filter != "" {
-			g.Filters = append(g.Filters, rule.filter)
-		}
-		if i == 0 || len(rule.columns) > 0 {
-			g.masks = append(g.masks, rule)
-		}
-	}
-	return g, nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -36,6 +37,8 @@ type tableRule struct {
 	privileges []string
 	filter     string
 	columns    []columnRule
+	reads      []string // names in the filter and the masks
+	single     bool     // its table is one name, and no pattern
 }
 
 // columnRule closes or masks a column.
@@ -144,7 +147,7 @@ func (t storedTable) rule() (*tableRule, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &tableRule{match: m, filter: t.Filter, decides: t.Privileges != nil}
+	r := &tableRule{match: m, filter: t.Filter, decides: t.Privileges != nil, single: t.Table != nil && regexp.QuoteMeta(*t.Table) == *t.Table}
 	if t.Privileges != nil {
 		for _, p := range *t.Privileges {
 			if p = strings.ToUpper(p); !slices.Contains(privileges, p) {
@@ -154,7 +157,7 @@ func (t storedTable) rule() (*tableRule, error) {
 		}
 	}
 	if t.Filter != "" {
-		if err := expression(t.Filter); err != nil {
+		if err := r.expression(t.Filter); err != nil {
 			return nil, errors.New("filter: " + err.Error())
 		}
 	}
@@ -163,7 +166,7 @@ func (t storedTable) rule() (*tableRule, error) {
 			return nil, errors.New("a column has no name")
 		}
 		if c.Mask != "" {
-			if err := expression(c.Mask); err != nil {
+			if err := r.expression(c.Mask); err != nil {
 				return nil, errors.New("mask of " + c.Name + ": " + err.Error())
 			}
 		}
@@ -172,10 +175,21 @@ func (t storedTable) rule() (*tableRule, error) {
 	return r, nil
 }
 
-// expression checks that text is one expression.
-func expression(text string) error {
-	_, err := parse.ParseExprIn(Dialect, text)
-	return err
+// expression checks that text is one expression, and notes the names in it.
+func (rule *tableRule) expression(text string) error {
+	e, err := parse.ParseExprIn(Dialect, text)
+	if err != nil {
+		return err
+	}
+	ast.Walk(e, func(n ast.Node) bool {
+		if name, ok := n.(*ast.Name); ok {
+			for _, part := range name.Parts {
+				rule.reads = append(rule.reads, part.Name)
+			}
+		}
+		return true
+	})
+	return nil
 }
 
 func (m match) forUser(r *Rights) bool {

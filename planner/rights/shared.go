@@ -21,7 +21,7 @@ func (r *Rights) ownerOf(t *catalog.Table) *Rights {
 
 // MayShare reports whether a use of t depends on the other tables that have its files; see CheckShared. removes: the use removes files.
 func (r *Rights) MayShare(t *catalog.Table, removes bool) bool {
-	t = r.original(t)
+	t = r.Original(t)
 	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)
 }
 
@@ -29,7 +29,7 @@ func (r *Rights) MayShare(t *catalog.Table, removes bool) bool {
 // locations of t. Only tables that take precedence count, so that nobody is locked out by a table that a user has put over theirs: a table of an
 // administrator precedes that of a user, and otherwise the one that had the location first. warehouse is its resolved folder.
 func (r *Rights) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
-	t = r.original(t)
+	t = r.Original(t)
 	owner := r.ownerOf(t)
 	var own, closed []catalog.Owner
 	open := map[*catalog.Table]bool{}

@@ -4,9 +4,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -21,7 +24,7 @@ func Add(path, name, password string) (first bool, err error) {
 	if password == "" {
 		return false, diag.Errorf(diag.Config, "the password is empty")
 	}
-	names, hashes, err := parse(path)
+	names, hashes, removed, err := parse(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		names, hashes = nil, map[string]string{}
 	} else if err != nil {
@@ -35,13 +38,13 @@ func Add(path, name, password string) (first bool, err error) {
 	rand.Read(h.salt) // never fails
 	h.sum = h.of(password)
 	hashes[name] = h.String()
-	return names[0] == name, write(path, names, hashes)
+	return names[0] == name, write(path, names, hashes, removed)
 }
 
-// Remove takes a user out of the file.
+// Remove takes a user out of the file, and notes when: a later user of that name does not get their rights.
 func Remove(path, name string) error {
 	name = strings.ToLower(name)
-	names, hashes, err := parse(path)
+	names, hashes, removed, err := parse(path)
 	if err != nil {
 		return err
 	}
@@ -60,15 +63,19 @@ func Remove(path, name string) error {
 			rest = append(rest, n)
 		}
 	}
-	return write(path, rest, hashes)
+	removed[name] = time.Now().UTC()
+	return write(path, rest, hashes, removed)
 }
 
 // write puts the file in place whole, readable for its owner only.
-func write(path string, names []string, hashes map[string]string) error {
+func write(path string, names []string, hashes map[string]string, removed map[string]time.Time) error {
 	var b strings.Builder
 	b.WriteString("# users of winnow, NAME:HASH; the first one is an administrator\n")
 	for _, n := range names {
 		b.WriteString(n + ":" + hashes[n] + "\n")
+	}
+	for _, n := range slices.Sorted(maps.Keys(removed)) {
+		b.WriteString(removedMark + n + " " + removed[n].Format(time.RFC3339Nano) + "\n")
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // mode 0600
 	if err != nil {

@@ -175,3 +175,28 @@ func TestHandler(t *testing.T) {
 		}
 	}
 }
+
+func TestReplaced(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "users")
+	add := func(name string) {
+		t.Helper()
+		if _, err := Add(path, name, "password"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range []string{"root", "ann", "bob"} {
+		add(name)
+	}
+	if err := errors.Join(Remove(path, "ann"), Remove(path, "bob")); err != nil {
+		t.Fatal(err)
+	}
+	add("bob")
+	add("root") // another password
+	u, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := u.Replaced(); len(got) != 1 || got["bob"].IsZero() {
+		t.Errorf("replaced: %v, want bob", got)
+	}
+}

@@ -70,7 +70,7 @@ const (
 // NewToken returns a token of a user of the file at path. It stands for the password until end, or until the password changes.
 func NewToken(path, name string, end time.Time) (string, error) {
 	name = strings.ToLower(name)
-	names, hashes, err := parse(path)
+	names, hashes, _, err := parse(path)
 	if err != nil {
 		return "", err
 	}

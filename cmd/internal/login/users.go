@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"runtime"
 	"strings"
@@ -43,13 +44,14 @@ type Users struct {
 	Log     *slog.Logger  // of what an administrator has to see; set with Learn
 	hashing chan struct{} // holds a token for each password that is hashed now
 
-	mu     sync.Mutex
-	stamp  sys.Stamp         // of the file that was read
-	names  []string          // in the order of the file
-	hashes map[string]string // by name
-	known  map[[32]byte]bool // logins that were right for this file, by a keyed hash: most clients send theirs with each call
-	told   map[[32]byte]bool // other logins of which Heard knows, by the same hash
-	key    [32]byte          // of these hashes
+	mu       sync.Mutex
+	stamp    sys.Stamp            // of the file that was read
+	names    []string             // in the order of the file
+	hashes   map[string]string    // by name
+	replaced map[string]time.Time // see Replaced
+	known    map[[32]byte]bool    // logins that were right for this file, by a keyed hash: most clients send theirs with each call
+	told     map[[32]byte]bool    // other logins of which Heard knows, by the same hash
+	key      [32]byte             // of these hashes
 }
 
 // refusal is the delay after a wrong login.
@@ -76,41 +78,51 @@ func (u *Users) read() error {
 	if !changed {
 		return nil
 	}
-	names, hashes, err := parse(u.path)
+	names, hashes, removed, err := parse(u.path)
 	if err != nil {
 		return err
 	}
 	if len(names) == 0 {
 		return diag.Errorf(diag.Config, "--users-file %s has no user", u.path).WithHint("winnow user add NAME --users-file %s adds one", u.path)
 	}
-	u.stamp, u.names, u.hashes, u.known = stamp, names, hashes, map[[32]byte]bool{}
+	maps.DeleteFunc(removed, func(name string, _ time.Time) bool { return hashes[name] == "" })
+	u.stamp, u.names, u.hashes, u.replaced, u.known = stamp, names, hashes, removed, map[[32]byte]bool{}
 	return nil
 }
 
-func parse(path string) (names []string, hashes map[string]string, err error) {
+// removedMark begins the comment with the name of a removed user and the time of the removal.
+const removedMark = "# removed "
+
+func parse(path string) (names []string, hashes map[string]string, removed map[string]time.Time, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, nil, diag.Errorf(diag.Config, "--users-file: %w", err)
+		return nil, nil, nil, diag.Errorf(diag.Config, "--users-file: %w", err)
 	}
-	hashes = map[string]string{}
+	hashes, removed = map[string]string{}, map[string]time.Time{}
 	n := 0
 	for line := range strings.Lines(string(bytes.TrimPrefix(text, []byte("\ufeff")))) {
 		n++
 		line = strings.TrimSpace(line)
+		if rest, ok := strings.CutPrefix(line, removedMark); ok {
+			name, when, _ := strings.Cut(rest, " ")
+			if at, err := time.Parse(time.RFC3339Nano, when); err == nil { // else it is a comment of somebody's own
+				removed[name] = at
+			}
+		}
 		if line == "" || line[0] == '#' {
 			continue
 		}
 		name, hash, _ := strings.Cut(line, ":")
 		name = strings.ToLower(strings.TrimSpace(name))
 		if _, err := readHash(hash); err != nil || !isName(name) {
-			return nil, nil, diag.Errorf(diag.Config, "%s:%d: this line is not of the form NAME:HASH", path, n).WithHint("winnow user add NAME writes it")
+			return nil, nil, nil, diag.Errorf(diag.Config, "%s:%d: this line is not of the form NAME:HASH", path, n).WithHint("winnow user add NAME writes it")
 		}
 		if hashes[name] != "" {
-			return nil, nil, diag.Errorf(diag.Config, "%s:%d: user %s is listed twice", path, n, name)
+			return nil, nil, nil, diag.Errorf(diag.Config, "%s:%d: user %s is listed twice", path, n, name)
 		}
 		names, hashes[name] = append(names, name), hash
 	}
-	return names, hashes, nil
+	return names, hashes, removed, nil
 }
 
 // isName reports whether a user can have this name. It must be valid in the file, in headers and in GRANT.
@@ -129,6 +141,14 @@ func (u *Users) Admins() []string {
 	defer u.mu.Unlock()
 	u.read() // the users stay as they were
 	return u.names[:1:1]
+}
+
+// Replaced returns the users who were removed and added again, with the time of the removal. The map must not be changed.
+func (u *Users) Replaced() map[string]time.Time {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.read() // the users stay as they were
+	return u.replaced
 }
 
 // ErrRefused is the error of a failed login. It does not reveal whether the user exists.
