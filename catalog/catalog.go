@@ -18,7 +18,7 @@ import (
 type Snapshot struct {
 	Databases map[string]*Database    // by lower-case name; "default" is always there, unless the Only catalog is away
 	Version   uint64                  // of the catalog; each change increases it
-	Files     *Files                  // which files are visible; nil: all
+	Files     *Files                  // which writes have committed; nil: there have been none
 	Roles     map[string]*Role        // by lower-case name
 	Quotas    map[string]*Quota       // by Principal.Key
 	Groups    map[string]*Groups      // by the user's lower-case name
@@ -272,7 +272,7 @@ type Warehouse interface {
 	// Hold returns the newest snapshot for a statement that reads files. The files of the snapshot are not removed before release is
 	// called.
 	Hold(ctx context.Context) (s *Snapshot, release func(), err error)
-	// Begin returns a number for a statement that writes files. s is the snapshot that the statement uses.
+	// Begin returns a write for a statement that writes, replaces or moves files. End must be called. s is the snapshot that the statement uses.
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
 	Owners(ctx context.Context, q Question) ([]Owner, error)
@@ -283,8 +283,8 @@ type Warehouse interface {
 	Enter(w *Write, folders ...string) error
 	// Apply commits the changes together with the files of w, which may be nil: all or nothing. After an error w can still be used.
 	Apply(ctx context.Context, w *Write, changes ...Change) error
-	// Cancel ends w. The caller has removed its files.
-	Cancel(ctx context.Context, w *Write) error
+	// End ends w. With clean the caller has removed its markers, and its files too unless it has committed; otherwise Tidy does that.
+	End(ctx context.Context, w *Write, committed, clean bool) error
 	// Tidy calls k to move dropped tables and replaced files that no statement reads any more to the trash, and to remove the files of killed
 	// writes.
 	Tidy(ctx context.Context, k Keeper) error

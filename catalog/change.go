@@ -68,8 +68,7 @@ type ReplacePartition struct {
 // Into makes a commit fail if Table no longer reads files in the format in which they were written.
 type Into struct{ Table *Table }
 
-// Replace removes files of a folder from their table. The error is CONFLICT if another statement has replaced files of the folder since the
-// snapshot of the write.
+// Replace removes files of a folder from their table.
 type Replace struct {
 	At    time.Time
 	Table string // db.table, or another name for their origin

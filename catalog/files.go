@@ -4,110 +4,88 @@ import (
 	"context"
 	"errors"
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // ErrStale means that a table was altered or has lost partitions since its snapshot. The statement is planned again.
 var ErrStale = errors.New("the catalog has changed since the statement began")
 
-// Write is a write of files. The names of the files contain its name, and they become visible when Apply has committed it.
-type Write struct {
-	Tag    string // of the catalog
-	Number uint64 // unique among the writes of the catalog
-	Seen   uint64 // version of the snapshot that the statement uses
-	Folder string // temporary folder, removed at the end of the write
+// State is what a catalog knows about the write that has made a file.
+type State int
+
+// The states of writes.
+const (
+	Foreign     State = iota // another program or warehouse has made the file
+	Committed                // the write is in the snapshot
+	Uncommitted              // it is running, was aborted, or has committed after the snapshot
+	Unknown                  // it has the catalog's tag but no record: the catalog is an older state, or a copy, of the one that committed it
+)
+
+// Commit is the record of a write.
+type Commit struct {
+	State  State
+	Number uint64 // of a Committed write: later commits and entries of the trash have higher ones
 }
 
-// Name returns the name of the write, such as k7qzab-58. The names of its files have it after FilePrefix.
-func (w *Write) Name() string { return w.Tag + "-" + strconv.FormatUint(w.Number, 10) }
-
-// FilePrefix is the first part of the names of files that winnow writes into tables.
-const FilePrefix = "part-"
-
-// writeOf returns the name of the write that has made the file at p, with its tag and number. ok is false if winnow has not written the
-// file.
-func writeOf(p string) (name, tag string, number uint64, ok bool) {
-	base, ok := strings.CutPrefix(p[strings.LastIndexByte(p, '/')+1:], FilePrefix)
-	if !ok {
-		return "", "", 0, false
-	}
-	tag, rest, ok := strings.Cut(base, "-")
-	if !ok {
-		return "", "", 0, false
-	}
-	digits, _, ok := strings.Cut(rest, "-")
-	if !ok {
-		return "", "", 0, false
-	}
-	number, err := strconv.ParseUint(digits, 10, 64)
-	return base[:len(tag)+1+len(digits)], tag, number, err == nil
+// Writes has the records of the writes in a snapshot.
+type Writes interface {
+	// Lookup returns the record of a write that has a file at p.
+	Lookup(write, p string) (Commit, error)
 }
 
-// Bare returns the name of the file at p without FilePrefix and the name of its write.
-func Bare(p string) string {
-	base := path.Base(p)
-	if name, _, _, ok := writeOf(p); ok {
-		return strings.TrimPrefix(strings.TrimPrefix(base, FilePrefix+name), "-")
-	}
-	return base
-}
-
-// Wrote reports whether w has written the file at p.
-func (w *Write) Wrote(p string) bool {
-	name, _, _, ok := writeOf(p)
-	return ok && name == w.Name()
-}
-
-// Files says which files of tables are visible: all except those of writes that have not committed, and replaced ones.
+// Files is what a snapshot knows about the files of tables. Package cluster/visibility applies it to listings.
 type Files struct {
-	Tag      string          // of the catalog
-	Next     uint64          // the lowest number that no write has yet
-	Open     map[string]bool // names of the writes that have not committed
-	Replaced map[string]File // by Canonical path
+	Tag      string // of the catalog; its copies have the same
+	Writes   Writes
+	Replaced map[string]File // replaced files that are still in place, by Canonical path; without those that only tombstones hide
+	Older    bool            // the catalog was put back over a newer one
 }
 
-// Wrote reports whether a write of this catalog has made the file at p.
-func (f *Files) Wrote(p string) bool {
-	_, tag, _, ok := writeOf(p)
-	return ok && f != nil && tag == f.Tag
+// Commit returns the record of a write that has a file at p. f may be nil, and write may be "".
+func (f *Files) Commit(write, p string) (Commit, error) {
+	if f == nil || write == "" {
+		return Commit{}, nil
+	}
+	return f.Writes.Lookup(write, p)
+}
+
+// Wrote reports whether a committed write of this catalog has made the file at p. f may be nil.
+func (f *Files) Wrote(p string) (bool, error) {
+	commit, err := f.Commit(WriteOf(p), p)
+	return commit.State == Committed, err
+}
+
+// OlderError returns the error for a catalog that does not know all writes to its tables.
+func OlderError(what string) *diag.Error {
+	return diag.Errorf(diag.Conflict, "%s", what).
+		WithHint("use the newest catalog, or accept the files as they are with winnow restore --adopt, and then check the partitions with MSCK")
 }
 
 // File is one version of a file.
 type File struct {
 	Name     string
 	Size     int64
-	Modified int64 // nanoseconds since 1970
+	Modified int64  // nanoseconds since 1970
+	Sum      string `json:",omitempty"` // checksum of its ends; "": none was taken
 }
 
 // FileOf returns the File of o.
-func FileOf(o connectors.Object) File { return File{path.Base(o.Path), o.Size, o.ModTime.UnixNano()} }
+func FileOf(o connectors.Object) File {
+	return File{Name: path.Base(o.Path), Size: o.Size, Modified: o.ModTime.UnixNano()}
+}
 
 // Folder is a list of files in one folder.
 type Folder struct {
 	Path  string
 	Files []File
 	Gone  bool `json:",omitempty"` // the folder is removed with its last file
-}
-
-// Counts reports whether o is visible in the snapshot.
-func (s *Snapshot) Counts(o connectors.Object) bool {
-	f := s.Files
-	if f == nil {
-		return true
-	}
-	if name, tag, number, ok := writeOf(o.Path); ok && (tag == f.Tag && number >= f.Next || f.Open[name]) {
-		return false
-	}
-	if len(f.Replaced) == 0 {
-		return true
-	}
-	was, ok := f.Replaced[Canonical(o.Path)]
-	return !ok || was.Size != o.Size || was.Modified != o.ModTime.UnixNano()
+	// Copy is set if other programs read the folder, so that its files go to the trash even where the store must copy them.
+	Copy bool `json:",omitempty"`
 }
 
 // Canonical returns the normal form of a location, which can be written in several ways.
@@ -133,17 +111,20 @@ type Discarded struct {
 	When    time.Time
 	Version uint64   // the first version of the catalog without it
 	Table   *Table   // nil: the files were replaced
+	Write   string   // the name of the write that has replaced them, which their tombstones have; "": there are none
+	Export  bool     // as in Write
 	Folders []Folder // the replaced files, with their original folders
 	Trash   []string // the folders in the trash that have it now; empty: it is in its original place
 	Stays   bool     // its store cannot move files, so they stay in their original place
 }
 
-// Had reports whether o, a file in the folder of a dropped table, was there when the table was dropped. Numbers of writes need no clocks that agree.
-func (d *Discarded) Had(files *Files, o connectors.Object) bool {
-	if _, _, number, _ := writeOf(o.Path); files.Wrote(o.Path) {
-		return number < d.Number
+// Had reports whether o, a file in the folder of a dropped table, was there when the table was dropped. Numbers of commits need no clocks that agree.
+func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
+	commit, err := files.Commit(WriteOf(o.Path), o.Path)
+	if commit.State == Foreign {
+		return !o.ModTime.After(d.When), err
 	}
-	return !o.ModTime.After(d.When)
+	return commit.State == Committed && commit.Number < d.Number, err
 }
 
 // Keeper moves and removes files that a catalog no longer needs.
@@ -153,6 +134,8 @@ type Keeper interface {
 	// Abandon removes the files of w, a killed write, from folders. It also removes a folder that w has created; owned reports whether a
 	// folder belongs to a table and stays.
 	Abandon(ctx context.Context, w *Write, folders []string, owned func(folder string) bool) error
+	// Finish removes the markers and temporary files of w, which was killed after its commit, from folders.
+	Finish(ctx context.Context, w *Write, folders []string) error
 }
 
 // NamedFolder returns the default folder in parent for a table or database. A name can have any characters, so those are escaped that would lead to

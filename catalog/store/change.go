@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -25,18 +24,18 @@ type change struct {
 	resolver catalog.Resolver
 	defined  bool               // a database or table has changed
 	old      *catalog.Discarded // the files that the transaction replaces
-	// reserved is the number that the transaction opens for the next write of this process; nil: none. The number is locked.
-	reserved *catalog.Write
+	wrote    bool               // it commits a write
 }
 
-// change begins the next version. It writes the newest format, and gives a copied catalog its own tag.
+// change begins the next version. It writes the newest format.
 func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 	now, err := stateOf(tx)
 	if err != nil {
 		return nil, err
 	}
-	c := &change{s: s, tx: tx, version: now.version + 1}
-	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, ownersBucket, foldersBucket, movesBucket, openBucket, replacedBucket, trashBucket} {
+	c := &change{s: s, tx: tx, version: now.version + 1, tag: now.tag}
+	older := s.older(tx, now)
+	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, ownersBucket, foldersBucket, movesBucket, writesBucket, recentBucket, openBucket, replacedBucket, trashBucket} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return nil, err
 		}
@@ -56,16 +55,14 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 		return nil, err
 	}
 	meta := tx.Bucket(metaBucket)
-	identity, err := identityOf(s.path)
-	if err != nil {
-		return nil, err
-	}
-	c.tag = string(meta.Get(tagKey))
-	if c.tag == "" || string(meta.Get(identityKey)) != identity {
-		c.tag = newTag(s.machine.Rand())
-		if err := put(meta, map[string][]byte{string(tagKey): []byte(c.tag), string(identityKey): []byte(identity)}); err != nil {
+	if older { // the version alone does not show it for long
+		if err := meta.Put(olderKey, []byte{1}); err != nil {
 			return nil, err
 		}
+	}
+	if c.tag == "" {
+		c.tag = newTag(s.machine.Rand())
+		return c, meta.Put(tagKey, []byte(c.tag))
 	}
 	return c, nil
 }
@@ -100,6 +97,7 @@ func (c *change) next() (uint64, error) {
 // finish stores the new version number.
 func (c *change) finish() error {
 	if c.old != nil {
+		c.s.exported = c.s.exported || c.old.Export
 		if err := c.discard(replacedBucket, c.old); err != nil {
 			return err
 		}
@@ -118,13 +116,11 @@ func (s *Store) Apply(_ context.Context, w *catalog.Write, changes ...catalog.Ch
 	if err := s.renew(); err != nil {
 		return err
 	}
-	var reserved *catalog.Write
-	err := s.update(func(c *change) error {
+	return s.update(func(c *change) error {
 		if w != nil {
-			if err := c.close(w); err != nil {
+			if err := c.commit(w); err != nil {
 				return err
 			}
-			reserved = c.reserved
 		}
 		first, err := c.snapshot()
 		if err != nil {
@@ -138,15 +134,6 @@ func (s *Store) Apply(_ context.Context, w *catalog.Write, changes ...catalog.Ch
 		}
 		return c.write(first, now, changes)
 	})
-	if err == nil && w != nil {
-		s.end(w)
-	}
-	if err == nil {
-		s.next = cmp.Or(reserved, s.next)
-	} else if reserved != nil {
-		s.locks.drop(firstWrite + int64(reserved.Number))
-	}
-	return err
 }
 
 // snapshot returns the catalog as the transaction sees it. It reads tables when they are needed.

@@ -23,6 +23,8 @@ type storedDiscarded struct {
 	Folders []catalog.Folder `json:",omitempty"`
 	Trash   []string         `json:",omitempty"`
 	Stays   bool             `json:",omitempty"`
+	Write   string           `json:",omitempty"`
+	Export  bool             `json:",omitempty"`
 }
 
 // discard stores d in the bucket of replaced files or in that of the trash.
@@ -31,7 +33,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 		d.Version = c.version
 	}
 	c.s.untidy = c.s.untidy || len(d.Trash) == 0 && !d.Stays
-	out := storedDiscarded{Name: d.Name, When: d.When, Version: d.Version, Stays: d.Stays}
+	out := storedDiscarded{Name: d.Name, When: d.When, Version: d.Version, Stays: d.Stays, Write: d.Write, Export: d.Export}
 	if d.Table != nil {
 		entry, err := c.s.encode(d.Table, d.Table.Changed)
 		if err != nil {
@@ -71,7 +73,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	if err := json.Unmarshal(v, &in); err != nil {
 		return nil, damagedEntry("discarded files", k, err)
 	}
-	d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Folders: in.Folders}
+	d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Folders: in.Folders, Write: in.Write, Export: in.Export}
 	if in.Table != nil {
 		d.Table = s.decode("", "", in.Table)
 	}

@@ -8,14 +8,15 @@ import (
 	"syscall"
 )
 
-// identityOf returns an identity of the file at path. A copy of the file has another one.
+// identityOf returns an identity of the file at path. A copy of the file has another one. The device is no part of it, since its
+// number differs between machines and reboots.
 func identityOf(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return "", err
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
-		return fmt.Sprintf("%x-%x", st.Dev, st.Ino), nil
+		return fmt.Sprintf("%x", st.Ino), nil
 	}
 	return path, nil
 }

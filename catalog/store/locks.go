@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// locks lets processes coordinate by locking single bytes of one file, whose contents do not matter. The system releases the locks of a
+// locks lets processes coordinate by locking single bytes of one file, whatever they contain. The system releases the locks of a
 // killed process.
 type locks struct {
 	path string
@@ -126,6 +126,27 @@ func (l *locks) first(from, to int64) (at int64, ok bool, err error) {
 		to, ok = max(b, from), true
 	}
 	return to, ok, nil
+}
+
+// read returns up to n bytes of the file. It returns none if this process cannot read it.
+func (l *locks) read(at int64, n int) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open() != nil {
+		return ""
+	}
+	b := make([]byte, n)
+	n, _ = l.file.ReadAt(b, at)
+	return string(b[:n])
+}
+
+// write writes text to the file if it can. The text is only a hint, and the change that it describes is already committed.
+func (l *locks) write(at int64, text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open() == nil {
+		l.file.WriteAt([]byte(text), at)
+	}
 }
 
 func (l *locks) explain(err error) error {

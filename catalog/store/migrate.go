@@ -116,6 +116,12 @@ func (s *Store) readFirst(tx *bbolt.Tx, snap *catalog.Snapshot) error {
 
 // upgrade adds what the newest format has to a catalog that is new or in the second format.
 func (c *change) upgrade() error {
+	meta := c.tx.Bucket(metaBucket)
+	if c.tag != "" {
+		if err := put(meta, map[string][]byte{string(numberedTagKey): []byte(c.tag), string(numberedNextKey): slices.Clone(meta.Get(nextKey))}); err != nil {
+			return err
+		}
+	}
 	if err := c.upgradeSchedules(); err != nil {
 		return err
 	}

@@ -25,7 +25,9 @@ var (
 	partitionsBucket = []byte("partitions") // ID of a table: a bucket; its keys are the values of the partitions, its values what encodePartition returns
 	listsBucket      = []byte("lists")      // ID of a table: version and length of its list of partitions
 	movesBucket      = []byte("moves")      // key of a table whose folder will be moved: nothing
-	openBucket       = []byte("open")       // name of a write that has not committed: its state
+	writesBucket     = []byte("writes")     // ID of a write that has ended: see ended
+	recentBucket     = []byte("recent")     // version, while an older statement runs: the catalog.Access of its commit, JSON
+	openBucket       = []byte("open")       // name of a write of format 2 that never committed
 	replacedBucket   = []byte("replaced")   // number: replaced files and dropped tables that are still in their place, JSON
 	trashBucket      = []byte("trash")      // number: those in the trash, JSON
 	rolesBucket      = []byte("roles")      // name: catalog.Role, JSON
@@ -35,15 +37,18 @@ var (
 
 // Keys of the meta bucket.
 var (
-	versionKey     = []byte("version")     // number of changes so far
-	definitionsKey = []byte("definitions") // version that last changed a database or table
-	nextKey        = []byte("next")        // the next free number
-	tagKey         = []byte("tag")
-	identityKey    = []byte("identity") // identity of the file: a copy has another one, and gets another tag
-	formatKey      = []byte("format")
+	versionKey      = []byte("version")     // number of changes so far
+	definitionsKey  = []byte("definitions") // version that last changed a database or table
+	nextKey         = []byte("next")        // the next free number
+	tagKey          = []byte("tag")
+	olderKey        = []byte("older")        // it is set while the catalog is known to be older than its files
+	numberedTagKey  = []byte("numbered tag") // the tag and the next number when the catalog left format 2
+	numberedNextKey = []byte("numbered next")
+	formatKey       = []byte("format")
 )
 
-// format is the version of the file's layout. The first format had tables by database.name with absolute locations, and no numbers.
+// format is the version of the file's layout. The first format had tables by database.name with absolute locations, and no numbers. The second
+// numbered its writes and had no record of those that had committed.
 const (
 	firstFormat  = 1
 	secondFormat = 2
@@ -54,6 +59,7 @@ const (
 type state struct {
 	format               byte
 	version, definitions uint64
+	tag                  string
 }
 
 // stateOf returns the state of the catalog. The error is for a file in a later format.
@@ -62,7 +68,7 @@ func stateOf(tx *bbolt.Tx) (state, error) {
 	if b == nil {
 		return state{}, nil
 	}
-	s := state{version: number(b.Get(versionKey)), definitions: number(b.Get(definitionsKey))}
+	s := state{version: number(b.Get(versionKey)), definitions: number(b.Get(definitionsKey)), tag: string(b.Get(tagKey))}
 	if f := b.Get(formatKey); len(f) == 1 {
 		s.format = f[0]
 	}
@@ -99,15 +105,11 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if now.format < secondFormat {
 		return snap, nil
 	}
-	snap.Files = &catalog.Files{Open: map[string]bool{}, Replaced: map[string]catalog.File{}}
-	meta := tx.Bucket(metaBucket)
-	snap.Files.Tag, snap.Files.Next = string(meta.Get(tagKey)), number(meta.Get(nextKey))
-	if err := tx.Bucket(openBucket).ForEach(func(k, _ []byte) error {
-		snap.Files.Open[string(k)] = true
-		return nil
-	}); err != nil {
+	writes, err := s.writesOf(tx, now)
+	if err != nil {
 		return nil, err
 	}
+	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
 	moves := tx.Bucket(movesBucket)
 	first, _ := moves.Cursor().First()
 	s.untidy = first != nil

@@ -219,7 +219,7 @@ func (s scheduled) Put(e *schedule.Execution) (err error) {
 		if e.ID, err = s.c.next(); err != nil {
 			return err
 		}
-		e.Run = s.c.tag + "-" + strconv.FormatUint(e.ID, 10)
+		e.Run = newTag(s.c.s.machine.Rand()) + "-" + strconv.FormatUint(e.ID, 10) // a copy of the catalog gives out the same IDs
 	}
 	key := executionKey(e.Query, e.Planned, e.Repeat)
 	if !e.Status.Ended() {

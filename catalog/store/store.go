@@ -1,7 +1,7 @@
 // Package store keeps winnow's catalog in one bbolt file of a warehouse. A process locks the file only for the moment of a read or a
 // change, so several shells and servers can share a warehouse.
 //
-// Read Store first, then writes.go, which explains how files become visible.
+// Read Store first, then writes.go and commits.go, which explain how files become visible.
 package store
 
 import (
@@ -12,8 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -36,7 +36,8 @@ type Store struct {
 	warehouse string
 	machine   *sys.Machine
 	locks     *locks
-	boot      string // identifies the current boot of the machine; "" if the system has no such ID
+	// metUnknown is the tag of the catalog when a statement of this process last met a write that it does not know.
+	metUnknown atomic.Pointer[string]
 
 	mu    sync.Mutex
 	snap  *catalog.Snapshot
@@ -48,8 +49,8 @@ type Store struct {
 	first first
 	// untidy reports whether snap, or a change of this process since, has something for Tidy to do.
 	untidy bool
-	// next is a number that is open and locked for the next write of this process, or nil.
-	next *catalog.Write
+	// exported reports whether an export of this process has replaced files that Tidy has not moved yet.
+	exported bool
 }
 
 // cached is the list of a table's partitions.
@@ -74,18 +75,9 @@ const File = ".catalog.db"
 // storedAt returns the catalog of warehouse that is stored at path.
 func storedAt(path, warehouse string, m *sys.Machine) *Store {
 	return &Store{
-		path: path, warehouse: warehouse, machine: m, boot: boot(), parts: map[string]*cached{},
+		path: path, warehouse: warehouse, machine: m, parts: map[string]*cached{},
 		locks: &locks{path: path + locksSuffix, held: map[int64]int{}},
 	}
-}
-
-// boot returns an ID of the current boot of the machine, or "".
-func boot() string {
-	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return ""
-	}
-	return strings.TrimSpace(string(b))
 }
 
 // Warehouse returns the folder, absolute.
@@ -94,7 +86,7 @@ func (s *Store) Warehouse() string { return s.warehouse }
 // view calls f with the current catalog. No other process changes the catalog during the call. The error is fs.ErrNotExist if there is no catalog.
 // The caller holds s.mu.
 func (s *Store) view(f func(*bbolt.Tx) error) error {
-	if _, err := os.Stat(s.path); errors.Is(err, fs.ErrNotExist) {
+	if err := s.present(); err != nil {
 		return err
 	}
 	locked, err := s.locks.wait(changeByte, s.locks.share)
@@ -109,6 +101,9 @@ func (s *Store) view(f func(*bbolt.Tx) error) error {
 
 // update calls f to change the catalog, and commits its changes if f returns no error. The caller holds s.mu.
 func (s *Store) update(f func(*change) error) error {
+	if err := s.present(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	if err := os.MkdirAll(s.warehouse, 0o777); err != nil {
 		return s.explain(err)
 	}
@@ -122,14 +117,20 @@ func (s *Store) update(f func(*change) error) error {
 	if locked {
 		defer s.locks.drop(changeByte)
 	}
+	if !exists(s.path) {
+		if err := s.create(); err != nil {
+			return s.explain(err)
+		}
+	}
+	var c *change
 	var refused error // the error of f
 	err = s.with(false, func(db *bbolt.DB) error {
 		if err := s.backUp(db); err != nil {
 			return err
 		}
 		return db.Update(func(tx *bbolt.Tx) error {
-			c, err := s.change(tx)
-			if err != nil {
+			var err error
+			if c, err = s.change(tx); err != nil {
 				return err
 			}
 			if refused = f(c); refused != nil {
@@ -143,6 +144,9 @@ func (s *Store) update(f func(*change) error) error {
 	}
 	if err != nil {
 		return err
+	}
+	if c.wrote || c.defined {
+		s.locks.write(lastChangeAt, lastChange(c.tag, c.version))
 	}
 	return s.machine.Fault("catalog.changed")
 }
@@ -174,7 +178,7 @@ func (s *Store) with(readOnly bool, f func(*bbolt.DB) error) (err error) {
 func (s *Store) explain(err error) error {
 	var pathError *fs.PathError
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, catalog.ErrStale), errors.Is(err, errRead):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, catalog.ErrStale), errors.Is(err, errRead), errors.Is(err, errUnknown):
 		return err
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return diag.Errorf(diag.Unavailable, "the catalog %s is locked by another process", s.path)
@@ -190,13 +194,15 @@ func (s *Store) explain(err error) error {
 	return s.damaged(err)
 }
 
+const damagedHint = "it may be damaged: restore a backup with winnow restore, or move it away to begin with an empty catalog"
+
 func (s *Store) damaged(reason any) error {
 	return diag.Errorf(diag.Config, "catalog %s cannot be read: %v", s.path, reason).
-		WithHint("it may be damaged: move it away, or restore a copy")
+		WithHint(damagedHint)
 }
 
 func damagedEntry(what string, name []byte, err error) error {
-	return diag.Errorf(diag.Config, "catalog: %s %q: %w", what, name, err).WithHint("it may be damaged: move it away, or restore a copy")
+	return diag.Errorf(diag.Config, "catalog: %s %q: %w", what, name, err).WithHint(damagedHint)
 }
 
 // whole returns an error if the file is shorter than its header says. Reading a page beyond the end would kill the process.
@@ -260,7 +266,14 @@ func (s *Store) refresh(then func(*bbolt.Tx) error) error {
 		if err != nil {
 			return err
 		}
-		if s.snap == nil || now.version != s.state.version {
+		if now.version < s.state.version || now.tag != s.state.tag { // it is another file
+			s.databases = nil
+			for key, c := range s.parts {
+				c.rec.Release()
+				delete(s.parts, key)
+			}
+		}
+		if s.snap == nil || now != s.state {
 			if s.snap, err = s.read(tx, now); err != nil {
 				s.snap, s.databases = nil, nil
 				return err

@@ -2,11 +2,11 @@ package store
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"go.etcd.io/bbolt"
@@ -19,11 +19,16 @@ import (
 func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
 	s.mu.Lock()
 	untidy := s.untidy || exists(filepath.Join(s.warehouse, connectors.WritingFolder))
+	exported := s.exported
+	s.exported = false
 	s.mu.Unlock()
-	if !untidy {
+	if !untidy && !exported {
 		return nil
 	}
-	alone, err := s.locks.take(tidyByte) // one process is enough
+	alone, err := s.locks.take(tidyByte)  // one process is enough
+	if exported && !alone && err == nil { // but the folder of an export is right when the statement ends
+		alone, err = s.locks.wait(tidyByte, s.locks.take)
+	}
 	if !alone || err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -46,21 +51,22 @@ func (s *Store) tidyWrites(ctx context.Context, k catalog.Keeper) error {
 	}
 	var errs []error
 	for _, e := range entries {
-		tag, _, ok := strings.Cut(e.Name(), "-")
-		if !ok {
+		if _, ok := catalog.ParseWrite(e.Name()); !ok {
 			continue
 		}
-		w := &catalog.Write{Tag: tag, Number: numberOf(e.Name()), Folder: s.folderOf(e.Name())}
-		dead, err := s.locks.take(firstWrite + int64(w.Number))
+		w := &catalog.Write{Name: e.Name(), Folder: s.folderOf(e.Name())}
+		dead, err := s.locks.take(lockOf(w.Name))
 		if !dead || err != nil {
 			continue
 		}
 		err = s.abandon(ctx, k, w)
 		if err == nil {
-			err = s.removeFolder(w.Name())
+			err = s.removeFolder(w.Name)
 		}
-		s.locks.drop(firstWrite + int64(w.Number))
-		errs = append(errs, err)
+		s.locks.drop(lockOf(w.Name))
+		if !errors.Is(err, errUnknown) {
+			errs = append(errs, err)
+		}
 	}
 	os.Remove(filepath.Join(s.warehouse, connectors.WritingFolder)) // it fails while others write, which is fine
 	return errors.Join(errs...)
@@ -68,40 +74,55 @@ func (s *Store) tidyWrites(ctx context.Context, k catalog.Keeper) error {
 
 // abandon removes the files of w, unless w has committed. After that w cannot commit any more.
 func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write) error {
-	b, err := os.ReadFile(filepath.Join(filepath.FromSlash(w.Folder), foldersFile))
+	folders, copied, err := s.intentOf(w.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // it was killed before it wrote a file, or after it had committed
+		return nil // it was killed before it wrote a file, or after it had cleaned up
 	}
-	var folders []string
-	if err != nil || json.Unmarshal(b, &folders) != nil {
-		folders = nil
+	if err != nil {
+		return err
 	}
-	for i := range folders {
-		folders[i] = s.absolute(folders[i])
+	if copied { // the original may be running, or have committed
+		folders = slices.DeleteFunc(folders, func(f string) bool { return !s.inside(f) })
 	}
-	open := false
+	committed := false
 	places := map[string]bool{}
 	s.mu.Lock()
 	err = s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
-		if err != nil || now.format < secondFormat {
+		if err != nil {
 			return err
 		}
-		open = tx.Bucket(openBucket).Get([]byte(w.Name())) != nil
+		if now.format < secondFormat || s.older(tx, now) {
+			return errUnknown
+		}
+		name, _ := catalog.ParseWrite(w.Name)
+		if name.ID == "" {
+			committed = tx.Bucket(openBucket).Get([]byte(w.Name)) == nil
+		} else if b := tx.Bucket(writesBucket); b == nil || name.Tag != now.tag && b.Get([]byte(name.ID)) == nil {
+			return errUnknown
+		} else {
+			committed = decodeEnded(b.Get([]byte(name.ID))).number > 0
+		}
 		return s.owned(tx, folders, places)
 	})
-	if err == nil && open {
-		err = s.update(func(c *change) error { return c.bury(w.Name()) })
+	if err == nil && !committed && !copied {
+		err = s.update(func(c *change) error { return c.abort(w.Name) })
 	}
 	s.mu.Unlock()
-	if err != nil {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return errUnknown
+	case err != nil:
 		return err
-	}
-	if !open {
-		return nil
+	case committed:
+		return k.Finish(ctx, w, folders)
 	}
 	return k.Abandon(ctx, w, folders, func(folder string) bool { return places[folder] })
 }
+
+// errUnknown means that the catalog cannot tell whether a write has committed, since it was replaced meanwhile. The files and the folder of the write
+// stay, and the folder keeps the files hidden.
+var errUnknown = errors.New("the write belongs to another catalog")
 
 // owned adds those of folders to places that belong to a table, or to a dropped one. It reads all tables, but is called only after a write
 // was killed.
@@ -148,7 +169,7 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 			if err != nil {
 				return err
 			}
-			if !read {
+			if !read || d.Export {
 				old = append(old, d)
 			}
 		}
@@ -159,16 +180,22 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 		return err
 	}
 	var errs []error
+	var done []*catalog.Discarded
 	for _, d := range old {
-		errs = append(errs, s.machine.Fault("catalog.tidy"), k.Discard(ctx, d))
+		errs = append(errs, s.machine.Fault("catalog.tidy"))
+		if err := k.Discard(ctx, d); err != nil { // it is tried again
+			errs = append(errs, err)
+		} else {
+			done = append(done, d)
+		}
+	}
+	if len(done) == 0 {
+		return errors.Join(errs...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return errors.Join(append(errs, s.update(func(c *change) error {
-		for _, d := range old {
-			if len(d.Trash) == 0 && !d.Stays {
-				continue
-			}
+		for _, d := range done {
 			b := c.tx.Bucket(replacedBucket)
 			if b.Get(numberKey(d.Number)) == nil {
 				continue // it was restored
@@ -176,8 +203,11 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 			if err := b.Delete(numberKey(d.Number)); err != nil {
 				return err
 			}
+			if len(d.Trash) == 0 && !d.Stays {
+				continue // it had no files
+			}
 			to := trashBucket
-			if d.Stays {
+			if d.Stays && !s.marked(d) {
 				to = replacedBucket
 			} else if d.Table != nil {
 				if err := c.unindexTable(d.Table); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -197,10 +198,11 @@ func (p *plan) addFile(o connectors.Object, rel string) {
 
 // visible returns the files at or below location that count in the snapshot.
 func (p *plan) visible(ctx context.Context, location string) ([]connectors.Object, error) {
-	all, err := list(ctx, p.set, location)
+	filter := &visibility.Filter{Snapshot: p.snap, Backup: true}
+	all, err := filter.List(ctx, p.set, nil, location, func(string) {}) // the warnings are about files that do not count
 	return slices.DeleteFunc(all, func(o connectors.Object) bool {
 		names := strings.Split(strings.TrimPrefix(o.Path, location), "/")
-		return !p.snap.Counts(o) || slices.ContainsFunc(names, transient) || slices.Contains(names, "..")
+		return slices.ContainsFunc(names, transient) || slices.Contains(names, "..")
 	}), err
 }
 

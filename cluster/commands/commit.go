@@ -4,120 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"io/fs"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// transaction holds the changes of a statement: new files, and changes of the catalog. New files have a number in their names, and readers ignore
-// them until the catalog has committed that number. The commit makes all changes visible at the same moment. If the statement fails or is killed
-// before, nothing has changed.
-type transaction struct {
-	s       *Statement
-	write   *catalog.Write // nil before the first file
-	folders []string       // folders with new files
-	staging []string       // temporary folders outside of the warehouse
-	moves   []connectors.Rename
-	placed  []string // new files that are already in the folders of tables
-	made    []string // folders of new tables
-	changes []catalog.Change
+// Apply commits changes of the catalog, without new files, in one transaction.
+func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error {
+	t := s.begin()
+	defer t.end()
+	t.change(changes...)
+	return t.commit(ctx)
 }
-
-// begin starts a transaction; end must be called.
-func (s *Statement) begin() *transaction { return &transaction{s: s} }
-
-// into prepares a folder of a table for new files. It returns a temporary folder in which they are written first, or "" if the store cannot move
-// files, and the prefix of their names.
-func (t *transaction) into(ctx context.Context, folder string) (staging, name string, err error) {
-	s := t.s
-	if err := t.open(ctx); err != nil {
-		return "", "", err
-	}
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return "", "", err
-	}
-	at := strconv.Itoa(len(t.folders))
-	if err := t.enter(strings.TrimSuffix(folder, "/")); err != nil {
-		return "", "", err
-	}
-	name = catalog.FilePrefix + t.write.Name() + "-" + at
-	if _, ok := store.(connectors.Mover); !ok {
-		return "", name, nil
-	}
-	if s.Trash.InWarehouse(folder) {
-		return t.write.Folder + "/" + at, name, nil
-	}
-	staging = trash.Staging(folder, t.write) + "/" + at
-	t.staging = append(t.staging, trash.Staging(folder, t.write))
-	return staging, name, nil
-}
-
-// open gets a number for the files of the transaction.
-func (t *transaction) open(ctx context.Context) error {
-	if t.write != nil {
-		return nil
-	}
-	snap, err := t.s.Snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	t.write, err = t.s.Source.Begin(ctx, snap)
-	return err
-}
-
-// enter records a folder in the catalog. If this process is killed, another one finds the files there and removes them.
-func (t *transaction) enter(folder string) error {
-	t.folders = append(t.folders, folder)
-	return t.s.Source.Enter(t.write, t.folders...)
-}
-
-// aside returns a temporary folder below folder, which belongs to no table. The folder is recorded for the clean-up after a kill, unless the
-// catalog is read-only.
-func (t *transaction) aside(ctx context.Context, folder string) (string, error) {
-	snap, err := t.s.Snapshot(ctx)
-	if err != nil {
-		return "", err
-	}
-	name := t.s.ID
-	if snap.Files != nil {
-		if err := t.open(ctx); err == nil {
-			name = t.write.Name()
-		} else if diag.KindOf(err) != diag.Denied {
-			return "", err
-		}
-	}
-	if t.write != nil && t.s.Trash.InWarehouse(folder) { // it is removed together with the folder of the write
-		return t.write.Folder + "/0", nil
-	}
-	staging := folder + "/" + connectors.WritingFolder + "/" + name
-	t.staging = append(t.staging, staging)
-	if t.write == nil {
-		return staging, nil
-	}
-	return staging, t.enter(staging)
-}
-
-// add adds files that were written.
-func (t *transaction) add(files []written) {
-	for _, f := range files {
-		if f.path == f.final {
-			t.placed = append(t.placed, f.path)
-		} else {
-			t.moves = append(t.moves, connectors.Rename{From: f.path, To: f.final})
-		}
-	}
-}
-
-// change adds changes of the catalog.
-func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.changes, changes...) }
 
 // commit moves the files to their places and commits all changes.
 func (t *transaction) commit(ctx context.Context) error {
@@ -136,21 +40,108 @@ func (t *transaction) commit(ctx context.Context) error {
 	if err := t.place(ctx); err != nil {
 		return err
 	}
+	if t.unrecorded {
+		return t.commitUnrecorded(ctx)
+	}
+	if t.write != nil {
+		if err := t.markReplaced(ctx); err != nil {
+			return err
+		}
+		t.declare()
+	}
+	t.tried = true
 	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {
 		return err
 	}
-	w := t.write
-	t.write, t.changes = nil, nil
-	if w != nil {
-		t.s.warnCleanUp(t.removeStaging())
+	t.finish(context.WithoutCancel(ctx))
+	return nil
+}
+
+// finish cleans up after the commit.
+func (t *transaction) finish(ctx context.Context) {
+	if w := t.write; w != nil {
+		t.write = nil
+		err := t.s.Trash.Finish(ctx, w, t.folders)
+		t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, true, err == nil)))
 	}
 	t.s.Release()
-	t.s.warnCleanUp(t.s.Source.Tidy(context.WithoutCancel(ctx), t.s.Trash))
+	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
+}
+
+// declare tells the catalog which folders the write uses.
+func (t *transaction) declare() {
+	access := &t.write.Access
+	access.Read, access.Added, access.Replaced = t.s.Read, nil, nil
+	for _, p := range t.placed {
+		access.Added = append(access.Added, parent(p))
+	}
+	slices.Sort(access.Added)
+	access.Added = slices.Compact(access.Added)
+	for _, r := range t.replaced() {
+		access.Replaced = append(access.Replaced, r.Path)
+	}
+	t.write.Export = t.exports && !t.tables
+}
+
+func (t *transaction) replaced() (all []catalog.Replace) {
+	for _, c := range t.changes {
+		if r, ok := c.(catalog.Replace); ok {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// markReplaced creates the tombstones of replaced files outside the warehouse. Like new files, they count once the write has committed.
+func (t *transaction) markReplaced(ctx context.Context) error {
+	var folders, tombstones []string
+	for _, r := range t.replaced() {
+		if len(r.Files) > 0 && !t.s.Trash.InWarehouse(r.Path) {
+			folders, tombstones = append(folders, r.Path), append(tombstones, visibility.Tombstones(t.write.Name, r.Folder)...)
+		}
+	}
+	if len(folders) == 0 {
+		return nil
+	}
+	if err := t.enter(folders...); err != nil {
+		return err
+	}
+	slices.Sort(tombstones)
+	tombstones = slices.Compact(tombstones)
+	t.placed = append(t.placed, tombstones...)
+	return visibility.Mark(ctx, t.s.Set, tombstones...)
+}
+
+// commitUnrecorded ends an export that the catalog cannot record, by moving the old files away.
+func (t *transaction) commitUnrecorded(ctx context.Context) error {
+	if len(t.changes) > len(t.replaced()) {
+		return diag.Errorf(diag.Denied, "the warehouse is read-only: nothing was changed")
+	}
+	name, _ := catalog.ParseWrite(t.write.Name)
+	for _, r := range t.replaced() {
+		d := &catalog.Discarded{Number: name.Number, Name: r.Table, When: r.At, Folders: []catalog.Folder{r.Folder}, Export: true}
+		if err := t.s.Trash.Discard(ctx, d); err != nil {
+			return err
+		}
+		if d.Stays {
+			return diag.Errorf(diag.Denied, "the old files of %s cannot be moved to the trash", r.Path).WithHint("write to an empty folder")
+		}
+		for _, folder := range d.Trash {
+			t.s.Warn(fmt.Sprintf("the old files are in %s: delete them when you like", folder))
+		}
+	}
+	t.s.warnCleanUp(t.s.Trash.Finish(ctx, t.write, t.folders))
+	t.write = nil
 	return nil
 }
 
 // place moves the files to their final folders, with one call per store.
 func (t *transaction) place(ctx context.Context) error {
+	for _, f := range t.fresh {
+		if err := t.placeFolder(ctx, f); err != nil {
+			return err
+		}
+	}
 	for len(t.moves) > 0 {
 		to := t.moves[0].To
 		scheme := connectors.Scheme(to)
@@ -179,92 +170,91 @@ func (t *transaction) place(ctx context.Context) error {
 	return nil
 }
 
-// copyIn copies files into a folder. The new names have the number of the transaction and the old name.
-func (t *transaction) copyIn(ctx context.Context, files []connectors.Object, folder string) error {
-	staging, name, err := t.into(ctx, folder)
+// placeFolder makes the new folder of an export appear with all its files at once. If the folder has appeared meanwhile, the files are moved
+// one by one.
+func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
+	store, err := t.s.Set.Store(f.To)
 	if err != nil {
 		return err
 	}
-	for i, o := range files {
-		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, catalog.Bare(o.Path))}
-		f.path = f.final
-		if staging != "" {
-			f.path = staging + "/" + path.Base(f.final)
-		}
-		t.add([]written{f})
-		if err := t.s.Set.Copy(ctx, o, f.path); err != nil {
+	if err := t.enter(visibility.Pending(f.To, t.write.Name)); err != nil {
+		return err
+	}
+	if err := visibility.Mark(ctx, t.s.Set, visibility.Pending(f.From, t.write.Name)); err != nil { // this also creates the folder of an empty result
+		return err
+	}
+	if flusher, ok := store.(connectors.Flusher); ok {
+		if err := flusher.Flush(ctx, f.From); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// redirect returns f with another final folder. Only local files are renamed to any folder by the commit; others are copied now.
-func (t *transaction) redirect(ctx context.Context, f written, folder string) (written, error) {
-	if !slices.ContainsFunc(t.folders, func(entered string) bool { return connectors.Below(folder, entered) }) {
-		if err := t.enter(folder); err != nil {
-			return f, err
-		}
+	t.made = append(t.made, f.To)
+	for _, file := range f.files {
+		t.placed = append(t.placed, file.final)
 	}
-	f.final = folder + "/" + path.Base(f.final)
-	if connectors.Scheme(f.path) == "" && connectors.Scheme(folder) == "" {
-		return f, nil
+	if err = store.(connectors.Mover).Move(ctx, f.From, f.To); !errors.Is(err, fs.ErrExist) {
+		return err
 	}
-	t.placed = append(t.placed, f.final)
-	_, err := t.s.Set.MoveByCopy(ctx, []connectors.Rename{{From: f.path, To: f.final}})
-	f.path = f.final
-	return f, err
+	t.add(f.files)
+	return visibility.Mark(ctx, t.s.Set, visibility.Pending(f.To, t.write.Name))
 }
 
 // end removes the files of a transaction that was not committed, also after the statement was cancelled.
 func (t *transaction) end() {
-	ctx := connectors.WithSettings(context.Background(), t.s.Session.Settings)
-	errs := []error{t.removeStaging()}
-	if t.write == nil {
-		t.s.warnCleanUp(errs[0])
+	w := t.write
+	if w == nil {
 		return
 	}
+	ctx := connectors.WithSettings(context.Background(), t.s.Session.Settings)
+	if t.tried { // an error can come after the catalog has stored the commit
+		committed, err := t.committed(ctx)
+		if err != nil {
+			t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, false, false)))
+			return
+		}
+		if committed {
+			t.finish(ctx)
+			return
+		}
+	}
+	t.s.warnCleanUp(t.removeFiles(ctx))
+	if t.write = nil; !t.unrecorded {
+		t.s.warnCleanUp(t.s.Source.End(ctx, w, false, true))
+	}
+}
+
+func (t *transaction) committed(ctx context.Context) (bool, error) {
+	snap, err := t.s.Source.Load(ctx)
+	if err != nil {
+		return false, err
+	}
+	commit, err := snap.Files.Commit(t.write.Name, t.write.Folder)
+	return commit.State == catalog.Committed, err
+}
+
+// removeFiles removes all that the transaction has created.
+func (t *transaction) removeFiles(ctx context.Context) error {
+	var errs []error
 	for _, folder := range t.folders {
 		// If the store cannot move files, a task may have written one without being able to report it.
-		if store, err := t.s.Set.Store(folder); err == nil && !moves(store) {
-			errs = append(errs, t.s.Trash.AbandonIn(ctx, t.write, folder, true))
+		if store, err := t.s.Set.Store(folder); err == nil && !moves(store) && !trash.Transient(folder) {
+			errs = append(errs, t.s.Trash.AbandonIn(ctx, t.write, folder))
 		}
 	}
 	for _, p := range t.placed {
 		errs = append(errs, t.s.Set.Remove(ctx, p))
 	}
+	if err := errors.Join(errs...); err != nil { // the markers stay, and keep the files hidden from other warehouses
+		return err
+	}
+	errs = append(errs, t.s.Trash.Finish(ctx, t.write, t.folders))
 	for _, p := range t.placed {
 		for _, folder := range t.folders {
-			errs = append(errs, t.s.Set.RemoveEmpty(ctx, path.Dir(p), folder))
+			errs = append(errs, t.s.Set.RemoveEmpty(ctx, parent(p), folder))
 		}
 	}
 	for _, folder := range t.made {
-		errs = append(errs, t.s.Set.RemoveEmpty(ctx, folder, path.Dir(folder)))
+		errs = append(errs, t.s.Set.RemoveEmpty(ctx, folder, parent(folder)))
 	}
-	if err := errors.Join(errs...); err != nil { // the next statement that writes tries again
-		t.s.warnCleanUp(err)
-	}
-	t.s.warnCleanUp(t.s.Source.Cancel(ctx, t.write))
-	t.write = nil
-}
-
-func moves(store connectors.Store) bool {
-	_, ok := store.(connectors.Mover)
-	return ok
-}
-
-func (t *transaction) removeStaging() error {
-	var errs []error
-	for _, folder := range t.staging {
-		errs = append(errs, t.s.Set.Remove(context.Background(), folder), t.s.Set.RemoveEmpty(context.Background(), path.Dir(folder), path.Dir(path.Dir(folder))))
-	}
-	t.staging = nil
 	return errors.Join(errs...)
-}
-
-// Apply commits changes of the catalog, without new files, in one transaction.
-func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error {
-	t := s.begin()
-	t.change(changes...)
-	return t.commit(ctx)
 }

@@ -142,7 +142,11 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	if err != nil {
 		return err
 	}
-	return s.Apply(ctx, append([]catalog.Change{replace}, partitions...)...)
+	var folders []string
+	if replace.Old.Format.SerDe != replace.New.Format.SerDe || len(partitions) > 0 { // a partition that is added meanwhile would not keep its format
+		folders = append(folders, replace.Old.Location)
+	}
+	return s.applyTo(ctx, replace.Old, folders, append([]catalog.Change{replace}, partitions...)...)
 }
 
 // movable reports whether the folder of t can follow a new name. It keeps its name on other machines, and if another table reads it or may read it.

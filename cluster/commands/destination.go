@@ -66,7 +66,10 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 		return nil, err
 	}
 	for i := range found {
-		if t.takeFormat(tx, &found[i]); found[i].Own != "" {
+		if err := t.takeFormat(ctx, tx, &found[i]); err != nil {
+			return nil, err
+		}
+		if found[i].Own != "" {
 			return nil, diag.Errorf(diag.Unsupported, "partition %s of %s has a format of its own", t.seen.PartitionName(found[i].Values), t.seen.FullName()).
 				WithHint("insert into it by name: partition (%s = …)", t.seen.Partition[0].Name)
 		}
@@ -74,7 +77,7 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 	for i, f := range files {
 		at, _ := slices.BinarySearch(names, f.partition)
 		if folder := folderOf(found[at].PartitionSpec); folder+"/"+path.Base(f.final) != f.final {
-			if files[i], err = tx.redirect(ctx, f, folder); err != nil {
+			if files[i], err = tx.redirect(ctx, t.seen, f, folder); err != nil {
 				return nil, err
 			}
 		}
@@ -83,15 +86,20 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 }
 
 // takeFormat gives a partition the format of its table again if all its files are replaced, as Hive does. Partitions in a metastore keep theirs.
-func (t target) takeFormat(tx *transaction, to *ddl.Destination) {
-	if to.Own != "" && t.overwrite && t.seen.Catalog == "" {
-		to.Own = ""
-		tx.change(catalog.ReplacePartition{Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec})
+func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destination) error {
+	if to.Own == "" || !t.overwrite || t.seen.Catalog != "" {
+		return nil
 	}
+	to.Own = ""
+	tx.change(catalog.ReplacePartition{Database: t.seen.Database, Name: t.seen.Name, Old: to.Values, New: to.PartitionSpec})
+	return tx.move(ctx, t.seen, to.Location) // files that others add meanwhile would have the old format
 }
 
 // fill adds the changes to tx by which new files in the destinations belong to t. With overwrite they replace the files that are there now.
 func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
+	if err := tx.open(ctx); err != nil {
+		return err
+	}
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
 	if t.Catalog != "" && t.Kind == catalog.Managed {

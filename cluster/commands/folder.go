@@ -135,7 +135,7 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 	if o, taken := managedAt(owners, table.Location); taken {
 		return diag.Errorf(diag.Exists, "%s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or leave it out")
 	}
-	files, err := s.filesIn(ctx, strings.TrimSuffix(table.Location, "/"), table.IsPartitioned() || bind.Recursive(s.env.Bind, table))
+	files, err := s.filesIn(ctx, nil, strings.TrimSuffix(table.Location, "/"), table.IsPartitioned() || bind.Recursive(s.env.Bind, table))
 	if err != nil {
 		return err
 	}
@@ -167,19 +167,20 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		return nil, err
 	}
 	old := catalog.Folder{Path: strings.TrimSuffix(table.Location, "/")}
-	files, err := s.filesIn(ctx, old.Path, true)
+	files, err := s.filesIn(ctx, nil, old.Path, true)
 	if err != nil {
 		return nil, err
 	}
-	old.Files = slices.DeleteFunc(files, func(f catalog.File) bool { return !s.env.Bind.Snapshot.Files.Wrote(f.Name) })
+	if old.Files, err = s.ownFiles(old.Path, files); err != nil {
+		return nil, err
+	}
 	readers, err := s.readers(ctx, catalog.Linked, old)
 	if err != nil || len(readers(old)) > 0 {
 		return nil, err
 	}
-	t.change(catalog.Replace{At: s.Session.Now, Table: table.FullName(), Folder: old})
 	names := map[string]bool{}
 	for _, f := range old.Files {
 		names[f.Name] = true
 	}
-	return names, nil
+	return names, t.replace(ctx, table, old)
 }

@@ -55,7 +55,7 @@ func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTabl
 	if toParquet == serde.IsParquet(c.Old.Format.Reader()) || t.Handler != "" || t.IsPartitioned() && !t.PathPartitioned() {
 		return nil
 	}
-	files, err := s.objectsIn(ctx, strings.TrimSuffix(t.Location, "/"), t.IsPartitioned() || bind.Recursive(s.env.Bind, t))
+	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), t.IsPartitioned() || bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
 	}

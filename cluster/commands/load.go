@@ -47,14 +47,16 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 	}
 	tx := s.begin()
 	defer tx.end()
-	target{seen: t, overwrite: st.Overwrite}.takeFormat(tx, &to)
+	if err := (target{seen: t, overwrite: st.Overwrite}).takeFormat(ctx, tx, &to); err != nil {
+		return err
+	}
 	if err := s.checkLoad(ctx, t, to.PartitionSpec, files); err != nil {
 		return err
 	}
 	if err := s.fill(ctx, tx, t, st.Overwrite, to); err != nil {
 		return err
 	}
-	if err := tx.copyIn(ctx, files, folderOf(to.PartitionSpec)); err != nil {
+	if err := tx.copyIn(ctx, t, files, folderOf(to.PartitionSpec)); err != nil {
 		return err
 	}
 	return tx.commit(ctx)
@@ -92,7 +94,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		files = below
 	}
 	if len(files) == 0 && pattern == nil {
-		if files, err = s.loadedAs(ctx, store, dir); err != nil {
+		if files, err = s.loadedAs(ctx, dir); err != nil {
 			return nil, err
 		}
 	}
@@ -103,22 +105,13 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 }
 
 // loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.
-func (s *Statement) loadedAs(ctx context.Context, store connectors.Store, p string) (files []connectors.Object, err error) {
-	snap, err := s.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for o, err := range store.List(ctx, path.Dir(p)+"/") {
-		if err != nil {
-			return nil, err
-		}
+func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
+	files, err := s.objectsIn(ctx, nil, parent(p), false)
+	return slices.DeleteFunc(files, func(o connectors.Object) bool {
 		_, name, _ := strings.Cut(catalog.Bare(o.Path), "-") // copyIn puts the numbers of the folder and the file before the name
 		_, name, _ = strings.Cut(name, "-")
-		if path.Dir(o.Path) == path.Dir(p) && name == path.Base(p) && snap.Counts(o) {
-			files = append(files, o)
-		}
-	}
-	return files, nil
+		return name != path.Base(p)
+	}), err
 }
 
 // pathPattern compiles a pattern in Hadoop's notation: * and ? match within a name; [a-c], [^a] and {one,other} are allowed; \ escapes the next

@@ -211,7 +211,11 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			if own(o) && (o.Values == nil || emptied[o.Folder]) {
 				continue
 			}
-			if !t.s.force() && (own(o) || !t.renews(c, o)) {
+			renews, err := t.renews(c, o)
+			if err != nil {
+				return err
+			}
+			if !t.s.force() && (own(o) || !renews) {
 				return diag.Errorf(diag.Denied, "%s would lose rows: it reads files in %s too", t.s.ownerName(o), c.Path).
 					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
 			}
@@ -227,9 +231,14 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 
 // renews reports whether c is part of an overwrite that may also change the rows of o. That is so if o is external, and either the warehouse has
 // written the files or o reads whatever matches a pattern.
-func (t *transaction) renews(c catalog.Replace, o catalog.Owner) bool {
-	foreign := func(f catalog.File) bool { return !t.s.env.Bind.Snapshot.Files.Wrote(f.Name) }
-	return t.overwrites(c) && !owns(o.Table, o.Location) && (o.Kind == catalog.OfTable && o.Pattern() != "" || !slices.ContainsFunc(c.Files, foreign))
+func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
+	if !t.overwrites(c) || owns(o.Table, o.Location) {
+		return false, nil
+	}
+	if o.Kind == catalog.OfTable && o.Pattern() != "" {
+		return true, nil
+	}
+	return t.s.allOwn(c.Path, c.Files)
 }
 
 // overwrites reports whether new files take the place of those of c.

@@ -44,7 +44,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		if next.Location, err = s.env.Locate(a.Location, a.Span()); err != nil {
 			return err
 		}
-		return s.Apply(ctx, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
+		return s.applyTo(ctx, t, []string{old.Location}, catalog.ReplacePartition{Database: t.Database, Name: t.Name, Old: old.Values, New: next})
 	case *ast.ExchangePartition:
 		return s.exchangePartition(ctx, t, a)
 	}
@@ -52,10 +52,29 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		if changes, ok, err := s.env.AlterPartitions(ctx, t, st); err != nil {
 			return err
 		} else if ok {
-			return s.Apply(ctx, changes...)
+			var folders []string
+			for _, c := range changes {
+				if p, ok := c.(catalog.ReplacePartition); ok {
+					folders = append(folders, p.New.Location)
+				}
+			}
+			return s.applyTo(ctx, t, folders, changes...)
 		}
 	}
 	return diag.At(st.Span(), diag.Unsupported, "this form of ALTER TABLE is not supported for text tables")
+}
+
+// applyTo commits changes of where or how t reads folders. They conflict with writes to those folders.
+func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []string, changes ...catalog.Change) error {
+	tx := s.begin()
+	defer tx.end()
+	for _, folder := range folders {
+		if err := tx.move(ctx, t, folder); err != nil {
+			return err
+		}
+	}
+	tx.change(changes...)
+	return tx.commit(ctx)
 }
 
 // register adds the folders that are found as partitions of a table to the catalog, which has the list from then on.
@@ -141,6 +160,8 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 		return err
 	}
 	tx := s.begin()
+	defer tx.end()
+	tx.change(catalog.Into{Table: t})
 	change := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 	for _, p := range parts {
 		change.Values = append(change.Values, p.Values)
@@ -155,15 +176,14 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 // discard adds the files of the removed partition p of t to the files that tx replaces, if winnow may move them.
 func (s *Statement) discard(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec) error {
 	folder := folderOf(p)
-	if !owns(t, folder) {
-		return nil
+	if err := tx.move(ctx, t, folder); err != nil || !owns(t, folder) {
+		return err
 	}
-	files, err := s.filesIn(ctx, folder, bind.Recursive(s.env.Bind, t))
+	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
 	}
-	tx.change(catalog.Replace{At: s.Session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files, Gone: true}})
-	return nil
+	return tx.replace(ctx, t, catalog.Folder{Path: folder, Files: files, Gone: true})
 }
 
 func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *ast.AlterTable, a *ast.RenamePartition) error {
@@ -178,9 +198,12 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	next := catalog.PartitionSpec{Values: values, Location: old.Location, Own: old.Own}
 	tx := s.begin()
 	defer tx.end()
+	if err := tx.movePartition(ctx, t, old, t, values); err != nil {
+		return err
+	}
 	if t.Kind == catalog.Managed && old.Location == t.PartitionLocation(old.Values) {
 		next.Location = t.PartitionLocation(values)
-		if err := s.copyPartition(ctx, tx, t, old, next.Location); err != nil {
+		if err := s.copyPartition(ctx, tx, t, old, t, next.Location); err != nil {
 			return err
 		}
 	}
@@ -188,13 +211,23 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	return tx.commit(ctx)
 }
 
-// copyPartition copies the files of a partition of t to another folder, and discards the old files.
-func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, to string) error {
-	files, err := s.objectsIn(ctx, folderOf(p), bind.Recursive(s.env.Bind, t))
+// movePartition declares that the partition p of from becomes the one with these values of to. Both tables must stay as they are, and no other
+// statement may write to either partition.
+func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p catalog.PartitionSpec, to *catalog.Table, values []catalog.Value) error {
+	t.change(catalog.Into{Table: from}, catalog.Into{Table: to})
+	if err := t.move(ctx, from, p.Location); err != nil {
+		return err
+	}
+	return t.move(ctx, to, to.PartitionLocation(values))
+}
+
+// copyPartition copies the files of a partition of t to a folder of the table into, and discards the old files.
+func (s *Statement) copyPartition(ctx context.Context, tx *transaction, t *catalog.Table, p catalog.PartitionSpec, into *catalog.Table, to string) error {
+	files, err := s.objectsIn(ctx, t, folderOf(p), bind.Recursive(s.env.Bind, t))
 	if err != nil {
 		return err
 	}
-	if err := tx.copyIn(ctx, files, to); err != nil {
+	if err := tx.copyIn(ctx, into, files, to); err != nil {
 		return err
 	}
 	return s.discard(ctx, tx, t, p)
@@ -233,9 +266,12 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		if to.Own, err = ddl.Exchanged(t, from, p, a.With.Span()); err != nil {
 			return err
 		}
+		if err := tx.movePartition(ctx, from, p, t, p.Values); err != nil {
+			return err
+		}
 		if owns(from, p.Location) { // its files would be dropped with the other table
 			to.Location = t.PartitionLocation(p.Values)
-			if err := s.copyPartition(ctx, tx, from, p, to.Location); err != nil {
+			if err := s.copyPartition(ctx, tx, from, p, t, to.Location); err != nil {
 				return err
 			}
 		}

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -68,7 +67,7 @@ type target struct {
 // insert runs one target of an INSERT.
 func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target) error {
 	if b.Target.Dir != nil {
-		return s.writeDirectory(ctx, b)
+		return s.writeDirectory(ctx, tx, b)
 	}
 	if err := writable(b.Table); err != nil {
 		return err
@@ -80,7 +79,9 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target)
 		if err != nil || len(to.Existing) > 0 && b.Target.IfNotExists {
 			return err
 		}
-		t.takeFormat(tx, &to)
+		if err := t.takeFormat(ctx, tx, &to); err != nil {
+			return err
+		}
 		t.location = folderOf(to.PartitionSpec)
 		if t.table, err = to.Defined(b.Table); err != nil {
 			return err
@@ -143,7 +144,7 @@ func (s *Statement) write(ctx context.Context, tx *transaction, plan logical.Nod
 // writeFiles runs plan and returns the files that it has written. The end of tx removes them unless they are added to it and committed.
 func (s *Statement) writeFiles(ctx context.Context, tx *transaction, plan logical.Node, t target) (files []written, err error) {
 	node := s.writeNode(plan, t)
-	if node.Staging, node.Name, err = tx.into(ctx, t.location); err != nil {
+	if node.Staging, node.Name, err = tx.into(ctx, t.table, t.location); err != nil {
 		return nil, err
 	}
 	return s.runWrite(ctx, node)
@@ -205,104 +206,4 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 	}
 	slices.SortFunc(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
 	return files, tooMany(files, node.MaxPartitions)
-}
-
-// replace adds the files in folder, as the statement sees them, to the files that tx replaces. It returns an error for files that winnow does not
-// own: those of an external table, and those of a partition outside the folder of its managed table.
-func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
-	files, err := s.filesIn(ctx, folder, bind.Recursive(s.env.Bind, t))
-	if err != nil {
-		return err
-	}
-	if len(files) > 0 && !owns(t, folder) && !s.force() {
-		return diag.Errorf(diag.Denied, "%s is external and has files: external data is never moved or deleted", t.FullName()).
-			WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
-	}
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return err
-	}
-	if _, ok := store.(connectors.Mover); !ok && len(files) > 0 {
-		s.Warn(fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
-	}
-	tx.change(catalog.Replace{At: s.Session.Now, Table: t.FullName(), Folder: catalog.Folder{Path: folder, Files: files}})
-	return nil
-}
-
-// force reports whether the user allows external data to be moved to the trash.
-func (s *Statement) force() bool { return s.setting("winnow.force.overwrite", "false") == "true" }
-
-// owns reports whether winnow may move the files in a folder of t.
-func owns(t *catalog.Table, folder string) bool {
-	return t.Catalog == "" && t.Kind == catalog.Managed && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
-}
-
-// filesIn returns the files in folder, as the statement sees them; with deep also those in the folders below it.
-func (s *Statement) filesIn(ctx context.Context, folder string, deep bool) ([]catalog.File, error) {
-	objects, err := s.objectsIn(ctx, folder, deep)
-	out := make([]catalog.File, len(objects))
-	for i, o := range objects {
-		out[i] = catalog.FileOf(o)
-		out[i].Name = strings.TrimPrefix(o.Path, folder+"/")
-	}
-	return out, err
-}
-
-func (s *Statement) objectsIn(ctx context.Context, folder string, deep bool) ([]connectors.Object, error) {
-	snap, err := s.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	store, err := s.Set.Store(folder)
-	if err != nil {
-		return nil, err
-	}
-	var out []connectors.Object
-	for o, err := range store.List(ctx, folder+"/") {
-		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", folder, err)
-		}
-		rest := strings.TrimPrefix(o.Path, folder+"/")
-		if !deep && strings.Contains(rest, "/") || slices.ContainsFunc(strings.Split(rest, "/"), connectors.Hidden) || !snap.Counts(o) {
-			continue
-		}
-		out = append(out, o)
-	}
-	return out, nil
-}
-
-// truncate removes the rows of a managed table, or of some of its partitions.
-func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
-	t, err := s.env.DataTable(st.Name)
-	if err != nil {
-		return err
-	}
-	if t.Kind == catalog.External || t.Catalog != "" {
-		return diag.At(st.Name.Span(), diag.Denied, "%s is external: its data is never moved or deleted", t.FullName())
-	}
-	folders := []string{t.Location}
-	if t.IsPartitioned() {
-		var specs []ast.PartSpec
-		if st.Partition != nil {
-			specs = append(specs, *st.Partition)
-		}
-		parts, err := s.env.Partitions(ctx, t, specs...)
-		if err != nil {
-			return err
-		}
-		if st.Partition != nil && len(parts) == 0 {
-			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
-		}
-		folders = nil
-		for _, p := range parts {
-			folders = append(folders, p.Location)
-		}
-	}
-	tx := s.begin()
-	for _, f := range folders {
-		if err := s.replace(ctx, tx, t, strings.TrimSuffix(f, "/")); err != nil {
-			return err
-		}
-	}
-	return tx.commit(ctx)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/settings"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/systables"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/listing"
@@ -201,12 +202,8 @@ func (s *statement) handOver(ctx context.Context, n logical.Node) (logical.Node,
 
 // route decides which engine runs n, a query as bound. It returns n's own plan too if the decision took one.
 func (s *statement) route(ctx context.Context, n logical.Node) (r *handover.Route, p *planner.Planned, err error) {
-	snap, err := s.snapshot(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
 	r, err = s.c.cfg.Engines.Route(ctx, s.conn.engine(), &handover.Query{
-		Plan: n, Session: s.session, Source: s.conn.source, Files: snap.Files, Own: s.own, Foreign: s.foreign,
+		Plan: n, Session: s.session, Source: s.conn.source, Replaced: s.replaced(ctx), Own: s.own, Foreign: s.foreign,
 		Most: s.conn.number(settings.AutoBytes, settings.DefaultAutoBytes), Billed: strings.EqualFold(s.conn.setting(settings.AutoBilled, ""), "true"),
 		Sample: func(t *catalog.Table, folders []string) (inspect.Unportable, error) {
 			return s.inspected(t).Unportable(ctx, folders)
@@ -296,6 +293,7 @@ func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 			return diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), most).
 				WithHint("write a condition on %s, or raise %s", scan.Table.Partition[0].Name, settings.ReadPartitions)
 		}
+		s.noteRead(scan)
 		s.warnTwice(scan)
 		s.warnOld(scan.Table)
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
@@ -375,9 +373,7 @@ func (s *Summary) count(p *planner.Planned) {
 func (s *statement) cut() splits.Config {
 	cut := s.c.cfg.Splits
 	cut.TargetBytes = s.conn.number(settings.SplitBytes, cut.TargetBytes)
-	if s.snap != nil {
-		cut.Counts = s.snap.Counts
-	}
+	cut.Visible = &visibility.Filter{Snapshot: s.snap}
 	return cut
 }
 

@@ -3,6 +3,7 @@ package coord
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -21,7 +22,10 @@ func (s *statement) snapshot(ctx context.Context) (*catalog.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.snap = snap
+	if s.snap = snap; snap.Files != nil && snap.Files.Older {
+		older := catalog.OlderError("the catalog is older than the files of the warehouse, so tables may lack rows")
+		s.warned = append(s.warned, older.Msg+": "+older.Hint)
+	}
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	s.run.release = release
@@ -44,6 +48,21 @@ func (c *Coordinator) release(r *Running) (held bool) {
 		release()
 	}
 	return release != nil
+}
+
+// replaced returns a function that lists the folders in which replaced files are still in place.
+func (s *statement) replaced(ctx context.Context) func() ([]string, error) {
+	return sync.OnceValues(func() (folders []string, err error) {
+		all, err := s.conn.source.Discarded(ctx)
+		for _, d := range all {
+			for _, f := range d.Folders {
+				if len(f.Files) > 0 && (d.Stays || len(d.Trash) == 0) {
+					folders = append(folders, catalog.Canonical(f.Path))
+				}
+			}
+		}
+		return folders, err
+	})
 }
 
 // remembers is a Source that caches the tables of another catalog.

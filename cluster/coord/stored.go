@@ -216,15 +216,11 @@ func (n *Conn) estimate(ctx context.Context, snap *catalog.Snapshot, t *catalog.
 	s := &statement{c: n.coord, conn: n, snap: snap}
 	cut := s.cut()
 	var files, bytes atomic.Int64
-	cut.Counts = func(o connectors.Object) bool {
-		if !snap.Counts(o) {
-			return false
-		}
+	cut.Visible.Listed = func(o connectors.Object) {
 		bytes.Add(o.Size)
 		if files.Add(1) == mostCounted {
 			stop()
 		}
-		return true
 	}
 	f, err := splits.Find(ctx, set, src, cut)
 	if files.Load() >= mostCounted {

@@ -10,7 +10,7 @@ import (
 )
 
 // otherFiles returns an error if x may read other files of t than winnow does, although both have the same definition.
-func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, files *catalog.Files) error {
+func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, replaced func() ([]string, error)) error {
 	if strings.EqualFold(t.Props["recursive"], "true") && !x.Tables.Recursive && !x.definesFormat(t) {
 		return diag.Errorf(diag.Unsupported, "%s has the files of subfolders, and %s does not tell whether it reads those", t.FullName(), x.Name()).
 			WithHint("set winnow.engine=local")
@@ -30,10 +30,15 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, fil
 		}
 		folders[catalog.Canonical(p.Location)] = true
 	}
-	if files == nil {
+	if replaced == nil {
 		return nil
 	}
-	for file := range files.Replaced {
+	stale, err := replaced()
+	if err != nil {
+		return err
+	}
+	for _, folder := range stale {
+		file := folder + "/"
 		for i := range len(file) {
 			if file[i] == '/' && folders[file[:i]] {
 				return diag.Errorf(diag.Conflict, "replaced files of %s are still in its folders, and %s would read them too", t.FullName(), x.Name()).

@@ -23,7 +23,9 @@ func TestOtherFiles(t *testing.T) {
 		table := orders(t)
 		table.Catalog, table.Props = c.catalog, map[string]string{"recursive": c.recursive}
 		parts := []catalog.PartitionSpec{{Values: []catalog.Value{{Text: "2024"}}, Location: c.partition}}
-		err := Trino(&Fake{}).otherFiles(table, parts, &catalog.Files{Replaced: map[string]catalog.File{c.replaced: {}}})
+		err := Trino(&Fake{}).otherFiles(table, parts, func() ([]string, error) {
+			return []string{c.replaced[:strings.LastIndexByte(c.replaced, '/')]}, nil
+		})
 		if c.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -36,7 +36,8 @@ type Query struct {
 	Plan    logical.Node // as the binder makes it
 	Session *funcs.Session
 	Source  catalog.Source
-	Files   *catalog.Files // of the statement's snapshot; it may be nil
+	// Replaced lists the canonical folders in which replaced files are still in place; it may be nil.
+	Replaced func() ([]string, error)
 	// Foreign says why winnow cannot read a table of the query; nil: it reads all.
 	Foreign error
 	// Sample looks at files of a table in some of its folders. It may be nil.

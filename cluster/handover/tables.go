@@ -76,7 +76,7 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 		defer rec.Release()
 		parts = catalog.Specs(t, rec)
 	}
-	if err := x.otherFiles(t, parts, q.Files); err != nil {
+	if err := x.otherFiles(t, parts, q.Replaced); err != nil {
 		return usable{}, err
 	}
 	misread, err := e.compare(ctx, x, q, t, parts)

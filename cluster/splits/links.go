@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -30,7 +31,7 @@ func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object)
 					return nil, fmt.Errorf("list %s: %w", path, err)
 				}
 				found = true
-				if visible(strings.TrimPrefix(strings.TrimPrefix(o.Path, base), "/")) && o.Size > 0 {
+				if !visibility.Hidden(strings.TrimPrefix(strings.TrimPrefix(o.Path, base), "/")) && o.Size > 0 {
 					out = append(out, o)
 				}
 			}

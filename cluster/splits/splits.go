@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -25,8 +26,8 @@ type Config struct {
 	TargetBytes int64 // of a split
 	MaxFiles    int   // in a split
 	Listings    int   // LIST calls under way at once
-	// Counts reports whether an object is read; nil: all are.
-	Counts func(connectors.Object) bool
+	// Visible decides which files are read; nil: those that count for a catalog without writes.
+	Visible *visibility.Filter
 }
 
 // DefaultConfig is the configuration of a coordinator that has no other one.
@@ -96,6 +97,9 @@ var errEnough = errors.New("the sample is full")
 // calls warn, from several goroutines, for files that look like data but are skipped.
 func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn func(string), each eachDir) error {
 	gather(set, src)
+	if cfg.Visible == nil {
+		cfg.Visible = &visibility.Filter{}
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(max(1, cfg.Listings) + 1)
 	results := make([]chan []connectors.Object, len(src.Partitions))
@@ -120,7 +124,7 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 			break
 		}
 		g.Go(func() error {
-			objects, err := files(ctx, set, src, dir.Location, cfg.Counts, warn)
+			objects, err := files(ctx, set, src, dir.Location, cfg.Visible, warn)
 			if err == nil && src.Links {
 				objects, err = linked(ctx, set, objects)
 			}
@@ -152,22 +156,19 @@ func gather(set *connectors.Set, src *winnowpb.ScanSource) {
 }
 
 // files lists the data files below location.
-func files(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, location string, counts func(connectors.Object) bool, warn func(string)) ([]connectors.Object, error) {
-	store, err := set.Store(location)
-	if err != nil {
-		return nil, err
-	}
+func files(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, location string, visible *visibility.Filter, warn func(string)) ([]connectors.Object, error) {
 	var out []connectors.Object
 	folder, matches := connectors.Glob(location)
 	base := strings.TrimSuffix(folder, "/")
+	objects, err := visible.List(ctx, set, visible.Table(src.Table), base, warn)
+	if err != nil {
+		return nil, err
+	}
 	below, archived, first := 0, 0, ""
-	for o, err := range store.List(ctx, base) {
-		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", location, err)
-		}
+	for _, o := range objects {
 		rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, base), "/")
 		switch {
-		case !visible(rest), counts != nil && !counts(o), matches != nil && !matches(o.Path):
+		case matches != nil && !matches(o.Path):
 		case !src.Recursive && matches == nil && strings.Contains(rest, "/"):
 			below++
 		case o.Archived:
@@ -187,19 +188,6 @@ func files(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, l
 		warn(fmt.Sprintf("%d files in folders below %s are not read: the table property 'recursive'='true' reads them", below, location))
 	}
 	return out, nil
-}
-
-// visible reports whether no part of the path below the location is hidden; it is "" if the location is a file.
-func visible(rest string) bool {
-	if rest == "" {
-		return true
-	}
-	for part := range strings.SplitSeq(rest, "/") {
-		if connectors.Hidden(part) {
-			return false
-		}
-	}
-	return true
 }
 
 // packer fills splits.

@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Folder is the name of hidden folders to which dropped tables and replaced files are moved: the one in the warehouse, or one beside the files if
@@ -47,11 +46,6 @@ func (t *Trash) InWarehouse(location string) bool { return connectors.Below(loca
 // root returns the warehouse's folder of discarded files.
 func (t *Trash) root() string { return strings.TrimSuffix(t.Warehouse, "/") + "/" + Folder }
 
-// Staging returns the temporary folder of w for files of folder, which is outside of the warehouse.
-func Staging(folder string, w *catalog.Write) string {
-	return strings.TrimSuffix(folder, "/") + "/" + connectors.WritingFolder + "/" + w.Name()
-}
-
 // EntryPath returns the path of d in the trash, relative to the folder that has the trash.
 func EntryPath(d *catalog.Discarded) string {
 	return fmt.Sprintf("/%s/%s-%d-%s", Folder, d.When.UTC().Format(timeFormat), d.Number, datatype.EscapePartition(d.Name))
@@ -62,8 +56,12 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 	if d.Table != nil {
 		return t.discardTable(ctx, d)
 	}
+	visible, err := t.visible(ctx)
+	if err != nil {
+		return err
+	}
 	for _, f := range d.Folders {
-		if err := t.discardFiles(ctx, d, f); err != nil {
+		if err := t.discardFiles(ctx, visible, d, f); err != nil {
 			return err
 		}
 	}
@@ -113,113 +111,6 @@ func (t *Trash) keepers(ctx context.Context, folder string, depth catalog.Depth)
 	folder, warehouse := r.Folder(folder), r.Folder(t.Warehouse)
 	owners = append(owners, catalog.Owner{Kind: catalog.OfDatabase, Location: t.Warehouse, Folder: warehouse})
 	return slices.DeleteFunc(owners, func(o catalog.Owner) bool { return !o.Needs(folder, warehouse) }), err
-}
-
-// discardFiles moves the replaced files of f to the trash, unless they have changed since.
-func (t *Trash) discardFiles(ctx context.Context, d *catalog.Discarded, f catalog.Folder) error {
-	store, err := t.Set.Store(f.Path)
-	if err != nil {
-		return err
-	}
-	m, ok := store.(connectors.Mover)
-	if !ok {
-		d.Stays = d.Stays || len(f.Files) > 0
-		return nil
-	}
-	there, err := filesBelow(ctx, store, f.Path)
-	if err != nil {
-		return err
-	}
-	to := t.pathOf(d, f.Path)
-	var moves []connectors.Rename
-	for _, file := range f.Files {
-		if there[file.Name] == file {
-			moves = append(moves, connectors.Rename{From: f.Path + "/" + file.Name, To: to + "/" + file.Name})
-		}
-	}
-	if _, err := m.MoveAll(ctx, moves); errors.Is(err, syscall.EXDEV) {
-		d.Stays = true
-		return nil
-	} else if err != nil {
-		return fmt.Errorf("move files of %s to the trash: %w", f.Path, err)
-	}
-	if len(f.Files) > 0 {
-		d.Trash = append(d.Trash, to)
-	}
-	if dirs, ok := store.(connectors.DirMaker); ok && f.Gone {
-		return dirs.RemoveDir(ctx, f.Path)
-	}
-	return nil
-}
-
-// filesBelow returns the files in folder and below it, by their path relative to folder.
-func filesBelow(ctx context.Context, store connectors.Store, folder string) (map[string]catalog.File, error) {
-	out := map[string]catalog.File{}
-	for o, err := range store.List(ctx, folder+"/") {
-		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", folder, err)
-		}
-		f := catalog.FileOf(o)
-		f.Name = strings.TrimPrefix(o.Path, folder+"/")
-		out[f.Name] = f
-	}
-	return out, nil
-}
-
-// Abandon implements catalog.Keeper.
-func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string, owned func(string) bool) error {
-	for _, folder := range folders {
-		if err := t.AbandonIn(ctx, w, folder, owned(folder)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// AbandonIn removes the files of w from folder. owned: the folder belongs to a table and stays.
-func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string, owned bool) error {
-	store, err := t.Set.Store(folder)
-	if err != nil {
-		return err
-	}
-	remover, ok := store.(connectors.Remover)
-	if !ok {
-		return diag.Errorf(diag.Unsupported, "files of a write that was killed cannot be removed from %s", folder)
-	}
-	if above := path.Dir(folder); path.Base(above) == connectors.WritingFolder { // a folder of transaction.aside
-		return errors.Join(remover.Remove(ctx, folder), t.Set.RemoveEmpty(ctx, above, path.Dir(above)))
-	}
-	there, err := filesBelow(ctx, store, folder)
-	if err != nil {
-		return err
-	}
-	emptied := map[string]bool{}
-	for name := range there {
-		if !w.Wrote(name) {
-			continue
-		}
-		if err := remover.Remove(ctx, folder+"/"+name); err != nil {
-			return err
-		}
-		emptied[path.Dir(folder+"/"+name)] = true
-	}
-	if !t.InWarehouse(folder) {
-		if err := remover.Remove(ctx, Staging(folder, w)); err != nil {
-			return err
-		}
-		emptied[path.Dir(Staging(folder, w))] = true
-	}
-	top := folder
-	if !owned { // the write has created the folder
-		top = path.Dir(folder)
-		emptied[folder] = true
-	}
-	for dir := range emptied {
-		if err := t.Set.RemoveEmpty(ctx, dir, top); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // RemoveTemporary deletes the files of a table if they are in the folder of temporary tables.

@@ -27,6 +27,11 @@ type Entry struct {
 
 // List returns the entries that Vacuum can delete, oldest first.
 func (t *Trash) List(ctx context.Context) ([]Entry, error) {
+	if snap, err := t.Source.Load(ctx); err != nil {
+		return nil, err
+	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
+		return nil, catalog.OlderError("nothing is deleted, because the catalog is older than the files of the warehouse")
+	}
 	if err := t.Source.Tidy(ctx, t); err != nil {
 		return nil, err
 	}
@@ -137,22 +142,21 @@ func (t *Trash) measure(ctx context.Context, e *Entry, p string) error {
 
 // stayed adds the replaced files of d to e that could not be moved and have not changed.
 func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) error {
+	visible, err := t.visible(ctx)
+	if err != nil {
+		return err
+	}
 	for _, f := range d.Folders {
-		store, err := t.Set.Store(f.Path)
+		files, err := t.inPlace(ctx, visible, f)
 		if err != nil {
 			return err
 		}
-		there, err := filesBelow(ctx, store, f.Path)
-		if err != nil {
-			return err
+		for _, o := range files {
+			e.Files++
+			e.Bytes += o.Size
+			e.paths = append(e.paths, o.Path)
 		}
-		for _, file := range f.Files {
-			if there[file.Name] == file {
-				e.Files++
-				e.Bytes += file.Size
-				e.paths = append(e.paths, f.Path+"/"+file.Name)
-			}
-		}
+		e.paths = append(e.paths, t.tombstones(d, f)...)
 	}
 	return nil
 }
@@ -176,7 +180,9 @@ func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded)
 		if err != nil {
 			return fmt.Errorf("list %s: %w", folder, err)
 		}
-		if !d.Had(snap.Files, o) {
+		if had, err := d.Had(snap.Files, o); err != nil {
+			return err
+		} else if !had {
 			whole = false
 			continue
 		}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -105,6 +104,13 @@ const (
 	commitRule              // all that a statement changes is one commit
 )
 
+// allCommitted takes every write for committed.
+type allCommitted struct{}
+
+func (allCommitted) Lookup(string, string) (catalog.Commit, error) {
+	return catalog.Commit{State: catalog.Committed}, nil
+}
+
 func (l lax) forget(s *catalog.Snapshot) *catalog.Snapshot {
 	if s == nil || s.Files == nil {
 		return s
@@ -112,7 +118,7 @@ func (l lax) forget(s *catalog.Snapshot) *catalog.Snapshot {
 	out, files := *s, *s.Files
 	switch l.off {
 	case numbersRule:
-		files.Open, files.Next = nil, math.MaxUint64
+		files.Writes = allCommitted{}
 	case replacedRule:
 		files.Replaced = nil
 	}

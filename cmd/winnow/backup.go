@@ -49,17 +49,31 @@ func backupCommand() *cobra.Command {
 
 func restoreCommand() *cobra.Command {
 	var f engine.Flags
+	var adopt bool
 	cmd := &cobra.Command{
 		Use:   "restore SOURCE",
 		Short: "make a new warehouse from a backup",
 		Long: "restore checks a backup and makes a warehouse of it, in a folder that is new or empty. Managed tables that lay outside of the\n" +
-			"original are put inside, so the original may still be in use. Scheduled queries start paused.",
+			"original are put inside, so the original may still be in use. Scheduled queries start paused.\n\n" +
+			"With --adopt and no SOURCE it makes a catalog that was copied or put back by hand accept the files that were written without it.",
 		Example: "  winnow restore /backups/2024-03-01 --warehouse /data/restored\n" +
 			"  winnow restore s3://backups/winnow/2024-03-01 --warehouse /data/warehouse",
-		Args: onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored"),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if adopt {
+				return noArgs(cmd, args)
+			}
+			return onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := f.Open(version, engine.Cluster{})
 			if err != nil {
+				return err
+			}
+			if adopt {
+				if err := e.Catalog.Adopt(cmd.Context()); err != nil {
+					return err
+				}
+				_, err := fmt.Fprintf(cmd.OutOrStdout(), "the tables of %s now have the files that are in their folders; MSCK shows partitions that the catalog lacks\n", e.Warehouse)
 				return err
 			}
 			r, err := backup.Restore(cmd.Context(), e.Set, e.Machine, args[0], e.Warehouse)
@@ -71,6 +85,7 @@ func restoreCommand() *cobra.Command {
 		},
 	}
 	f.RegisterWarehouse(cmd.Flags())
+	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept the files that a newer state or another copy of the catalog has written")
 	return cmd
 }
 

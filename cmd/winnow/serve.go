@@ -346,7 +346,13 @@ func (n *node) startHTTP(l net.Listener) error {
 	}
 	ok := func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok\n") }
 	mux.HandleFunc("GET /healthz", ok)
-	mux.HandleFunc("GET /readyz", ok)
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if n.flight != nil && n.engine.Catalog.Ready(r.Context()) != nil { // workers use no catalog; the reason is not for callers without a login
+			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; a query of the tables says what to do", http.StatusServiceUnavailable)
+			return
+		}
+		ok(w, r)
+	})
 	mux.HandleFunc("GET /v1/nodes", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, n.gossip.Status()) })
 	mux.HandleFunc("GET /v1/queries", n.listRunning)
 	mux.Handle("GET /metrics", n.figures())

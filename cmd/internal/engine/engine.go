@@ -169,6 +169,7 @@ type Engine struct {
 	Machine *sys.Machine
 	Set     *connectors.Set
 	Reports *report.Runner
+	Catalog *store.Store
 
 	Warehouse string // its folder, absolute
 }
@@ -235,7 +236,7 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	if cl.Paths != nil {
 		roots = append([]string{warehouse}, cl.Paths...)
 	}
-	e := &Engine{Warehouse: warehouse, Machine: m, Set: connectorSet(m, kept, cl.Locations, roots, login)}
+	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, kept, cl.Locations, roots, login)}
 	e.Base = f.base(m, e.Set)
 	engines, err := f.elsewhere.open(m, version)
 	if err != nil {

@@ -145,6 +145,17 @@ func (r *Runner) one(ctx context.Context, claimed func()) (bool, error) {
 
 // run claims one execution, runs it and sends the waiting notices. It reports whether there was one.
 func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Status) (bool, error) {
+	none := false
+	if err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		all, err := s.Queries()
+		none = len(all) == 0
+		return err
+	}); err != nil {
+		return false, err
+	}
+	if none { // a claim writes to the catalog
+		return false, r.deliver(ctx)
+	}
 	owner, release, err := r.Schedules.Own(ctx)
 	if err != nil {
 		return false, err

@@ -1,0 +1,90 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// The lock file has the tag and the version of the last change of tables or files. It is written after the commit, so a catalog with a lower
+// version is a copy that was put back over a newer one.
+
+// lastChangeAt is where that text begins: after the bytes that are locked, which Windows lets nobody else read.
+const lastChangeAt = 64
+
+func lastChange(tag string, version uint64) string { return fmt.Sprintf("%-8s %020d\n", tag, version) }
+
+// older reports whether the catalog is older than the files of the warehouse.
+func (s *Store) older(tx *bbolt.Tx, now state) bool {
+	if meta := tx.Bucket(metaBucket); meta == nil || meta.Get(olderKey) != nil {
+		return meta != nil
+	}
+	mine := lastChange(now.tag, now.version)
+	last := s.locks.read(lastChangeAt, len(mine))
+	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine
+}
+
+// present returns an error if the catalog file is empty, or has gone since this process read it. The error is fs.ErrNotExist if there has been none.
+func (s *Store) present() error {
+	info, err := os.Stat(s.path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && s.state.format > 0:
+		return diag.Errorf(diag.Unavailable, "the catalog %s is missing", s.path).
+			WithHint("put it back, or restore a backup with winnow restore; to begin with an empty catalog, start winnow again")
+	case errors.Is(err, fs.ErrNotExist):
+		return err
+	case err == nil && info.Size() == 0:
+		return s.damaged("the file is empty")
+	}
+	return nil // opening the file reports other errors
+}
+
+// create creates the catalog file under another name first, so that a kill cannot leave an empty one. The caller has locked the catalog.
+func (s *Store) create() error {
+	name := s.path + ".new"
+	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	db, err := bbolt.Open(name, 0o666, &bbolt.Options{Timeout: lockWait})
+	if err != nil {
+		return err
+	}
+	if err := db.Close(); err != nil {
+		return err
+	}
+	return os.Rename(name, s.path)
+}
+
+// Ready returns an error if the catalog cannot be read, or is known to be older than the files of its tables.
+func (s *Store) Ready(ctx context.Context) error {
+	snap, err := s.Load(ctx)
+	if err != nil || snap.Files == nil {
+		return err
+	}
+	if met := s.metUnknown.Load(); snap.Files.Older || met != nil && *met == snap.Files.Tag {
+		return catalog.OlderError("the catalog is older than the files of its tables")
+	}
+	return nil
+}
+
+// Adopt accepts the files that a newer state or another copy of the catalog has written. It gives the catalog a new tag, so that they count as
+// those of another warehouse.
+func (s *Store) Adopt(context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.present(); errors.Is(err, fs.ErrNotExist) {
+		return diag.Errorf(diag.NotFound, "there is no catalog in %s", s.warehouse).WithHint("--warehouse names the folder of the warehouse")
+	}
+	return s.update(func(c *change) error {
+		c.tag, c.wrote = newTag(s.machine.Rand()), true
+		meta := c.tx.Bucket(metaBucket)
+		return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey))
+	})
+}

@@ -1,0 +1,235 @@
+package store
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// ended is the record of a write in writesBucket.
+type ended struct {
+	number uint64 // of the commit; 0: the write was aborted
+	export bool   // as in catalog.Write
+}
+
+func (e ended) encode() []byte {
+	if e.export {
+		return append(numberKey(e.number), 'x')
+	}
+	return numberKey(e.number)
+}
+
+func decodeEnded(v []byte) ended { return ended{number(v[:min(8, len(v))]), len(v) > 8} }
+
+func keyOf(write string) []byte {
+	w, _ := catalog.ParseWrite(write)
+	return []byte(w.ID)
+}
+
+// commit records that the files of w count, unless it conflicts with a write that has committed since its snapshot.
+func (c *change) commit(w *catalog.Write) error {
+	b := c.tx.Bucket(writesBucket)
+	if b.Get(keyOf(w.Name)) != nil {
+		return diag.Errorf(diag.Conflict, "another process assumed that this statement was dead and removed its files").
+			WithHint("run it again, and check that the file system supports locks")
+	}
+	if c.version <= w.Seen {
+		return diag.Errorf(diag.Conflict, "the catalog was replaced by an older one while the statement ran").WithHint("nothing was written: run it again")
+	}
+	if err := c.validate(w); err != nil {
+		return err
+	}
+	n, err := c.next()
+	if err != nil {
+		return err
+	}
+	c.wrote = true
+	b.FillPercent = 0.9 // the keys come nearly in order
+	return b.Put(keyOf(w.Name), ended{n, w.Export}.encode())
+}
+
+// validate checks w against the commits since its snapshot, and records its folders for the statements that still run.
+func (c *change) validate(w *catalog.Write) error {
+	b := c.tx.Bucket(recentBucket)
+	cur := b.Cursor()
+	for k, v := cur.Seek(numberKey(w.Seen + 1)); k != nil; k, v = cur.Next() {
+		var earlier catalog.Access
+		if err := json.Unmarshal(v, &earlier); err != nil {
+			return damagedEntry("commit", k, err)
+		}
+		if err := w.Access.Conflict(earlier); err != nil {
+			return err
+		}
+	}
+	oldest, _, err := c.s.locks.first(firstVersion, firstVersion+int64(c.version))
+	if err != nil {
+		return err
+	}
+	for k, _ := cur.First(); k != nil && number(k) <= uint64(oldest-firstVersion); k, _ = cur.First() {
+		if err := cur.Delete(); err != nil {
+			return err
+		}
+	}
+	v, err := json.Marshal(w.Access)
+	if err != nil {
+		return diag.Errorf(diag.Internal, "%w", err)
+	}
+	return b.Put(numberKey(c.version), v)
+}
+
+// abort records that a write can no longer commit. The record stays: a worker that has lost its coordinator can still finish a file.
+func (c *change) abort(write string) error {
+	b, key := c.tx.Bucket(writesBucket), keyOf(write)
+	if len(key) == 0 || b.Get(key) != nil { // a write of format 2 stays in openBucket
+		return nil
+	}
+	return b.Put(key, ended{}.encode())
+}
+
+// blockDigits is the length of the common start of the IDs that are read together: those of 1,024 versions.
+const blockDigits = 6
+
+// writes answers which writes count in one snapshot. It reads the records when they are needed, so that a statement does not pay for the age of
+// the warehouse.
+type writes struct {
+	s    *Store
+	seen state
+	next uint64 // commits from this number on are after the snapshot
+
+	// Format 2 numbered its writes, and kept the names of those that had not committed.
+	numberedTag  string
+	numberedNext uint64
+	open         map[string]bool
+
+	mu      sync.Mutex
+	blocks  map[string]bool
+	ended   map[string]ended // by ID
+	unknown map[string]bool  // by ID
+}
+
+// writesOf returns the writes of the snapshot of tx.
+func (s *Store) writesOf(tx *bbolt.Tx, now state) (*writes, error) {
+	meta := tx.Bucket(metaBucket)
+	w := &writes{
+		s: s, seen: now, next: number(meta.Get(nextKey)), numberedTag: string(meta.Get(numberedTagKey)), numberedNext: number(meta.Get(numberedNextKey)),
+		open: map[string]bool{}, blocks: map[string]bool{}, ended: map[string]ended{}, unknown: map[string]bool{},
+	}
+	if now.format == secondFormat {
+		w.numberedTag, w.numberedNext = now.tag, w.next
+	}
+	return w, tx.Bucket(openBucket).ForEach(func(k, _ []byte) error {
+		w.open[string(k)] = true
+		return nil
+	})
+}
+
+// Lookup implements catalog.Writes.
+func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
+	name, _ := catalog.ParseWrite(write)
+	if name.ID == "" {
+		return w.numbered(write, name), nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	block := name.ID[:blockDigits]
+	e, ok := w.ended[name.ID]
+	if !ok && !w.unknown[name.ID] && (name.Tag == w.seen.tag || !w.blocks[block] || exists(w.s.folderOf(write))) {
+		running, err := w.read(write, name.ID, folder)
+		if running || err != nil {
+			return catalog.Commit{State: catalog.Uncommitted}, err
+		}
+		e, ok = w.ended[name.ID]
+	}
+	switch {
+	case ok && e.number > 0 && (e.number < w.next || e.export):
+		return catalog.Commit{State: catalog.Committed, Number: e.number}, nil
+	case ok:
+		return catalog.Commit{State: catalog.Uncommitted}, nil
+	case name.Tag != w.seen.tag:
+		return catalog.Commit{State: catalog.Foreign}, nil
+	}
+	w.s.metUnknown.Store(&w.seen.tag)
+	return catalog.Commit{State: catalog.Unknown}, nil
+}
+
+// read reads the record of a write, at first with the others of its block. running: there is none, because the write has not ended.
+func (w *writes) read(write, id, folder string) (running bool, err error) {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	err = w.s.view(func(tx *bbolt.Tx) error { // a write removes its folder after it has a record, and cannot get one now
+		if b := tx.Bucket(writesBucket); b != nil {
+			prefix := []byte(id)
+			if block := id[:blockDigits]; !w.blocks[block] {
+				prefix, w.blocks[block] = []byte(block), true
+			}
+			cur := b.Cursor()
+			for k, v := cur.Seek(prefix); k != nil && bytes.HasPrefix(k, prefix); k, v = cur.Next() {
+				w.ended[string(k)] = decodeEnded(v)
+			}
+		}
+		if _, ok := w.ended[id]; ok {
+			return nil
+		}
+		_, copied, err := w.s.intentOf(write)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			w.unknown[id] = true
+			return nil
+		case errors.Is(err, fs.ErrPermission): // of another user, so it is there
+			running = true
+			return nil
+		}
+		running = !copied || w.s.inside(folder) // elsewhere the original may have committed it since the copy was made
+		return err
+	})
+	return running, err
+}
+
+// numbered is Lookup for a write of format 2.
+func (w *writes) numbered(write string, name catalog.WriteName) catalog.Commit {
+	switch {
+	case w.open[write]:
+		return catalog.Commit{State: catalog.Uncommitted}
+	case name.Tag != w.numberedTag:
+		return catalog.Commit{State: catalog.Foreign}
+	case name.Number < w.numberedNext:
+		return catalog.Commit{State: catalog.Committed, Number: name.Number}
+	case w.seen.format == secondFormat: // an earlier version may be writing
+		return catalog.Commit{State: catalog.Uncommitted}
+	case name.Tag == w.seen.tag:
+		return catalog.Commit{State: catalog.Unknown}
+	}
+	return catalog.Commit{State: catalog.Foreign}
+}
+
+// replace records replaced files.
+func (c *change) replace(w *catalog.Write, r catalog.Replace) error {
+	if len(r.Files) == 0 && !r.Gone {
+		return nil
+	}
+	if c.old == nil {
+		n, err := c.next()
+		if err != nil {
+			return err
+		}
+		c.old = &catalog.Discarded{Number: n, Name: r.Table, When: r.At, Version: c.version}
+		if w != nil {
+			c.old.Write, c.old.Export = w.Name, w.Export
+		}
+	}
+	c.old.Folders = append(c.old.Folders, r.Folder)
+	return nil
+}
+
+// marked reports whether markers beside the files of d hide them, so that snapshots need no list of them.
+func (s *Store) marked(d *catalog.Discarded) bool {
+	return d.Write != "" && !slices.ContainsFunc(d.Folders, func(f catalog.Folder) bool { return s.inside(f.Path) })
+}

@@ -1,0 +1,147 @@
+package catalog
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Write is a statement that writes, replaces or moves files. The names of its files contain its name, and they become visible when Apply has
+// committed it.
+type Write struct {
+	Name   string // the tag of the catalog and a random ID; see NewWrite
+	Seen   uint64 // version of the snapshot that the statement uses
+	Folder string // temporary folder, removed at the end of the write
+	Access Access
+	// Export is set if the statement only writes to folders by path. Other programs read those, so the files that it replaces leave at once.
+	Export bool
+}
+
+// FilePrefix is the first part of the names of files that winnow writes.
+const FilePrefix = "part-"
+
+// An ID is idMark, the version that the write has seen, and random bits, the last two in base 32. The version keeps files in the order in which they
+// were written. The random bits keep the writes of a catalog apart from those of its copies.
+const (
+	idMark        = "w"
+	versionDigits = 7
+	randomDigits  = 8
+	idLength      = len(idMark) + versionDigits + randomDigits
+)
+
+// NewWrite returns a write of the catalog with this tag.
+func NewWrite(tag string, seen, random uint64) *Write {
+	digits := func(n uint64, width int) string {
+		return fmt.Sprintf("%0*s", width, strconv.FormatUint(n%(1<<(5*width)), 32))
+	}
+	return &Write{Name: tag + "-" + idMark + digits(seen, versionDigits) + digits(random, randomDigits), Seen: seen}
+}
+
+// WriteName is the parsed name of a write.
+type WriteName struct {
+	Tag    string
+	ID     string // "" for a write of catalog format 2, which has only a number
+	Number uint64 // the random bits of ID, or that number
+}
+
+// ParseWrite parses the name of a write.
+func ParseWrite(name string) (w WriteName, ok bool) {
+	tag, id, _ := strings.Cut(name, "-")
+	if len(id) == idLength && strings.HasPrefix(id, idMark) {
+		n, err := strconv.ParseUint(id[idLength-randomDigits:], 32, 64)
+		return WriteName{tag, id, n}, err == nil
+	}
+	n, err := strconv.ParseUint(id, 10, 64)
+	return WriteName{Tag: tag, Number: n}, err == nil
+}
+
+// WriteOf returns the name of the write that has made the file at p, or "" if it does not have the name of such a file.
+func WriteOf(p string) string {
+	rest, ok := strings.CutPrefix(p[strings.LastIndexByte(p, '/')+1:], FilePrefix)
+	if !ok {
+		return ""
+	}
+	name, _ := CutWrite(rest)
+	return name
+}
+
+// CutWrite cuts the name of a write and a hyphen from the start of s. name is "" if s does not begin so.
+func CutWrite(s string) (name, rest string) {
+	tag, rest, _ := strings.Cut(s, "-")
+	id, rest, ok := strings.Cut(rest, "-")
+	if !ok {
+		return "", s
+	}
+	name = s[:len(tag)+1+len(id)]
+	if _, ok := ParseWrite(name); !ok {
+		return "", s
+	}
+	return name, rest
+}
+
+// Bare returns the name of the file at p without FilePrefix and the name of its write.
+func Bare(p string) string {
+	base := path.Base(p)
+	if name := WriteOf(p); name != "" {
+		return base[len(FilePrefix+name+"-"):]
+	}
+	return base
+}
+
+// Access lists the folders that a write uses. Its commit fails if no order of it and another write that has committed meanwhile gives the same rows.
+type Access struct {
+	Read     []string `json:",omitempty"` // its queries read these, and the folders below
+	Added    []string `json:",omitempty"` // it adds files
+	Replaced []string `json:",omitempty"` // it replaces the files that it has seen
+	Moved    []string `json:",omitempty"` // it drops, renames or reformats what is in these and below
+}
+
+// Conflict returns an error if a cannot commit after earlier, which has committed since the snapshot of a.
+func (a Access) Conflict(earlier Access) error {
+	mine, theirs := slices.Concat(a.Added, a.Replaced, a.Moved), slices.Concat(earlier.Added, earlier.Replaced, earlier.Moved)
+	conflict := func(what, folder string) error {
+		return diag.Errorf(diag.Conflict, "another statement has %s %s since this one began", what, folder).
+			WithHint("nothing was written: run the statement again if it is still wanted")
+	}
+	if folder := common(a.Replaced, earlier.Replaced, false); folder != "" {
+		return conflict("replaced the files of", folder)
+	}
+	if folder := common(a.Moved, theirs, true); folder != "" {
+		return conflict("written to", folder)
+	}
+	if folder := common(earlier.Moved, mine, true); folder != "" {
+		return conflict("dropped, moved or altered", folder)
+	}
+	// a has missed the other's rows, so it counts as the first. That is impossible if the other would have read or replaced the rows of a.
+	missed := common(a.Read, theirs, true)
+	if missed != "" && (common(earlier.Read, mine, true) != "" || common(earlier.Replaced, a.Added, false) != "") {
+		return conflict("written to", missed)
+	}
+	return nil
+}
+
+// common returns one of folders that is in set, or with below also one that is below a folder in set; "" if there is none.
+func common(set, folders []string, below bool) string {
+	if len(set) == 0 {
+		return ""
+	}
+	has := make(map[string]bool, len(set))
+	for _, f := range set {
+		has[Canonical(f)] = true
+	}
+	for _, f := range folders {
+		for at := Canonical(f); at != ""; at = at[:max(0, strings.LastIndexByte(at, '/'))] {
+			if has[at] {
+				return f
+			}
+			if !below {
+				break
+			}
+		}
+	}
+	return ""
+}

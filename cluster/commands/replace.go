@@ -1,0 +1,143 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// replace adds the files in folder, as the statement sees them, to the files that tx replaces. In an external table, and in a partition outside the
+// folder of its managed table, it returns an error for files that this warehouse has not written.
+func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
+	files, err := s.filesIn(ctx, t, folder, bind.Recursive(s.env.Bind, t))
+	if err != nil {
+		return err
+	}
+	own, err := s.allOwn(folder, files)
+	if err != nil {
+		return err
+	}
+	if !own && !owns(t, folder) && !s.force() {
+		return diag.Errorf(diag.Denied, "%s is external and has files: external data is never moved or deleted", t.FullName()).
+			WithHint("only files that this warehouse has written are replaced: insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
+	}
+	store, err := s.Set.Store(folder)
+	if err != nil {
+		return err
+	}
+	old := catalog.Folder{Path: folder, Files: files, Copy: own && !owns(t, folder)}
+	if !moves(store) && !old.Copy && len(files) > 0 {
+		s.Warn(fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
+	}
+	return tx.replace(ctx, t, old)
+}
+
+// replace removes files of a folder from table.
+func (t *transaction) replace(ctx context.Context, table *catalog.Table, old catalog.Folder) error {
+	if err := t.open(ctx); err != nil {
+		return err
+	}
+	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Folder: old})
+	if len(old.Files) == 0 {
+		return nil
+	}
+	return t.pend(ctx, table, old.Path)
+}
+
+// force reports whether the user allows external data to be moved to the trash.
+func (s *Statement) force() bool { return s.setting("winnow.force.overwrite", "false") == "true" }
+
+// owns reports whether winnow may move the files in a folder of t.
+func owns(t *catalog.Table, folder string) bool {
+	return t.Catalog == "" && t.Kind == catalog.Managed && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
+}
+
+// ownFiles returns those of the files in folder that this warehouse has written.
+func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog.File, err error) {
+	for _, f := range files {
+		if wrote, err := s.env.Bind.Snapshot.Files.Wrote(folder + "/" + f.Name); err != nil {
+			return nil, err
+		} else if wrote {
+			own = append(own, f)
+		}
+	}
+	return own, nil
+}
+
+// allOwn reports whether this warehouse has written all of the files in folder.
+func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
+	own, err := s.ownFiles(folder, files)
+	return len(own) == len(files), err
+}
+
+// filesIn returns the records of the files of objectsIn, with names relative to folder.
+func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]catalog.File, error) {
+	objects, err := s.objectsIn(ctx, t, folder, deep)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]catalog.File, len(objects))
+	for i, o := range objects {
+		if out[i] = catalog.FileOf(o); s.Trash.InWarehouse(folder) {
+			if out[i].Sum, err = visibility.Checksum(ctx, s.Set, o); err != nil {
+				return nil, err
+			}
+		}
+		out[i].Name = strings.TrimPrefix(o.Path, folder+"/")
+	}
+	return out, nil
+}
+
+// objectsIn returns the files in a folder of t, as the statement sees them; with deep also those in the folders below it. t may be nil.
+func (s *Statement) objectsIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]connectors.Object, error) {
+	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	objects, err := visible.List(ctx, s.Set, t, folder+"/", s.Warn)
+	return slices.DeleteFunc(objects, func(o connectors.Object) bool {
+		return !deep && strings.Contains(strings.TrimPrefix(o.Path, folder+"/"), "/")
+	}), err
+}
+
+// truncate removes the rows of a managed table, or of some of its partitions.
+func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
+	t, err := s.env.DataTable(st.Name)
+	if err != nil {
+		return err
+	}
+	if t.Kind == catalog.External || t.Catalog != "" {
+		return diag.At(st.Name.Span(), diag.Denied, "%s is external: its data is never moved or deleted", t.FullName())
+	}
+	folders := []string{t.Location}
+	if t.IsPartitioned() {
+		var specs []ast.PartSpec
+		if st.Partition != nil {
+			specs = append(specs, *st.Partition)
+		}
+		parts, err := s.env.Partitions(ctx, t, specs...)
+		if err != nil {
+			return err
+		}
+		if st.Partition != nil && len(parts) == 0 {
+			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
+		}
+		folders = nil
+		for _, p := range parts {
+			folders = append(folders, p.Location)
+		}
+	}
+	tx := s.begin()
+	defer tx.end()
+	for _, f := range folders {
+		if err := s.replace(ctx, tx, t, strings.TrimSuffix(f, "/")); err != nil {
+			return err
+		}
+	}
+	return tx.commit(ctx)
+}

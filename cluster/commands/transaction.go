@@ -1,0 +1,215 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// transaction holds the changes of a statement: new files, and changes of the catalog. New files have the ID of the write in their names, and
+// readers ignore them until the catalog has committed that ID. The commit makes all changes visible at the same moment. If the statement fails or
+// is killed before, nothing has changed.
+type transaction struct {
+	s       *Statement
+	write   *catalog.Write // nil before the first file, and after the end
+	folders []string       // with new files, temporary files or markers
+	targets int            // number of calls of stage
+	moves   []connectors.Rename
+	fresh   []freshFolder
+	placed  []string // new files that are already in the folders of tables
+	made    []string // new folders of tables and exports
+	changes []catalog.Change
+
+	exports, tables bool // it writes to folders by path, and to tables
+	unrecorded      bool // it is an export, and the warehouse is read-only
+	tried           bool // the catalog was asked to commit
+}
+
+// freshFolder is a temporary folder that becomes the folder of an export.
+type freshFolder struct {
+	connectors.Rename
+	files []written
+}
+
+// begin starts a transaction; end must be called.
+func (s *Statement) begin() *transaction { return &transaction{s: s} }
+
+// open begins the write of a transaction that changes the files or folders of a table.
+func (t *transaction) open(ctx context.Context) error {
+	t.tables = true
+	return t.beginWrite(ctx)
+}
+
+// openExport begins the write of a transaction that writes to a folder by path. That works without permission to change the warehouse.
+func (t *transaction) openExport(ctx context.Context) error {
+	t.exports = true
+	if t.unrecorded {
+		return nil
+	}
+	err := t.beginWrite(ctx)
+	if kind := diag.KindOf(err); kind != diag.Denied && kind != diag.Config {
+		return err
+	}
+	t.write, t.unrecorded = catalog.NewWrite("export", 0, rand.Uint64()), true
+	return nil
+}
+
+func (t *transaction) beginWrite(ctx context.Context) error {
+	if t.write != nil && !t.unrecorded {
+		return nil
+	}
+	snap, err := t.s.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	w, err := t.s.Source.Begin(ctx, snap)
+	if err == nil && t.unrecorded {
+		return errors.Join(diag.Errorf(diag.Conflict, "the warehouse was read-only when the statement began"), t.s.Source.End(ctx, w, false, true))
+	}
+	if err == nil {
+		t.write = w
+	}
+	return err
+}
+
+// into prepares a folder of table for new files. It returns what stage returns.
+func (t *transaction) into(ctx context.Context, table *catalog.Table, folder string) (staging, name string, err error) {
+	folder = strings.TrimSuffix(folder, "/")
+	if err := t.open(ctx); err != nil {
+		return "", "", err
+	}
+	if err := t.pend(ctx, table, folder); err != nil {
+		return "", "", err
+	}
+	return t.stage(folder, folder)
+}
+
+// stage returns a temporary folder in which files for folder are written first, or "" if the store cannot move files, and the prefix of their
+// names. Outside the warehouse the temporary folder is below beside.
+func (t *transaction) stage(folder, beside string) (staging, name string, err error) {
+	store, err := t.s.Set.Store(folder)
+	if err != nil {
+		return "", "", err
+	}
+	at := strconv.Itoa(t.targets)
+	t.targets++
+	name = catalog.FilePrefix + t.write.Name + "-" + at
+	switch {
+	case !moves(store):
+		return "", name, t.enter(folder)
+	case t.s.Trash.InWarehouse(folder) && !t.unrecorded:
+		return t.write.Folder + "/" + at, name, t.enter(folder)
+	}
+	staging = trash.Staging(beside, t.write)
+	return staging + "/" + at, name, t.enter(folder, staging)
+}
+
+// pend tells other warehouses that the write has not committed, before it changes a folder outside the warehouse. table may be nil.
+func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
+	marker := visibility.Pending(visibility.Root(table, folder), t.write.Name)
+	if t.s.Trash.InWarehouse(folder) || slices.Contains(t.folders, marker) {
+		return nil
+	}
+	if err := t.enter(marker); err != nil {
+		return err
+	}
+	return visibility.Mark(ctx, t.s.Set, marker)
+}
+
+// enter records paths in the catalog. If this process is killed, another one finds what the write has left there and removes it.
+func (t *transaction) enter(paths ...string) error {
+	known := len(t.folders)
+	for _, p := range paths {
+		covers := func(entered string) bool { return p == entered || !trash.Transient(p) && connectors.Below(p, entered) }
+		if !slices.ContainsFunc(t.folders[:known], covers) {
+			t.folders = append(t.folders, p)
+		}
+	}
+	if len(t.folders) == known || t.unrecorded {
+		return nil
+	}
+	return t.s.Source.Enter(t.write, t.folders...)
+}
+
+// move declares that the transaction drops, renames or reformats what is in a folder of table. It then conflicts with every other write there.
+func (t *transaction) move(ctx context.Context, table *catalog.Table, folder string) error {
+	if table.Catalog != "" || table.Temporary { // a metastore has its own rules, and a temporary table has one writer
+		return nil
+	}
+	if err := t.open(ctx); err != nil {
+		return err
+	}
+	t.write.Access.Moved = append(t.write.Access.Moved, folder)
+	return nil
+}
+
+// add adds files that were written.
+func (t *transaction) add(files []written) {
+	for _, f := range files {
+		if f.path == f.final {
+			t.placed = append(t.placed, f.path)
+		} else {
+			t.moves = append(t.moves, connectors.Rename{From: f.path, To: f.final})
+		}
+	}
+}
+
+// change adds changes of the catalog.
+func (t *transaction) change(changes ...catalog.Change) { t.changes = append(t.changes, changes...) }
+
+// copyIn copies files into a folder of table. The new names have the name of the write and the old name.
+func (t *transaction) copyIn(ctx context.Context, table *catalog.Table, files []connectors.Object, folder string) error {
+	staging, name, err := t.into(ctx, table, folder)
+	if err != nil {
+		return err
+	}
+	for i, o := range files {
+		f := written{final: fmt.Sprintf("%s/%s-%d-%s", folder, name, i, catalog.Bare(o.Path))}
+		f.path = f.final
+		if staging != "" {
+			f.path = staging + "/" + path.Base(f.final)
+		}
+		t.add([]written{f})
+		if err := t.s.Set.Copy(ctx, o, f.path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// redirect returns f with another final folder. Only local files are renamed to any folder by the commit; others are copied now.
+func (t *transaction) redirect(ctx context.Context, table *catalog.Table, f written, folder string) (written, error) {
+	if err := t.enter(folder); err != nil {
+		return f, err
+	}
+	if err := t.pend(ctx, table, folder); err != nil {
+		return f, err
+	}
+	f.final = folder + "/" + path.Base(f.final)
+	if connectors.Scheme(f.path) == "" && connectors.Scheme(folder) == "" {
+		return f, nil
+	}
+	t.placed = append(t.placed, f.final)
+	_, err := t.s.Set.MoveByCopy(ctx, []connectors.Rename{{From: f.path, To: f.final}})
+	f.path = f.final
+	return f, err
+}
+
+func moves(store connectors.Store) bool {
+	_, ok := store.(connectors.Mover)
+	return ok
+}
+
+// parent returns the folder that has p. Unlike path.Dir it keeps the two slashes of a URL.
+func parent(p string) string { return p[:max(0, strings.LastIndexByte(p, '/'))] }

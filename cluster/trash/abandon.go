@@ -1,0 +1,93 @@
+package trash
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Staging returns the temporary folder of w for files of folder, which is outside of the warehouse.
+func Staging(folder string, w *catalog.Write) string {
+	return strings.TrimSuffix(folder, "/") + "/" + connectors.WritingFolder + "/" + w.Name
+}
+
+// Transient reports whether p is a temporary folder or a marker of a write.
+func Transient(p string) bool { return path.Base(path.Dir(p)) == connectors.WritingFolder }
+
+// Finish implements catalog.Keeper.
+func (t *Trash) Finish(ctx context.Context, w *catalog.Write, folders []string) error {
+	var errs []error
+	for _, p := range folders {
+		root, _ := strings.CutSuffix(p, "/"+connectors.WritingFolder+"/"+path.Base(p))
+		if p == visibility.Pending(root, w.Name) {
+			errs = append(errs, visibility.Publish(ctx, t.Set, root, w.Name))
+		} else if Transient(p) {
+			errs = append(errs, t.Set.Remove(ctx, p), t.Set.RemoveEmpty(ctx, root+"/"+connectors.WritingFolder, root))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Abandon implements catalog.Keeper. The markers go last, since they hide the files from other warehouses.
+func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string, owned func(string) bool) error {
+	data := slices.DeleteFunc(slices.Clone(folders), Transient)
+	for _, folder := range data {
+		if err := t.AbandonIn(ctx, w, folder); err != nil {
+			return err
+		}
+	}
+	if err := t.Finish(ctx, w, folders); err != nil {
+		return err
+	}
+	for _, folder := range slices.DeleteFunc(data, owned) { // the write has created them
+		if err := t.Set.RemoveEmpty(ctx, folder, folder[:strings.LastIndexByte(folder, '/')]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AbandonIn removes the files and tombstones of w from folder.
+func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string) error {
+	store, err := t.Set.Store(folder)
+	if err != nil {
+		return err
+	}
+	remover, ok := store.(connectors.Remover)
+	if !ok {
+		return diag.Errorf(diag.Unsupported, "files of a write that was killed cannot be removed from %s", folder)
+	}
+	there, err := t.filesBelow(ctx, folder)
+	if err != nil {
+		return err
+	}
+	emptied := map[string]bool{}
+	for name, o := range there {
+		if !visibility.Wrote(w.Name, name) {
+			continue
+		}
+		if err := remover.Remove(ctx, o.Path); err != nil {
+			return err
+		}
+		emptied[o.Path[:strings.LastIndexByte(o.Path, '/')]] = true
+	}
+	if !t.InWarehouse(folder) { // catalog format 2 did not record it
+		if err := remover.Remove(ctx, Staging(folder, w)); err != nil {
+			return err
+		}
+		emptied[folder+"/"+connectors.WritingFolder] = true
+	}
+	for dir := range emptied {
+		if err := t.Set.RemoveEmpty(ctx, dir, folder); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package trash
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+func (t *Trash) visible(ctx context.Context) (*visibility.Filter, error) {
+	snap, err := t.Source.Load(ctx)
+	return &visibility.Filter{Snapshot: snap}, err
+}
+
+// discardFiles moves the replaced files of f to the trash, unless they have changed since. A store that cannot move files copies them, or keeps them.
+func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d *catalog.Discarded, f catalog.Folder) error {
+	store, err := t.Set.Store(f.Path)
+	if err != nil {
+		return err
+	}
+	move := t.moveByCopy
+	if m, ok := store.(connectors.Mover); ok {
+		move = m.MoveAll
+	} else if !f.Copy {
+		d.Stays = d.Stays || len(f.Files) > 0
+		return nil
+	}
+	files, err := t.inPlace(ctx, visible, f)
+	if err != nil {
+		return err
+	}
+	moveTo := func(to string) error {
+		var moves []connectors.Rename
+		for _, o := range files {
+			moves = append(moves, connectors.Rename{From: o.Path, To: to + strings.TrimPrefix(o.Path, f.Path)})
+		}
+		done, err := move(ctx, moves)
+		if files = files[done:]; done > 0 || err == nil && len(f.Files) > 0 {
+			d.Trash = append(d.Trash, to)
+		}
+		return err
+	}
+	if d.Export && connectors.Scheme(f.Path) == "" && !t.InWarehouse(f.Path) { // not all programs skip a hidden folder
+		if err = moveTo(strings.TrimSuffix(t.Warehouse, "/") + EntryPath(d) + fmt.Sprint("/", len(d.Trash))); err != nil { // as on another disk
+			err = moveTo(t.pathOf(d, f.Path))
+		}
+	} else {
+		err = moveTo(t.pathOf(d, f.Path))
+	}
+	if _, renames := store.(connectors.Mover); errors.Is(err, syscall.EXDEV) || !renames && diag.KindOf(err) == diag.Denied {
+		d.Stays = true
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("move files of %s to the trash: %w", f.Path, err)
+	}
+	for _, p := range t.tombstones(d, f) {
+		if err := t.Set.Remove(ctx, p); err != nil {
+			return err
+		}
+	}
+	if dirs, ok := store.(connectors.DirMaker); ok && f.Gone {
+		return dirs.RemoveDir(ctx, f.Path)
+	}
+	return nil
+}
+
+// moveByCopy is Mover.MoveAll for a store that has none. A killed process may have made some of the copies.
+func (t *Trash) moveByCopy(ctx context.Context, moves []connectors.Rename) (int, error) {
+	for i, m := range moves {
+		if err := t.Set.Remove(ctx, m.To); err != nil { // it also shows that the store lets the original be deleted
+			return i, err
+		}
+		if _, err := t.Set.MoveByCopy(ctx, moves[i:i+1]); err != nil {
+			return i, err
+		}
+	}
+	return len(moves), nil
+}
+
+// tombstones returns the markers that hide the files of f from other warehouses. They are removed after those files.
+func (t *Trash) tombstones(d *catalog.Discarded, f catalog.Folder) []string {
+	if d.Write == "" || t.InWarehouse(f.Path) {
+		return nil
+	}
+	return visibility.Tombstones(d.Write, f)
+}
+
+// inPlace returns the replaced files of f that are still in their folder and have not changed.
+func (t *Trash) inPlace(ctx context.Context, visible *visibility.Filter, f catalog.Folder) (files []connectors.Object, err error) {
+	if len(f.Files) == 0 {
+		return nil, nil
+	}
+	there, err := t.filesBelow(ctx, f.Path)
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range f.Files {
+		o, ok := there[file.Name]
+		if !ok {
+			continue
+		}
+		if same, err := visible.Same(ctx, t.Set, file, o); err != nil {
+			return nil, err
+		} else if same {
+			files = append(files, o)
+		}
+	}
+	return files, nil
+}
+
+// filesBelow returns the files in folder and below it, by their path relative to folder.
+func (t *Trash) filesBelow(ctx context.Context, folder string) (map[string]connectors.Object, error) {
+	store, err := t.Set.Store(folder)
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]connectors.Object{}
+	for o, err := range store.List(ctx, folder+"/") {
+		if err != nil {
+			return nil, fmt.Errorf("list %s: %w", folder, err)
+		}
+		out[strings.TrimPrefix(o.Path, folder+"/")] = o
+	}
+	return out, nil
+}

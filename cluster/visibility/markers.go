@@ -1,0 +1,186 @@
+package visibility
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Markers are empty hidden files, so a listing has all that they say.
+const (
+	// pendingSuffix follows the name of a write in connectors.WritingFolder from before its first file until its commit.
+	pendingSuffix = ".pending"
+	// doneSuffix follows the name of such a marker in a second one, where the writer may not delete.
+	doneSuffix = ".done"
+	// tombstonePrefix, a write and the key of files in the same folder say that the write has replaced them.
+	tombstonePrefix = ".winnow-replaced-"
+)
+
+// Root returns the folder with the markers of writes to folder: that of t if folder is below it. t may be nil.
+func Root(t *catalog.Table, folder string) string {
+	if t != nil && t.Location != "" && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location)) {
+		return strings.TrimSuffix(t.Location, "/")
+	}
+	return folder
+}
+
+// Pending returns the path of the marker which says that a write to root has not committed.
+func Pending(root, write string) string {
+	return root + "/" + connectors.WritingFolder + "/" + write + pendingSuffix
+}
+
+// Publish removes the marker of Pending. The write has committed, or its files are gone.
+func Publish(ctx context.Context, set *connectors.Set, root, write string) error {
+	marker := Pending(root, write)
+	err := set.Remove(ctx, marker)
+	if diag.KindOf(err) == diag.Denied {
+		return Mark(ctx, set, marker+doneSuffix)
+	}
+	return errors.Join(err, set.RemoveEmpty(ctx, root+"/"+connectors.WritingFolder, root))
+}
+
+func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[string]bool, error) {
+	store, err := set.Store(root)
+	if err != nil {
+		return nil, err
+	}
+	var markers []connectors.Object
+	for o, err := range store.List(ctx, root+"/"+connectors.WritingFolder+"/") {
+		if err != nil {
+			return nil, fmt.Errorf("list %s: %w", root, err)
+		}
+		markers = append(markers, o)
+	}
+	return pendingAmong(markers), nil
+}
+
+// pendingAmong returns the writes that have not committed, by the markers in a sorted listing.
+func pendingAmong(objects []connectors.Object) map[string]bool {
+	pending := map[string]bool{}
+	for _, o := range objects {
+		name, done := strings.CutSuffix(path.Base(o.Path), doneSuffix)
+		if write, ok := strings.CutSuffix(name, pendingSuffix); ok {
+			pending[write] = !done
+		}
+	}
+	return pending
+}
+
+// Tombstones returns the paths of the markers which say that a write has replaced the files of f.
+func Tombstones(write string, f catalog.Folder) []string {
+	var paths []string
+	for _, file := range f.Files {
+		below, _ := path.Split(file.Name)
+		paths = append(paths, f.Path+"/"+below+tombstonePrefix+write+"-"+keyOf(file))
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// Wrote reports whether the file or tombstone at p is one of a write.
+func Wrote(write, p string) bool {
+	return catalog.WriteOf(p) == write || strings.HasPrefix(path.Base(p), tombstonePrefix+write+"-")
+}
+
+// unique reports whether the name of a file has the random ID of a write. No other file ever has that name.
+func unique(name string) bool {
+	w, _ := catalog.ParseWrite(catalog.WriteOf(name))
+	return w.ID != ""
+}
+
+// keyOf identifies a file in a tombstone. The files of one write in one folder are always replaced together and share a key.
+func keyOf(f catalog.File) string {
+	if unique(f.Name) {
+		return catalog.WriteOf(f.Name)
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%d/%d", path.Base(f.Name), f.Size, f.Modified))
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+// marksAtOnce is the number of markers that are created at a time.
+const marksAtOnce = 16
+
+// Mark creates markers.
+func Mark(ctx context.Context, set *connectors.Set, paths ...string) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(marksAtOnce)
+	for _, p := range paths {
+		g.Go(func() error {
+			store, err := set.Store(p)
+			if err != nil {
+				return err
+			}
+			const tries = 10 // another write removes the folder of markers when it is empty
+			for try := 1; ; try++ {
+				w, err := store.Create(ctx, p)
+				if err == nil {
+					return w.Close()
+				}
+				if !errors.Is(err, fs.ErrNotExist) || try == tries {
+					return err
+				}
+			}
+		})
+	}
+	return g.Wait()
+}
+
+// Checksum returns the Sum by which o is recognised in a copy of the warehouse, where it can have another time. It is "" if the name is enough.
+func Checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {
+	if unique(o.Path) {
+		return "", nil
+	}
+	sum, err := checksum(ctx, set, o)
+	if diag.KindOf(err) == diag.Denied { // a file that cannot be read is not copied either
+		return "", nil
+	}
+	return sum, err
+}
+
+// Same reports whether o is the replaced file was, which has the same path. Another program may have put a new file there.
+func (f *Filter) Same(ctx context.Context, set *connectors.Set, was catalog.File, o connectors.Object) (bool, error) {
+	switch {
+	case unique(o.Path):
+		return true, nil
+	case was.Size != o.Size || was.Modified == o.ModTime.UnixNano():
+		return was.Size == o.Size, nil
+	case was.Sum == "":
+		return f.files().Wrote(o.Path)
+	}
+	sum, err := checksum(ctx, set, o)
+	return sum == was.Sum, err
+}
+
+// checksumBytes of both ends of a file are in its checksum.
+const checksumBytes = 32 << 10
+
+func checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {
+	store, err := set.Store(o.Path)
+	if err != nil {
+		return "", err
+	}
+	h, n := sha256.New(), min(o.Size, checksumBytes)
+	for _, off := range slices.Compact([]int64{0, o.Size - n}) {
+		r, err := store.OpenRange(ctx, o, off, n)
+		if err != nil {
+			return "", err
+		}
+		_, err = io.Copy(h, r)
+		if err := errors.Join(err, r.Close()); err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:12]), nil
+}
