@@ -222,17 +222,20 @@ func pause(s schedule.State, now time.Time) (paused []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range open {
-			e.Status, e.Ended, e.Owner, e.Saved, e.Reason = schedule.Skipped, now, 0, "", "the run had not ended when the backup was taken"
+		for _, e := range open { // they have not begun here, so disabling skips them
+			e.Status, e.Owner, e.Saved = schedule.Waiting, 0, ""
 			if err := s.Put(e); err != nil {
 				return nil, err
 			}
 		}
 		if !q.Disabled {
-			q.Disabled, paused = true, append(paused, q.Name)
-			if err := s.PutQuery(q); err != nil {
-				return nil, err
-			}
+			paused = append(paused, q.Name)
+		}
+		if err := schedule.SetDisabled(s, q, true, now); err != nil {
+			return nil, err
+		}
+		if err := s.PutQuery(q); err != nil {
+			return nil, err
 		}
 	}
 	notices, err := s.Messages()
