@@ -82,9 +82,12 @@ func (s *Store) Adopt(context.Context) error {
 	if err := s.present(); errors.Is(err, fs.ErrNotExist) {
 		return diag.Errorf(diag.NotFound, "there is no catalog in %s", s.warehouse).WithHint("--warehouse names the folder of the warehouse")
 	}
-	return s.update(func(c *change) error {
-		c.tag, c.wrote = newTag(s.machine.Rand()), true
-		meta := c.tx.Bucket(metaBucket)
-		return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey))
-	})
+	return s.update((*change).retag)
+}
+
+// retag gives the catalog a new tag. No file with that tag is newer than the catalog.
+func (c *change) retag() error {
+	c.tag, c.wrote = newTag(c.s.machine.Rand()), true
+	meta := c.tx.Bucket(metaBucket)
+	return errors.Join(meta.Put(tagKey, []byte(c.tag)), meta.Delete(olderKey))
 }

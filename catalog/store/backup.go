@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"go.etcd.io/bbolt"
 
@@ -121,29 +122,36 @@ func (c *Copy) Relocate(r Relocation) error {
 }
 
 // Detach makes the copy the catalog of a warehouse of its own, which has exactly the files that count. The catalog gets a new tag, and
-// forgets all writes and everything that was dropped or replaced, so that it never removes a file of the original. pause changes its
-// scheduled queries.
+// forgets what was dropped or replaced, so that it never removes a file of the original. pause changes its scheduled queries.
 func (c *Copy) Detach(pause func(schedule.State) error) error {
 	return c.update(func(c *change) error {
 		for _, bucket := range [][]byte{replacedBucket, trashBucket} {
 			old, err := c.s.discarded(c.tx, bucket)
 			for _, d := range old {
-				err = errors.Join(err, c.forgetDiscarded(d))
+				err = errors.Join(err, c.forgetDiscarded(d), c.keepHidden(d))
 			}
 			if err != nil {
 				return err
 			}
 		}
-		if err := c.tx.DeleteBucket(openBucket); err != nil {
+		if err := c.tx.DeleteBucket(openBucket); err != nil { // the original may still commit them
 			return err
 		}
 		if _, err := c.tx.CreateBucket(openBucket); err != nil {
 			return err
 		}
-		c.tag = newTag(c.s.machine.Rand())
-		if err := c.tx.Bucket(metaBucket).Put(tagKey, []byte(c.tag)); err != nil {
-			return err
-		}
-		return c.schedules(pause)
+		return errors.Join(c.retag(), c.schedules(pause))
 	})
+}
+
+// keepHidden remembers the replaced files of d that are still in place outside of the warehouse, if no marker hides them there.
+func (c *change) keepHidden(d *catalog.Discarded) error {
+	outside := slices.DeleteFunc(slices.Clone(d.Folders), func(f catalog.Folder) bool { return c.s.inside(f.Path) })
+	if len(outside) == 0 || d.Write != "" || len(d.Trash) > 0 && !d.Stays {
+		return nil
+	}
+	if _, err := c.tx.CreateBucketIfNotExists(hiddenBucket); err != nil {
+		return err
+	}
+	return c.discard(hiddenBucket, &catalog.Discarded{Number: d.Number, Version: d.Version, Folders: outside, Stays: true})
 }

@@ -57,7 +57,11 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 
 // discarded returns the entries of such a bucket, oldest first.
 func (s *Store) discarded(tx *bbolt.Tx, bucket []byte) (all []*catalog.Discarded, err error) {
-	err = tx.Bucket(bucket).ForEach(func(k, v []byte) error {
+	b := tx.Bucket(bucket)
+	if b == nil {
+		return nil, nil
+	}
+	err = b.ForEach(func(k, v []byte) error {
 		d, err := s.decodeDiscarded(k, v)
 		if err != nil {
 			return err

@@ -30,6 +30,7 @@ var (
 	openBucket       = []byte("open")       // name of a write of format 2 that never committed
 	replacedBucket   = []byte("replaced")   // number: replaced files and dropped tables that are still in their place, JSON
 	trashBucket      = []byte("trash")      // number: those in the trash, JSON
+	hiddenBucket     = []byte("hidden")     // number: replaced files that belong to the original of a restored warehouse, JSON
 	rolesBucket      = []byte("roles")      // name: catalog.Role, JSON
 	groupsBucket     = []byte("groups")     // name of a user: catalog.Groups, JSON
 	quotasBucket     = []byte("quotas")     // key of a catalog.Principal: catalog.Quota, JSON
@@ -114,10 +115,11 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	first, _ := moves.Cursor().First()
 	s.untidy = first != nil
 	old, err := s.discarded(tx, replacedBucket)
-	if err != nil {
+	hidden, more := s.discarded(tx, hiddenBucket)
+	if err := errors.Join(err, more); err != nil {
 		return nil, err
 	}
-	for _, d := range old {
+	for _, d := range append(old, hidden...) {
 		s.untidy = s.untidy || !d.Stays
 		for _, folder := range d.Folders {
 			for _, f := range folder.Files {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -21,8 +22,20 @@ import (
 
 // Create writes a backup of the warehouse in a folder to dest, a new or empty folder on disk or in S3. After an error it removes what it
 // has written.
-func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
-	defer func() { err = explain("backup", err) }()
+func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (s *Summary, err error) {
+	for range attempts {
+		if s, err = create(ctx, set, m, warehouse, dest); diag.KindOf(err) != diag.Changed {
+			break
+		}
+	}
+	return s, explain("backup", err)
+}
+
+// attempts is how often a file is tried that changes while it is copied, and a backup from which one has gone. A snapshot does not hold
+// workbooks, exports and the files of other programs.
+const attempts = 3
+
+func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
 	if dest, err = locate(dest); err != nil {
 		return nil, err
 	}
@@ -77,9 +90,9 @@ func begin(dest string) error {
 }
 
 // write copies the catalog and the files to dest, and then writes the manifest.
-func (p *plan) write(ctx context.Context, catalog, dest string) (err error) {
+func (p *plan) write(ctx context.Context, copied, dest string) (err error) {
 	data := dest + "/" + dataFolder + "/"
-	if p.Catalog, err = p.copy(ctx, source{Object: connectors.Object{Path: catalog}, to: catalogFile}, data); err != nil {
+	if p.Catalog, err = p.copy(ctx, source{Object: connectors.Object{Path: copied}, to: catalogFile}, data); err != nil {
 		return err
 	}
 	p.Catalog.Mode = modeOf(path.Join(p.Warehouse, store.File))
@@ -99,10 +112,7 @@ func (p *plan) write(ctx context.Context, catalog, dest string) (err error) {
 	return p.manifest.write(ctx, p.set, dest)
 }
 
-// attempts is how often a file is tried that changes while it is copied, such as a workbook: the snapshot does not hold those.
-const attempts = 5
-
-// copy copies a file into folder. The entry is empty if the file belongs to no table and has been removed since it was listed.
+// copy copies a file into folder. The entry is empty if it was another program's file that no table reads, and has been removed.
 func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error) {
 	store, err := p.set.Store(s.Path)
 	if err != nil {
@@ -114,7 +124,7 @@ func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error)
 			if err != nil {
 				return entry{}, err
 			}
-			if now == nil && !p.isRead(s.Path) {
+			if now == nil && !p.isRead(s.Path) && catalog.WriteOf(s.Path) == "" {
 				return entry{}, nil
 			}
 			if now == nil {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -24,9 +23,10 @@ type plan struct {
 	set     *connectors.Set
 	snap    *catalog.Snapshot
 	sources []source
+	links   catalog.Resolver
 
 	dest    string            // of the backup, with its links resolved
-	read    map[string]bool   // the locations of all tables and partitions
+	read    map[string]bool   // the locations of all tables and partitions; true: one is managed
 	dropped map[string]bool   // the folders of dropped tables that are not in the trash yet
 	folders map[string]string // the original of each folder in the backup, by relative path; "": it has none
 	taken   map[string]bool   // the relative paths of all files and locations, and of the folders above them
@@ -54,7 +54,7 @@ func (p *plan) make(ctx context.Context, copied *store.Copy, dest string) error 
 	if err != nil {
 		return err
 	}
-	p.dest = resolved(dest)
+	p.dest = p.links.Folder(dest)
 	tables := tablesOf(all)
 	p.Tables = len(tables)
 	for _, t := range tables {
@@ -78,6 +78,15 @@ func (p *plan) make(ctx context.Context, copied *store.Copy, dest string) error 
 	if err != nil {
 		return err
 	}
+	var held, others []source // the others are copied first, before they change
+	for _, s := range p.sources {
+		if p.read[within(p.read, s.Path)] {
+			held = append(held, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	p.sources = append(others, held...)
 	for _, folder := range slices.Sorted(maps.Keys(p.folders)) {
 		p.Folders = append(p.Folders, entry{Path: relative(folder), Mode: modeOf(p.folders[folder])})
 	}
@@ -124,7 +133,7 @@ func transient(name string) bool { return name == trash.Folder || strings.HasPre
 // addLocation notes the location of a table or partition. Its folder is restored even if it has no files.
 func (p *plan) addLocation(location string, managed bool) {
 	folder, _ := folderOf(location)
-	p.read[folder] = true
+	p.read[folder] = p.read[folder] || managed
 	p.reserve(folder)
 	if rel, ok := p.inside(folder); ok {
 		if info, err := os.Stat(folder); err == nil && info.IsDir() || err != nil && managed {
@@ -208,19 +217,8 @@ func (p *plan) visible(ctx context.Context, location string) ([]connectors.Objec
 
 // apart returns an error if the backup would lie in a folder that it copies.
 func (p *plan) apart(folder string) error {
-	if connectors.Below(p.dest, resolved(folder)) {
+	if connectors.Below(p.dest, p.links.Folder(folder)) {
 		return diag.Errorf(diag.Conflict, "the backup would lie in %s, whose files it copies", folder).WithHint("name a place outside of the warehouse and of its tables")
 	}
 	return nil
-}
-
-// resolved returns a location without symbolic links. Its last parts need not exist.
-func resolved(location string) string {
-	if !isLocal(location) || path.Dir(location) == location {
-		return location
-	}
-	if real, err := filepath.EvalSymlinks(location); err == nil {
-		return filepath.ToSlash(real)
-	}
-	return path.Join(resolved(path.Dir(location)), path.Base(location))
 }

@@ -167,16 +167,14 @@ func (p *plan) note(name, from, to string) {
 	}
 }
 
-const templateProperty = "storage.location.template"
-
 // templateOf returns the template for the locations of t's partitions, or "".
-func templateOf(t *catalog.Table) string { return t.Properties()[templateProperty] }
+func templateOf(t *catalog.Table) string { return t.Properties()[catalog.TemplateProperty] }
 
 // changeTemplate replaces the template of t, if it has one, by the result of f.
 func changeTemplate(t *catalog.Table, f func(string) string) {
 	for _, props := range []map[string]string{t.Props, t.Format.Props} {
 		for key, template := range props {
-			if strings.EqualFold(key, templateProperty) {
+			if strings.EqualFold(key, catalog.TemplateProperty) {
 				props[key] = f(template)
 			}
 		}

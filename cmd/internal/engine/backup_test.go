@@ -10,15 +10,18 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/tools/txtar"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -159,6 +162,60 @@ func TestRestoredIsIndependent(t *testing.T) {
 	}
 	if len(tags) != 3 {
 		t.Errorf("the original and two restored catalogs have the tags %v", tags)
+	}
+}
+
+// TestBackupOfChangingFiles: a workbook that is written anew is copied whole, and an export that is replaced is not copied in part.
+func TestBackupOfChangingFiles(t *testing.T) {
+	const export = "insert overwrite directory '$DIR/warehouse/export' select "
+	o := newOriginal(t, "create external table sheet (n int) stored by 'xlsx'", "insert into sheet values (1)", export+"1")
+	e := enginetest.Open(t, enginetest.Flags(o.dir), engine.Cluster{})
+	for _, c := range []struct{ change, question, want string }{
+		{"insert into sheet values (2)", "select sum(n) from sheet", "3\n"},
+		{export + "2", "select * from exported", "2\n"},
+	} {
+		var once sync.Once
+		e.Machine.Fault = func(point string) error {
+			if point == "local.write" { // all files have been listed
+				once.Do(func() { o.run(c.change) })
+			}
+			return nil
+		}
+		dest := t.TempDir()
+		if _, err := backup.Create(t.Context(), e.Set, e.Machine, e.Warehouse, dest); err != nil {
+			t.Fatal(err)
+		}
+		conn, r := restored(t, dest)
+		mustRun(t, conn, "create external table exported (n int) location '"+r.engine.Warehouse+"/export'")
+		if got := enginetest.SortedRows(t, conn, c.question); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.change, got, c.want)
+		}
+	}
+}
+
+// TestRestoredSharesExternalData: files that the original has replaced in S3 are still there. The restored warehouse neither reads nor deletes them.
+func TestRestoredSharesExternalData(t *testing.T) {
+	enginetest.StartBucket(t)
+	o := newOriginal(t, "create external table t (n int) location 's3://b/t'", "insert into t values (1)", "insert overwrite table t values (2)")
+	if err := o.Set.Put(t.Context(), "s3://b/t/old", strings.NewReader("4\n")); err != nil {
+		t.Fatal(err)
+	}
+	s3, _ := o.Set.Store("s3://b")
+	old, err := connectors.Find(t.Context(), s3, "s3://b/t/old")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unmarked := catalog.Replace{Table: "default.t", Folder: catalog.Folder{Path: "s3://b/t", Files: []catalog.File{catalog.FileOf(*old)}}} // as in format 2
+	if err := o.Catalog.Apply(t.Context(), nil, unmarked); err != nil {
+		t.Fatal(err)
+	}
+	conn, r := restored(t, o.backUp())
+	o.run("insert into t values (8)")
+	if got := enginetest.SortedRows(t, conn, "select * from t"); got != "2\n8\n" {
+		t.Errorf("got %q", got)
+	}
+	if trash, err := r.engine.Coord.Trash().List(t.Context()); len(trash) > 0 || err != nil {
+		t.Errorf("vacuum would delete %v: %v", trash, err)
 	}
 }
 
