@@ -80,7 +80,7 @@ func (t *transaction) declare() {
 	for _, r := range t.replaced() {
 		access.Replaced = append(access.Replaced, r.Path)
 	}
-	t.write.Export = t.exports && !t.tables
+	t.write.Export = len(t.exports) > 0 && !t.tables
 }
 
 func (t *transaction) replaced() (all []catalog.Replace) {

@@ -117,6 +117,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	}
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {
+		tx.overwritten[folder] = true
 		if err := s.replace(ctx, tx, t, folder); err != nil {
 			return err
 		}

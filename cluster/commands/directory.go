@@ -25,7 +25,7 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 // writeFolder adds the rows of plan to tx, in a folder that belongs to no table. With t.overwrite they replace files that this warehouse has
 // written. Other files are replaced only if winnow.force.overwrite allows it.
 func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
-	if err := tx.openExport(ctx); err != nil {
+	if err := tx.openExport(ctx, t.location); err != nil {
 		return err
 	}
 	old, err := s.filesIn(ctx, nil, t.location, t.dynamic > 0)

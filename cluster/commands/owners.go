@@ -4,7 +4,6 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -179,7 +178,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 		if c, ok := change.(catalog.Replace); ok {
 			folders = append(folders, c.Folder)
 			emptied[r.Folder(c.Path)] = true
-			if depth == catalog.Indexed && !t.overwrites(c) { // reading all lists costs too much for each run of a job
+			if depth == catalog.Indexed && !t.overwritten[c.Path] { // reading all lists costs too much for each run of a job
 				depth = catalog.Linked
 			}
 		}
@@ -219,7 +218,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 				return diag.Errorf(diag.Denied, "%s would lose rows: it reads files in %s too", t.s.ownerName(o), c.Path).
 					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
 			}
-			if name := o.Table.FullName(); !warned[name] && t.isTable(c.Table) {
+			if name := o.Table.FullName(); !warned[name] && !t.exports[c.Path] {
 				warned[name] = true
 				t.s.Warn(t.s.ownerName(o) + " reads the files in " + c.Path + " too: its rows change as well")
 			}
@@ -232,29 +231,11 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 // renews reports whether c is part of an overwrite that may also change the rows of o. That is so if o is external, and either the warehouse has
 // written the files or o reads whatever matches a pattern.
 func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
-	if !t.overwrites(c) || owns(o.Table, o.Location) {
+	if !t.overwritten[c.Path] || owns(o.Table, o.Location) {
 		return false, nil
 	}
 	if o.Kind == catalog.OfTable && o.Pattern() != "" {
 		return true, nil
 	}
 	return t.s.allOwn(c.Path, c.Files)
-}
-
-// overwrites reports whether new files take the place of those of c.
-func (t *transaction) overwrites(c catalog.Replace) bool {
-	return !t.isTable(c.Table) || slices.ContainsFunc(t.changes, func(change catalog.Change) bool {
-		into, ok := change.(catalog.Into)
-		return ok && into.Table.FullName() == c.Table
-	})
-}
-
-// isTable reports whether the origin of replaced files is a table, and not the folder of an export.
-func (t *transaction) isTable(origin string) bool {
-	for name, db := range t.s.env.Bind.Snapshot.Databases {
-		if table, ok := strings.CutPrefix(origin, name+"."); ok && db.Tables.Table(table) != nil {
-			return true
-		}
-	}
-	return false
 }

@@ -31,9 +31,11 @@ type transaction struct {
 	made    []string // new folders of tables and exports
 	changes []catalog.Change
 
-	exports, tables bool // it writes to folders by path, and to tables
-	unrecorded      bool // it is an export, and the warehouse is read-only
-	tried           bool // the catalog was asked to commit
+	overwritten map[string]bool // folders in which new files take the place of replaced ones
+	exports     map[string]bool // those of them that are written by path
+	tables      bool            // it writes to tables
+	unrecorded  bool            // it is an export, and the warehouse is read-only
+	tried       bool            // the catalog was asked to commit
 }
 
 // freshFolder is a temporary folder that becomes the folder of an export.
@@ -43,7 +45,9 @@ type freshFolder struct {
 }
 
 // begin starts a transaction; end must be called.
-func (s *Statement) begin() *transaction { return &transaction{s: s} }
+func (s *Statement) begin() *transaction {
+	return &transaction{s: s, overwritten: map[string]bool{}, exports: map[string]bool{}}
+}
 
 // open begins the write of a transaction that changes the files or folders of a table.
 func (t *transaction) open(ctx context.Context) error {
@@ -52,8 +56,8 @@ func (t *transaction) open(ctx context.Context) error {
 }
 
 // openExport begins the write of a transaction that writes to a folder by path. That works without permission to change the warehouse.
-func (t *transaction) openExport(ctx context.Context) error {
-	t.exports = true
+func (t *transaction) openExport(ctx context.Context, folder string) error {
+	t.exports[folder], t.overwritten[folder] = true, true
 	if t.unrecorded {
 		return nil
 	}

@@ -61,7 +61,7 @@ var All = []Setting{
 	{Key: AutoBytes, Default: strconv.FormatInt(DefaultAutoBytes, 10), Number: true, Doc: "how many bytes of files winnow reads itself with winnow.engine=auto"},
 	{Key: AutoBilled, Default: "false", Names: []string{"true", "false"}, Doc: "let winnow.engine=auto choose an engine that charges for the bytes that it reads"},
 	{Key: dialect.Setting, Default: dialect.Hive.Name, Names: []string{dialect.Hive.Name, dialect.Athena.Name}, Doc: "the SQL dialect: its rules for quotes, NULLs, functions and casts"},
-	{Key: "winnow.force.overwrite", Default: "false", Doc: "let INSERT OVERWRITE replace files of external tables and of other programs"},
+	{Key: "winnow.force.overwrite", Default: "false", Doc: "let a statement move files of other programs, or files that another table reads, to the trash"},
 	{Key: bind.BadFileSetting, Names: []string{"error", "skip", "salvage"}, Doc: "a damaged file ends the query (error), is left out (skip) or is read up to the damage (salvage); default: the table's property on_bad_file"},
 	{Key: funcs.GeoDatabase, Doc: "the MaxMind DB file that geoip looks addresses up in"},
 	{Key: ReadPartitions, Default: "0", Number: true, Doc: "how many partitions of a table a query may read; 0: no limit"},
