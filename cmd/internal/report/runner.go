@@ -148,7 +148,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	none := false
 	if err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
 		all, err := s.Queries()
-		none = len(all) == 0
+		none = len(all) == 0 && (s.Logins() || !r.Coord.Logins())
 		return err
 	}); err != nil {
 		return false, err
