@@ -21,7 +21,7 @@ func backupCommand() *cobra.Command {
 		Use:   "backup DEST",
 		Short: "copy the warehouse, as it is at one moment, to a new folder or to S3",
 		Long: "backup copies the catalog, the files of all managed tables and the other files in the warehouse's folder. Servers and shells may\n" +
-			"write meanwhile. It names the tables whose external data it leaves out. The page on backups (winnow help backup) has more.",
+			"write meanwhile. It names the tables whose external data it leaves out.",
 		Example: "  winnow backup /backups/2024-03-01 --warehouse /data/warehouse\n" +
 			"  winnow backup s3://backups/winnow/2024-03-01",
 		Args: onePlace("want one new folder or place in S3, as in winnow backup /backups/2024-03-01"),
@@ -100,7 +100,7 @@ func onePlace(want string) cobra.PositionalArgs {
 }
 
 func contents(s *backup.Summary) string {
-	return fmt.Sprintf("%s as of %s: %d tables and views, %d files, %d bytes", s.Warehouse, s.Taken.Format(time.RFC3339), s.Tables, s.Files, s.Bytes)
+	return fmt.Sprintf("%s as of %s (tables and views: %d, files: %d, bytes: %d)", s.Warehouse, s.Taken.Format(time.RFC3339), s.Tables, s.Files, s.Bytes)
 }
 
 // describeRestored says how a restored warehouse differs from its original.

@@ -20,19 +20,22 @@ func helpCommand(root *cobra.Command) *cobra.Command {
 		Long:    "Explains a command, or prints a page of the manual: " + strings.Join(pages, ", ") + ".",
 		Example: "  winnow help serve\n  winnow help functions | less",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if found, rest, err := root.Find(args); err == nil && len(rest) == 0 {
-				return found.Help()
-			}
 			name := strings.ToLower(strings.Join(args, " "))
-			page, err := docs.Pages.ReadFile(name + ".md")
-			if err != nil {
+			page, noPage := docs.Pages.ReadFile(name + ".md")
+			if found, rest, err := root.Find(args); err == nil && len(rest) == 0 {
+				if err := found.Help(); err != nil || noPage != nil {
+					return err
+				}
+				page = append([]byte("\n"), page...) // a page with the name of the command follows its help
+			}
+			if noPage != nil {
 				hint := diag.DidYouMean(name, pages)
 				if hint == "" {
 					hint = "there are " + strings.Join(pages, ", ")
 				}
 				return &usageError{fmt.Errorf("no command and no page %q: %s", name, hint)}
 			}
-			_, err = cmd.OutOrStdout().Write(page)
+			_, err := cmd.OutOrStdout().Write(page)
 			return err
 		},
 	}

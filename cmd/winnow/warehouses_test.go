@@ -74,6 +74,13 @@ func TestBackupOfEachFormat(t *testing.T) {
 	}
 }
 
+// TestHelpOfBackup: the command and the page have one name.
+func TestHelpOfBackup(t *testing.T) {
+	if got := output(t, "help", "backup"); !strings.Contains(got, "winnow backup DEST [flags]") || !strings.Contains(got, "\n# Backup and restore\n") {
+		t.Error(got)
+	}
+}
+
 // contentsOf returns the files below dir that are not empty.
 func contentsOf(t *testing.T, dir string) map[string]string {
 	t.Helper()
@@ -144,6 +151,9 @@ func TestDump(t *testing.T) {
 	}
 	runScript(t, first, sections["setup"], false)
 	roundTrip(first, t.TempDir(), false)
+	if err := os.RemoveAll(data + "/far"); err != nil { // the next table there would get a folder with a number
+		t.Fatal(err)
+	}
 	runScript(t, second, sections["setup"]+sections["users"], true)
 	got := roundTrip(second, t.TempDir(), true)
 	if *update {
