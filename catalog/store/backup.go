@@ -44,6 +44,19 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 	return snap, release, err
 }
 
+// Kept reports whether the files of snap, which HoldCopy has returned, have stayed in place. A user who may not create the lock file holds none
+// while it is missing.
+func (s *Store) Kept(ctx context.Context, snap *catalog.Snapshot) (bool, error) {
+	s.locks.mu.Lock()
+	held := s.locks.held[firstVersion+int64(snap.Version)] > 0
+	s.locks.mu.Unlock()
+	if held {
+		return true, nil
+	}
+	now, err := s.Load(ctx)
+	return err == nil && now.Version == snap.Version, err
+}
+
 // Contents is what a catalog has at one version.
 type Contents struct {
 	Databases  map[string]*catalog.Database

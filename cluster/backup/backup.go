@@ -64,6 +64,11 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	if err := errors.Join(p.make(ctx, copied, dest), copied.Close()); err != nil {
 		return nil, err
 	}
+	if kept, err := live.Kept(ctx, snap); err != nil {
+		return nil, err
+	} else if !kept { // the listing may lack files; those that go from now on are missed when they are copied
+		return nil, diag.Errorf(diag.Changed, "the warehouse was changed while its files were listed").WithHint("run it as a user who may write the warehouse")
+	}
 	if err := begin(dest); err != nil {
 		return nil, err
 	}
@@ -138,7 +143,7 @@ func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error)
 		}
 	}
 	return entry{}, diag.Errorf(diag.Changed, "%s was changed or removed during the backup", s.Path).
-		WithHint("run it again; only a user who may write the warehouse can keep its files in place meanwhile")
+		WithHint("run it again when the program or export that writes there has ended")
 }
 
 // modeOf returns the permissions of a file or folder, or 0 if it is not on disk.

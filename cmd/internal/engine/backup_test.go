@@ -193,6 +193,34 @@ func TestBackupOfChangingFiles(t *testing.T) {
 	}
 }
 
+// TestBackupWithoutLockFile: a backup that holds no files notices that some were replaced before it listed them.
+func TestBackupWithoutLockFile(t *testing.T) {
+	o := newOriginal(t, "create table t as select 1 n")
+	lock, dest := filepath.Join(o.Warehouse, ".catalog.db.running"), t.TempDir()
+	if err := errors.Join(os.Remove(lock), os.Symlink("no/folder", lock)); err != nil { // nobody can create it
+		t.Skip(err)
+	}
+	e, listings := enginetest.Open(t, enginetest.Flags(o.dir), engine.Cluster{}), 0
+	e.Machine.Fault = func(point string) error {
+		if point != "local.list" {
+			return nil
+		}
+		if listings++; listings != 2 { // the first one is of dest
+			return nil
+		}
+		err := os.Remove(lock)
+		mustRun(t, enginetest.Connect(t, o.dir), "insert overwrite table t select 2")
+		return err
+	}
+	if _, err := backup.Create(t.Context(), e.Set, e.Machine, e.Warehouse, dest); err != nil {
+		t.Fatal(err)
+	}
+	conn, _ := restored(t, dest)
+	if got := enginetest.SortedRows(t, conn, "select * from t"); got != "2\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 // TestRestoredSharesExternalData: files that the original has replaced in S3 are still there. The restored warehouse neither reads nor deletes them.
 func TestRestoredSharesExternalData(t *testing.T) {
 	enginetest.StartBucket(t)
