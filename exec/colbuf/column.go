@@ -32,6 +32,8 @@ const (
 	KindTimestamp
 	KindZoned // timestamp with local time zone
 	KindDate
+	KindYearMonth // interval_year_month
+	KindDayTime   // interval_day_time
 	KindString
 	KindVarchar
 	KindChar
@@ -86,6 +88,8 @@ func NewColumn(t arrow.DataType, mem memory.Allocator) *Column {
 		c.Kind = KindTimestamp
 	case *datatype.TimestampLTZType:
 		c.Kind = KindZoned
+	case *datatype.DayTimeType:
+		c.Kind = KindDayTime
 	case *arrow.Decimal128Type:
 		c.Kind, c.Precision, c.Scale = KindDecimal, int(t.Precision), int(t.Scale)
 	case *arrow.MapType:
@@ -127,6 +131,8 @@ func plainKind(id arrow.Type) Kind {
 		return KindBinary
 	case arrow.DATE32:
 		return KindDate
+	case arrow.INTERVAL_MONTHS:
+		return KindYearMonth
 	}
 	return KindNull
 }
@@ -271,7 +277,7 @@ func (c *Column) AppendNull() {
 		c.i8 = append(c.i8, 0)
 	case KindInt16:
 		c.i16 = append(c.i16, 0)
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		c.Int32s = append(c.Int32s, 0)
 	case KindInt64:
 		c.Int64s = append(c.Int64s, 0)
@@ -279,7 +285,7 @@ func (c *Column) AppendNull() {
 		c.Float32s = append(c.Float32s, 0)
 	case KindFloat64:
 		c.Float64s = append(c.Float64s, 0)
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		c.Decimals = append(c.Decimals, decimal128.Num{})
 	case KindString, KindVarchar, KindChar, KindBinary:
 		c.Offsets = append(c.Offsets, int32(len(c.Data)))
@@ -430,7 +436,7 @@ func (c *Column) Truncate(n int) {
 		c.i8 = c.i8[:n]
 	case KindInt16:
 		c.i16 = c.i16[:n]
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		c.Int32s = c.Int32s[:n]
 	case KindInt64:
 		c.Int64s = c.Int64s[:n]
@@ -438,7 +444,7 @@ func (c *Column) Truncate(n int) {
 		c.Float32s = c.Float32s[:n]
 	case KindFloat64:
 		c.Float64s = c.Float64s[:n]
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		c.Decimals = c.Decimals[:n]
 	case KindString, KindVarchar, KindChar, KindBinary:
 		c.Offsets = c.Offsets[:n+1]
@@ -472,7 +478,7 @@ func (c *Column) Compact(start int, keep []uint32) {
 		compactSlice(c.i8[start:], keep)
 	case KindInt16:
 		compactSlice(c.i16[start:], keep)
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		compactSlice(c.Int32s[start:], keep)
 	case KindInt64:
 		compactSlice(c.Int64s[start:], keep)
@@ -480,7 +486,7 @@ func (c *Column) Compact(start int, keep []uint32) {
 		compactSlice(c.Float32s[start:], keep)
 	case KindFloat64:
 		compactSlice(c.Float64s[start:], keep)
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		compactSlice(c.Decimals[start:], keep)
 	case KindString, KindVarchar, KindChar, KindBinary:
 		end := c.Offsets[start]

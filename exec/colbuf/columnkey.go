@@ -55,7 +55,7 @@ func (c *Column) AppendKey(dst []byte, i int) []byte {
 		return binary.BigEndian.AppendUint64(dst, uint64(c.i8[i]))
 	case KindInt16:
 		return binary.BigEndian.AppendUint64(dst, uint64(c.i16[i]))
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		return binary.BigEndian.AppendUint64(dst, uint64(c.Int32s[i]))
 	case KindInt64:
 		return binary.BigEndian.AppendUint64(dst, uint64(c.Int64s[i]))
@@ -63,7 +63,7 @@ func (c *Column) AppendKey(dst []byte, i int) []byte {
 		return fmt.Append(dst, c.Float32s[i])
 	case KindFloat64:
 		return fmt.Append(dst, c.Float64s[i])
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, uint64(c.Decimals[i].HighBits())), c.Decimals[i].LowBits())
 	}
 	return dst

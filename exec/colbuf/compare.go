@@ -142,7 +142,7 @@ func (t *Test) keep(c *Column, start int, sel []uint32) []uint32 {
 		return keepInts(t, c.i8[start:], sel)
 	case KindInt16:
 		return keepInts(t, c.i16[start:], sel)
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		return keepInts(t, c.Int32s[start:], sel)
 	case KindInt64:
 		return keepInts(t, c.Int64s[start:], sel)

@@ -122,7 +122,7 @@ func (c *Column) values() (b []byte) {
 	case KindInt16:
 		b = arrow.Int16Traits.CastToBytes(c.i16)
 		c.i16 = fresh[int16](c.Mem, spare(len(c.i16)))
-	case KindInt32, KindDate:
+	case KindInt32, KindDate, KindYearMonth:
 		b = arrow.Int32Traits.CastToBytes(c.Int32s)
 		c.Int32s = fresh[int32](c.Mem, spare(len(c.Int32s)))
 	case KindInt64:
@@ -134,7 +134,7 @@ func (c *Column) values() (b []byte) {
 	case KindFloat64:
 		b = arrow.Float64Traits.CastToBytes(c.Float64s)
 		c.Float64s = fresh[float64](c.Mem, spare(len(c.Float64s)))
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		b = arrow.Decimal128Traits.CastToBytes(c.Decimals)
 		c.Decimals = fresh[decimal128.Num](c.Mem, spare(len(c.Decimals)))
 	}

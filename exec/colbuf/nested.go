@@ -177,7 +177,7 @@ func (c *Column) appendFrom(src *Column, i int) {
 		c.AppendInt(int64(src.i16[i]))
 	case KindInt32:
 		c.AppendInt(int64(src.Int32s[i]))
-	case KindDate:
+	case KindDate, KindYearMonth:
 		c.AppendInt32(src.Int32s[i])
 	case KindInt64:
 		c.AppendInt(src.Int64s[i])
@@ -187,7 +187,7 @@ func (c *Column) appendFrom(src *Column, i int) {
 	case KindFloat64:
 		c.Float64s = append(c.Float64s, src.Float64s[i])
 		c.Added()
-	case KindDecimal, KindTimestamp, KindZoned:
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
 		c.AppendDecimal(src.Decimals[i])
 	case KindString, KindVarchar, KindChar, KindBinary:
 		c.AppendBytes(src.Data[src.Offsets[i]:src.Offsets[i+1]])

@@ -242,7 +242,7 @@ func (e *csvEncoder) Encode(w io.Writer, rec arrow.Record) error {
 
 // jsonEncoder writes one JSON object per row, with the keys in the order of the columns.
 type jsonEncoder struct {
-	names    []string
+	keys     [][]byte // of the columns, each in quotes and with its colon
 	end, buf []byte
 }
 
@@ -253,7 +253,7 @@ func newJSONEncoder(s *spec) (Encoder, error) {
 		if mapped, ok := s.props["mapping."+key]; ok {
 			key = mapped
 		}
-		e.names = append(e.names, key)
+		e.keys = append(e.keys, append(datatype.AppendQuoted(nil, key), ':'))
 	}
 	return e, nil
 }
@@ -267,7 +267,7 @@ func (e *jsonEncoder) Encode(w io.Writer, rec arrow.Record) error {
 			if c > 0 {
 				e.buf = append(e.buf, ',')
 			}
-			e.buf = append(datatype.AppendQuoted(e.buf, e.names[c]), ':')
+			e.buf = append(e.buf, e.keys[c]...)
 			e.buf = appendJSONValue(e.buf, a, r)
 		}
 		e.buf = append(append(e.buf, '}'), e.end...)
@@ -312,6 +312,8 @@ func appendJSONValue(dst []byte, a arrow.Array, i int) []byte {
 			dst = appendJSONValue(dst, v.Field(f), i)
 		}
 		return append(dst, '}')
+	case *array.String:
+		return datatype.AppendQuoted(dst, datatype.Padded(v, i))
 	case *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64:
 		return appendPlain(dst, a, i)
 	case *array.Float32:

@@ -106,6 +106,16 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 		if t.appendTimestamp(c, b) {
 			return
 		}
+	case colbuf.KindYearMonth:
+		if v, ok := datatype.ParseYearMonth(b); ok {
+			c.AppendInt32(v)
+			return
+		}
+	case colbuf.KindDayTime:
+		if v, ok := datatype.ParseDayTime(b); ok {
+			c.AppendDecimal(v)
+			return
+		}
 	case colbuf.KindVarchar, colbuf.KindChar:
 		c.AppendText(t.Unescape(b))
 		return

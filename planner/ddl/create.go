@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -260,10 +262,7 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 		keys[strings.ToLower(k.Name.Name)] = true
 	}
 	for i, f := range as {
-		c := catalog.Column{Name: f.Name, Type: storable(f.T)}
-		if datatype.Equal(c.Type, datatype.TimestampTZ) { // no table has one
-			c.Type = datatype.Timestamp
-		}
+		c := catalog.Column{Name: f.Name, Type: columnType(f.T)}
 		if i < len(names) {
 			c.Name, c.Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
 		}
@@ -278,6 +277,28 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	}
 	slices.SortStableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
 	return nil
+}
+
+// columnType returns the type of a table's column for values of type t. No table has the type of NULL or time zones, nested or not.
+func columnType(t arrow.DataType) arrow.DataType {
+	switch t := t.(type) {
+	case *datatype.TimestampTZType:
+		return datatype.Timestamp
+	case *arrow.MapType:
+		return datatype.Map(columnType(t.KeyType()), columnType(t.ItemType()))
+	case *arrow.ListType:
+		return datatype.Array(columnType(t.Elem()))
+	case *arrow.StructType:
+		if datatype.HasUnion(t) {
+			return t
+		}
+		fields := slices.Clone(t.Fields())
+		for i := range fields {
+			fields[i].Type = columnType(fields[i].Type)
+		}
+		return datatype.Struct(fields...)
+	}
+	return storable(t)
 }
 
 func rank(defs []ast.ColumnDef, name string) int {

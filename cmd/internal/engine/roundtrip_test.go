@@ -114,6 +114,28 @@ func exactRows(t *testing.T, conn *coord.Conn, from string, columns int) string 
 	return enginetest.SortedRows(t, conn, "select "+strings.Join(cells, ", ")+" from "+from)
 }
 
+// TestRareTypesComeBack has the types that Parquet lacks, and those that no table has.
+func TestRareTypesComeBack(t *testing.T) {
+	conn := enginetest.Connect(t, t.TempDir())
+	const intervals = "select interval '-1-2' year to month c0, interval '1 2:3:4.5' day to second c1 union all select null, null"
+	for i, c := range []struct{ format, query string }{
+		{"", intervals},
+		{"stored as jsonfile", intervals},
+		{"", "select array(null) c0, named_struct('x', null) c1"},
+		{"", "select map('a', interval '1' day) c0, array(interval '1' month) c1"},
+	} {
+		table := fmt.Sprint("t", i)
+		enginetest.SortedRows(t, conn, fmt.Sprintf("create table %s %s as %s", table, c.format, c.query))
+		if got, want := exactRows(t, conn, table, 2), exactRows(t, conn, "("+c.query+") q", 2); got != want {
+			t.Errorf("%s: got %q, want %q", c.query, got, want)
+		}
+	}
+	const filtered = "select count(*) from t0 where c0 < interval '-1' year and c1 > interval '1' day"
+	if got := enginetest.SortedRows(t, conn, filtered); got != "1\n" {
+		t.Errorf("%s: %s", filtered, got)
+	}
+}
+
 // TestValuesComeBack: CREATE TABLE AS without a format keeps all values. With a format it keeps them, or is refused, or warns; and it never
 // changes the number of rows.
 func TestValuesComeBack(t *testing.T) {
