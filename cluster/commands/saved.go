@@ -21,6 +21,8 @@ type Scheduled struct {
 	Saved string // file that keeps rows for a spreadsheet until they have arrived there; further spreadsheets add .1, .2 and so on
 	// Check is called before the rows take effect. An error ends the run.
 	Check func() error
+	// Delivered is called when spreadsheets have their rows, before Commit.
+	Delivered func()
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
 }
@@ -99,5 +101,6 @@ func (s *Statement) deliver(ctx context.Context) error {
 			return err
 		}
 	}
+	s.Scheduled.Delivered()
 	return nil
 }

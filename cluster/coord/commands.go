@@ -78,9 +78,11 @@ func (s *statement) commands() *commands.Statement {
 		Host: host{s}, Set: s.c.cfg.Set, Source: s.conn.source, Trash: &withTemporary, Session: s.session, ID: s.run.ID, NextRun: s.conn.nextRun,
 	}
 	if run := s.scheduled; run != nil {
-		s.writes.Scheduled = &commands.Scheduled{Saved: run.Saved, Commit: run.Commit, Check: func() error {
-			return run.Check(Summary{Changed: s.writes.Rows, Stats: s.withWarnings(&winnowpb.Stats{})})
-		}}
+		s.writes.Scheduled = &commands.Scheduled{
+			Saved: run.Saved, Commit: run.Commit,
+			Check:     func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.stats}) },
+			Delivered: func() { run.Warn(s.withWarnings(&winnowpb.Stats{}).Warnings) },
+		}
 	}
 	return s.writes
 }

@@ -29,6 +29,8 @@ type Scheduled struct {
 	Keep  bool           // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error ends the run.
 	Check func(Summary) error
+	// Warn gets all warnings of a write before Commit, with those of spreadsheets, which come after Check.
+	Warn func(all []string)
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
 }

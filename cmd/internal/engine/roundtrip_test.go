@@ -182,6 +182,7 @@ func TestValuesComeBack(t *testing.T) {
 			if (got != want) != warned || warned && format == "" || count != fmt.Sprintln(sum.Changed) {
 				t.Errorf("seed %d: %s\nwarnings %q\n got %q\nwant %q", seed, create, sum.Stats.Warnings, got, want)
 			}
+			enginetest.SortedRows(t, conn, "drop table "+table)
 			if warned {
 				outcomes["warned"]++
 			} else if format != "" {

@@ -256,6 +256,7 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	res, err := conn.Scheduled(ctx, text, &coord.Scheduled{
 		Run: connectors.Run{ID: e.Run, Open: open, Time: e.Clock}, Saved: saved, Keep: q.Props["attach"] != "",
 		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
+		Warn:  func(all []string) { e.Warnings = all },
 		Commit: catalog.Schedules{Do: func(s schedule.State) error {
 			committed = true
 			return r.end(s, q, e, nil, nil)
