@@ -72,6 +72,7 @@ type Into struct{ Table *Table }
 type Replace struct {
 	At    time.Time
 	Table string // db.table, or another name for their origin
+	Of    *Table // nil if the folder is named by its path
 	Folder
 }
 

@@ -145,9 +145,11 @@ func (t *Table) Owners() (all []Owner) {
 	if t.Format.Links() {
 		all = append(all, Owner{Kind: OfLinks, Location: t.Location, Table: t})
 	}
-	if template := t.Properties()[TemplateProperty]; template != "" && t.PathPartitioned() {
-		pattern := regexp.MustCompile(`\$\{[^}]*\}`).ReplaceAllString(strings.TrimSuffix(template, "/"), "**") // a value can have slashes
-		all = append(all, Owner{Kind: OfTemplate, Location: pattern, Table: t})
+	for key, template := range t.Props {
+		if strings.EqualFold(key, TemplateProperty) && template != "" && t.PathPartitioned() {
+			pattern := regexp.MustCompile(`\$\{[^}]*\}`).ReplaceAllString(strings.TrimSuffix(template, "/"), "**") // a value can have slashes
+			all = append(all, Owner{Kind: OfTemplate, Location: pattern, Table: t})
+		}
 	}
 	return all
 }

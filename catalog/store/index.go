@@ -90,11 +90,14 @@ func inRoots(roots []string, folder string) string {
 	return folder
 }
 
-// enter adds an owner to the index, or updates it.
-func (c *change) enter(key []byte, table, location string) error {
+// enter adds an owner to the index, or updates it. It keeps its age if it had the location before, there or in one of the entries was.
+func (c *change) enter(key []byte, table, location string, was ...entry) error {
 	e := entry{since: c.version, table: table, location: c.s.relative(location), folders: []string{anywhere}}
-	if old, ok := entryAt(c.tx, key); ok && old.location == e.location {
-		e.since = old.since
+	old, _ := entryAt(c.tx, key)
+	for _, old := range append(was, old) {
+		if old.location == e.location {
+			e.since = old.since
+		}
 	}
 	if _, kind, _ := parseOwnerKey(key); kind != catalog.OfLinks {
 		e.folders = spellings(&c.resolver, location)
@@ -133,11 +136,12 @@ func eachWith(b *bbolt.Bucket, prefix []byte, f func(k, v []byte)) {
 // indexTable updates the index for a new definition of t.
 func (c *change) indexTable(t *catalog.Table) (err error) {
 	old, known := entryAt(c.tx, ownerKey(t.ID, catalog.OfTable, nil))
+	dropped, _ := entryAt(c.tx, ownerKey(t.ID, catalog.OfDropped, nil))
 	owners := t.Owners()
 	for _, kind := range []catalog.OwnerKind{catalog.OfTable, catalog.OfTemplate, catalog.OfLinks, catalog.OfDropped} {
 		key := ownerKey(t.ID, kind, nil)
 		if i := slices.IndexFunc(owners, func(o catalog.Owner) bool { return o.Kind == kind }); i >= 0 {
-			err = errors.Join(err, c.enter(key, string(tableKey(t.Database, t.Name)), owners[i].Location))
+			err = errors.Join(err, c.enter(key, string(tableKey(t.Database, t.Name)), owners[i].Location, dropped))
 		} else {
 			err = errors.Join(err, c.remove(key))
 		}
@@ -175,13 +179,8 @@ func (c *change) unindexTable(t *catalog.Table) (err error) {
 
 // indexDropped replaces the entries of a dropped table by one for its folder, which UNDROP and vacuum still need.
 func (c *change) indexDropped(d *catalog.Discarded) error {
-	was, known := entryAt(c.tx, ownerKey(d.Table.ID, catalog.OfTable, nil))
-	key := ownerKey(d.Table.ID, catalog.OfDropped, nil)
-	err := c.unindexTable(d.Table)
-	if known { // for enter, which keeps its age
-		err = errors.Join(err, c.tx.Bucket(ownersBucket).Put(key, entry{since: was.since, location: was.location}.encode()))
-	}
-	return errors.Join(err, c.enter(key, string(numberKey(d.Number)), d.Table.Location))
+	was, _ := entryAt(c.tx, ownerKey(d.Table.ID, catalog.OfTable, nil))
+	return errors.Join(c.unindexTable(d.Table), c.enter(ownerKey(d.Table.ID, catalog.OfDropped, nil), string(numberKey(d.Number)), d.Table.Location, was))
 }
 
 // indexDatabase updates the index for the database called name. db is nil if it was dropped.

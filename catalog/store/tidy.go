@@ -85,7 +85,6 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 		folders = slices.DeleteFunc(folders, func(f string) bool { return !s.inside(f) })
 	}
 	committed := false
-	places := map[string]bool{}
 	s.mu.Lock()
 	err = s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
@@ -103,7 +102,7 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 		} else {
 			committed = decodeEnded(b.Get([]byte(name.ID))).number > 0
 		}
-		return s.owned(tx, folders, places)
+		return nil
 	})
 	if err == nil && !committed && !copied {
 		err = s.update(func(c *change) error { return c.abort(w.Name) })
@@ -117,36 +116,17 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 	case committed:
 		return k.Finish(ctx, w, folders)
 	}
-	return k.Abandon(ctx, w, folders, func(folder string) bool { return places[folder] })
+	owners, err := s.Owners(ctx, catalog.At(folders...))
+	if err != nil {
+		return err
+	}
+	var r catalog.Resolver
+	return k.Abandon(ctx, w, folders, func(folder string) bool { return !catalog.Vacant(owners, r.Folder(folder)) })
 }
 
 // errUnknown means that the catalog cannot tell whether a write has committed, since it was replaced meanwhile. The files and the folder of the write
 // stay, and the folder keeps the files hidden.
 var errUnknown = errors.New("the write belongs to another catalog")
-
-// owned adds those of folders to places that belong to a table, or to a dropped one. It reads all tables, but is called only after a write
-// was killed.
-func (s *Store) owned(tx *bbolt.Tx, folders []string, places map[string]bool) error {
-	look := func(t *catalog.Table) {
-		for _, f := range folders {
-			if f == strings.TrimSuffix(t.Location, "/") || f == t.Wanted {
-				places[f] = true
-			}
-		}
-	}
-	err := tx.Bucket(tablesBucket).ForEach(func(k, v []byte) error {
-		database, name, _ := strings.Cut(string(k), "\x00")
-		look(s.decode(database, name, v))
-		return nil
-	})
-	old, more := s.discarded(tx, replacedBucket)
-	for _, d := range old {
-		if d.Table != nil {
-			look(d.Table)
-		}
-	}
-	return errors.Join(err, more)
-}
 
 // tidyDiscarded moves replaced files and dropped tables to the trash, unless a statement with an older snapshot is still running.
 func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {

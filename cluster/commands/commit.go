@@ -25,6 +25,9 @@ func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error 
 
 // commit moves the files to their places and commits all changes.
 func (t *transaction) commit(ctx context.Context) error {
+	if err := t.checkOwners(ctx); err != nil {
+		return err
+	}
 	if run := t.s.Scheduled; run != nil {
 		if err := t.s.deliver(ctx); err != nil {
 			return err
@@ -33,9 +36,6 @@ func (t *transaction) commit(ctx context.Context) error {
 	}
 	if t.write == nil && len(t.changes) == 0 {
 		return nil
-	}
-	if err := t.checkOwners(ctx); err != nil {
-		return err
 	}
 	if err := t.place(ctx); err != nil {
 		return err

@@ -198,23 +198,20 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			kept = append(kept, change)
 			continue
 		}
-		own := func(o catalog.Owner) bool {
-			return o.Table.FullName() == c.Table && o.Is(t.s.env.Bind.Snapshot.Table(o.Table.Database, o.Table.Name))
-		}
 		others := slices.DeleteFunc(readers(c.Folder), leaves)
-		if c.Gone && slices.ContainsFunc(others, func(o catalog.Owner) bool { return own(o) && o.Values != nil }) {
+		if c.Gone && slices.ContainsFunc(others, func(o catalog.Owner) bool { return o.Is(c.Of) && o.Values != nil }) {
 			continue // the files stay for the other partition
 		}
 		kept = append(kept, change)
 		for _, o := range others {
-			if own(o) && (o.Values == nil || emptied[o.Folder]) {
+			if o.Is(c.Of) && (o.Values == nil || emptied[o.Folder]) {
 				continue
 			}
 			renews, err := t.renews(c, o)
 			if err != nil {
 				return err
 			}
-			if !t.s.force() && (own(o) || !renews) {
+			if !t.s.force() && (o.Is(c.Of) || !renews) {
 				return diag.Errorf(diag.Denied, "%s would lose rows: it reads files in %s too", t.s.ownerName(o), c.Path).
 					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
 			}

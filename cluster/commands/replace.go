@@ -45,7 +45,7 @@ func (t *transaction) replace(ctx context.Context, table *catalog.Table, old cat
 	if err := t.open(ctx); err != nil {
 		return err
 	}
-	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Folder: old})
+	t.change(catalog.Replace{At: t.s.Session.Now, Table: table.FullName(), Of: table, Folder: old})
 	if len(old.Files) == 0 {
 		return nil
 	}

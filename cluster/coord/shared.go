@@ -9,9 +9,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// checkTargets is checkShared for the tables whose files st adds, moves or removes.
+// checkTargets is checkShared for the tables that st uses in other ways than by a query, which the binder checks.
 func (s *statement) checkTargets(ctx context.Context, st ast.Statement) error {
-	targets := changedBy(st)
+	targets := targetsOf(st)
 	if len(targets) == 0 || s.c.cfg.Rights == nil {
 		return nil
 	}
@@ -31,8 +31,8 @@ func (s *statement) checkTargets(ctx context.Context, st ast.Statement) error {
 	return nil
 }
 
-// changedBy returns the tables whose files st changes. Overwrite is set for those that lose files.
-func changedBy(st ast.Statement) (all []ast.InsertTarget) {
+// targetsOf returns the tables whose files st changes or lists. Overwrite is set for those that lose files.
+func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 	add := func(name *ast.QName, removes bool) {
 		if name != nil {
 			all = append(all, ast.InsertTarget{Table: name, Overwrite: removes})
@@ -49,6 +49,12 @@ func changedBy(st ast.Statement) (all []ast.InsertTarget) {
 		add(&st.Table, st.Overwrite)
 	case *ast.Truncate:
 		add(&st.Name, true)
+	case *ast.Msck:
+		add(&st.Name, false)
+	case *ast.Show:
+		if st.Kind == ast.ShowPartitions {
+			add(st.Table, false)
+		}
 	case *ast.AlterTable:
 		switch a := st.Action.(type) {
 		case *ast.DropPartitions, *ast.RenamePartition:
@@ -61,7 +67,7 @@ func changedBy(st ast.Statement) (all []ast.InsertTarget) {
 	return all
 }
 
-// checkShared returns an error if t leads the user of r round the privileges of another table with the same files. It is asked at each use of t,
+// checkShared returns an error if t lets the user of r bypass the privileges of another table with the same files. It is asked at each use of t,
 // since privileges can be revoked, and the other table can be made later.
 func (s *statement) checkShared(ctx context.Context, r *rights.Rights, t *catalog.Table, removes bool) error {
 	if r == nil || !r.MayShare(t, removes) {

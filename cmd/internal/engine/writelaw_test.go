@@ -131,6 +131,31 @@ func TestDroppedFolders(t *testing.T) {
 	}
 }
 
+// TestTableInTrash reads a dropped table's files through a table that is made after vacuum has listed them.
+func TestTableInTrash(t *testing.T) {
+	dir := t.TempDir()
+	e := enginetest.Open(t, enginetest.Flags(dir), engine.Cluster{})
+	conn := enginetest.ConnectTo(t, e)
+	if err := runAll(t, conn, "create table m as select 1 as n; drop table m"); err != nil {
+		t.Fatal(err)
+	}
+	entries, err := e.Coord.Trash().List(t.Context())
+	folders, _ := filepath.Glob(filepath.Join(dir, "warehouse", ".trash", "*", "m"))
+	if err != nil || len(entries) != 1 || len(folders) != 1 {
+		t.Fatalf("the trash has %v in %q: %v", entries, folders, err)
+	}
+	if err := runAll(t, conn, "create external table e (n int) location '"+folders[0]+"'"); err != nil {
+		t.Fatal(err)
+	}
+	if err := e.Coord.Trash().Vacuum(t.Context(), entries[0]); diag.KindOf(err) != diag.Conflict {
+		t.Errorf("vacuum: %v", err)
+	}
+	vacuum(t, e)
+	if got, _, err := enginetest.Rows(conn, "select n from e"); got != "1\n" {
+		t.Errorf("%q, %v", got, err)
+	}
+}
+
 // TestReplacedAtOnce looks at a folder as other programs do, right after the statement that has replaced its files.
 func TestReplacedAtOnce(t *testing.T) {
 	dir := t.TempDir()
