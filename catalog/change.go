@@ -49,6 +49,7 @@ type AddPartitions struct {
 	Database, Name string
 	Partitions     []PartitionSpec
 	IfNotExists    bool
+	Found          bool // their folders were found by a listing, and not chosen for them
 	Written        bool // files were written for them, so it is a CONFLICT if one exists with another location or format
 }
 

@@ -19,7 +19,9 @@ func (t *transaction) checkOwners(ctx context.Context) error {
 		var err error
 		switch c := change.(type) {
 		case catalog.AddPartitions:
-			err = t.checkPartitions(ctx, c.Database, c.Name, c.Partitions)
+			if !c.Found {
+				err = t.checkPartitions(ctx, c.Database, c.Name, c.Partitions)
+			}
 		case catalog.ReplacePartition:
 			if catalog.CompareValues(c.Old, c.New.Values) != 0 {
 				err = t.checkPartitions(ctx, c.Database, c.Name, []catalog.PartitionSpec{c.New})

@@ -87,7 +87,7 @@ func (s *Statement) register(ctx context.Context, name ast.QName) (*ddl.Env, *ca
 	if err != nil {
 		return nil, nil, err
 	}
-	if err = s.Apply(ctx, append(listed(t), catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: found})...); err != nil {
+	if err = s.Apply(ctx, append(listed(t), catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: found, Found: true})...); err != nil {
 		return nil, nil, err
 	}
 	if s.env, err = s.Env(ctx); err != nil {

@@ -59,7 +59,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		if err := s.env.WarnUnreadable(ctx, t, missing); err != nil {
 			return Outcome{}, err
 		}
-		add := catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: missing, IfNotExists: true}
+		add := catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: missing, IfNotExists: true, Found: true}
 		if err := s.Apply(ctx, append(listed(t), add)...); err != nil {
 			return Outcome{}, err
 		}
