@@ -121,14 +121,24 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 
 // pend tells other warehouses that the write has not committed, before it changes a folder outside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
-	marker := visibility.Pending(visibility.Root(table, folder), t.write.Name)
-	if t.s.Trash.InWarehouse(folder) || slices.Contains(t.folders, marker) {
+	if t.s.Trash.InWarehouse(folder) {
 		return nil
 	}
-	if err := t.enter(marker); err != nil {
-		return err
+	for _, root := range slices.Compact([]string{visibility.Root(table, folder), folder}) { // the user may be allowed to write only to partitions
+		marker := visibility.Pending(root, t.write.Name)
+		if slices.Contains(t.folders, marker) {
+			return nil
+		}
+		if err := t.enter(marker); err != nil {
+			return err
+		}
+		if err := visibility.Mark(ctx, t.s.Set, marker); diag.KindOf(err) != diag.Denied {
+			return err
+		}
+		t.folders = t.folders[:len(t.folders)-1]
 	}
-	return visibility.Mark(ctx, t.s.Set, marker)
+	t.s.Warn(fmt.Sprintf("no permission to create a marker in %s: other warehouses can see the new files before the commit", folder))
+	return nil
 }
 
 // enter records paths in the catalog. If this process is killed, another one finds what the write has left there and removes it.

@@ -3,6 +3,8 @@ package engine_test
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -331,4 +333,25 @@ func TestOverwritesLeaveNoWork(t *testing.T) {
 			t.Errorf("%d files and markers are left, want 3", n)
 		}
 	})
+}
+
+// TestBucketWithFewPermissions writes where only partitions may be written and nothing may be deleted.
+func TestBucketWithFewPermissions(t *testing.T) {
+	enginetest.StartBucket(t).Before = func(w http.ResponseWriter, r *http.Request) bool {
+		denied := r.URL.Query().Has("delete") || r.Method == http.MethodPut && !strings.Contains(r.URL.Path, "/t/p=")
+		if denied {
+			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+		}
+		return denied
+	}
+	first, second := processIn(t, t.TempDir()), processIn(t, t.TempDir())
+	const create = "create external table t (a int) partitioned by (p int) location 's3://b/t'"
+	first.do(create + "; insert into t values (1, 1); insert into t partition (p = 2) values (2); insert overwrite table t partition (p = 2) values (3)")
+	second.do(create)
+	if warned := first.has("t", "1 3") + second.has("t", "1 3"); warned != "" {
+		t.Errorf("warnings: %s", warned)
+	}
+	if _, err := os.Stat(filepath.Join(first.Warehouse, ".winnow-writing")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a write is left for later statements to clean up: %v", err)
+	}
 }
