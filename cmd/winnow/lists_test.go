@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -143,4 +144,39 @@ func formsList(t *testing.T) string {
 		fmt.Fprintf(&b, "- %s\n  <br>%s\n", code(f[1]), code(f[2]))
 	}
 	return b.String() + "\n"
+}
+
+// TestBOM: the bill names what is surely in the program, each once.
+func TestBOM(t *testing.T) {
+	bill := output(t, "version", "--bom")
+	if output(t, "version", "--bom") != bill {
+		t.Error("the same program has another bill")
+	}
+	var got struct {
+		Components []struct {
+			Ref     string `json:"bom-ref"`
+			Version string
+		}
+	}
+	if err := json.Unmarshal([]byte(bill), &got); err != nil {
+		t.Fatal(err)
+	}
+	have := map[string]bool{}
+	for _, c := range got.Components {
+		if have[c.Ref] || c.Version == "" {
+			t.Errorf("%s is there twice, or has no version", c.Ref)
+		}
+		have[c.Ref] = true
+		have[strings.SplitN(c.Ref, "@", 2)[0]] = true
+	}
+	for _, want := range []string{"pkg:golang/std", "pkg:golang/google.golang.org/grpc", "pkg:golang/github.com/apache/arrow/go/v15", "pkg:npm/preact", "pkg:npm/%40codemirror/view"} {
+		if !have[want] {
+			t.Errorf("%s is missing", want)
+		}
+	}
+	for ref := range have {
+		if strings.Contains(ref, "typescript") || strings.Contains(ref, "esbuild") {
+			t.Errorf("%s only builds the page", ref)
+		}
+	}
 }
