@@ -84,7 +84,7 @@ func (s *Set) RemoveEmpty(ctx context.Context, folder, top string) error {
 		return err
 	}
 	d, ok := store.(DirMaker)
-	for ; ok && strings.HasPrefix(folder, top+"/"); folder = path.Dir(folder) {
+	for ; ok && folder != "/" && strings.HasPrefix(folder, top+"/"); folder = path.Dir(folder) {
 		if err := d.RemoveDir(ctx, folder); err != nil {
 			return err
 		}

@@ -231,7 +231,7 @@ func TestDamaged(t *testing.T) {
 		if err == nil {
 			_, err = s.Load(t.Context())
 		}
-		if refused && err == nil || err != nil && (diag.KindOf(err) != diag.Config || !strings.Contains(err.Error(), "restore a copy")) {
+		if refused && err == nil || err != nil && (diag.KindOf(err) != diag.Config || !strings.Contains(err.Error(), "restore a backup")) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -25,6 +25,13 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 // writeFolder adds the rows of plan to tx, in a folder that belongs to no table. With t.overwrite they replace files that this warehouse has
 // written. Other files are replaced only if winnow.force.overwrite allows it.
 func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
+	if t.location == "" {
+		return diag.Errorf(diag.BadValue, "an export needs a folder of its own").WithHint("name a folder below the root")
+	}
+	var err error
+	if t.location, err = connectors.Absolute(t.location); err != nil { // other processes clean up after a kill, and workers write the files
+		return err
+	}
 	if err := tx.openExport(ctx, t.location); err != nil {
 		return err
 	}

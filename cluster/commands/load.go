@@ -106,6 +106,10 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 
 // loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.
 func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
+	p, err := connectors.Absolute(p)
+	if err != nil || parent(p) == "" { // no table lies at the root
+		return nil, err
+	}
 	files, err := s.objectsIn(ctx, nil, parent(p), false)
 	return slices.DeleteFunc(files, func(o connectors.Object) bool {
 		_, name, _ := strings.Cut(catalog.Bare(o.Path), "-") // copyIn puts the numbers of the folder and the file before the name

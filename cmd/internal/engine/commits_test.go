@@ -355,3 +355,14 @@ func TestBucketWithFewPermissions(t *testing.T) {
 		t.Errorf("a write is left for later statements to clean up: %v", err)
 	}
 }
+
+func TestExportToRelativePath(t *testing.T) {
+	t.Chdir(t.TempDir())
+	p := processIn(t, t.TempDir())
+	p.do("insert overwrite directory 'out' select 1; insert overwrite directory './out/' select 2")
+	p.do("create external table back (a int) location 'out'")
+	p.has("back", "2")
+	p.fails("insert overwrite directory '/' select 1", "a folder of its own")
+	p.do("create table t (a int)")
+	p.fails("load data inpath 'missing' into table t", "no files")
+}
