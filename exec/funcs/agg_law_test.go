@@ -44,6 +44,7 @@ func lawArgs() map[string][][]string {
 		"collect_set":       {{"bigint"}, {"string"}, {"array<string>"}}, "array_agg": {{"string"}},
 		"map_agg": {{"bigint", "bigint"}}, "string_agg": {{"string", "*string: ,"}}, "listagg": {{"string"}}, "group_concat": {{"string"}},
 		"any_value": {{"string"}}, "max_by": {{"bigint", "bigint"}}, "min_by": {{"bigint", "bigint"}},
+		"several max": {{"string", "*int: 3"}, {"array<int>", "*int: 200"}}, "several min": {{"double", "*int: 1"}, {"timestamp", "*int: 7"}},
 		"approx_distinct": {{"string"}, {"bigint", "string"}, {"*int: 1", "string"}}, "checksum": {{"string"}, {"*int: 1"}},
 		"histogram": {{"string"}, {"bigint"}}, "approx_top_k": {{"string", "*int: 100"}},
 		"bloom_filter": {{"bigint", "*int: 50"}, {"string", "*int: 50"}, {"double", "*int: 50"}, {"decimal(20,3)", "*int: 50"}, {"timestamp", "*int: 50"}},

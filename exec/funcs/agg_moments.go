@@ -13,42 +13,42 @@ import (
 // moments are the aggregates made of means and squared deviations. They follow Welford's and Pébay's
 // one-pass formulas, as Hive does, so that no difference of large sums is ever taken.
 var moments = []Aggregate{
-	momentAggregate("var_pop", []string{"variance"}, "var_pop(x): the population variance of x", func(m moment) (float64, bool) {
+	momentAggregate("var_pop", []string{"variance"}, "var_pop(x): the population variance of x", func(m Moment) (float64, bool) {
 		return m.sxx / m.n(), m.count > 0
 	}),
-	momentAggregate("var_samp", nil, "var_samp(x): the sample variance of x; NULL for fewer than two rows", func(m moment) (float64, bool) {
+	momentAggregate("var_samp", nil, "var_samp(x): the sample variance of x; NULL for fewer than two rows", func(m Moment) (float64, bool) {
 		return m.sxx / (m.n() - 1), m.count > 1
 	}),
-	momentAggregate("stddev_pop", []string{"stddev", "std"}, "stddev_pop(x): the population standard deviation of x", func(m moment) (float64, bool) {
+	momentAggregate("stddev_pop", []string{"stddev", "std"}, "stddev_pop(x): the population standard deviation of x", func(m Moment) (float64, bool) {
 		return math.Sqrt(m.sxx / m.n()), m.count > 0
 	}),
-	momentAggregate("stddev_samp", nil, "stddev_samp(x): the sample standard deviation of x; NULL for fewer than two rows", func(m moment) (float64, bool) {
+	momentAggregate("stddev_samp", nil, "stddev_samp(x): the sample standard deviation of x; NULL for fewer than two rows", func(m Moment) (float64, bool) {
 		return math.Sqrt(m.sxx / (m.n() - 1)), m.count > 1
 	}),
-	pairAggregate("covar_pop", "covar_pop(x, y): the population covariance", func(m moment) (float64, bool) {
+	pairAggregate("covar_pop", "covar_pop(x, y): the population covariance", func(m Moment) (float64, bool) {
 		return m.sxy / m.n(), m.count > 0
 	}),
-	pairAggregate("covar_samp", "covar_samp(x, y): the sample covariance; NULL for fewer than two rows", func(m moment) (float64, bool) {
+	pairAggregate("covar_samp", "covar_samp(x, y): the sample covariance; NULL for fewer than two rows", func(m Moment) (float64, bool) {
 		return m.sxy / (m.n() - 1), m.count > 1
 	}),
-	pairAggregate("corr", "corr(x, y): Pearson's coefficient of correlation; NULL if x or y is always the same", func(m moment) (float64, bool) {
+	pairAggregate("corr", "corr(x, y): Pearson's coefficient of correlation; NULL if x or y is always the same", func(m Moment) (float64, bool) {
 		return m.sxy / math.Sqrt(m.syy) / math.Sqrt(m.sxx), m.count > 0 && m.sxx != 0 && m.syy != 0
 	}),
-	pairAggregate("regr_slope", "regr_slope(y, x): the slope of the regression line", func(m moment) (float64, bool) {
+	pairAggregate("regr_slope", "regr_slope(y, x): the slope of the regression line", func(m Moment) (float64, bool) {
 		return m.sxy / m.sxx, m.count > 1 && m.sxx != 0
 	}),
-	pairAggregate("regr_intercept", "regr_intercept(y, x): where the regression line meets the y axis", func(m moment) (float64, bool) {
+	pairAggregate("regr_intercept", "regr_intercept(y, x): where the regression line meets the y axis", func(m Moment) (float64, bool) {
 		return m.my - m.sxy/m.sxx*m.mx, m.count > 0 && m.sxx != 0
 	}),
-	pairAggregate("regr_r2", "regr_r2(y, x): the coefficient of determination", func(m moment) (float64, bool) {
+	pairAggregate("regr_r2", "regr_r2(y, x): the coefficient of determination", func(m Moment) (float64, bool) {
 		if m.syy == 0 {
 			return 1, m.count > 1 && m.sxx != 0
 		}
 		return m.sxy * m.sxy / m.sxx / m.syy, m.count > 1 && m.sxx != 0
 	}),
-	pairAggregate("regr_sxx", "regr_sxx(y, x): the sum of squared deviations of x", func(m moment) (float64, bool) { return m.sxx, m.count > 0 }),
-	pairAggregate("regr_syy", "regr_syy(y, x): the sum of squared deviations of y", func(m moment) (float64, bool) { return m.syy, m.count > 0 }),
-	pairAggregate("regr_sxy", "regr_sxy(y, x): the sum of products of the deviations", func(m moment) (float64, bool) { return m.sxy, m.count > 0 }),
+	pairAggregate("regr_sxx", "regr_sxx(y, x): the sum of squared deviations of x", func(m Moment) (float64, bool) { return m.sxx, m.count > 0 }),
+	pairAggregate("regr_syy", "regr_syy(y, x): the sum of squared deviations of y", func(m Moment) (float64, bool) { return m.syy, m.count > 0 }),
+	pairAggregate("regr_sxy", "regr_sxy(y, x): the sum of products of the deviations", func(m Moment) (float64, bool) { return m.sxy, m.count > 0 }),
 	{
 		Name: "regr_avgx", Doc: "regr_avgx(y, x): avg(x) over the rows in which neither is NULL",
 		Bind: func(args []Arg) (AggBound, error) { return bindPairAvg("regr_avgx", args, 1) },
@@ -74,23 +74,25 @@ var moments = []Aggregate{
 	},
 }
 
-// moment has the count, means and sums of squared (co)deviations of pairs. For single values it uses only the x part.
-type moment struct {
+// Moment has the count, means and sums of squared (co)deviations of pairs. For single values it uses only the x part.
+type Moment struct {
 	count         int64
 	mx, my        float64
 	sxx, syy, sxy float64
 }
 
-func (m moment) n() float64 { return float64(m.count) }
+func (m Moment) n() float64 { return float64(m.count) }
 
-func (m *moment) add(x float64) {
+// Add adds a single value.
+func (m *Moment) Add(x float64) {
 	d := x - m.mx
 	m.count++
 	m.mx += d / float64(m.count)
 	m.sxx += d * (x - m.mx)
 }
 
-func (m *moment) addPair(y, x float64) {
+// AddPair adds a pair.
+func (m *Moment) AddPair(y, x float64) {
 	dx, dy := x-m.mx, y-m.my
 	m.count++
 	m.mx += dx / float64(m.count)
@@ -100,7 +102,8 @@ func (m *moment) addPair(y, x float64) {
 	m.syy += dy * (y - m.my)
 }
 
-func (m *moment) merge(o moment) {
+// Merge adds the values of o.
+func (m *Moment) Merge(o Moment) {
 	if m.count == 0 || o.count == 0 {
 		if o.count != 0 {
 			*m = o
@@ -117,19 +120,19 @@ func (m *moment) merge(o moment) {
 	m.count += o.count
 }
 
-func momentAggregate(name string, aliases []string, doc string, result func(moment) (float64, bool)) Aggregate {
+func momentAggregate(name string, aliases []string, doc string, result func(Moment) (float64, bool)) Aggregate {
 	return Aggregate{Name: name, Aliases: aliases, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
 		return bindMoment(name, args, 1, result)
 	}}
 }
 
-func pairAggregate(name, doc string, result func(moment) (float64, bool)) Aggregate {
+func pairAggregate(name, doc string, result func(Moment) (float64, bool)) Aggregate {
 	return Aggregate{Name: name, Doc: doc, Bind: func(args []Arg) (AggBound, error) {
 		return bindMoment(name, args, 2, result)
 	}}
 }
 
-func bindMoment(name string, args []Arg, n int, result func(moment) (float64, bool)) (AggBound, error) {
+func bindMoment(name string, args []Arg, n int, result func(Moment) (float64, bool)) (AggBound, error) {
 	if err := wantArgs(name, args, n, n); err != nil {
 		return AggBound{}, err
 	}
@@ -145,6 +148,7 @@ func bindMoment(name string, args []Arg, n int, result func(moment) (float64, bo
 			return AggBound{}, err
 		}
 	}
+	b.OfMoment = result
 	return b, nil
 }
 
@@ -158,8 +162,8 @@ var momentType = datatype.Struct(
 // momentState is the state of every aggregate of moments. result computes the aggregate's value from it, or returns false for NULL. Pairs are (y,
 // x).
 type momentState struct {
-	m      []moment
-	result func(moment) (float64, bool)
+	m      []Moment
+	result func(Moment) (float64, bool)
 }
 
 func (s *momentState) Grow(n int) { s.m = grow(s.m, n) }
@@ -169,7 +173,7 @@ func (s *momentState) Update(groups []uint32, args []Vec) error {
 	if len(args) == 1 {
 		for i, g := range groups {
 			if !first.nulls.at(i) {
-				s.m[g].add(first.at(i))
+				s.m[g].Add(first.at(i))
 			}
 		}
 		return nil
@@ -177,7 +181,7 @@ func (s *momentState) Update(groups []uint32, args []Vec) error {
 	second := fixedOf[float64](args[1])
 	for i, g := range groups {
 		if !first.nulls.at(i) && !second.nulls.at(i) {
-			s.m[g].addPair(first.at(i), second.at(i))
+			s.m[g].AddPair(first.at(i), second.at(i))
 		}
 	}
 	return nil
@@ -191,7 +195,7 @@ func (s *momentState) Merge(groups []uint32, partial arrow.Array) error {
 		f[k] = p.Field(k + 1).(*array.Float64).Float64Values()
 	}
 	for i, g := range groups {
-		s.m[g].merge(moment{n[i], f[0][i], f[1][i], f[2][i], f[3][i], f[4][i]})
+		s.m[g].Merge(Moment{n[i], f[0][i], f[1][i], f[2][i], f[3][i], f[4][i]})
 	}
 	return nil
 }

@@ -61,6 +61,13 @@ func (p *chunkedValues) take(mem memory.Allocator, idx []int32) arrow.Array {
 	return vec.Interleave(mem, p.t, p.chunks, refs)
 }
 
+// keep drops all values but those at the indexes idx, which it puts in that order.
+func (p *chunkedValues) keep(idx []int32) {
+	kept := p.take(heap, idx)
+	*p = chunkedValues{t: p.t}
+	p.addArray(kept)
+}
+
 // places returns the position of each value.
 func (p *chunkedValues) places() []vec.Ref {
 	out := make([]vec.Ref, 0, p.len)

@@ -190,8 +190,7 @@ func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 }
 
 // sortElements implements ORDER BY in an aggregate. It returns the first fields of an array of structs, sorted by the other fields. A constant says
-// how to sort by each field: a or d for ascending or descending, then f or l for NULLs first or last. An n at the end leaves NULLs out. A positive
-// integer constant as third argument says that only so many of the first elements are needed.
+// how to sort by each field: a or d for ascending or descending, then f or l for NULLs first or last. An n at the end leaves NULLs out.
 var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Bound, error) {
 	how, _ := constText(args, 1)
 	l, ok := args[0].Type.(*arrow.ListType)
@@ -202,13 +201,6 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 	if !ok {
 		return Bound{}, badArg("ORDER BY", 0, "an array of structs", args[0].Type)
 	}
-	var most int64
-	if len(args) > 2 {
-		var err error
-		if most, err = constInt("ORDER BY", args, 2); err != nil {
-			return Bound{}, err
-		}
-	}
 	t := datatype.Array(s.Field(0).Type)
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
@@ -216,12 +208,7 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 		compare := fieldOrder(fields, how)
 		return takeLists(c, t, args[:1], n, fields.Field(0), func(take []int32, i int) []int32 {
 			base := len(take)
-			from, to := offset(args[0].At(i))
-			if most > 0 && most < int64(to-from) {
-				take = firstSorted(take, from, to, int(most), compare)
-			} else {
-				take = sortedBy(take, offset, args[0].At(i), compare)
-			}
+			take = sortedBy(take, offset, args[0].At(i), compare)
 			if strings.HasSuffix(how, "n") {
 				kept := slices.DeleteFunc(take[base:], func(j int32) bool { return vec.IsNull(fields.Field(0), int(j)) })
 				take = take[:base+len(kept)]
@@ -261,21 +248,4 @@ func fieldOrder(fields *array.Struct, how string) func(a, b int32) int {
 		}
 		return 0
 	}
-}
-
-// firstSorted appends the first n of the elements [from, to) in the stable order of compare; there are more than n, and n is positive. Whenever it
-// has 2n candidates it keeps the better half. Most later elements then take one comparison, with the last of those.
-func firstSorted(take []int32, from, to, n int, compare func(a, b int32) int) []int32 {
-	base, last := len(take), int32(-1)
-	for j := int32(from); j < int32(to); j++ {
-		if last >= 0 && compare(j, last) >= 0 {
-			continue
-		}
-		if take = append(take, j); len(take)-base == 2*n {
-			slices.SortStableFunc(take[base:], compare)
-			take, last = take[:base+n], take[base+n-1]
-		}
-	}
-	slices.SortStableFunc(take[base:], compare)
-	return take[:base+n]
 }

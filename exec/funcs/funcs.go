@@ -145,6 +145,8 @@ type AggBound struct {
 	// OfSorted is set if the result depends only on the sorted values of the first argument, which is BIGINT or DOUBLE. It returns the results of
 	// n groups. For each in turn it calls open, which returns the group's number of values, and then at(i) for the i-th least value, from 0.
 	OfSorted func(mem memory.Allocator, n int, open func(group int) int64, at func(i int64) float64) arrow.Array
+	// OfMoment is set if the arguments, one or a pair, are DOUBLE and the result depends only on their Moment. It returns false for NULL.
+	OfMoment func(Moment) (float64, bool)
 }
 
 // Result returns the call's value per group of s, a state of the call or of one with the same Core.

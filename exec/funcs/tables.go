@@ -46,7 +46,7 @@ func hiveFamilies() []family[Scalar] {
 }
 
 func aggregateFamilies() []family[Aggregate] {
-	return append(hiveAggregates(), family[Aggregate]{internal, athenaAggregates})
+	return append(hiveAggregates(), family[Aggregate]{internal, slices.Concat(athenaAggregates, severalBest)})
 }
 
 // hiveAggregates returns the aggregates of Hive's dialect. Athena's dialect has them too, unless it has its own aggregate of that name.

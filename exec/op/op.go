@@ -62,4 +62,6 @@ type Env struct {
 	// Plain is for tests that compare fast paths with plain ones. Operators pass on no selections, aggregates and joins hash all keys, and
 	// Parquet scans decode all rows before they filter them.
 	Plain bool
+	// PlainWindows is set by tests: windows then always sort their rows, and compute every frame with the states of its aggregate.
+	PlainWindows bool
 }

@@ -2,7 +2,6 @@ package bind
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -27,8 +26,8 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	if e.Over != nil {
 		return p.windowCall(e)
 	}
-	if several := severalBest(e); several != nil {
-		return p.firstOfOrdered(several)
+	if x, ok, err := p.severalBest(e); ok {
+		return x, err
 	}
 	if p.b.d.Functions != "" {
 		if made := trinoCall(e); made != nil {
@@ -118,27 +117,6 @@ func (p *exprContext) placeInOrder(e *ast.Call) *ast.Call {
 	all.OrderBy, all.Filter, count.Star, count.Filter = e.WithinGroup, there, true, there
 	at := call("greatest", call("ceil", &ast.Binary{Pos: e.Pos, Op: ast.OpMul, L: e.Args[0], R: count}), &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: "1"})
 	return call("element_at", all, &ast.Cast{Pos: e.Pos, X: at, Type: &ast.Type{Pos: e.Pos, Name: "bigint"}})
-}
-
-// severalBest rewrites max_by(x, y, n), min_by(x, y, n), max(x, n) and min(x, n) as the first n elements of a sorted array; it returns nil
-// for other calls.
-func severalBest(e *ast.Call) *ast.Call {
-	name := e.Name.Name()
-	base, by := strings.CutSuffix(name, "_by")
-	if base != "max" && base != "min" || by && len(e.Args) != 3 || !by && len(e.Args) != 2 {
-		return nil
-	}
-	key := e.Args[len(e.Args)-2]
-	call := func(name string, args ...ast.Expr) *ast.Call {
-		return &ast.Call{Pos: e.Pos, Name: ast.QName{Pos: e.Pos, Parts: []ast.Ident{{Pos: e.Pos, Name: name}}}, Args: args}
-	}
-	all := call("array_agg", e.Args[0])
-	all.OrderBy = []ast.OrderItem{{Pos: e.Pos, Expr: key, Desc: base == "max"}}
-	all.Filter = &ast.Is{Pos: e.Pos, X: key, What: ast.IsNull, Not: true}
-	if e.Filter != nil {
-		all.Filter = &ast.Logical{Pos: e.Pos, Op: ast.OpAnd, Args: []ast.Expr{e.Filter, all.Filter}}
-	}
-	return call("slice", all, &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: "1"}, e.Args[len(e.Args)-1])
 }
 
 // aggregateNamed returns the aggregate that the dialect calls name, or nil.

@@ -1,9 +1,9 @@
 package bind
 
 import (
+	"math"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -71,26 +71,29 @@ func (p *exprContext) ordered(f *funcs.Aggregate, e *ast.Call) (expr.Expr, error
 	return sorted, m.Err
 }
 
-// firstOfOrdered binds a result of severalBest. If the number of elements is a literal, the others are not sorted.
-func (p *exprContext) firstOfOrdered(e *ast.Call) (expr.Expr, error) {
-	x, err := p.call(e)
-	if err != nil {
-		return nil, err
+// severalBest binds max_by(x, y, n), min_by(x, y, n), max(x, n) and min(x, n); ok is false for other calls. If n is a positive literal, an
+// aggregate keeps only n rows of a group. Otherwise the result is the first n elements of a sorted array of all rows.
+func (p *exprContext) severalBest(e *ast.Call) (x expr.Expr, ok bool, err error) {
+	base, by := strings.CutSuffix(e.Name.Name(), "_by")
+	if base != "max" && base != "min" || by && len(e.Args) != 3 || !by && len(e.Args) != 2 {
+		return nil, false, nil
 	}
-	slice, ok := x.(*expr.Call)
-	count, literal := e.Args[2].(*ast.Literal)
-	if !ok || slice.Name != p.b.own("slice") || !literal || count.Kind != ast.LitInt {
-		return x, nil
+	key, count := e.Args[len(e.Args)-2], e.Args[len(e.Args)-1]
+	call := func(name string, args ...ast.Expr) *ast.Call {
+		return &ast.Call{Pos: e.Pos, Name: ast.QName{Pos: e.Pos, Parts: []ast.Ident{{Pos: e.Pos, Name: name}}}, Args: args}
 	}
-	sorted, ok := slice.Args[0].(*expr.Call)
-	if !ok || sorted.Name != "sort elements" {
-		return x, nil
+	if n, ok := literalInt(count); ok && n > 0 && n <= math.MaxInt32 && p.groups != nil {
+		best := call("several "+base, e.Args...)
+		best.Filter, best.Distinct = e.Filter, e.Distinct
+		x, err = p.aggregate(funcs.FindAggregate(best.Name.Name()), best)
+		return x, true, err
 	}
-	n, err := p.expr(count)
-	if err != nil || !datatype.IsInteger(n.Type()) {
-		return x, err
+	all := call("array_agg", e.Args[0])
+	all.Distinct, all.OrderBy = e.Distinct, []ast.OrderItem{{Pos: e.Pos, Expr: key, Desc: base == "max"}}
+	all.Filter = &ast.Is{Pos: e.Pos, X: key, What: ast.IsNull, Not: true}
+	if e.Filter != nil {
+		all.Filter = &ast.Logical{Pos: e.Pos, Op: ast.OpAnd, Args: []ast.Expr{e.Filter, all.Filter}}
 	}
-	m := build(e.Span())
-	x = m.Call(slice.Name, m.Call(sorted.Name, sorted.Args[0], sorted.Args[1], n), slice.Args[1], slice.Args[2])
-	return x, m.Err
+	x, err = p.call(call("slice", all, &ast.Literal{Pos: e.Pos, Kind: ast.LitInt, Text: "1"}, count))
+	return x, true, err
 }

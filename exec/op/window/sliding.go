@@ -3,6 +3,7 @@ package window
 import (
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -23,6 +24,7 @@ type slider struct {
 	p        *block
 	c        *boundCall
 	x        arrow.Array // the argument; nil: count(*)
+	y        arrow.Array // the second argument of an aggregate of pairs, or nil
 	counts   []int32     // counts[i] rows before row i count: they pass the filter and are not NULL
 	from, to []int32     // the frames of the rows from p.from on
 }
@@ -33,7 +35,10 @@ func (p *block) slide(c *boundCall, args []funcs.Vec, from, to []int32, skip []b
 	if len(args) > 0 {
 		s.x = args[0].Array
 	}
-	if len(args) > 0 && (args[0].Const || s.x.DataType().ID() == arrow.NULL) || len(args) > 1 && c.agg.OfSorted == nil ||
+	if len(args) > 1 && c.agg.OfMoment != nil && !args[1].Const {
+		s.y = args[1].Array
+	}
+	if p.env.PlainWindows || len(args) > 0 && (args[0].Const || s.x.DataType().ID() == arrow.NULL) || len(args) > 1 && c.agg.OfSorted == nil && s.y == nil ||
 		c.frame.GetExclude() != winnowpb.Frame_NO_OTHERS || !slices.IsSorted(s.from) || !slices.IsSorted(s.to) {
 		return nil
 	}
@@ -44,7 +49,7 @@ func (p *block) slide(c *boundCall, args []funcs.Vec, from, to []int32, skip []b
 	s.counts = make([]int32, p.n+1)
 	nulls := s.x != nil && s.x.NullN() > 0
 	for i := range p.n {
-		if s.counts[i+1] = s.counts[i]; (skip == nil || !skip[i]) && !(nulls && s.x.IsNull(i)) {
+		if s.counts[i+1] = s.counts[i]; (skip == nil || !skip[i]) && !(nulls && s.x.IsNull(i)) && (s.y == nil || s.y.IsValid(i)) {
 			s.counts[i+1]++
 		}
 	}
@@ -56,7 +61,7 @@ const maxSlidingDigits = 28
 
 // method returns the function that computes the call, or nil if there is none.
 func (s *slider) method() func() values {
-	name := s.c.name
+	name := strings.TrimPrefix(s.c.name, dialect.Athena.Functions) // its sum and avg differ only in the types of decimals
 	switch {
 	case name == "count" && !s.c.distinct:
 		return s.count
@@ -70,19 +75,20 @@ func (s *slider) method() func() values {
 		return s.extreme
 	case s.c.agg.OfSorted != nil:
 		return s.percentile
+	case s.c.agg.OfMoment != nil:
+		return s.moments
 	}
-	exactSum := name == "sum" || name == dialect.Athena.Functions+"sum"
 	switch x := s.x.(type) {
 	case *array.Float64:
 		if name == "sum" || name == "avg" {
 			return func() values { return s.sumDoubles(x.Float64Values(), name == "avg") }
 		}
 	case *array.Int64:
-		if exactSum {
+		if name == "sum" {
 			return func() values { return s.sumInts(x.Int64Values()) }
 		}
 	case *array.Decimal128:
-		if t, ok := x.DataType().(*arrow.Decimal128Type); ok && exactSum && s.c.out.ID() == arrow.DECIMAL128 && t.Precision <= maxSlidingDigits {
+		if t, ok := x.DataType().(*arrow.Decimal128Type); ok && name == "sum" && s.c.out.ID() == arrow.DECIMAL128 && t.Precision <= maxSlidingDigits {
 			return func() values { return s.sumDecimals(x.Values()) }
 		}
 	}
@@ -94,6 +100,9 @@ func (s *slider) counted(i int32) bool { return s.counts[i+1] > s.counts[i] }
 
 // size returns how many rows of frame k count.
 func (s *slider) size(k int) int32 { return s.counts[s.to[k]] - s.counts[s.from[k]] }
+
+// hasRows reports whether a row of frame k counts.
+func (s *slider) hasRows(k int) bool { return s.size(k) > 0 }
 
 // mover returns a function that moves the frame on to frame k. It calls enter and leave with the rows that count.
 func (s *slider) mover(enter, leave func(i int32)) func(k int) {
@@ -113,13 +122,13 @@ func (s *slider) mover(enter, leave func(i int32)) func(k int) {
 	}
 }
 
-// results returns the bytes of one value for each frame as values. With nullIfEmpty, a frame in which no row counts has NULL.
-func (s *slider) results(data []byte, nullIfEmpty bool) values {
+// results returns the bytes of one value for each frame as values. If present is not nil, the frames that it rejects have NULL.
+func (s *slider) results(data []byte, present func(k int) bool) values {
 	buffers, nulls := []*memory.Buffer{nil, memory.NewBufferBytes(data)}, 0
-	if nullIfEmpty {
+	if present != nil {
 		valid := make([]byte, bitutil.BytesForBits(int64(len(s.from))))
 		for k := range s.from {
-			if s.size(k) > 0 {
+			if present(k) {
 				bitutil.SetBit(valid, k)
 			} else {
 				nulls++
@@ -137,7 +146,7 @@ func (s *slider) count() values {
 	for k := range out {
 		out[k] = int64(s.size(k))
 	}
-	return s.results(arrow.GetBytes(out), false)
+	return s.results(arrow.GetBytes(out), nil)
 }
 
 func (s *slider) countDistinct() values {
@@ -160,7 +169,7 @@ func (s *slider) countDistinct() values {
 		move(k)
 		out[k] = distinct
 	}
-	return s.results(arrow.GetBytes(out), false)
+	return s.results(arrow.GetBytes(out), nil)
 }
 
 // sumInts returns nil if a sum overflows, which the aggregate itself then reports.
@@ -174,7 +183,7 @@ func (s *slider) sumInts(x []int64) values {
 			return nil
 		}
 	}
-	return s.results(arrow.GetBytes(out), true)
+	return s.results(arrow.GetBytes(out), s.hasRows)
 }
 
 func (s *slider) sumDecimals(x []decimal128.Num) values {
@@ -185,36 +194,61 @@ func (s *slider) sumDecimals(x []decimal128.Num) values {
 		move(k)
 		out[k] = sum
 	}
-	return s.results(arrow.GetBytes(out), true)
+	return s.results(arrow.GetBytes(out), s.hasRows)
 }
 
-// sumDoubles never subtracts: a huge value or NaN would spoil all later sums. A frame is cut at the row mid. The sums from each earlier row up to
-// mid are stored, and later rows are added as they enter. Once the frame starts beyond mid, it is cut anew at its end.
-func (s *slider) sumDoubles(x []float64, mean bool) values {
-	out, upToMid := make([]float64, len(s.from)), make([]float64, s.p.n+1)
+// inTwoParts computes aggregates of doubles without subtracting: a huge value or NaN would spoil all later results. A frame is cut at the row
+// mid. The states from each earlier row up to mid are stored, and later rows are added to another state as they enter. Once the frame starts
+// beyond mid, it is cut anew at its end. result gets the two parts of frame k.
+func inTwoParts[S any](s *slider, add func(state *S, i int32), result func(k int, upToMid, afterMid *S)) {
 	var mid, end int32
-	var afterMid float64
+	var empty, afterMid S
+	upToMid := make([]S, 1) // by the number of rows
 	for k, from := range s.from {
 		if from >= end {
-			mid, end, afterMid, upToMid[from] = from, from, 0, 0
+			mid, end, afterMid = from, from, empty
 		} else if from > mid {
-			mid, afterMid, upToMid[end] = end, 0, 0
+			mid, afterMid, upToMid = end, empty, upToMid[:1]
 			for i := end - 1; i >= from; i-- {
-				if upToMid[i] = upToMid[i+1]; s.counted(i) {
-					upToMid[i] += x[i]
+				if upToMid = append(upToMid, upToMid[len(upToMid)-1]); s.counted(i) {
+					add(&upToMid[len(upToMid)-1], i)
 				}
 			}
 		}
 		for ; end < s.to[k]; end++ {
 			if s.counted(end) {
-				afterMid += x[end]
+				add(&afterMid, end)
 			}
 		}
-		if out[k] = upToMid[from] + afterMid; mean {
+		result(k, &upToMid[mid-from], &afterMid)
+	}
+}
+
+func (s *slider) sumDoubles(x []float64, mean bool) values {
+	out := make([]float64, len(s.from))
+	inTwoParts(s, func(sum *float64, i int32) { *sum += x[i] }, func(k int, a, b *float64) {
+		if out[k] = *a + *b; mean {
 			out[k] /= float64(max(1, s.size(k)))
 		}
+	})
+	return s.results(arrow.GetBytes(out), s.hasRows)
+}
+
+// moments computes variances, correlations and the like.
+func (s *slider) moments() values {
+	first := s.x.(*array.Float64).Float64Values()
+	add := func(m *funcs.Moment, i int32) { m.Add(first[i]) }
+	if s.y != nil {
+		second := s.y.(*array.Float64).Float64Values()
+		add = func(m *funcs.Moment, i int32) { m.AddPair(first[i], second[i]) }
 	}
-	return s.results(arrow.GetBytes(out), true)
+	out, valid := make([]float64, len(s.from)), make([]bool, len(s.from))
+	inTwoParts(s, add, func(k int, a, b *funcs.Moment) {
+		m := *a
+		m.Merge(*b)
+		out[k], valid[k] = s.c.agg.OfMoment(m)
+	})
+	return s.results(arrow.GetBytes(out), func(k int) bool { return valid[k] })
 }
 
 // extreme computes min and max. It keeps a queue of those rows of the frame that no later row beats; the first of them is the result.

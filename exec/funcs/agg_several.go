@@ -1,0 +1,133 @@
+package funcs
+
+import (
+	"bytes"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// severalBest implement max(x, n), max_by(x, y, n) and the same with min, for a positive constant n. The result is an array of the x of the n rows
+// with the best y that is not NULL, the best first, or NULL without such a row. Of rows that tie, the earlier comes first.
+var severalBest = []Aggregate{severalAggregate("several max", true), severalAggregate("several min", false)}
+
+func severalAggregate(name string, greatest bool) Aggregate {
+	return Aggregate{Name: name, Bind: func(args []Arg) (AggBound, error) {
+		if err := wantArgs(name, args, 2, 3); err != nil {
+			return AggBound{}, err
+		}
+		most, err := constInt(name, args, len(args)-1)
+		if err != nil {
+			return AggBound{}, err
+		}
+		if most < 1 {
+			return AggBound{}, diag.Errorf(diag.Type, "%s takes a positive number as argument %d", name, len(args))
+		}
+		x, y := args[0].Type, args[len(args)-2].Type
+		pair := datatype.Struct(arrow.Field{Name: "x", Type: x}, arrow.Field{Name: "y", Type: y})
+		return AggBound{Type: datatype.Array(x), Partial: datatype.Array(pair), New: func(*Ctx) State {
+			s := &severalState{ys: chunkedValues{t: y}, pair: pair, most: most, by: []vec.Order{{Desc: greatest}}}
+			s.t = x
+			return s
+		}}, nil
+	}}
+}
+
+// severalState collects candidates, and cuts each group back to its best whenever their number has doubled. After a cut, most rows of a group cost
+// one comparison with the last row that it kept.
+type severalState struct {
+	valuesByGroup               // the x of the candidates
+	ys            chunkedValues // and their y
+	pair          arrow.DataType
+	most          int64
+	by            []vec.Order
+
+	kept     int           // candidates after the last cut
+	keptKeys vec.KeyBuffer // the sort keys of their y
+	worst    []int32       // per group: 1 + the number of its last kept candidate; 0: the group had room
+	keys     vec.KeyBuffer
+	idx      []int32
+}
+
+// fewCandidates are not worth a cut.
+const fewCandidates = 256
+
+func (s *severalState) Grow(n int) {
+	s.valuesByGroup.Grow(n)
+	s.worst = grow(s.worst, n)
+}
+
+func (s *severalState) Update(groups []uint32, args []Vec) error {
+	s.offer(groups, args[0], args[len(args)-2])
+	return nil
+}
+
+func (s *severalState) Merge(groups []uint32, partial arrow.Array) error {
+	of, pairs := spread(groups, partial)
+	defer pairs.Release()
+	f := fieldsOf(pairs.Array)
+	s.offer(of, f[0], f[1])
+	return nil
+}
+
+// offer adds the rows that may be among the best of their groups.
+func (s *severalState) offer(groups []uint32, x, y Vec) {
+	if len(groups) == 0 {
+		return
+	}
+	vec.AppendSortKeys([]arrow.Array{y.Array}, s.by, y.Len(), &s.keys)
+	nulls := nullsOf(y)
+	s.idx = s.idx[:0]
+	for i, g := range groups {
+		if w := int(s.worst[g]); !nulls.at(i) && (w == 0 || bytes.Compare(s.keys.Key(y.At(i)), s.keptKeys.Key(w-1)) < 0) {
+			s.idx, s.of = append(s.idx, int32(i)), append(s.of, g)
+		}
+	}
+	s.add(x, s.idx)
+	s.ys.add(y, s.idx)
+	if len(s.of) > 2*s.kept+fewCandidates {
+		s.cut()
+	}
+}
+
+// cut keeps the best candidates of each group, in the order of groups and y.
+func (s *severalState) cut() {
+	if len(s.of) == s.kept {
+		return
+	}
+	groups := vec.IDColumn(s.of)
+	defer groups.Release()
+	best := vec.SortRows([][]arrow.Array{{groups, s.ys.array()}}, []vec.Order{{}, s.by[0]}, vec.First{Count: s.most, Per: 1})
+	idx := make([]int32, len(best))
+	for k, r := range best {
+		idx[k] = r.Row
+	}
+	s.of, s.kept = vec.Pick(s.of, idx), len(idx)
+	s.keep(idx)
+	s.ys.keep(idx)
+	vec.AppendSortKeys([]arrow.Array{s.ys.array()}, s.by, s.kept, &s.keptKeys)
+	for k, g := range s.of {
+		if first := int64(k) + 1 - s.most; first >= 0 && s.of[first] == g {
+			s.worst[g] = int32(k + 1)
+		}
+	}
+}
+
+func (s *severalState) Partial(mem memory.Allocator) (arrow.Array, error) {
+	s.cut()
+	idx, ends := s.order()
+	return listArray(mem, datatype.Array(s.pair), ends, nil, structArray(s.pair, len(idx), s.take(mem, idx), s.ys.take(mem, idx))), nil
+}
+
+func (s *severalState) Final(mem memory.Allocator) (arrow.Array, error) {
+	s.cut()
+	idx, ends := s.order()
+	return listArray(mem, datatype.Array(s.t), ends, filled(ends), s.take(mem, idx)), nil
+}
+
+// Size counts the y twice, for their sort keys.
+func (s *severalState) Size() int64 { return s.valuesByGroup.Size() + 2*s.ys.bytes + sizeOf(s.worst) }
