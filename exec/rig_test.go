@@ -49,7 +49,7 @@ type rig struct {
 	parts  int // operators that one Exchange gives; 0: 1
 	batch  int
 	budget int64
-	plain  bool // Env.PlainWindows
+	plain  bool // Env.Plain
 	task   uint32
 	mem    *memory.CheckedAllocator
 	shared *op.Shared
@@ -84,7 +84,7 @@ func (r *rig) open() *op.Env {
 	budget := op.NewBudget(r.budget)
 	quota := budget.Quota(r.mem)
 	r.env = &op.Env{
-		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), PlainWindows: r.plain,
+		Mem: r.mem, Machine: m, Inputs: r, Task: &winnowpb.Task{Index: r.task}, Budget: budget, Counters: op.NewCounters(), Plain: r.plain,
 		Shared: r.shared, BatchRows: r.batch, AllowTransform: r.allow,
 		Funcs: &funcs.Ctx{Context: context.Background(), Mem: quota, Quota: quota, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
 	}

@@ -36,7 +36,7 @@ func sortedRowsOf(r *rig, n *winnowpb.Node) []string {
 	return rows
 }
 
-// fastAndPlain returns the rows of n without and with Env.PlainWindows.
+// fastAndPlain returns the rows of n without and with Env.Plain.
 func fastAndPlain(r *rig, n *winnowpb.Node) (fast, plain []string) {
 	fast, r.plain = sortedRowsOf(r, n), true
 	plain, r.plain = sortedRowsOf(r, n), false
@@ -102,12 +102,11 @@ func TestFirstRowsByRank(t *testing.T) {
 			first := over(r.tables[0].cols+", n int", &winnowpb.Node{Op: &winnowpb.Node_Filter{Filter: &winnowpb.Filter{
 				Predicate: pb(call("<=", col(7, "int"), expr.Int(3))),
 			}}}, n)
-			want := sortedRowsOf(r, first)
 			w := n.GetWindow()
 			w.First, w.FirstBy = 3, winnowpb.Window_Ranking(by)
 			n.Inputs[0] = firstRowsNode(r, 3, []expr.Expr{col(0, "string")}, w.OrderBy)
 			n.Inputs[0].GetWindow().FirstBy = w.FirstBy
-			if got := sortedRowsOf(r, first); !slices.Equal(got, want) {
+			if got, want := fastAndPlain(r, first); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("%s, budget %d: got %q, want %q", name, r.budget, got, want)
 			}
 		}

@@ -92,20 +92,20 @@ func arithKernel(op string, t arrow.DataType) Kernel {
 func integerArith[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "%":
-		return dividing(t, remainders[T], func(a, b T) T { return a % b })
+		return dividing(t, remainders[T], func(a, b T) (T, bool) { return a % b, true })
 	case "pmod":
-		return dividing(t, positiveRemainders[T], func(a, b T) T { return (a%b + b) % b })
+		return dividing(t, positiveRemainders[T], func(a, b T) (T, bool) { return (a%b + b) % b, true })
 	}
 	return loopKernel[T](op, t)
 }
 
 // dividing returns the kernel of an operator that divides integers; NULL if the divisor is 0. loop computes the same as one for a positive constant.
-func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) T) Kernel {
+func dividing[T integer](t arrow.DataType, loop func(out, a []T, b T), one func(a, b T) (T, bool)) Kernel {
 	byRow := tryFixed2(t, func(a, b T) (T, bool) {
 		if b == 0 {
 			return 0, false
 		}
-		return one(a, b), true
+		return one(a, b)
 	})
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		if args[0].Const || !args[1].Const || args[1].IsNull(0) || operand[T](args[1])[0] <= 0 {
@@ -127,10 +127,11 @@ func divide(a int64, b, inverse uint64) (quotient, remainder int64) {
 	return (int64(q) + 1 + exact) ^ sign - sign, (r + int64(b)&exact) ^ sign - sign
 }
 
-func quotients(out, a []int64, b int64) {
+func quotients[T integer](out, a []T, b T) {
 	inverse := math.MaxUint64 / uint64(b)
 	for i, v := range a {
-		out[i], _ = divide(v, uint64(b), inverse)
+		q, _ := divide(int64(v), uint64(b), inverse)
+		out[i] = T(q)
 	}
 }
 
@@ -271,7 +272,7 @@ func bindDiv(args []Arg) (Bound, error) {
 		out.Kernel = tryFixed2(out.Type, func(a, b float64) (int64, bool) { return saturate(a/nonZero(b), 64), b != 0 })
 	default:
 		out.Casts = []arrow.DataType{datatype.BigInt, datatype.BigInt}
-		out.Kernel = dividing(out.Type, quotients, func(a, b int64) int64 { return a / b })
+		out.Kernel = dividing(out.Type, quotients[int64], func(a, b int64) (int64, bool) { return a / b, true })
 	}
 	return out, nil
 }

@@ -80,35 +80,25 @@ func ieee[T floating](op string, t arrow.DataType) Kernel {
 	if op == "%" {
 		return tryFixed2(t, func(a, b T) (T, bool) { return T(math.Mod(float64(a), float64(b))), true })
 	}
-	return tryFixed2(t, func(a, b T) (T, bool) { return a / b, true })
+	return foldKernel(t, divideLoop[T], nil)
 }
 
 // checked computes with integers. The result is NULL if it does not fit.
 func checked[T integer](op string, t arrow.DataType) Kernel {
 	switch op {
 	case "+":
-		return tryFixed2(t, func(a, b T) (T, bool) { r := a + b; return r, (r >= a) == (b >= 0) })
+		return foldKernel(t, addExactly[T], tryFixed2(t, func(a, b T) (T, bool) { r := a + b; return r, (r >= a) == (b >= 0) }))
 	case "-":
-		return tryFixed2(t, func(a, b T) (T, bool) { r := a - b; return r, (r <= a) == (b >= 0) })
+		return foldKernel(t, subExactly[T], tryFixed2(t, func(a, b T) (T, bool) { r := a - b; return r, (r <= a) == (b >= 0) }))
 	case "*":
-		return tryFixed2(t, func(a, b T) (T, bool) {
+		return foldKernel(t, mulExactly[T], tryFixed2(t, func(a, b T) (T, bool) {
 			r := a * b
 			return r, a == 0 || r/a == b && (a != -1 || b == 0 || r != b)
-		})
+		}))
 	case "/":
-		return tryFixed2(t, func(a, b T) (T, bool) {
-			if b == 0 || b == -1 && a != 0 && -a == a {
-				return 0, false
-			}
-			return a / b, true
-		})
+		return dividing(t, quotients[T], func(a, b T) (T, bool) { return a / b, b != -1 || a == 0 || -a != a })
 	}
-	return tryFixed2(t, func(a, b T) (T, bool) {
-		if b == 0 {
-			return 0, false
-		}
-		return a % b, true
-	})
+	return dividing(t, remainders[T], func(a, b T) (T, bool) { return a % b, true })
 }
 
 // wideDecimal returns the decimal type that can store all values of an integer type.

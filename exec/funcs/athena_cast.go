@@ -172,9 +172,10 @@ func then(first, k Kernel) Kernel {
 func roundedTo(from, to arrow.DataType) Kernel {
 	var number Kernel
 	bits := to.(arrow.FixedWidthDataType).BitWidth()
+	limit := math.Ldexp(1, bits-1)
 	fits := func(v float64) (int64, bool) {
 		v = math.Round(v)
-		return int64(v), v >= -math.Ldexp(1, bits-1) && v < math.Ldexp(1, bits-1)
+		return int64(v), v >= -limit && v < limit
 	}
 	switch {
 	case datatype.IsInteger(from):

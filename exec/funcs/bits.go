@@ -64,14 +64,13 @@ func perInteger(t arrow.DataType, k8, k16, k32, k64 func(string, arrow.DataType)
 }
 
 func bitsKernel[T integer](op string, t arrow.DataType) Kernel {
-	f := func(a, b T) (T, bool) { return a & b, true }
 	switch op {
 	case "|":
-		f = func(a, b T) (T, bool) { return a | b, true }
+		return foldKernel(t, orLoop[T], nil)
 	case "^":
-		f = func(a, b T) (T, bool) { return a ^ b, true }
+		return foldKernel(t, xorLoop[T], nil)
 	}
-	return tryFixed2(t, f)
+	return foldKernel(t, andLoop[T], nil)
 }
 
 func bindNot(args []Arg) (Bound, error) {
@@ -98,32 +97,11 @@ func bindShiftBits(name string) func([]Arg) (Bound, error) {
 		if _, err := intArgs(name, args); err != nil {
 			return Bound{}, err
 		}
-		out := Bound{Casts: []arrow.DataType{datatype.Int, datatype.Int}, Type: datatype.Int}
+		t, k := datatype.Int, foldKernel(datatype.Int, shiftLoop[int32, uint32](name, 31), nil)
 		if args[0].Type.ID() == arrow.INT64 {
-			out.Casts[0], out.Type = datatype.BigInt, datatype.BigInt
-			out.Kernel = tryFixed2(out.Type, func(v int64, n int32) (int64, bool) {
-				switch k := uint(n) & 63; name {
-				case "shiftleft":
-					return v << k, true
-				case "shiftright":
-					return v >> k, true
-				default:
-					return int64(uint64(v) >> k), true
-				}
-			})
-			return out, nil
+			t, k = datatype.BigInt, foldKernel(datatype.BigInt, shiftLoop[int64, uint64](name, 63), nil)
 		}
-		out.Kernel = tryFixed2(out.Type, func(v, n int32) (int32, bool) {
-			switch k := uint(n) & 31; name {
-			case "shiftleft":
-				return v << k, true
-			case "shiftright":
-				return v >> k, true
-			default:
-				return int32(uint32(v) >> k), true
-			}
-		})
-		return out, nil
+		return Bound{Casts: castsTo(t, 2), Type: t, Kernel: k}, nil
 	}
 }
 

@@ -204,22 +204,30 @@ func bindExtremeOf(name string, sign int) func([]Arg) (Bound, error) {
 		if isVoid(t) {
 			return Bound{Type: t, Kernel: nullKernel(t)}, nil
 		}
-		return Bound{Casts: castsTo(t, len(args)), Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-			valid := strictValidity(c.Mem, n, args...)
-			defer valid.release()
-			return choose(c, t, args, n, func(i int) int {
-				if valid.null(i) {
-					return -1
+		k := extremeByRow(t, sign)
+		if len(args) > 1 {
+			k = extremeKernel(t, sign > 0, k)
+		}
+		return Bound{Casts: castsTo(t, len(args)), Type: t, Kernel: k}, nil
+	}
+}
+
+func extremeByRow(t arrow.DataType, sign int) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		valid := strictValidity(c.Mem, n, args...)
+		defer valid.release()
+		return choose(c, t, args, n, func(i int) int {
+			if valid.null(i) {
+				return -1
+			}
+			best := 0
+			for k := 1; k < len(args); k++ {
+				if sign*vec.Compare(args[k].Array, args[k].At(i), args[best].Array, args[best].At(i)) > 0 {
+					best = k
 				}
-				best := 0
-				for k := 1; k < len(args); k++ {
-					if sign*vec.Compare(args[k].Array, args[k].At(i), args[best].Array, args[best].At(i)) > 0 {
-						best = k
-					}
-				}
-				return best
-			}), nil
-		}}, nil
+			}
+			return best
+		}), nil
 	}
 }
 

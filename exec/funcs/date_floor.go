@@ -61,10 +61,13 @@ func unitArg(name string, args []Arg, i int) (timeUnit, error) {
 	return timeUnit{}, err
 }
 
+// firstMonday is 2000-01-03, in nanoseconds. Units of a fixed length count from it.
+const firstMonday = 10959 * 86400 * 1_000_000_000
+
 // floor returns the beginning of ts's unit.
 func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 	if u.months == 0 {
-		return floorFrom(ts, midnight(datatype.DaysOf(2000, 1, 3)), u.nanos)
+		return floorFrom(ts, decimal128.FromI64(firstMonday), u.nanos)
 	}
 	y, m, _ := datatype.Civil(dayOf(ts))
 	n := int64(y*12 + m - 1)
@@ -74,7 +77,11 @@ func (u timeUnit) floor(ts decimal128.Num) decimal128.Num {
 
 // floorFrom returns the last of origin + k·width that is not after ts.
 func floorFrom(ts, origin decimal128.Num, width int64) decimal128.Num {
-	_, rest := datatype.QuoRem(ts.Sub(origin), decimal128.FromI64(width))
+	since := ts.Sub(origin)
+	rest := decimal128.FromI64(int64(since.LowBits()) % width)
+	if since != decimal128.FromI64(int64(since.LowBits())) {
+		_, rest = datatype.QuoRem(since, decimal128.FromI64(width))
+	}
 	if rest.Sign() < 0 {
 		rest = rest.Add(decimal128.FromI64(width))
 	}

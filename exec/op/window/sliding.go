@@ -38,7 +38,7 @@ func (p *block) slide(c *boundCall, args []funcs.Vec, from, to []int32, skip []b
 	if len(args) > 1 && c.agg.OfMoment != nil && !args[1].Const {
 		s.y = args[1].Array
 	}
-	if p.env.PlainWindows || len(args) > 0 && (args[0].Const || s.x.DataType().ID() == arrow.NULL) || len(args) > 1 && c.agg.OfSorted == nil && s.y == nil ||
+	if p.env.Plain || len(args) > 0 && (args[0].Const || s.x.DataType().ID() == arrow.NULL) || len(args) > 1 && c.agg.OfSorted == nil && s.y == nil ||
 		c.frame.GetExclude() != winnowpb.Frame_NO_OTHERS || !slices.IsSorted(s.from) || !slices.IsSorted(s.to) {
 		return nil
 	}

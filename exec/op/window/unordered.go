@@ -28,7 +28,7 @@ type unordered struct {
 
 // needsNoOrder reports whether all calls are aggregates over the whole partition with results of a fixed size.
 func (w *window) needsNoOrder() bool {
-	return !w.Env.PlainWindows && len(w.order.Exprs) == 0 && !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
+	return !w.Env.Plain && len(w.order.Exprs) == 0 && !slices.ContainsFunc(w.calls, func(c *boundCall) bool {
 		return c.agg == nil || c.needs != frameNeeds{total: true} || !fixedSize(c.out)
 	})
 }

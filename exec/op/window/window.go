@@ -94,6 +94,9 @@ func New(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, error) {
 	}
 	all.Exprs, all.Orders = append(all.Exprs, w.order.Exprs...), append(all.Orders, w.order.Orders...)
 	first := vec.First{Count: pb.First, By: vec.Ranking(pb.FirstBy), Per: len(w.partBy)}
+	if env.Plain {
+		first = vec.First{}
+	}
 	if len(pb.Calls) == 0 {
 		return sorting.NewPrefilter(env, in, all, first), nil
 	}

@@ -1,0 +1,176 @@
+package funcs
+
+import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+)
+
+// pairLoop computes out[i] from a[i] and b[i], also for rows that are NULL. The slices have one length, and a may be out. It returns false if
+// some row has no result.
+type pairLoop[T any] func(out, a, b []T) bool
+
+// pairRows is how many rows a pairLoop gets at a time, and so how often a constant is repeated.
+const pairRows = 256
+
+// foldKernel applies loop to the first two arguments, then to that result and the third, and so on. A batch that loop rejects goes to byRow,
+// which may be nil if it rejects none.
+func foldKernel[T arrow.FixedWidthType](t arrow.DataType, loop pairLoop[T], byRow Kernel) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		o, operands := newFixed[T](c, t, n, args...), make([][]T, len(args))
+		for k, a := range args {
+			if operands[k] = operand[T](a); a.Const {
+				operands[k] = slices.Repeat(operands[k][:1], min(n, pairRows))
+			}
+		}
+		for from := 0; from < n; from += pairRows {
+			out := o.vals[from:min(n, from+pairRows)]
+			var acc []T
+			for k, values := range operands {
+				if !args[k].Const {
+					values = values[from:]
+				}
+				if k == 0 {
+					acc = values[:len(out)]
+					continue
+				}
+				if !loop(out, acc, values[:len(out)]) {
+					o.discard()
+					return byRow(c, args, n)
+				}
+				acc = out
+			}
+		}
+		return o.finish(), nil
+	}
+}
+
+func andLoop[T integer](out, a, b []T) bool {
+	for i := range out {
+		out[i] = a[i] & b[i]
+	}
+	return true
+}
+
+func orLoop[T integer](out, a, b []T) bool {
+	for i := range out {
+		out[i] = a[i] | b[i]
+	}
+	return true
+}
+
+func xorLoop[T integer](out, a, b []T) bool {
+	for i := range out {
+		out[i] = a[i] ^ b[i]
+	}
+	return true
+}
+
+// shiftLoop returns the loop of one of Java's shifts. U is T without a sign, and mask is its width less 1.
+func shiftLoop[T int32 | int64, U uint32 | uint64](name string, mask U) pairLoop[T] {
+	return func(out, a, b []T) bool {
+		switch name {
+		case "shiftleft":
+			for i := range out {
+				out[i] = a[i] << (U(b[i]) & mask & 63)
+			}
+		case "shiftright":
+			for i := range out {
+				out[i] = a[i] >> (U(b[i]) & mask & 63)
+			}
+		default:
+			for i := range out {
+				out[i] = T(U(a[i]) >> (U(b[i]) & mask & 63))
+			}
+		}
+		return true
+	}
+}
+
+// addExactly rejects sums that overflow: their sign differs from those of both operands.
+func addExactly[T integer](out, a, b []T) bool {
+	var overflow T
+	for i := range out {
+		r := a[i] + b[i]
+		overflow |= (r ^ a[i]) & (r ^ b[i])
+		out[i] = r
+	}
+	return overflow >= 0
+}
+
+func subExactly[T integer](out, a, b []T) bool {
+	var overflow T
+	for i := range out {
+		r := a[i] - b[i]
+		overflow |= (a[i] ^ b[i]) & (r ^ a[i])
+		out[i] = r
+	}
+	return overflow >= 0
+}
+
+// mulExactly rejects products that overflow, and those that come near to the limit of 64 bits.
+func mulExactly[T integer](out, a, b []T) bool {
+	for i := range out {
+		wide, estimate := int64(a[i])*int64(b[i]), float64(a[i])*float64(b[i])
+		if out[i] = T(wide); int64(out[i]) != wide || estimate > 1<<62 || estimate < -1<<62 {
+			return false
+		}
+	}
+	return true
+}
+
+func divideLoop[T floating](out, a, b []T) bool {
+	for i := range out {
+		out[i] = a[i] / b[i]
+	}
+	return true
+}
+
+// extremeKernel returns the kernel of greatest or least for at least two arguments of type t. It is byRow if t has no loop.
+func extremeKernel(t arrow.DataType, greatest bool, byRow Kernel) Kernel {
+	switch t.ID() {
+	case arrow.INT32, arrow.DATE32:
+		return foldKernel(t, extremeIntegers[int32](greatest), byRow)
+	case arrow.INT64:
+		return foldKernel(t, extremeIntegers[int64](greatest), byRow)
+	case arrow.FLOAT64:
+		return foldKernel(t, func(out, a, b []float64) bool {
+			for i := range out {
+				x, y := a[i], b[i]
+				if x != x || y != y {
+					return false
+				}
+				if out[i] = x; greatest && y > x || !greatest && y < x {
+					out[i] = y
+				}
+			}
+			return true
+		}, byRow)
+	case arrow.DECIMAL128:
+		return foldKernel(t, func(out, a, b []decimal128.Num) bool {
+			for i := range out {
+				if out[i] = a[i]; a[i].Less(b[i]) == greatest {
+					out[i] = b[i]
+				}
+			}
+			return true
+		}, byRow)
+	}
+	return byRow
+}
+
+func extremeIntegers[T integer](greatest bool) pairLoop[T] {
+	return func(out, a, b []T) bool {
+		if greatest {
+			for i := range out {
+				out[i] = max(a[i], b[i])
+			}
+			return true
+		}
+		for i := range out {
+			out[i] = min(a[i], b[i])
+		}
+		return true
+	}
+}
