@@ -65,6 +65,22 @@ type Expecter interface {
 	Expect(ctx context.Context, ranges []Range, few bool)
 }
 
+// Mapper is a Store that can show the bytes of an object in memory without copying them.
+type Mapper interface {
+	// Map returns n bytes of o from off, with the errors of OpenRange. The Mapping is nil if the bytes are better read.
+	Map(ctx context.Context, o Object, off, n int64) (Mapping, error)
+}
+
+// Mapping has bytes of an object, which change or vanish if the object changes.
+type Mapping interface {
+	// Bytes returns the bytes. They are read-only, and may be read only within Use.
+	Bytes() []byte
+	// Use calls read, which is unlikely to need the bytes before from. If the object has changed, read may be interrupted or see wrong bytes, and
+	// the error is ErrChanged.
+	Use(from int, read func()) error
+	Close() error
+}
+
 // DirLister is a Store that can list a folder without the levels below it. Partition discovery uses it.
 type DirLister interface {
 	// ListDir yields the direct children of folder dir: objects, and folders as Objects whose Path ends in "/".

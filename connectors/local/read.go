@@ -14,6 +14,14 @@ import (
 // OpenRange returns a reader of n bytes of o from off; see connectors.Store. A file that has only
 // grown since it was listed (a log that is still written) is read up to the listed length.
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	r, err := s.openRange(ctx, o, off, n)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64) (*reader, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -71,13 +79,17 @@ func (r *reader) Read(p []byte) (int, error) {
 		return 0, fault(err)
 	}
 	if n < len(p) {
-		return 0, fmt.Errorf("%s: %w: it has become shorter", r.o.Path, connectors.ErrChanged)
+		return 0, r.shorter()
 	}
 	if err := r.check(); err != nil {
 		return 0, err
 	}
 	r.off += int64(n)
 	return n, nil
+}
+
+func (r *reader) shorter() error {
+	return fmt.Errorf("%s: %w: it has become shorter", r.o.Path, connectors.ErrChanged)
 }
 
 // Close closes the file.

@@ -27,9 +27,9 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	in := &Input{Input: text, Odd: t.checkHead(path, text.Head, warn)}
 	switch {
 	case t.Format.unwrap != nil:
-		in.Reader = t.Format.unwrap(t.spec.props, path, in.Reader)
+		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
 	case t.needsLines(text.Head):
-		in.Reader, in.Undivided = textfile.ObjectLines(in.Reader), true
+		in.Reader, in.Undivided, in.Verbatim = textfile.ObjectLines(in.Reader), true, false
 	}
 	return in, nil
 }

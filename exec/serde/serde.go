@@ -265,6 +265,12 @@ func (t *Table) NewEncoder() (Encoder, error) {
 // rowCounter decodes no columns, as for count(*): it only looks at the ends of records.
 type rowCounter struct{ framing textfile.Framing }
 
+// OnlyCounts reports whether d does nothing but count records.
+func OnlyCounts(d Decoder) bool {
+	_, ok := d.(rowCounter)
+	return ok
+}
+
 func (r rowCounter) Decode(_ []byte, out *colbuf.Columns) error {
 	out.AddRows(1)
 	return nil

@@ -40,6 +40,7 @@ type Input struct {
 	Compression  string // "" if there is none
 	ByBlock      bool   // blocks are decompressed by all of Opener.Cores that are idle
 	Undivided    bool   // records are found only by reading the file from its start
+	Verbatim     bool   // the text is the bytes of the file
 	Head         []byte // the first bytes of the text, without a byte order mark; valid until the first Read
 	decompressor decompressor
 }
@@ -69,9 +70,10 @@ func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, er
 		return nil, err
 	}
 	in.Head = bytes.TrimPrefix(head, []byte(byteOrderMark))
+	in.Verbatim = in.Compression == ""
 	if marked := o.markedUTF16(head); marked || o.Charset.IsUTF16() {
 		in.Head, _, _ = transform.Bytes(unicode.BOMOverride(o.utf16Decoder()), head[:len(head)&^1])
-		in.Undivided = marked
+		in.Undivided, in.Verbatim = marked, false
 		in.Reader = transform.NewReader(in.Reader, unicode.BOMOverride(o.utf16Decoder()))
 	}
 	return in, nil

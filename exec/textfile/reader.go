@@ -21,6 +21,8 @@ type Range struct {
 	End    int64
 	Header int // records to drop at the start of the file
 	Footer int // records to drop at its end
+	// First has the bytes from Offset on that come before those of the source. They are read in place, and never changed.
+	First []byte
 }
 
 // Chunk is a run of records.
@@ -38,7 +40,8 @@ type Reader struct {
 	maxLine int
 	src     io.Reader
 	rng     Range
-	buf     []byte
+	buf     []byte // own, or rng.First until that is used up
+	own     []byte
 	start   int // of the unread bytes in buf
 	end     int
 	pos     int64 // of start in the file
@@ -70,8 +73,11 @@ func (r *Reader) Reset(src io.Reader, rng Range) {
 		r.header = rng.Header
 	}
 	r.held, r.names, r.rest = r.held[:0], r.names[:0], Chunk{}
-	if len(r.buf) > 4*bodySize {
-		r.buf = nil
+	if len(r.own) > 4*bodySize {
+		r.own = nil
+	}
+	if r.buf = r.own; rng.First != nil {
+		r.buf = rng.First
 	}
 }
 
@@ -202,15 +208,16 @@ func (r *Reader) want(n int) error {
 
 // fill reads once, making room for a record of n bytes.
 func (r *Reader) fill(n int) {
+	if r.end < len(r.rng.First) {
+		r.end = min(r.end+bodySize, len(r.buf))
+		return
+	}
 	if len(r.buf)-r.end < minRead {
-		if size := max(bodySize, n+minRead+1); len(r.buf) < size {
-			grown := make([]byte, size)
-			r.end = copy(grown, r.buf[r.start:r.end])
-			r.buf = grown
-		} else {
-			r.end = copy(r.buf, r.buf[r.start:r.end])
+		if size := max(bodySize, n+minRead+1); len(r.own) < size {
+			r.own = make([]byte, size)
 		}
-		r.start = 0
+		r.end = copy(r.own, r.buf[r.start:r.end])
+		r.buf, r.start, r.rng.First = r.own, 0, nil
 	}
 	for range 100 {
 		// One byte of the buffer stays free, to end a last record without an end.

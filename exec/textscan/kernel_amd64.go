@@ -43,9 +43,9 @@ func (f jsonWide) run(s *jsonState, b []byte, blocks []jsonBlock, events, words 
 }
 
 func linesWide(b []byte, end byte) (int, bool) {
-	blocks := len(b) / 64
+	blocks := len(b) / (4 * block)
 	ends, cr := linesAVX2(unsafe.SliceData(b), blocks, uint64(end))
-	e, c := linesPortable(b[blocks*64:], end)
+	e, c := linesPortable(b[blocks*4*block:], end)
 	return ends + e, cr != 0 || c
 }
 

@@ -116,9 +116,23 @@ fieldsDone:
 	VZEROUPPER
 	RET
 
+// LINES counts the ends in the 64 bytes at lo and hi, and notes carriage returns.
+#define LINES(lo, hi) \
+	VMOVDQU  lo, Y0        \
+	VMOVDQU  hi, Y1        \
+	VPCMPEQB Y3, Y0, Y10   \
+	VPCMPEQB Y3, Y1, Y11   \
+	VPCMPEQB Y5, Y0, Y12   \
+	VPCMPEQB Y5, Y1, Y13   \
+	VPSUBB   Y10, Y8, Y8   \
+	VPSUBB   Y11, Y9, Y9   \
+	VPOR     Y12, Y13, Y12 \
+	VPOR     Y12, Y6, Y6
+
 // func linesAVX2(b *byte, blocks int, end uint64) (ends, cr int)
 //
-// Each lane of Y8 and Y9 counts for up to 255 blocks of 64 bytes before it is added up.
+// b has four parts of so many blocks of 64 bytes. They are read side by side, because memory delivers four sequences faster than one.
+// Each lane of Y8 and Y9 counts for up to 63 blocks of each part before it is added up.
 TEXT ·linesAVX2(SB), NOSPLIT, $0-40
 	MOVQ         b+0(FP), SI
 	MOVQ         blocks+8(FP), CX
@@ -131,11 +145,13 @@ TEXT ·linesAVX2(SB), NOSPLIT, $0-40
 	VPXOR        Y6, Y6, Y6 // CR seen
 	VPXOR        Y7, Y7, Y7 // ends, four sums
 	VPXOR        Y15, Y15, Y15
+	IMUL3Q       $64, CX, R8
+	LEAQ         (R8)(R8*2), R9
 
 linesRun:
 	TESTQ   CX, CX
 	JLE     linesDone
-	MOVQ    $255, DX
+	MOVQ    $63, DX
 	CMPQ    CX, DX
 	CMOVQLT CX, DX
 	SUBQ    DX, CX
@@ -143,16 +159,10 @@ linesRun:
 	VPXOR   Y9, Y9, Y9
 
 linesBlock:
-	VMOVDQU  (SI), Y0
-	VMOVDQU  32(SI), Y1
-	VPCMPEQB Y3, Y0, Y10
-	VPCMPEQB Y3, Y1, Y11
-	VPCMPEQB Y5, Y0, Y12
-	VPCMPEQB Y5, Y1, Y13
-	VPSUBB   Y10, Y8, Y8
-	VPSUBB   Y11, Y9, Y9
-	VPOR     Y12, Y13, Y12
-	VPOR     Y12, Y6, Y6
+	LINES((SI), 32(SI))
+	LINES((SI)(R8*1), 32(SI)(R8*1))
+	LINES((SI)(R8*2), 32(SI)(R8*2))
+	LINES((SI)(R9*1), 32(SI)(R9*1))
 	ADDQ     $64, SI
 	DECQ     DX
 	JNE      linesBlock

@@ -25,6 +25,7 @@ type openFile struct {
 	rng      *winnowpb.FileRange
 	raw      *rangeReader
 	input    *serde.Input // nil if the range does not start the file
+	mapped   *mappedRange // nil if all bytes come from raw
 	ahead    *readAhead   // decompresses input ahead on an idle core; nil: none
 	stop     context.CancelFunc
 	stats    *winnowpb.Stats
@@ -82,7 +83,7 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 		// The bytes before the range show whether a record starts exactly at the range.
 		start := max(0, rng.Offset-int64(max(0, s.table.Framing.Overlap())))
 		f.raw.seek(start, end)
-		return s.begin(f, f.raw, textfile.Range{Start: rng.Offset, Offset: start, End: end})
+		return s.beginVerbatim(f, f.raw, textfile.Range{Start: rng.Offset, Offset: start, End: end})
 	}
 	f.raw.seek(0, end)
 	if err := s.openWhole(f); err != nil {
@@ -93,7 +94,11 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
 		end = math.MaxInt64
 	}
-	return s.begin(f, f.text(s.env.CPUSlots), textfile.Range{End: end, Header: s.table.Header, Footer: s.table.Footer})
+	records := textfile.Range{End: end, Header: s.table.Header, Footer: s.table.Footer}
+	if f.input.Verbatim {
+		return s.beginVerbatim(f, f.input, records)
+	}
+	return s.begin(f, f.text(s.env.CPUSlots), records)
 }
 
 // openWhole opens the text of a file from its start.
@@ -143,6 +148,9 @@ func (s *scan) closeFile() {
 	s.flushCounts()
 	f := s.file
 	s.file = nil
+	if f.mapped != nil {
+		f.raw.total += int64(f.mapped.used(s.reader))
+	}
 	f.close(s.env.CPUSlots)
 	s.env.CPUSlots.Release()
 	f.stats.BytesRead = f.raw.total
@@ -212,6 +220,9 @@ func (f *openFile) close(cores *op.CPUSlots) {
 	}
 	if f.input != nil {
 		f.input.Close() // a decompressor, which holds only memory
+	}
+	if f.mapped != nil {
+		f.mapped.Close() // nothing was written
 	}
 	f.raw.Close()
 }

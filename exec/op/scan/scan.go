@@ -255,10 +255,29 @@ func (s *scan) DecodedBytes() int64 { return s.limits.bytes }
 
 // step decodes the next chunk of the open file, or closes the file at its end.
 func (s *scan) step() error {
-	chunk, err := s.reader.Next()
-	if err != nil {
-		return s.endFile(err)
+	var ended, err error
+	if m := s.file.mapped; m == nil {
+		ended, err = s.decodeNext()
+	} else if changed := m.Use(m.used(s.reader), func() { ended, err = s.decodeSeveral() }); changed != nil {
+		return s.file.located(changed)
 	}
+	if ended != nil {
+		return s.endFile(ended)
+	}
+	return err
+}
+
+// decodeNext decodes the next chunk. ended says why the file has none.
+func (s *scan) decodeNext() (ended, err error) {
+	chunk, ended := s.reader.Next()
+	if ended != nil {
+		return ended, nil
+	}
+	return nil, s.addChunk(chunk)
+}
+
+// addChunk decodes a chunk and counts its rows.
+func (s *scan) addChunk(chunk textfile.Chunk) error {
 	before, leftOut := s.cols.Rows(), s.cols.Counts.LeftOut
 	if err := s.decode(chunk); err != nil {
 		return s.file.located(err)

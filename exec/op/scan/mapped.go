@@ -1,0 +1,55 @@
+package scan
+
+import (
+	"io"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+)
+
+// mappedRange is the range of an open file in memory.
+type mappedRange struct {
+	connectors.Mapping
+	start int64 // offset in the file
+}
+
+// beginVerbatim is begin for a file whose bytes are its text. Copying them costs more than counting their records, so a scan that only counts uses
+// a mapping if the store has one. Other decoders never get one: they rely on bytes that do not change between two passes.
+func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
+	store, ok := f.raw.store.(connectors.Mapper)
+	if !ok || s.recordColumns != nil || !serde.OnlyCounts(s.decoder) {
+		return s.begin(f, src, rng)
+	}
+	end := min(rng.End, f.rng.Size)
+	m, err := store.Map(f.raw.ctx, f.raw.object, rng.Offset, end-rng.Offset)
+	if err != nil {
+		f.close(s.env.CPUSlots)
+		return f.located(err)
+	}
+	if m == nil {
+		return s.begin(f, src, rng)
+	}
+	f.mapped, f.raw.total = &mappedRange{m, rng.Offset}, 0
+	f.raw.seek(end, end)
+	rng.First = m.Bytes()
+	return s.begin(f, f.raw, rng)
+}
+
+// used returns how many bytes of m the reader has passed.
+func (m *mappedRange) used(r *textfile.Reader) int {
+	return int(min(r.Offset()-m.start, int64(len(m.Bytes()))))
+}
+
+// mappedChunks is the number of chunks after which a mapped file is checked for changes.
+const mappedChunks = 16
+
+// decodeSeveral repeats decodeNext, at most until the batch is full.
+func (s *scan) decodeSeveral() (ended, err error) {
+	for range mappedChunks {
+		if ended, err = s.decodeNext(); ended != nil || err != nil || s.cols.Rows() >= s.full() {
+			break
+		}
+	}
+	return ended, err
+}
