@@ -1,14 +1,17 @@
 package serde
 
 import (
+	"math/bits"
+
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // Classes of bytes in the blocks of a csvChunk.
 const (
-	csvSpecial = iota // separators, quotes, escapes and line ends
-	csvInside         // quotes, escapes and line ends, which matter within quotes
+	csvSeparator = iota
+	csvQuote
+	csvOther // escapes and line ends
 )
 
 // csvChunk decodes many records at once. It finds fields without quotes, and fields in quotes without escapes, by the classes of their
@@ -19,8 +22,8 @@ type csvChunk struct {
 	blocks  []textscan.Block
 	cutter  cutter
 	late    []int // the needed columns without a condition
-	from    []int // per column of the table: start of its field in the current record
-	to      []int // per column of the table: end of its field
+	start   int   // of the current record
+	ends    []int // of the fields of the current record, with their quotes; room for the columns of the table and one more block
 }
 
 // newCSVChunk returns a ChunkDecoder of d if records are lines and all special characters are ASCII, else d.
@@ -33,11 +36,9 @@ func newCSVChunk(s *spec, d *csv) (Decoder, error) {
 	if !ok || d.sep >= 0x80 || d.quote >= 0x80 || d.escape >= 0x80 {
 		return d, nil
 	}
-	inside := func(b byte) bool { return b == d.quote || b == d.escape || b == '\n' || b == '\r' }
-	special := func(b byte) bool { return b == d.sep || inside(b) }
-	columns := len(d.place)
-	return &csvChunk{csv: d, cutter: c, classes: textscan.NewClasses(special, inside), late: colbuf.Unconditional(d.place, d.where),
-		from: make([]int, columns), to: make([]int, columns)}, nil
+	classes := textscan.NewClasses(func(b byte) bool { return b == d.sep }, func(b byte) bool { return b == d.quote },
+		func(b byte) bool { return b == d.escape || b == '\n' || b == '\r' })
+	return &csvChunk{csv: d, cutter: c, classes: classes, late: colbuf.Unconditional(d.place, d.where), ends: make([]int, len(d.place)+textscan.BlockSize+1)}, nil
 }
 
 // DecodeChunk implements ChunkDecoder.
@@ -75,29 +76,47 @@ func (d *csvChunk) split(b []byte, p, end int) int {
 	if p == end {
 		return 0
 	}
-	for n := 0; ; n++ {
-		from, to := p, textscan.Find(d.blocks, csvSpecial, p, end)
-		if next := to; next < end && b[next] != d.sep {
-			if next > p || b[next] != d.quote {
-				return -1
+	n, last := 0, uint(end-1)/textscan.BlockSize
+	wanted, ends := ^uint64(0)<<(uint(p)%textscan.BlockSize), d.ends
+	begins := wanted & -wanted       // bytes with which a field begins
+	var quoted, closed, wrong uint64 // quoted and closed describe the last byte of the previous block
+	for i := uint(p) / textscan.BlockSize; i <= last; i++ {
+		if i == last {
+			wanted &= ^uint64(0) >> (63 - uint(end-1)%textscan.BlockSize)
+		}
+		block := &d.blocks[i]
+		quotes := block[csvQuote] & wanted
+		inside := oddBefore(quotes) ^ quoted
+		separators, closing := block[csvSeparator]&wanted&^inside, quotes&^inside
+		wrong |= (block[csvOther] | quotes&inside&^(separators<<1|begins) | (closing<<1|closed)&^separators) & wanted
+		quoted, closed, begins, wanted = uint64(int64(inside)>>63), closing>>63, separators>>63, ^uint64(0)
+		at, base := min(n, len(d.place)), int(i*textscan.BlockSize)
+		for n += bits.OnesCount64(separators); ; at += 4 { // four at a time whatever their number, which a branch would guess wrong
+			four := ends[at : at+4]
+			four[0], separators = base+bits.TrailingZeros64(separators), separators&(separators-1)
+			four[1], separators = base+bits.TrailingZeros64(separators), separators&(separators-1)
+			four[2], separators = base+bits.TrailingZeros64(separators), separators&(separators-1)
+			four[3], separators = base+bits.TrailingZeros64(separators), separators&(separators-1)
+			if separators == 0 {
+				break
 			}
-			from = p + 1
-			to = textscan.Find(d.blocks, csvInside, from, end)
-			if to == end || b[to] != d.quote || (to+1 < end && b[to+1] != d.sep) {
-				return -1
-			}
-			p = to + 1
-		} else {
-			p = to
 		}
-		if n < len(d.from) {
-			d.from[n], d.to[n] = from, to
-		}
-		if p == end {
-			return n + 1
-		}
-		p++
 	}
+	if wrong|quoted != 0 {
+		return -1
+	}
+	d.start, ends[min(n, len(d.place))] = p, end
+	return n + 1
+}
+
+// oddBefore sets each bit up to which, itself included, x has an odd number of bits.
+func oddBefore(x uint64) uint64 {
+	x ^= x << 1
+	x ^= x << 2
+	x ^= x << 4
+	x ^= x << 8
+	x ^= x << 16
+	return x ^ x<<32
 }
 
 // row adds the row of a record of n fields, unless a condition rejects it.
@@ -124,5 +143,12 @@ func (d *csvChunk) column(c *colbuf.Column, b []byte, col, n int) {
 		c.AppendNull()
 		return
 	}
-	d.value(c, b[d.from[col]:d.to[col]])
+	from, to := d.start, d.ends[col]
+	if col > 0 {
+		from = d.ends[col-1] + 1
+	}
+	if from < to && b[from] == d.quote {
+		from, to = from+1, to-1
+	}
+	d.value(c, b[from:to])
 }
