@@ -5,11 +5,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // badUTF8 returns the number of text values from row on that are not UTF-8.
 func (c *Column) badUTF8(row int) (n int64) {
-	if c.N <= row || utf8.Valid(c.Data[c.Offsets[row]:]) && c.startsWhole(row) {
+	if c.N <= row || textscan.ValidUTF8(c.Data[c.Offsets[row]:]) && c.startsWhole(row) {
 		return 0
 	}
 	for i := row; i < c.N; i++ {
