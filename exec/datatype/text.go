@@ -1,6 +1,7 @@
 package datatype
 
 import (
+	"encoding/binary"
 	"strconv"
 	"strings"
 	"time"
@@ -127,7 +128,7 @@ func appendScalar(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 // appendJSON appends value i inside a nested value, as Hive's SerDeUtils does: numbers, also as
 // keys of maps, intervals and bytes are not quoted.
 func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
-	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
+	if _, void := a.(*array.Null); void || a.IsNull(i) {
 		return append(dst, "null"...)
 	}
 	switch v := a.(type) {
@@ -159,11 +160,12 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 			dst = append(strconv.AppendInt(dst, int64(tag), 10), ':')
 			return append(appendJSON(dst, v.Field(1+int(tag)), i, zone), '}')
 		}
-		for f, field := range v.DataType().(*arrow.StructType).Fields() {
+		t := v.DataType().(*arrow.StructType)
+		for f := range v.NumField() {
 			if f > 0 {
 				dst = append(dst, ',')
 			}
-			dst = append(append(dst, '"'), field.Name...)
+			dst = append(append(dst, '"'), t.Field(f).Name...)
 			dst = appendJSON(append(dst, '"', ':'), v.Field(f), i, zone)
 		}
 		return append(dst, '}')
@@ -187,12 +189,22 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 	return append(appendScalar(append(dst, '"'), a, i, zone), '"')
 }
 
+// hasEscape reports whether one of eight bytes is a quote, a backslash or a control character.
+func hasEscape(eight string) bool {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	x := binary.LittleEndian.Uint64([]byte(eight))
+	return ((x^ones*'"'-ones)|(x^ones*'\\'-ones)|(x-ones*' '))&^x&highs != 0
+}
+
 // AppendQuoted appends s as a JSON string.
 func AppendQuoted(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	dst = append(dst, '"')
 	start := 0
-	for i := range len(s) {
+	for i := 0; i < len(s); i++ {
+		for i+8 < len(s) && !hasEscape(s[i:i+8]) {
+			i += 8
+		}
 		c := s[i]
 		if c >= ' ' && c != '"' && c != '\\' {
 			continue

@@ -23,7 +23,7 @@ func Union(members ...arrow.DataType) arrow.DataType {
 // UnionMembers returns the fields of the members of t; false if it is not a uniontype.
 func UnionMembers(t arrow.DataType) ([]arrow.Field, bool) {
 	s, ok := t.(*arrow.StructType)
-	if !ok || len(s.Fields()) == 0 || s.Field(0).Metadata.FindKey(unionMark) < 0 {
+	if !ok || s.NumFields() == 0 || s.Field(0).Metadata.FindKey(unionMark) < 0 {
 		return nil, false
 	}
 	return s.Fields()[1:], true

@@ -221,11 +221,16 @@ func validityOf(mem memory.Allocator, valid []bool) (*memory.Buffer, int) {
 
 // listOf returns the values of the list array a. List i has the values from offset(i) to before offset(i+1).
 func listOf(a arrow.Array) (values arrow.Array, offset func(i int) (int, int)) {
-	l := a.(array.ListLike)
-	return l.ListValues(), func(i int) (int, int) {
-		from, to := l.ValueOffsets(i)
-		return int(from), int(to)
+	offsets := offsetsOf(a)
+	return a.(array.ListLike).ListValues(), func(i int) (int, int) { return int(offsets[i]), int(offsets[i+1]) }
+}
+
+// offsetsOf returns where each list or map of a begins among its values, and where the last one ends.
+func offsetsOf(a arrow.Array) []int32 {
+	if a.Len() == 0 {
+		return []int32{0}
 	}
+	return arrow.GetOffsets[int32](a.Data(), 1)
 }
 
 // spread returns the group of each value in a list array, given the groups of the lists. The values begin with the first one that a list refers to.

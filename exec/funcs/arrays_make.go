@@ -5,7 +5,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -171,12 +170,7 @@ func bindZip(args []Arg) (Bound, error) {
 	t := datatype.Array(elem)
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		z := zipLists(c, args, n)
-		parts := make([]arrow.Array, len(args))
-		for k, a := range args {
-			values, _ := listOf(a.Array)
-			parts[k] = vec.Take(c.Mem, values, z.elems[k])
-		}
-		return listArray(c.Mem, t, z.ends, z.valid, structArray(elem, len(z.row), parts...)), nil
+		return listArray(c.Mem, t, z.ends, z.valid, structArray(elem, len(z.row), z.columns(c, args)...)), nil
 	}}, nil
 }
 
@@ -192,31 +186,71 @@ type zippedLists struct {
 func zipLists(c *Ctx, lists []Vec, n int) zippedLists {
 	strict := strictValidity(c.Mem, n, lists...)
 	defer strict.release()
+	return zipRows(c, lists, n, &strict)
+}
+
+// zipRows is zipLists with NULL for the rows that are NULL in rows. In other rows, a list that is NULL is empty.
+func zipRows(c *Ctx, lists []Vec, n int, rows *validity) zippedLists {
 	z := zippedLists{elems: make([][]int32, len(lists)), ends: make([]int32, n), valid: make([]bool, n)}
-	for i := range n {
-		if z.valid[i] = !strict.null(i); z.valid[i] {
-			longest := 0
-			for _, a := range lists {
-				_, offset := listOf(a.Array)
-				from, to := offset(a.At(i))
-				longest = max(longest, to-from)
+	for _, a := range lists {
+		offsets, nulls := offsetsOf(a.Array), nullsOf(a)
+		for i := range z.ends {
+			if at := a.At(i); !nulls.at(i) {
+				z.ends[i] = max(z.ends[i], offsets[at+1]-offsets[at])
 			}
-			for range longest {
-				z.row = append(z.row, int32(i))
+		}
+	}
+	total := 0
+	for i, longest := range z.ends {
+		if z.valid[i] = !rows.null(i); z.valid[i] {
+			total += int(longest)
+		}
+		z.ends[i] = int32(total)
+	}
+	c.scratch(0, total, 4*(1+len(lists)))
+	z.row = make([]int32, total)
+	for k, a := range lists {
+		offsets, nulls, elems, place := offsetsOf(a.Array), nullsOf(a), make([]int32, total), int32(0)
+		for i, end := range z.ends {
+			j, to := offsets[a.At(i)], offsets[a.At(i)+1]
+			if nulls.at(i) {
+				to = j
 			}
-			for k, a := range lists {
-				_, offset := listOf(a.Array)
-				from, to := offset(a.At(i))
-				for j := from; j < from+longest; j++ {
-					if j < to {
-						z.elems[k] = append(z.elems[k], int32(j))
-					} else {
-						z.elems[k] = append(z.elems[k], -1)
-					}
+			for ; place < end; place, j = place+1, j+1 {
+				if z.row[place], elems[place] = int32(i), j; j >= to {
+					elems[place] = -1
 				}
 			}
 		}
-		z.ends[i] = int32(len(z.row))
+		z.elems[k] = elems
 	}
 	return z
 }
+
+// columns returns the elements of each of the lists that were zipped.
+func (z zippedLists) columns(c *Ctx, lists []Vec) []arrow.Array {
+	columns := make([]arrow.Array, len(lists))
+	for k, a := range lists {
+		values, _ := listOf(a.Array)
+		columns[k] = takeElements(c.Mem, values, z.elems[k])
+	}
+	return columns
+}
+
+// ZipElements is the name of a table function that only plans use: posexplode of several arrays side by side, with NULL where one has ended.
+const ZipElements = "zip elements"
+
+var zipElements = []Table{{Name: ZipElements, Bind: func(args []Arg) (TableBound, error) {
+	columns := []arrow.Field{{Name: "pos", Type: datatype.Int, Nullable: true}}
+	for i, a := range args {
+		l, ok := a.Type.(*arrow.ListType)
+		if !ok {
+			return TableBound{}, badArg("UNNEST", i, "an array", a.Type)
+		}
+		columns = append(columns, arrow.Field{Name: "col", Type: l.Elem(), Nullable: true})
+	}
+	return TableBound{Columns: columns, Eval: func(c *Ctx, args []Vec, n int) ([]int32, []arrow.Array, error) {
+		z := zipRows(c, args, n, &validity{})
+		return z.row, append([]arrow.Array{positions(c, z.row)}, z.columns(c, args)...), nil
+	}}, nil
+}}}

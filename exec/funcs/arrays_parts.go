@@ -125,18 +125,14 @@ func bindOverlap(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
 		others, otherOffset := listOf(args[1].Array)
-		texts := plainTexts(values) && plainTexts(others)
-		keyOf, otherKey := elementKeys(values, texts), elementKeys(others, texts)
-		var set keySet
+		keys, set := newValueKeys(values, others), newValueSet(others, values)
 		return boolRows(c, args, n, func(i int) bool {
-			if !args[1].Const || len(set.keys) == 0 {
-				set.clear()
-				for j, to := otherOffset(args[1].At(i)); j < to; j++ {
-					set.add(otherKey(j))
-				}
+			if !args[1].Const || len(set.places.keys) == 0 {
+				set.fill(otherOffset(args[1].At(i)))
 			}
+			keys.reset()
 			for j, to := offset(args[0].At(i)); j < to; j++ {
-				if set.has(keyOf(j)) && !vec.IsNull(values, j) {
+				if set.places.find(keys.at(j)) >= 0 && !vec.IsNull(values, j) {
 					return true
 				}
 			}
@@ -171,17 +167,17 @@ func bindMapEntries(args []Arg) (Bound, error) {
 
 func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, between, within := stringsOf(args[0]), stringsOf(args[1]), stringsOf(args[2])
+	var places keyPlaces
 	return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
-		seen := map[string]bool{}
-		for _, pair := range strings.Split(s.at(i), between.at(i)) {
+		places.reset()
+		for pair := range strings.SplitSeq(s.at(i), between.at(i)) {
 			if pair == "" {
 				continue
 			}
 			key, value, ok := strings.Cut(pair, within.at(i))
-			if !ok || seen[key] {
+			if _, isNew := places.add(key); !ok || !isNew {
 				return false, diag.Errorf(diag.BadValue, "split_to_map: %q is not a pair of a new key and a value", pair)
 			}
-			seen[key] = true
 			keys.add(key)
 			values.add(value)
 		}

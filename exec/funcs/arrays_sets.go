@@ -22,19 +22,18 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 		return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			values, offset := listOf(args[0].Array)
 			others, otherOffset := listOf(args[count-1].Array)
-			texts := plainTexts(values) && plainTexts(others)
-			keyOf, otherKey := elementKeys(values, texts), elementKeys(others, texts)
-			var seen, second keySet
+			seen, second := newValueSet(values, others), newValueSet(others, values)
 			return takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
-				seen.clear()
-				if count == 2 && (!args[1].Const || len(second.keys) == 0) {
-					second.clear()
-					for j, to := otherOffset(args[1].At(i)); j < to; j++ {
-						second.add(otherKey(j))
-					}
+				seen.reset()
+				if count == 2 && (!args[1].Const || len(second.places.keys) == 0) {
+					second.fill(otherOffset(args[1].At(i)))
 				}
 				for j, to := offset(args[0].At(i)); j < to; j++ {
-					if key := keyOf(j); keep(second.has(key)) && seen.add(key) {
+					key := seen.keys.at(j)
+					if !keep(second.places.find(key) >= 0) {
+						continue
+					}
+					if _, isNew := seen.places.add(key); isNew {
 						take = append(take, int32(j))
 					}
 				}
@@ -42,62 +41,6 @@ func bindArraySet(name string, count int, keep func(inSecond bool) bool) func([]
 			}), nil
 		}}, err
 	}
-}
-
-// plainTexts reports whether values are texts without a NULL, which can be their own keys.
-func plainTexts(values arrow.Array) bool {
-	return values.DataType().ID() == arrow.STRING && values.NullN() == 0
-}
-
-// elementKeys returns a function for the key of each of values. A key is valid until the next call.
-func elementKeys(values arrow.Array, texts bool) func(j int) []byte {
-	if texts {
-		view := bytesOf(Vec{Array: values})
-		return func(j int) []byte { return view.at(j) }
-	}
-	var key []byte
-	return func(j int) []byte {
-		key = vec.AppendKey(key[:0], values, j)
-		return key
-	}
-}
-
-// keySet is a set of keys. Most sets are small, so a mark made of the length and the last byte spares the hashing of most absent keys.
-type keySet struct {
-	keys  map[string]struct{}
-	marks uint64
-}
-
-func markOf(key []byte) uint64 {
-	if len(key) == 0 {
-		return 1
-	}
-	return 1 << ((7*len(key) + int(key[len(key)-1])) & 63)
-}
-
-func (s *keySet) has(key []byte) bool {
-	if s.marks&markOf(key) == 0 {
-		return false
-	}
-	_, ok := s.keys[string(key)]
-	return ok
-}
-
-// add reports whether key is new.
-func (s *keySet) add(key []byte) bool {
-	if s.has(key) {
-		return false
-	}
-	if s.keys == nil {
-		s.keys = map[string]struct{}{}
-	}
-	s.keys[string(key)], s.marks = struct{}{}, s.marks|markOf(key)
-	return true
-}
-
-func (s *keySet) clear() {
-	clear(s.keys)
-	s.marks = 0
 }
 
 // sameArrays returns an error unless all args are arrays of one type. Different integer types are cast to the widest.
@@ -131,13 +74,12 @@ func bindArrayUnion(args []Arg) (Bound, error) {
 		b, atB := listOf(args[1].Array)
 		both := vec.Concat(c.Mem, []arrow.Array{a, b})
 		defer both.Release()
-		var seen keySet
-		keyOf := elementKeys(both, plainTexts(both))
+		seen := newValueSet(both, both)
 		return takeLists(c, t, args, n, both, func(take []int32, i int) []int32 {
-			seen.clear()
+			seen.reset()
 			add := func(from, to int) {
 				for j := from; j < to; j++ {
-					if seen.add(keyOf(j)) {
+					if _, isNew := seen.add(j); isNew {
 						take = append(take, int32(j))
 					}
 				}

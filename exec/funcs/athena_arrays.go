@@ -38,7 +38,8 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 		values, valueOffset := listOf(args[1].Array)
 		strict := strictValidity(c.Mem, n, args...)
 		defer strict.release()
-		var takeKeys, takeValues []int32
+		takeKeys, takeValues := make([]int32, 0, storedElements(args[1])), make([]int32, 0, storedElements(args[1]))
+		missing := nullsOf(Vec{Array: keys})
 		ends, valid := make([]int32, n), make([]bool, n)
 		for i := range n {
 			if valid[i] = !strict.null(i); valid[i] {
@@ -48,7 +49,7 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 					return nil, diag.Errorf(diag.BadValue, "map of %d keys and %d values", to-from, last-first)
 				}
 				for j := range to - from {
-					if vec.IsNull(keys, from+j) {
+					if missing.at(from + j) {
 						return nil, diag.Errorf(diag.BadValue, "map: a key is NULL")
 					}
 					takeKeys, takeValues = append(takeKeys, int32(from+j)), append(takeValues, int32(first+j))
@@ -56,7 +57,7 @@ func bindMapOfArrays(args []Arg) (Bound, error) {
 			}
 			ends[i] = int32(len(takeKeys))
 		}
-		k, v := vec.Take(c.Mem, keys, takeKeys), vec.Take(c.Mem, values, takeValues)
+		k, v := takeElements(c.Mem, keys, takeKeys), takeElements(c.Mem, values, takeValues)
 		defer k.Release()
 		defer v.Release()
 		made := uniqueMap(c.Mem, t, ends, valid, k, v)

@@ -11,7 +11,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // athenaCasts are CAST and TRY_CAST; the second argument names the type.
@@ -259,30 +258,4 @@ func appendExponent(dst []byte, v float64, bits int) []byte {
 	}
 	n, _ := strconv.Atoi(string(exp)) // as AppendFloat wrote it
 	return strconv.AppendInt(append(dst, 'E'), int64(n), 10)
-}
-
-// FromJSON parses JSON text as type t, as Trino does. Text that is not JSON, or that does not fit, is an error.
-func FromJSON(t arrow.DataType) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		doc, nulls := bytesOf(args[0]), nullsOf(args[0])
-		b := datatype.NewBuilder(c.Mem, t)
-		defer b.Release()
-		r := jsonReader{trino: true}
-		for i := range n {
-			if nulls.at(i) {
-				b.AppendNull()
-				continue
-			}
-			s := jsonScanner{b: doc.at(i)}
-			s.blanks()
-			from := s.i
-			if r.doc = s.b; !s.skip() {
-				return nil, diag.Errorf(diag.BadValue, "%q is not JSON, cast to %s", doc.at(i), athenaName(t))
-			}
-			if r.value(b, t, span{from, s.i}); r.misfit {
-				return nil, diag.Errorf(diag.BadValue, "%s cannot be cast to %s", doc.at(i), athenaName(t)).WithHint("TRY_CAST gives NULL instead")
-			}
-		}
-		return datatype.Finish(b, t), nil
-	}
 }

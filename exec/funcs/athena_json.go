@@ -207,11 +207,10 @@ func scalarAsWritten(dst, v []byte) ([]byte, bool) {
 func sortedJSON(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	w := jsonWriter{sorted: true}
 	return tryText(datatype.JSON, func(dst, doc []byte) ([]byte, bool) {
-		v, ok := jsonPlace(nil).find(doc)
-		if !ok || len(bytes.TrimSpace(doc[v.to:])) > 0 {
+		if !w.tree.parse(doc) || !w.tree.isAll() {
 			return dst, false
 		}
-		return w.value(dst, doc, v), true
+		return w.node(dst, 0), true
 	})(c, args, n)
 }
 

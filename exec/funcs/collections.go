@@ -41,13 +41,11 @@ func bindArray(args []Arg) (Bound, error) {
 
 // zipped returns the values of args row by row.
 func zipped(mem memory.Allocator, t arrow.DataType, args []Vec, n int) arrow.Array {
-	arrays, refs := make([]arrow.Array, len(args)), make([]vec.Ref, 0, n*len(args))
+	arrays, refs := make([]arrow.Array, len(args)), make([]vec.Ref, n*len(args))
 	for k, a := range args {
 		arrays[k] = a.Array
-	}
-	for i := range n {
-		for k, a := range args {
-			refs = append(refs, vec.Ref{Batch: int32(k), Row: int32(a.At(i))})
+		for i, at := 0, k; at < len(refs); i, at = i+1, at+len(args) {
+			refs[at] = vec.Ref{Batch: int32(k), Row: int32(a.At(i))}
 		}
 	}
 	if len(args) == 0 {
@@ -116,40 +114,6 @@ func bindMap(args []Arg) (Bound, error) {
 	}}, nil
 }
 
-// uniqueMap builds maps from lists of pairs. If a key occurs several times in a list, the pair has the position of the first and the value of the
-// last. Pairs without a key are left out.
-func uniqueMap(mem memory.Allocator, t *arrow.MapType, ends []int32, valid []bool, keys, values arrow.Array) arrow.Array {
-	var keyAt, valueAt []int32
-	out := make([]int32, len(ends))
-	var seen map[string]int32
-	var key []byte
-	from := int32(0)
-	for i, end := range ends {
-		if end-from > 1 {
-			if seen == nil {
-				seen = map[string]int32{}
-			}
-			clear(seen)
-		}
-		for j := from; j < end; j++ {
-			if vec.IsNull(keys, int(j)) { // Arrow's maps have no NULL key, Hive's have
-				continue
-			}
-			if end-from > 1 {
-				key = vec.AppendKey(key[:0], keys, int(j))
-				if at, ok := seen[string(key)]; ok {
-					valueAt[at] = j
-					continue
-				}
-				seen[string(key)] = int32(len(keyAt))
-			}
-			keyAt, valueAt = append(keyAt, j), append(valueAt, j)
-		}
-		out[i], from = int32(len(keyAt)), end
-	}
-	return mapArray(mem, t, out, valid, vec.Take(mem, keys, keyAt), vec.Take(mem, values, valueAt))
-}
-
 func bindStruct(args []Arg) (Bound, error) {
 	fields := make([]arrow.Field, len(args))
 	for i, a := range args {
@@ -213,7 +177,7 @@ func indexBy(name string, args []Arg) (Bound, error) {
 		if !CanImplicit(key, t.KeyType()) {
 			return Bound{}, diag.Errorf(diag.Type, "%s: the key of %s cannot be looked up by %s", name, datatype.Name(t), datatype.Name(key))
 		}
-		return Bound{Casts: []arrow.DataType{nil, t.KeyType()}, Type: t.ItemType(), Kernel: mapLookup(t.ItemType())}, nil
+		return Bound{Casts: []arrow.DataType{nil, t.KeyType()}, Type: t.ItemType(), Kernel: mapLookup}, nil
 	case *arrow.ListType:
 		if !datatype.IsInteger(key) && !isVoid(key) {
 			return Bound{}, diag.Errorf(diag.Type, "%s takes an integer as the index of an array, not %s", name, datatype.Name(key))
@@ -252,34 +216,6 @@ func listElement(t arrow.DataType, natural bool) Kernel {
 			}
 		}
 		return vec.Take(c.Mem, values, take), nil
-	}
-}
-
-func mapLookup(t arrow.DataType) Kernel {
-	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		m := args[0].Array.(*array.Map)
-		keys, items := m.Keys(), m.Items()
-		maps, wanted := nullsOf(args[0]), nullsOf(args[1])
-		text, isText := keys.(*array.String)
-		var want stringView
-		if isText {
-			want = stringsOf(args[1])
-		}
-		take := make([]int32, n)
-		for i := range take {
-			take[i] = -1
-			if maps.at(i) || wanted.at(i) {
-				continue
-			}
-			from, to := m.ValueOffsets(args[0].At(i))
-			for j := int(from); j < int(to); j++ {
-				if isText && text.IsValid(j) && text.Value(j) == want.at(i) ||
-					!isText && keys.IsValid(j) && vec.Equal(keys, j, args[1].Array, args[1].At(i)) {
-					take[i] = int32(j)
-				}
-			}
-		}
-		return vec.Take(c.Mem, items, take), nil
 	}
 }
 
@@ -401,13 +337,8 @@ func bindMapPart(name string, part int) func([]Arg) (Bound, error) {
 		return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			m := args[0].Array.(*array.Map)
 			values := []arrow.Array{m.Keys(), m.Items()}[part]
-			return takeLists(c, t, args[:1], n, values, func(take []int32, i int) []int32 {
-				from, to := m.ValueOffsets(args[0].At(i))
-				for j := from; j < to; j++ {
-					take = append(take, int32(j))
-				}
-				return take
-			}), nil
+			x := explodeLists(args[0], n)
+			return listArray(c.Mem, t, x.ends, x.valid, takeElements(c.Mem, values, x.elem)), nil
 		}}, nil
 	}
 }
@@ -417,7 +348,7 @@ func bindMapPart(name string, part int) func([]Arg) (Bound, error) {
 func takeLists(c *Ctx, t arrow.DataType, args []Vec, n int, values arrow.Array, pick func(take []int32, i int) []int32) arrow.Array {
 	strict := strictValidity(c.Mem, n, args...)
 	defer strict.release()
-	var take []int32
+	take := make([]int32, 0, min(values.Len(), 16*n))
 	counted := 0 // of its capacity, as scratch
 	ends, valid := make([]int32, n), make([]bool, n)
 	for i := range n {
@@ -428,7 +359,7 @@ func takeLists(c *Ctx, t arrow.DataType, args []Vec, n int, values arrow.Array, 
 		}
 		ends[i] = int32(len(take))
 	}
-	return listArray(c.Mem, t, ends, valid, vec.Take(c.Mem, values, take))
+	return listArray(c.Mem, t, ends, valid, takeElements(c.Mem, values, take))
 }
 
 func bindMapFromEntries(args []Arg) (Bound, error) {

@@ -223,6 +223,7 @@ type TableBound struct {
 	Columns []arrow.Field // names and types of the rows it makes
 	// Eval returns the rows made of n input rows: row[j] is the input row that output row j came from
 	// (ascending), cols one array per column. The caller releases cols.
+	// A column with fewer values than there are output rows repeats them in a cycle.
 	Eval func(c *Ctx, args []Vec, n int) (row []int32, cols []arrow.Array, err error)
 }
 

@@ -16,7 +16,7 @@ var jsonText = []Scalar{
 	strict("json_array_length", "json_array_length(json[, path]): the number of elements of a JSON array, else NULL; json_array_length('[1,2]') is 2", datatype.Int, jsonLength, anyText, anyText.optional()),
 	strict("json_parse", "json_parse(s): s as compact JSON, NULL if it is not JSON; json_parse('{\"a\" : 1 }') is '{\"a\":1}'", datatype.String, jsonParse, anyText),
 	{Name: "json_format", Aliases: []string{"to_json"}, Doc: "json_format(x): x as JSON text; json_format(array(1, 2)) is '[1,2]'", Bind: bindJSONFormat},
-	{Name: "json_read", Doc: "json_read(json, 'type'): the value of JSON text as a Hive type, NULL if it does not fit", Bind: bindJSONRead},
+	{Name: "json_read", Doc: "json_read(json, 'type'): the value of JSON text as a Hive type, NULL if it does not fit", Bind: bindJSONRead("json_read", jsonOrNull)},
 }
 
 type jsonForm uint8
@@ -52,6 +52,9 @@ func hiveQuery(form jsonForm) pathParser {
 				return write(s, dst)
 			},
 			inMember: func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) {
+				if kind := doc[v.from]; len(keys) == len(p.steps) && len(p.steps[len(keys)-1].index) == 0 && form != jsonQuoted && kind != '{' && kind != '[' {
+					return s.writer.scalarText(dst, doc, v)
+				}
 				if !s.finder.findFrom(doc, v, p.steps[len(keys)-1:]) {
 					return dst, false
 				}
@@ -110,17 +113,14 @@ func jsonParse(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	doc := bytesOf(args[0])
 	var w jsonWriter
 	return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-		s := jsonScanner{b: doc.at(i)}
-		s.blanks()
-		from := s.i
-		if !s.skip() {
+		b := doc.at(i)
+		if !w.tree.parse(b) {
 			return dst, false
 		}
-		end := s.i
-		if s.next() != 0 {
+		if rest := w.tree.blanks(int(w.tree.nodes[0].to)); rest < len(b) && b[rest] != 0 {
 			return dst, false
 		}
-		return w.value(dst, s.b, span{from, end}), true
+		return w.node(dst, 0), true
 	})
 }
 

@@ -179,11 +179,15 @@ func (f *memberFinder) key(colon, start, first int, in []int32) bool {
 			}
 			to := from + 1
 			if m.last {
-				after := token + 2
-				for in[after] != in[token] {
-					after++
+				if after := token + 2; in[after] == in[token] {
+					to = f.tokens.After(from)
+				} else {
+					for in[after] != in[token] {
+						after++
+					}
+					to = f.tokens.Start(first+after, from)
 				}
-				for to = f.tokens.Start(first+after, from); b[to-1] <= ' '; {
+				for b[to-1] <= ' ' {
 					to--
 				}
 			}
@@ -228,7 +232,7 @@ func (f *memberFinder) value(query int, regular bool) (v span, found int) {
 		return v, memberUnknown
 	}
 	for _, member := range f.paths[query] {
-		if found == memberFound && f.doc[v.from] == '[' {
+		if found == memberFound && (f.doc[v.from] == '[' || f.doc[v.from] == '"') { // some queries look into these
 			return v, memberUnknown
 		}
 		if v, found = f.members[member].value, memberFound; v.to == 0 {

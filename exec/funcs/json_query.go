@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -37,14 +38,7 @@ func atJSONPath(parse pathParser, f Scalar) Scalar {
 		b.Kernel = pathOfEachRow(parse, b.Type)
 		if path, ok := constText(args, 1); ok {
 			if q, err := parse(path); err == nil {
-				reader := NewJSONReader(q)
-				b.JSON, b.Kernel = q, func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-					cols, err := reader.Read(c, args[0], n)
-					if err != nil {
-						return nil, err
-					}
-					return cols[0], nil
-				}
+				b.JSON, b.Kernel = q, q.kernel()
 			}
 		}
 		return b, err
@@ -130,4 +124,55 @@ func (r *JSONReader) Read(c *Ctx, texts Vec, n int) ([]arrow.Array, error) {
 		return nil, failed
 	}
 	return cols, nil
+}
+
+// JSONMember is the name of a function that only plans use. Its arguments are a text and constant keys. It returns what json_tuple returns for the last
+// key, applied to what it returns for the key before, and so on.
+const JSONMember = "json member"
+
+var jsonMembers = []Scalar{{Name: JSONMember, Bind: func(args []Arg) (Bound, error) {
+	casts, err := takes(JSONMember, args, []param{anyText, anyText.repeated()})
+	if err != nil {
+		return Bound{}, err
+	}
+	keys := make([]string, len(args)-1)
+	for k := range keys {
+		var ok bool
+		if keys[k], ok = constText(args, 1+k); !ok {
+			return Bound{}, badArg(JSONMember, 1+k, "a constant key", args[1+k].Type)
+		}
+	}
+	q := membersQuery(keys)
+	return Bound{Casts: casts, Type: q.t, JSON: q, Kernel: q.kernel()}, nil
+}}}
+
+// membersQuery returns the query of JSONMember.
+func membersQuery(keys []string) *JSONQuery {
+	write := func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) { return s.writer.scalarText(dst, doc, v) }
+	return &JSONQuery{t: datatype.String, keys: keys, inMember: write, inText: func(s *jsonScratch, dst, doc []byte) (_ []byte, ok bool) {
+		start := len(dst)
+		for _, key := range keys {
+			if s.finder.doc = doc; !s.finder.member(&jsonScanner{b: doc}, key) {
+				return dst[:start], false
+			}
+			from := len(dst)
+			if dst, ok = write(s, dst, doc, s.finder.vals[0]); !ok {
+				return dst[:start], false
+			}
+			doc = dst[from:]
+		}
+		return append(dst[:start], doc...), true
+	}}
+}
+
+// kernel returns the kernel that computes q for its first argument.
+func (q *JSONQuery) kernel() Kernel {
+	reader := NewJSONReader(q)
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		cols, err := reader.Read(c, args[0], n)
+		if err != nil {
+			return nil, err
+		}
+		return cols[0], nil
+	}
 }

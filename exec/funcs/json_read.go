@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"bytes"
 	"math"
 	"strconv"
 	"strings"
@@ -13,189 +12,227 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-func bindJSONRead(args []Arg) (Bound, error) {
-	casts, err := takes("json_read", args, []param{anyText, onlyText})
-	if err != nil {
-		return Bound{}, err
+// ParseJSONAs is the name of a function that only plans use. With a text and the name of a type, it is Athena's CAST(json_parse(text) AS type).
+const ParseJSONAs = "json_parse as"
+
+var parseJSONAs = []Scalar{{Name: ParseJSONAs, Bind: bindJSONRead(ParseJSONAs, func(t arrow.DataType) Kernel { return readJSON(t, true, true) })}}
+
+// bindJSONRead binds a function of a text and the name of its result's type.
+func bindJSONRead(name string, kernel func(arrow.DataType) Kernel) bindFunc {
+	return func(args []Arg) (Bound, error) {
+		casts, err := takes(name, args, []param{anyText, onlyText})
+		if err != nil {
+			return Bound{}, err
+		}
+		typeName, ok := constText(args, 1)
+		if !ok {
+			return Bound{}, diag.Errorf(diag.Type, "%s takes a constant type as argument 2", name)
+		}
+		t, err := datatype.Parse(typeName)
+		if err != nil {
+			return Bound{}, err
+		}
+		return Bound{Casts: casts, Type: t, Kernel: kernel(t)}, nil
 	}
-	name, ok := constText(args, 1)
-	if !ok {
-		return Bound{}, diag.Errorf(diag.Type, "json_read takes a constant type as argument 2")
-	}
-	t, err := datatype.Parse(name)
-	if err != nil {
-		return Bound{}, err
-	}
-	return Bound{Casts: casts, Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		doc, nulls := bytesOf(args[0]), nullsOf(args[0])
+}
+
+// jsonOrNull parses JSON text as type t. What is not JSON, or does not fit, is NULL.
+func jsonOrNull(t arrow.DataType) Kernel { return readJSON(t, false, false) }
+
+// FromJSON parses JSON text as type t, as Trino does. Text that is not JSON, or that does not fit, is an error.
+func FromJSON(t arrow.DataType) Kernel { return readJSON(t, true, false) }
+
+// readJSON parses JSON text as type t. trino: text that is not JSON, or that does not fit, is an error. parse: the text is read as if it had gone
+// through json_parse, which sorts members and allows no text after the value.
+func readJSON(t arrow.DataType, trino, parse bool) Kernel {
+	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+		docs := bytesOf(args[0])
 		b := datatype.NewBuilder(c.Mem, t)
 		defer b.Release()
-		var r jsonReader
+		b.Reserve(n)
+		column, r := newJSONColumn(b, t), jsonReader{trino: trino, jsonWriter: jsonWriter{sorted: parse}}
+		counted := 0 // of the capacity of the tree, as scratch
 		for i := range n {
-			if nulls.at(i) {
+			c.everyFewRows(i)
+			if docs.nulls.at(i) {
 				b.AppendNull()
 				continue
 			}
-			s := jsonScanner{b: doc.at(i)}
-			s.blanks()
-			from := s.i
-			if r.doc = s.b; !s.skip() {
+			doc := docs.at(i)
+			ok := r.tree.parse(doc)
+			counted = c.scratch(counted, cap(r.tree.nodes), jsonNodeSize)
+			switch {
+			case parse && !(ok && r.tree.isAll()):
+				return nil, diag.Errorf(diag.BadValue, `"%s" is not JSON`, doc).WithHint("TRY(…) gives NULL instead")
+			case !ok && trino:
+				return nil, diag.Errorf(diag.BadValue, "%q is not JSON, cast to %s", doc, athenaName(t))
+			case !ok:
 				b.AppendNull()
 				continue
 			}
-			r.value(b, t, span{from, s.i})
+			if r.read(&column, 0); r.misfit && trino {
+				return nil, diag.Errorf(diag.BadValue, "%s cannot be cast to %s", doc, athenaName(t)).WithHint("TRY_CAST gives NULL instead")
+			}
 		}
 		return datatype.Finish(b, t), nil
-	}}, nil
+	}
 }
 
-// jsonReader appends JSON values to builders of Hive types. A value that does not fit its type is NULL.
-type jsonReader struct {
-	doc    []byte
-	w      jsonWriter
-	text   []byte
-	trino  bool // values are read as Trino reads them: numbers are rounded, structs may stand as arrays
-	misfit bool // a value has not fitted its type
+// jsonColumn is a builder with what a jsonReader needs to know about its type.
+type jsonColumn struct {
+	b             array.Builder
+	t             arrow.DataType
+	json, integer bool
+	parts         []jsonColumn // the fields; the elements; or the keys and values
+	names         []string     // of the fields
 }
 
-func (r *jsonReader) value(b array.Builder, t arrow.DataType, v span) {
-	kind := r.doc[v.from]
+func newJSONColumn(b array.Builder, t arrow.DataType) jsonColumn {
+	c := jsonColumn{b: b, t: t, json: isJSON(t), integer: datatype.IsInteger(t)}
 	switch b := b.(type) {
 	case *array.StructBuilder:
-		if kind == '{' {
-			r.object(b, t.(*arrow.StructType), v)
-			return
+		for k, f := range t.(*arrow.StructType).Fields() {
+			c.parts, c.names = append(c.parts, newJSONColumn(b.FieldBuilder(k), f.Type)), append(c.names, f.Name)
 		}
-		if kind == '[' && r.trino {
-			r.byPlace(b, t.(*arrow.StructType), v)
+	case *array.MapBuilder:
+		m := t.(*arrow.MapType)
+		c.parts = []jsonColumn{newJSONColumn(b.KeyBuilder(), m.KeyType()), newJSONColumn(b.ItemBuilder(), m.ItemType())}
+	case *array.ListBuilder:
+		c.parts = []jsonColumn{newJSONColumn(b.ValueBuilder(), t.(*arrow.ListType).Elem())}
+	}
+	return c
+}
+
+// jsonReader appends the nodes of its tree to builders of Hive types. A value that does not fit its type is NULL.
+type jsonReader struct {
+	jsonWriter
+	text   []byte
+	found  []int32 // a stack: the node of each field of the structs that are being read, or 0
+	trino  bool    // values are read as Trino reads them: numbers are rounded, structs may stand as arrays
+	misfit bool    // a value has not fitted its type
+}
+
+// read appends node k to c.
+func (r *jsonReader) read(c *jsonColumn, k int32) {
+	nodes := r.tree.nodes
+	kind := r.tree.b[nodes[k].from]
+	switch b := c.b.(type) {
+	case *array.NullBuilder:
+		b.AppendNull()
+		return
+	case *array.StructBuilder:
+		if kind == '{' || kind == '[' && r.trino {
+			b.Append(true)
+			r.fields(c, k)
 			return
 		}
 	case *array.MapBuilder:
 		if kind == '{' {
-			r.pairs(b, t.(*arrow.MapType), v)
+			b.Append(true)
+			r.pairs(c, k)
 			return
 		}
 	case *array.ListBuilder:
 		if kind == '[' {
 			b.Append(true)
-			s := jsonScanner{b: r.doc[:v.to], i: v.from}
-			s.elements(func(e span) bool {
-				r.value(b.ValueBuilder(), t.(*arrow.ListType).Elem(), e)
-				return true
-			})
-			return
-		}
-	default:
-		if r.trino && kind != 'n' {
-			if !r.scalar(b, t, v) {
-				r.misfit = true
-				b.AppendNull()
+			for e := k + 1; e < nodes[k].next; e = nodes[e].next {
+				r.read(&c.parts[0], e)
 			}
 			return
 		}
-		var ok bool
-		if r.text, ok = r.w.scalarText(r.text[:0], r.doc, v); ok && appendParsed(b, t, r.text) {
+	default:
+		if kind != 'n' && r.scalar(c, k, kind) {
 			return
 		}
 	}
 	r.misfit = r.misfit || kind != 'n'
-	b.AppendNull()
+	c.b.AppendNull()
 }
 
-func (r *jsonReader) object(b *array.StructBuilder, t *arrow.StructType, v span) {
-	found := make([]span, len(t.Fields()))
-	s := jsonScanner{b: r.doc[:v.to], i: v.from}
-	s.members(func(key []byte, escaped bool, v span) bool {
-		name := string(key)
-		if escaped {
-			name = string(appendUnescaped(nil, key))
-		}
-		for k, f := range t.Fields() {
-			if strings.EqualFold(f.Name, name) {
-				found[k] = v
+// fields reads the fields of a struct from an object by their names, or from an array in their order.
+func (r *jsonReader) fields(c *jsonColumn, k int32) {
+	nodes, base := r.tree.nodes, len(r.found)
+	r.found = append(r.found, make([]int32, len(c.parts))...)
+	if r.tree.b[nodes[k].from] == '[' {
+		at := base
+		for e := k + 1; e < nodes[k].next; e, at = nodes[e].next, at+1 {
+			if at < len(r.found) {
+				r.found[at] = e
 			}
 		}
-		return true
-	})
-	b.Append(true)
-	for k, f := range t.Fields() {
-		if found[k].to == 0 {
-			b.FieldBuilder(k).AppendNull()
+		r.misfit = r.misfit || at != len(r.found)
+	} else {
+		first := r.pushMembers(k, r.sorted)
+		for _, m := range r.members[first:] {
+			name := asString(r.name(m))
+			for f, field := range c.names {
+				if strings.EqualFold(field, name) {
+					r.found[base+f] = m.value
+				}
+			}
+		}
+		r.members = r.members[:first]
+	}
+	for f := range c.parts {
+		if v := r.found[base+f]; v == 0 {
+			c.parts[f].b.AppendNull()
 		} else {
-			r.value(b.FieldBuilder(k), f.Type, found[k])
+			r.read(&c.parts[f], v)
 		}
 	}
+	r.found = r.found[:base]
 }
 
-// byPlace reads a struct from an array, whose elements are the fields in order.
-func (r *jsonReader) byPlace(b *array.StructBuilder, t *arrow.StructType, v span) {
-	b.Append(true)
-	k := 0
-	s := jsonScanner{b: r.doc[:v.to], i: v.from}
-	s.elements(func(e span) bool {
-		if k < len(t.Fields()) {
-			r.value(b.FieldBuilder(k), t.Field(k).Type, e)
+// name returns the key of m without escapes. It is valid until the next value is read.
+func (r *jsonReader) name(m jsonMember) []byte {
+	if !m.escaped {
+		return m.key
+	}
+	r.text = appendUnescaped(r.text[:0], m.key)
+	return r.text
+}
+
+func (r *jsonReader) pairs(c *jsonColumn, k int32) {
+	base := r.pushMembers(k, true)
+	for at, end := base, len(r.members); at < end; at++ {
+		if m := r.members[at]; appendParsed(c.parts[0].b, c.parts[0].t, r.name(m)) {
+			r.read(&c.parts[1], m.value)
 		}
-		k++
-		return true
-	})
-	r.misfit = r.misfit || k != len(t.Fields())
-	for ; k < len(t.Fields()); k++ {
-		b.FieldBuilder(k).AppendNull()
 	}
+	r.members = r.members[:base]
 }
 
-// scalar appends a value that is not null as Trino casts it to t, no nested type; false if it does not fit.
-func (r *jsonReader) scalar(b array.Builder, t arrow.DataType, v span) bool {
-	if isJSON(t) {
-		r.text = r.w.value(r.text[:0], r.doc, v)
-		return appendParsed(b, t, r.text)
-	}
-	kind := r.doc[v.from]
-	if kind == '{' || kind == '[' {
+// scalar appends node k, which begins with kind and is not null, to c, whose type is not nested; false if it does not fit.
+func (r *jsonReader) scalar(c *jsonColumn, k int32, kind byte) bool {
+	if v := r.tree.text(k); kind == '"' && !(r.trino && c.json) {
+		r.text = appendUnescaped(r.text[:0], v[1:len(v)-1])
+	} else if r.trino && !c.json && (kind == '{' || kind == '[') {
 		return false
+	} else {
+		r.text = r.node(r.text[:0], k)
 	}
-	r.text, _ = r.w.scalarText(r.text[:0], r.doc, v)
 	switch {
-	case datatype.IsInteger(t) && kind == '"':
-		if _, err := strconv.ParseInt(string(r.text), 10, 64); err != nil {
+	case !r.trino:
+	case c.integer && kind == '"':
+		if _, err := strconv.ParseInt(asString(r.text), 10, 64); err != nil {
 			return false
 		}
-	case datatype.IsInteger(t) && (kind == 't' || kind == 'f'):
+	case c.integer && (kind == 't' || kind == 'f'):
 		r.text = append(r.text[:0], '0'+bit(kind == 't'))
-	case datatype.IsInteger(t) && bytes.ContainsAny(r.text, ".eE"):
+	case c.integer && hasFraction(r.text):
 		x, ok := datatype.ParseDouble(r.text)
 		if x = math.Round(x); !ok || x < math.MinInt64 || x >= math.MaxInt64 {
 			return false
 		}
 		r.text = strconv.AppendInt(r.text[:0], int64(x), 10)
-	case t.ID() == arrow.BOOL:
+	case c.t.ID() == arrow.BOOL:
 		yes, ok := parseTruth(r.text)
 		if !ok {
 			return false
 		}
 		r.text = strconv.AppendBool(r.text[:0], yes)
 	}
-	return appendParsed(b, t, r.text)
-}
-
-func (r *jsonReader) pairs(b *array.MapBuilder, t *arrow.MapType, v span) {
-	b.Append(true)
-	base := len(r.w.members)
-	s := jsonScanner{b: r.doc[:v.to], i: v.from}
-	s.members(func(key []byte, escaped bool, v span) bool {
-		r.w.members = append(r.w.members, jsonMember{key, escaped, v})
-		return true
-	})
-	r.w.members = lastOfSame(r.w.members, base)
-	for k := base; k < len(r.w.members); k++ {
-		m := r.w.members[k]
-		if !appendParsed(b.KeyBuilder(), t.KeyType(), appendUnescaped(nil, m.key)) {
-			continue
-		}
-		r.value(b.ItemBuilder(), t.ItemType(), m.value)
-	}
-	r.w.members = r.w.members[:base]
+	return appendParsed(c.b, c.t, r.text)
 }
 
 // appendParsed appends text read as a value of t, a primitive type, as CAST reads it; false if it is none.
@@ -208,7 +245,7 @@ func appendParsed(b array.Builder, t arrow.DataType, text []byte) bool {
 		case *datatype.Char:
 			text = fit(text, t.N, true)
 		}
-		b.Append(string(text))
+		b.BinaryBuilder.Append(text)
 		return true
 	case *array.BinaryBuilder:
 		b.Append(text)

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
-	"unsafe"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -13,47 +12,61 @@ import (
 // jsonWriter appends JSON values in Hive's compact form: floating numbers as Java's double, the last of
 // the same keys, strings with the escapes that they need.
 type jsonWriter struct {
-	sorted  bool         // members are written in the order of their names
-	members []jsonMember // scratch, a stack
-	str     []byte       // scratch
-	keys    []uint64     // scratch of compact
+	sorted  bool // members are written in the order of their names
+	tree    jsonTree
+	members []jsonMember // a stack: those of the objects that are being written
+	places  keyPlaces
+	order   []uint64 // scratch of sortMembers
+	str     []byte   // scratch
+	keys    []uint64 // scratch of compact
 }
 
 type jsonMember struct {
-	key     []byte
-	escaped bool
-	value   span
+	key     []byte // without quotes; the same for keys that differ only in how they escape a character
+	value   int32  // node
+	escaped bool   // key has a backslash
 }
 
 // value appends v, a valid value of doc, as JSON.
 func (w *jsonWriter) value(dst, doc []byte, v span) []byte {
 	b := doc[v.from:v.to]
-	if (b[0] == '{' || b[0] == '[') && !w.sorted {
-		if out, ok := w.compact(dst, b); ok {
-			return out
-		}
+	if b[0] != '{' && b[0] != '[' {
+		return w.leaf(dst, b)
 	}
-	switch b[0] {
-	case '"':
+	if out, ok := w.compact(dst, b); ok {
+		return out
+	}
+	w.tree.parse(b)
+	return w.node(dst, 0)
+}
+
+// leaf appends a string, number or word.
+func (w *jsonWriter) leaf(dst, b []byte) []byte {
+	if b[0] == '"' {
 		return w.quoted(dst, b[1:len(b)-1])
-	case '{':
-		return w.object(dst, doc, v)
-	case '[':
-		s := jsonScanner{b: doc[:v.to], i: v.from}
-		dst = append(dst, '[')
-		first := true
-		s.elements(func(e span) bool {
-			if !first {
-				dst = append(dst, ',')
-			}
-			first = false
-			dst = w.value(dst, doc, e)
-			return true
-		})
-		return append(dst, ']')
-	default:
-		return appendJSONScalar(dst, b)
 	}
+	return appendJSONScalar(dst, b)
+}
+
+// node appends node k of the tree.
+func (w *jsonWriter) node(dst []byte, k int32) []byte {
+	nodes, b := w.tree.nodes, w.tree.text(k)
+	switch {
+	case nodes[k].plain:
+		return append(dst, b...)
+	case b[0] == '{':
+		return w.object(dst, k)
+	case b[0] != '[':
+		return w.leaf(dst, b)
+	}
+	dst = append(dst, '[')
+	for e := k + 1; e < nodes[k].next; e = nodes[e].next {
+		if e > k+1 {
+			dst = append(dst, ',')
+		}
+		dst = w.node(dst, e)
+	}
+	return append(dst, ']')
 }
 
 // compact is value in one pass for b, a valid object or array. It returns false if more than the escapes of its strings may have to change.
@@ -112,7 +125,7 @@ func (w *jsonWriter) compact(dst, b []byte) ([]byte, bool) {
 	return append(dst, b[done:]...), true
 }
 
-// endOfPlain returns the index of the first quote, backslash or control character of b from i on. There is one.
+// endOfPlain returns the index of the first quote, backslash or control character of b from i on, or len(b).
 func endOfPlain(b []byte, i int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for ; i+8 <= len(b); i += 8 {
@@ -122,7 +135,7 @@ func endOfPlain(b []byte, i int) int {
 			return i + bits.TrailingZeros64(m)/8
 		}
 	}
-	for b[i] >= ' ' && b[i] != '"' && b[i] != '\\' {
+	for i < len(b) && b[i] >= ' ' && b[i] != '"' && b[i] != '\\' {
 		i++
 	}
 	return i
@@ -137,69 +150,84 @@ func (w *jsonWriter) quoted(dst, raw []byte) []byte {
 		return append(append(append(dst, '"'), raw...), '"')
 	}
 	w.str = appendUnescaped(w.str[:0], raw)
-	return datatype.AppendQuoted(dst, unsafe.String(unsafe.SliceData(w.str), len(w.str)))
+	return datatype.AppendQuoted(dst, asString(w.str))
 }
 
-func (w *jsonWriter) object(dst, doc []byte, v span) []byte {
-	base := len(w.members)
-	s := jsonScanner{b: doc[:v.to], i: v.from}
-	s.members(func(key []byte, escaped bool, v span) bool {
-		w.members = append(w.members, jsonMember{key, escaped, v})
-		return true
-	})
-	w.members = lastOfSame(w.members, base)
-	if w.sorted {
-		slices.SortFunc(w.members[base:], func(a, b jsonMember) int { return bytes.Compare(a.key, b.key) })
-	}
+func (w *jsonWriter) object(dst []byte, k int32) []byte {
+	base := w.pushMembers(k, true)
 	dst = append(dst, '{')
-	for k := base; k < len(w.members); k++ {
-		m := w.members[k]
-		if k > base {
+	for at, end := base, len(w.members); at < end; at++ {
+		if at > base {
 			dst = append(dst, ',')
 		}
-		dst = append(w.quoted(dst, m.key), ':')
-		dst = w.value(dst, doc, m.value)
+		v := w.members[at].value
+		key, value := &w.tree.nodes[v-1], &w.tree.nodes[v]
+		if key.plain && value.plain && key.to+1 == value.from {
+			dst = append(dst, w.tree.b[key.from:value.to]...)
+		} else {
+			dst = w.node(append(w.node(dst, v-1), ':'), v)
+		}
 	}
 	w.members = w.members[:base]
 	return append(dst, '}')
 }
 
-// lastOfSame removes duplicate keys from members[base:]. The first position stays, with the value of the last.
-func lastOfSame(members []jsonMember, base int) []jsonMember {
-	const few = 16
-	out := base
-	var seen map[string]int
-	if len(members)-base > few {
-		seen = make(map[string]int, len(members)-base)
-	}
-	for _, m := range members[base:] {
-		if m.escaped {
+// pushMembers appends the members of the object at node k to w.members, and returns the index of the first. unique: a key that repeats keeps its
+// first position and its last value, and the members are sorted if w sorts.
+func (w *jsonWriter) pushMembers(k int32, unique bool) (base int) {
+	nodes, base := w.tree.nodes, len(w.members)
+	w.places.reset()
+	for at := k + 1; at < nodes[k].next; at = nodes[at+1].next {
+		m := jsonMember{key: w.tree.b[nodes[at].from+1 : nodes[at].to-1], value: at + 1}
+		if m.escaped = !nodes[at].plain && bytes.IndexByte(m.key, '\\') >= 0; m.escaped {
 			m.key = appendQuotedInside(m.key)
-			m.escaped = bytes.IndexByte(m.key, '\\') >= 0
 		}
-		same := -1
-		if seen != nil {
-			if at, ok := seen[string(m.key)]; ok {
-				same = at
-			} else {
-				seen[string(m.key)] = out
-			}
-		} else {
-			for k := base; k < out; k++ {
-				if bytes.Equal(members[k].key, m.key) {
-					same = k
-					break
-				}
+		if unique {
+			if place, isNew := w.places.add(asString(m.key)); !isNew {
+				w.members[base+place].value = m.value
+				continue
 			}
 		}
-		if same >= 0 {
-			members[same].value = m.value
-			continue
-		}
-		members[out] = m
-		out++
+		w.members = append(w.members, m)
 	}
-	return members[:out]
+	if unique && w.sorted {
+		w.sortMembers(base)
+	}
+	return base
+}
+
+// sortMembers sorts w.members[base:] by key. Few members are sorted as numbers: the first seven bytes of the key, and the member's index.
+func (w *jsonWriter) sortMembers(base int) {
+	const few = 48
+	members, order := w.members[base:], w.order[:0]
+	if len(members) > few {
+		slices.SortFunc(members, func(a, b jsonMember) int { return bytes.Compare(a.key, b.key) })
+		return
+	}
+	for i := range members {
+		key := members[i].key
+		x := uint64(0)
+		if cap(key) >= 8 {
+			x = binary.BigEndian.Uint64(key[:8]) &^ (^uint64(0) >> (8 * min(len(key), 7)))
+		} else {
+			for j, c := range key {
+				x |= uint64(c) << (56 - 8*j)
+			}
+		}
+		x |= uint64(i)
+		j := len(order)
+		for order = append(order, x); j > 0 && order[j-1]>>8 >= x>>8; j-- {
+			if order[j-1]>>8 == x>>8 && bytes.Compare(members[byte(order[j-1])].key, key) < 0 {
+				break
+			}
+			order[j] = order[j-1]
+		}
+		order[j] = x
+	}
+	for _, x := range order {
+		w.members = append(w.members, members[byte(x)])
+	}
+	w.members, w.order = append(w.members[:base], w.members[base+len(order):]...), order
 }
 
 // appendQuotedInside converts an escaped key to the form that all equal keys have.
@@ -210,7 +238,7 @@ func appendQuotedInside(key []byte) []byte {
 
 // appendJSONScalar appends a number, true, false or null. An integer keeps its digits. Other numbers are written as Java writes the nearest double.
 func appendJSONScalar(dst, b []byte) []byte {
-	if b[0] > '9' || !bytes.ContainsAny(b, ".eE") {
+	if b[0] > '9' || !hasFraction(b) {
 		if string(b) == "-0" {
 			b = b[1:]
 		}
@@ -218,6 +246,16 @@ func appendJSONScalar(dst, b []byte) []byte {
 	}
 	v, _ := datatype.ParseDouble(b)
 	return datatype.AppendDouble(dst, v)
+}
+
+// hasFraction reports whether a number has a point or an exponent.
+func hasFraction(number []byte) bool {
+	for _, c := range number {
+		if c == '.' || c|0x20 == 'e' {
+			return true
+		}
+	}
+	return false
 }
 
 // scalarText appends the text of value v of doc as functions return it: strings without quotes, objects and arrays as JSON. ok is false for null.

@@ -3,6 +3,7 @@ package funcs
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -103,13 +104,14 @@ type exploded struct {
 func explodeLists(list Vec, n int) exploded {
 	x := exploded{ends: make([]int32, n), valid: make([]bool, n)}
 	nulls := nullsOf(list)
-	if l, ok := list.Array.(array.ListLike); ok {
+	if _, ok := list.Array.(array.ListLike); ok {
+		offsets := offsetsOf(list.Array)
 		x.elem, x.row = make([]int32, 0, storedElements(list)), make([]int32, 0, storedElements(list))
 		for i := range n {
 			if x.valid[i] = !nulls.at(i); x.valid[i] {
-				from, to := l.ValueOffsets(list.At(i))
-				for j := from; j < to; j++ {
-					x.elem, x.row = append(x.elem, int32(j)), append(x.row, int32(i))
+				at := list.At(i)
+				for j := offsets[at]; j < offsets[at+1]; j++ {
+					x.elem, x.row = append(x.elem, j), append(x.row, int32(i))
 				}
 			}
 			x.ends[i] = int32(len(x.elem))
@@ -131,27 +133,16 @@ func storedElements(v Vec) int {
 
 // take returns values at the elements of x; the caller releases it.
 func (x exploded) take(c *Ctx, values arrow.Array) Vec {
-	return Vec{Array: takeElements(c, values, x.elem)}
+	return Vec{Array: takeElements(c.Mem, values, x.elem)}
 }
 
 // takeElements is vec.Take, but does not copy if elem are all values.
-func takeElements(c *Ctx, values arrow.Array, elem []int32) arrow.Array {
+func takeElements(mem memory.Allocator, values arrow.Array, elem []int32) arrow.Array {
 	if len(elem) == values.Len() && vec.InSequence(elem) {
 		values.Retain()
 		return values
 	}
-	return vec.Take(c.Mem, values, elem)
-}
-
-// index returns the index of each element in its row, from 0.
-func (x exploded) index(c *Ctx) Vec {
-	at := make([]int32, len(x.elem))
-	for i := range at {
-		if i > 0 && x.row[i] == x.row[i-1] {
-			at[i] = at[i-1] + 1
-		}
-	}
-	return Vec{Array: fixedArray(c.Mem, datatype.Int, at, allValid(len(at)))}
+	return vec.Take(mem, values, elem)
 }
 
 // eval computes l over params, which it releases, and the captures at rows.
@@ -179,7 +170,7 @@ func (l *Lambda) over(c *Ctx, args []Vec, n int) (exploded, arrow.Array, error) 
 	values, _ := listOf(args[0].Array)
 	params := []Vec{x.take(c, values)}
 	if len(l.Params) > 1 {
-		params = append(params, x.index(c))
+		params = append(params, Vec{Array: positions(c, x.row)})
 	}
 	out, err := l.eval(c, params, args[1:], x.row)
 	return x, out, err

@@ -2,8 +2,10 @@ package funcs
 
 import (
 	"encoding/hex"
+	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -124,4 +126,53 @@ func TestTextGrows(t *testing.T) {
 		}
 		got.Release()
 	}
+}
+
+// checkNumberCasts compares the casts of values, a sliced column with NULLs, to each type of number with Go's conversions.
+func checkNumberCasts[A realNumber](t *testing.T, from arrow.DataType, values []A) {
+	valid := make([]bool, len(values))
+	for i := range valid {
+		valid[i] = i%7 != 3
+	}
+	in, values := Vec{Array: array.NewSlice(fixedArray(heap, from, values, valid), 5, int64(len(values)))}, values[5:]
+	model := map[arrow.DataType]func(A) string{
+		datatype.Float:  func(v A) string { return string(datatype.AppendFloat(nil, float32(v))) },
+		datatype.Double: func(v A) string { return string(datatype.AppendDouble(nil, float64(v))) },
+	}
+	if datatype.IsInteger(from) {
+		for _, to := range []arrow.DataType{datatype.TinyInt, datatype.SmallInt, datatype.Int, datatype.BigInt} {
+			unused := 64 - to.(arrow.FixedWidthDataType).BitWidth()
+			model[to] = func(v A) string { return fmt.Sprint(int64(v) << unused >> unused) }
+		}
+		model[datatype.Decimal(21, 2)] = func(v A) string { return fmt.Sprint(v, ".00") }
+	}
+	for to, want := range model {
+		got, err := castKernel(from, to)(&Ctx{Mem: heap}, []Vec{in}, len(values))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, v := range values {
+			if got.IsNull(i) != in.IsNull(i) || got.IsValid(i) && datatype.Text(got, i) != want(v) {
+				t.Fatalf("%v of type %v as %v is %s, want %s", v, from, to, datatype.Text(got, i), want(v))
+			}
+		}
+	}
+}
+
+func randomNumbers[A realNumber](r *rand.Rand, values ...A) []A {
+	for range 200 {
+		values = append(values, A(int64(r.Uint64())>>r.IntN(64)))
+	}
+	slices.Reverse(values)
+	return values
+}
+
+func TestNumberCastLoops(t *testing.T) {
+	r := rand.New(rand.NewPCG(7, 8))
+	checkNumberCasts(t, datatype.TinyInt, randomNumbers[int8](r))
+	checkNumberCasts(t, datatype.SmallInt, randomNumbers[int16](r))
+	checkNumberCasts(t, datatype.Int, randomNumbers[int32](r))
+	checkNumberCasts(t, datatype.BigInt, randomNumbers[int64](r, math.MinInt64, math.MaxInt64))
+	checkNumberCasts(t, datatype.Float, randomNumbers(r, float32(math.NaN()), 0.1))
+	checkNumberCasts(t, datatype.Double, randomNumbers(r, math.NaN(), math.Inf(-1), 0.1))
 }

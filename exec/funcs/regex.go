@@ -287,9 +287,9 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			}
 			return ""
 		}
-		var pieces, names, vals []string
+		var pieces, vals []string
 		var found []bool
-		place := map[string]int{} // of a key among the pairs of a row that has many
+		var places keyPlaces
 		return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
 			outer, inner := d1.at(c, delim(1, i)), d2.at(c, delim(2, i))
 			if outer == nil || inner == nil {
@@ -303,11 +303,8 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			for len(pieces) > 1 && pieces[len(pieces)-1] == "" || len(pieces) == 1 && pieces[0] == "" && s.at(i) != "" {
 				pieces = pieces[:len(pieces)-1]
 			}
-			const fewPairs = 16
-			if len(place) > 0 {
-				clear(place)
-			}
-			names, vals, found = names[:0], vals[:0], found[:0]
+			places.reset()
+			vals, found = vals[:0], found[:0]
 			for _, p := range pieces {
 				m, err := inner.Find(p)
 				if tooHard(c, err) {
@@ -317,18 +314,10 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 				if has {
 					key, value = p[:m[0]], p[m[1]:]
 				}
-				at := -1
-				if len(pieces) <= fewPairs {
-					at = slices.Index(names, key)
-				} else if k, ok := place[key]; ok {
-					at = k
-				} else {
-					place[key] = len(names)
-				}
-				if at < 0 {
-					at = len(names)
+				at, isNew := places.add(key)
+				if isNew {
 					keys.add(key)
-					names, vals, found = append(names, key), append(vals, ""), append(found, false)
+					vals, found = append(vals, ""), append(found, false)
 				}
 				vals[at], found[at] = value, has // the last of the same keys
 			}

@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -51,38 +53,44 @@ func bindExplode(name string, place bool) func([]Arg) (TableBound, error) {
 func explode(c *Ctx, v Vec, n int, place bool) (row []int32, cols []arrow.Array, err error) {
 	row, take := elementsOf(c, v, n)
 	if place {
-		pos, next, last := newFixed[int32](c, datatype.Int, len(row)), int32(0), int32(-1)
-		for j, r := range row {
-			if r != last {
-				next = 0
-			}
-			pos.vals[j], next, last = next, next+1, r
-		}
-		cols = append(cols, pos.finish())
+		cols = append(cols, positions(c, row))
 	}
 	if m, ok := v.Array.(*array.Map); ok {
-		return row, append(cols, takeElements(c, m.Keys(), take), takeElements(c, m.Items(), take)), nil
+		return row, append(cols, takeElements(c.Mem, m.Keys(), take), takeElements(c.Mem, m.Items(), take)), nil
 	}
 	values, _ := listOf(v.Array)
-	return row, append(cols, takeElements(c, values, take)), nil
+	return row, append(cols, takeElements(c.Mem, values, take)), nil
+}
+
+// positions returns the index of each element in its row, from 0.
+func positions(c *Ctx, row []int32) arrow.Array {
+	pos, next, last := newFixed[int32](c, datatype.Int, len(row)), int32(0), int32(-1)
+	for j, r := range row {
+		if r != last {
+			next = 0
+		}
+		pos.vals[j], next, last = next, next+1, r
+	}
+	return pos.finish()
 }
 
 // elementsOf returns, for each element of the lists of v, its row and its index among all elements.
 func elementsOf(c *Ctx, v Vec, n int) (row, take []int32) {
-	_, offset := listOf(v.Array)
-	nulls := nullsOf(v)
+	offsets, nulls := offsetsOf(v.Array), nullsOf(v)
 	counted := c.scratch(0, storedElements(v), 8) // of their capacity, as scratch
 	row, take = make([]int32, 0, counted), make([]int32, 0, counted)
 	for i := range n {
 		if nulls.at(i) {
 			continue
 		}
-		from, to := offset(v.At(i))
-		c.Quota.Check(8 * int64(to-from))
-		for j := from; j < to; j++ {
-			row, take = append(row, int32(i)), append(take, int32(j))
+		from, to := offsets[v.At(i)], offsets[v.At(i)+1]
+		if len(row)+int(to-from) > counted { // a constant stands for many rows
+			counted = c.scratch(counted, 2*(len(row)+int(to-from)), 8)
+			row, take = slices.Grow(row, counted-len(row)), slices.Grow(take, counted-len(take))
 		}
-		counted = c.scratch(counted, cap(row), 8)
+		for j := from; j < to; j++ {
+			row, take = append(row, int32(i)), append(take, j)
+		}
 	}
 	return row, take
 }
@@ -175,28 +183,19 @@ func bindStack(args []Arg) (TableBound, error) {
 	}}, nil
 }
 
-// stacked returns column k of stack: of each row, values k, k+width, …
+// stacked returns column k of stack: of each row, values k, k+width, … If these are constant, it returns them only once.
 func stacked(c *Ctx, t arrow.DataType, values []Vec, n, rows, k, width int) arrow.Array {
-	arrays, refs := make([]arrow.Array, len(values)), make([]vec.Ref, 0, n*rows)
-	var used []arrow.Array
+	null := Vec{Array: datatype.Nulls(c.Mem, t, 1), Const: true}
+	defer null.Release()
+	c.scratch(0, rows, 24)
+	cells := slices.Repeat([]Vec{null}, rows)
 	for j := k; j < len(values); j += width {
-		arrays[j] = values[j].Array
-		used = append(used, values[j].Array)
+		cells[j/width] = values[j]
 	}
-	for i := range n {
-		for r := range rows {
-			at := r*width + k
-			if at >= len(values) {
-				refs = append(refs, vec.Ref{Batch: -1})
-				continue
-			}
-			refs = append(refs, vec.Ref{Batch: int32(r), Row: int32(values[at].At(i))})
-		}
+	if !slices.ContainsFunc(cells, func(v Vec) bool { return !v.Const }) {
+		n = min(n, 1)
 	}
-	if len(used) == 0 {
-		return datatype.Nulls(c.Mem, t, len(refs))
-	}
-	return vec.Interleave(c.Mem, t, used, refs)
+	return zipped(c.Mem, t, cells, n)
 }
 
 // textColumns returns the columns of a function that returns texts: c0, c1, …
@@ -276,15 +275,7 @@ func bindJSONTuple(args []Arg) (TableBound, error) {
 }
 
 // memberQuery is the pathParser of json_tuple, whose paths are one key. It never fails.
-func memberQuery(key string) (*JSONQuery, error) {
-	write := func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) { return s.writer.scalarText(dst, doc, v) }
-	return &JSONQuery{t: datatype.String, keys: []string{key}, inMember: write, inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) {
-		if s.finder.doc = doc; !s.finder.member(&jsonScanner{b: doc}, key) {
-			return dst, false
-		}
-		return write(s, dst, doc, s.finder.vals[0])
-	}}, nil
-}
+func memberQuery(key string) (*JSONQuery, error) { return membersQuery([]string{key}), nil }
 
 func bindURLTuple(args []Arg) (TableBound, error) {
 	if err := wantArgs("parse_url_tuple", args, 2, -1); err != nil {

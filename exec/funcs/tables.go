@@ -41,7 +41,7 @@ func hiveFamilies() []family[Scalar] {
 		{"Log lines and units", slices.Concat(logLines, units)},
 		{"Other languages", userCode},
 		{"Session", sessionInfo},
-		{internal, slices.Concat(subqueryChecks, regexGroups, sortElements)},
+		{internal, slices.Concat(subqueryChecks, regexGroups, sortElements, parseJSONAs, jsonMembers)},
 	}
 }
 
@@ -60,7 +60,9 @@ func windowFamilies() []family[Window] {
 	return []family[Window]{{"Window functions", slices.Concat(ranking, paths)}, {internal, notNull}}
 }
 
-func tableFamilies() []family[Table] { return []family[Table]{{"Table functions", tableFunctions}} }
+func tableFamilies() []family[Table] {
+	return []family[Table]{{"Table functions", tableFunctions}, {internal, zipElements}}
+}
 
 var (
 	hives      = sync.OnceValue(func() map[string]*Scalar { return index(hiveFamilies(), Scalar.names) })
@@ -147,6 +149,9 @@ var docs = sync.OnceValue(func() []Doc {
 		}
 	}
 	for _, family := range tableFamilies() {
+		if family.title == internal {
+			continue
+		}
 		for _, f := range family.list {
 			list = append(list, Doc{f.Name, f.Aliases, "table", family.title, f.Doc})
 		}

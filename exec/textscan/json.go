@@ -224,6 +224,16 @@ func (j *JSON) Start(token, from int) int {
 	return i*BlockSize + bits.TrailingZeros64(starts)
 }
 
+// After returns the position of the first token after byte p. There is one.
+func (j *JSON) After(p int) int {
+	i := uint(p) / BlockSize
+	starts := j.blocks[i].tokens & (^uint64(1) << (uint(p) % BlockSize))
+	for ; starts == 0; starts = j.blocks[i].tokens {
+		i++
+	}
+	return int(i*BlockSize) + bits.TrailingZeros64(starts)
+}
+
 // Kinds returns the kinds of tokens from to to.
 func (j *JSON) Kinds(from, to int) []Kind { return j.kinds[from:to] }
 

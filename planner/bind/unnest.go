@@ -112,14 +112,7 @@ func (g *unnesting) zip(given []expr.Expr) error {
 		return g.project(n, []expr.Expr{n.Out[1].Column(at)})
 	}
 	m := build(at)
-	sizes := make([]expr.Expr, len(args))
-	for i, a := range args {
-		sizes[i] = m.Call("size", a)
-	}
-	count := m.Call("greatest", sizes...)
-	// split(repeat(',', n - 1), ',') has n elements. For n < 1 it is NULL, which has none.
-	list := m.Call("if", m.Call(">", count, expr.Int(0)),
-		m.Call("split", m.Call("repeat", expr.String(","), m.Call("-", count, expr.Int(1))), expr.String(",")), expr.Null(datatype.Void))
+	list := logical.Positions(&m.Builder, args)
 	if m.Err != nil {
 		return m.Err
 	}

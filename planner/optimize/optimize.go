@@ -47,6 +47,7 @@ type Rule struct {
 // Rules returns the rules in the order they run.
 func Rules() []Rule {
 	return []Rule{
+		{Name: "zip", Doc: "unnest several arrays side by side instead of looking up each element", Apply: zipArrays},
 		{Name: "fold", Doc: "compute constant expressions once", Apply: fold},
 		{Name: "factor", Doc: "move conditions that all branches of an OR have out of it", Apply: factor},
 		{Name: "innerjoin", Doc: "make an outer join an inner one if a condition drops the rows that it adds", Apply: makeInner},
@@ -59,8 +60,10 @@ func Rules() []Rule {
 		{Name: "semijoin", Doc: "apply IN (SELECT …) to a table before the table is joined", Apply: sinkSemiJoins},
 		{Name: "joinorder", Doc: "order joins so that each has a condition and few rows", Apply: orderJoins},
 		{Name: "preaggregate", Doc: "group the rows of a table before they are joined to the strings that they are grouped by", Apply: preaggregate},
+		{Name: "generate", Doc: "read nested json_tuple in one pass, and explode columns without building arrays", Apply: simplifyGenerate},
 		{Name: "prunecolumns", Doc: "read only the columns that are used", Apply: pruneColumns, Off: pruneLineColumns},
 		{Name: "prunefields", Doc: "read only the fields of structs that are used", Apply: pruneFields},
+		{Name: "nested", Doc: "build no more of arrays, maps and JSON texts than is used", Apply: shortenNested},
 		{Name: "mapentries", Doc: "read m['k'] as a column if the query uses nothing else of the map", Apply: readEntries},
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},
 		{Name: "reduce", Doc: "skip rows during the scan if a join has no match for them", Apply: filterDynamically},

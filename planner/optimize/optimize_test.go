@@ -90,17 +90,21 @@ var session = &funcs.Session{Now: time.Date(2012, 1, 2, 3, 4, 5, 0, time.UTC), Z
 // plan binds sql and returns it with what rules may ask.
 func plan(t *testing.T, sql string) (logical.Node, *optimize.Env) {
 	src := newSource(t)
-	list, err := parse.Parse(dialect.Hive, sql)
+	session := *session
+	if strings.HasPrefix(sql, "/* athena */") {
+		session.Settings = map[string]string{dialect.Setting: "athena"}
+	}
+	list, err := parse.Parse(dialect.Of(session.Settings), sql)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := bind.Query(&bind.Env{Snapshot: src.snap, Session: session, Parse: parseOne}, list[0].(*ast.Query))
+	n, err := bind.Query(&bind.Env{Snapshot: src.snap, Session: &session, Parse: parseOne}, list[0].(*ast.Query))
 	if err != nil {
 		t.Fatal(err)
 	}
 	last := uint32(100_000)
 	return n, &optimize.Env{
-		Source: src, Session: session, BroadcastBytes: 64 << 20, Workers: 2, Slots: 1, NewID: func() uint32 { last++; return last },
+		Source: src, Session: &session, BroadcastBytes: 64 << 20, Workers: 2, Slots: 1, NewID: func() uint32 { last++; return last },
 		Statistics: func(_ context.Context, s *logical.Scan) *optimize.Statistics {
 			if s.Table.Name != "sales" {
 				return nil

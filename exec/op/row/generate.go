@@ -2,8 +2,10 @@ package row
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -20,6 +22,10 @@ type generate struct {
 	args  []expr.Expr
 	outer bool
 	kept  []int // the columns of the input: all
+
+	made arrow.Record // the rows of which Next has returned those before at; nil if there are none
+	at   int64
+	step int64 // how many of them it returns at a time
 }
 
 // NewGenerate returns the operator of a Generate node: LATERAL VIEW.
@@ -48,7 +54,37 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 	return g, err
 }
 
-func (g *generate) Next(ctx context.Context) (arrow.Record, error) { return g.Map(ctx, g.expand) }
+// Next returns selections of the input, so that its columns are repeated only if they are read.
+func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
+	if g.made == nil {
+		rec, err := g.Map(ctx, g.expand)
+		if err != nil || rec.NumRows() <= g.step {
+			return rec, err
+		}
+		g.made, g.at = rec, 0
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	to := min(g.at+g.step, g.made.NumRows())
+	some := g.made.NewSlice(g.at, to)
+	if g.at = to; to == g.made.NumRows() {
+		g.drop()
+	}
+	return some, nil
+}
+
+func (g *generate) drop() {
+	if g.made != nil {
+		g.made.Release()
+		g.made = nil
+	}
+}
+
+func (g *generate) Close() error {
+	g.drop()
+	return g.BatchMapper.Close()
+}
 
 func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	n := int(rec.NumRows())
@@ -76,22 +112,61 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	}
 	if g.outer {
 		var idx []int32
-		rows, idx = withEmpty(rows, n)
-		for i, a := range made {
-			made[i] = vec.Take(g.Env.Funcs.Mem, a, idx)
-			a.Release()
+		if rows, idx = withEmpty(rows, n); slices.Contains(idx, -1) { // then no column is a cycle
+			for i, a := range made {
+				made[i] = vec.Take(g.Env.Funcs.Mem, a, idx)
+				a.Release()
+			}
 		}
 	}
 	// A selection copies outside of the quota, when it is too late to try fewer rows.
-	if mostRepeats(rows)*vec.Size(rec) > g.Env.Budget.BatchBytes() {
-		return op.NewRecord(g.OutSchema, append(vec.TakeAll(g.Env.Funcs.Mem, rec.Columns(), rows), made...), len(rows))
+	g.step = int64(len(rows))
+	if most := g.Env.Budget.BatchBytes(); mostRepeats(rows)*vec.Size(rec) > most {
+		g.step = max(1, most/longestRow(rec))
+	}
+	for _, a := range made {
+		if a.Len() < len(rows) {
+			g.step = min(g.step, max(1, g.Env.Budget.BatchBytes()/max(1, vec.Longest(a))))
+		}
 	}
 	out := vec.NewSelection(g.Env.Mem, g.OutSchema, len(rows))
 	out.Add(rec, g.kept, rows)
 	for _, a := range made {
-		out.AddArray(a)
+		if a.Len() == len(rows) {
+			out.AddArray(a)
+		} else {
+			addCycle(out, a)
+		}
 	}
 	return out, nil
+}
+
+// addCycle appends a column that repeats the values of a. It takes over a.
+func addCycle(out *vec.Selection, a arrow.Array) {
+	defer a.Release()
+	rows := make([]int32, out.NumRows())
+	for i := range a.Len() {
+		rows[i] = int32(i)
+	}
+	for done := a.Len(); done < len(rows); done *= 2 {
+		copy(rows[done:], rows[:done])
+	}
+	values := array.NewRecord(arrow.NewSchema([]arrow.Field{{Type: a.DataType()}}, nil), []arrow.Array{a}, int64(a.Len()))
+	defer values.Release()
+	out.Add(values, []int{0}, rows)
+}
+
+// longestRow returns a positive number of bytes that no row of rec exceeds.
+func longestRow(rec arrow.Record) int64 {
+	size := int64(1)
+	for i := range int(rec.NumCols()) {
+		a, _ := vec.Selected(rec, i)
+		if a == nil {
+			a = rec.Column(i)
+		}
+		size += min(vec.Longest(a), vec.ArraySize(a))
+	}
+	return size
 }
 
 // mostRepeats returns how often the most frequent of rows, which are in order, occurs.

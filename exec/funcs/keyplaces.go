@@ -1,0 +1,147 @@
+package funcs
+
+import (
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
+)
+
+// keyPlaces numbers the distinct keys of one map, array or object. It allocates nothing from one to the next.
+type keyPlaces struct {
+	keys []string
+	seen uint64         // a bit for the fingerprint of each key: most new keys need no comparison
+	many map[string]int // the keys after the first fewKeys
+}
+
+const fewKeys = 24
+
+// reset forgets all keys.
+func (p *keyPlaces) reset() {
+	if len(p.keys) > 32*fewKeys {
+		p.many = nil // clearing takes as long as the map has ever been
+	} else if len(p.keys) > fewKeys {
+		clear(p.many)
+	}
+	p.keys, p.seen = p.keys[:0], 0
+}
+
+func fingerprint(key string) uint64 {
+	n := len(key)
+	if n == 0 {
+		return 1
+	}
+	return 1 << ((uint64(n) | uint64(key[0])<<8 | uint64(key[n/2])<<16 | uint64(key[n-1])<<24) * 0x9e3779b97f4a7c15 >> 58)
+}
+
+// find returns the number of key, from 0, or -1.
+func (p *keyPlaces) find(key string) int {
+	if p.seen&fingerprint(key) == 0 {
+		return -1
+	}
+	return p.search(key)
+}
+
+func (p *keyPlaces) search(key string) int {
+	for k, known := range p.keys[:min(len(p.keys), fewKeys)] {
+		if known == key {
+			return k
+		}
+	}
+	if k, ok := p.many[key]; ok {
+		return k
+	}
+	return -1
+}
+
+// add returns the number of key, and whether it is new. The bytes of key must not change until reset.
+func (p *keyPlaces) add(key string) (place int, isNew bool) {
+	bit := fingerprint(key)
+	if p.seen&bit != 0 {
+		if place = p.search(key); place >= 0 {
+			return place, false
+		}
+	}
+	if place = len(p.keys); place >= fewKeys {
+		if p.many == nil {
+			p.many = map[string]int{}
+		}
+		p.many[key] = place
+	}
+	p.keys, p.seen = append(p.keys, key), p.seen|bit
+	return place, true
+}
+
+// valueKeys has a key for each value of an array. Equal values have equal keys, and so have NULLs.
+type valueKeys struct {
+	values  arrow.Array
+	offsets []int32 // of texts that are their own keys
+	width   int     // of integers that are their own keys
+	data    []byte  // the texts or integers; else the keys that have been encoded since reset
+}
+
+// newValueKeys returns the keys of values, which can be compared with those of others, an array of the same type.
+func newValueKeys(values, others arrow.Array) valueKeys {
+	k, t := valueKeys{values: values}, values.DataType()
+	switch {
+	case values.Len() == 0 || values.NullN() > 0 || others.NullN() > 0:
+	case t.ID() == arrow.STRING:
+		texts := bytesOf(Vec{Array: values})
+		k.offsets, k.data = texts.offsets, texts.data
+	case datatype.IsInteger(t):
+		k.width = t.(arrow.FixedWidthDataType).Bytes()
+		k.data = values.Data().Buffers()[1].Bytes()[values.Data().Offset()*k.width:]
+	}
+	return k
+}
+
+// at returns the key of value j. It is valid until reset.
+func (k *valueKeys) at(j int) string {
+	if k.offsets != nil {
+		return asString(k.data[k.offsets[j]:k.offsets[j+1]])
+	}
+	if k.width > 0 {
+		return asString(k.data[j*k.width:][:k.width])
+	}
+	start := len(k.data)
+	k.data = vec.AppendKey(k.data, k.values, j)
+	return asString(k.data[start:])
+}
+
+func (k *valueKeys) reset() {
+	if k.offsets == nil && k.width == 0 {
+		k.data = k.data[:0]
+	}
+}
+
+// valueSet is a set of some values of an array.
+type valueSet struct {
+	keys   valueKeys
+	places keyPlaces
+}
+
+// newValueSet returns an empty set, in which the keys of others can be looked up.
+func newValueSet(values, others arrow.Array) *valueSet {
+	return &valueSet{keys: newValueKeys(values, others)}
+}
+
+func (s *valueSet) reset() {
+	s.keys.reset()
+	s.places.reset()
+}
+
+// add adds value j; see keyPlaces.add.
+func (s *valueSet) add(j int) (place int, isNew bool) { return s.places.add(s.keys.at(j)) }
+
+// fill makes s the set of the values from index from to before to.
+func (s *valueSet) fill(from, to int) {
+	s.reset()
+	for j := from; j < to; j++ {
+		s.add(j)
+	}
+}
+
+// asString returns b without a copy, for as long as b does not change.
+func asString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

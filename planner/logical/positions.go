@@ -1,0 +1,43 @@
+package logical
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+)
+
+// Positions returns an array with as many elements as the longest of several arrays. Its posexplode has the rows of their UNNEST.
+func Positions(b *expr.Builder, arrays []expr.Expr) expr.Expr {
+	sizes := make([]expr.Expr, len(arrays))
+	for i, a := range arrays {
+		sizes[i] = b.Call("size", a)
+	}
+	count := b.Call("greatest", sizes...)
+	// split(repeat(',', n - 1), ',') has n elements. For n < 1 it is NULL, which has none.
+	return b.Call("if", b.Call(">", count, expr.Int(0)),
+		b.Call("split", b.Call("repeat", expr.String(","), b.Call("-", count, expr.Int(1))), expr.String(",")), expr.Null(datatype.Void))
+}
+
+// ArraysOfPositions returns the arrays from which Positions makes e, or nil if there are none.
+func ArraysOfPositions(e expr.Expr) (arrays []expr.Expr) {
+	choice, ok := e.(*expr.Case)
+	if !ok {
+		return nil
+	}
+	expr.Walk(choice.Whens[0].Cond, func(e expr.Expr) bool {
+		isArray := e.Type().ID() == arrow.LIST
+		if isArray {
+			arrays = append(arrays, e)
+		}
+		return !isArray
+	})
+	var b expr.Builder
+	if len(arrays) < 2 {
+		return nil
+	}
+	if same := Positions(&b, arrays); b.Err != nil || !expr.Equal(same, e) {
+		return nil
+	}
+	return arrays
+}

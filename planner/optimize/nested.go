@@ -1,0 +1,104 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// shortenNested avoids building arrays, maps and JSON texts of which only parts are used.
+func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		for merged := n; merged != nil; merged = withNestedInput(n) {
+			n = merged
+		}
+		return mapExprs(n, func(e expr.Expr) expr.Expr { return expr.Rewrite(e, readJSONOnce) }), nil
+	})
+}
+
+// maxMergedParts limits the expressions that withNestedInput makes, since each merge can double them.
+const maxMergedParts = 500
+
+// withNestedInput merges a Project into n, the Project or Aggregate above it, if n takes only elements of the arrays and maps that it computes.
+// An element can then be computed once for each distinct value of its source, and the whole is not copied for each row. It returns nil otherwise.
+func withNestedInput(n logical.Node) logical.Node {
+	switch n.(type) {
+	case *logical.Project, *logical.Aggregate:
+	default:
+		return nil
+	}
+	p, ok := n.Inputs()[0].(*logical.Project)
+	if !ok || p.Barrier || slices.ContainsFunc(p.Exprs, expr.IsVolatile) {
+		return nil
+	}
+	built := set{}
+	for i, e := range p.Exprs {
+		if _, ok := e.(*expr.Call); ok && datatype.IsNested(e.Type()) {
+			built[p.Out[i].ID] = true
+		}
+	}
+	if len(built) == 0 {
+		return nil
+	}
+	isBuilt := func(e expr.Expr) bool { c, ok := e.(*expr.Column); return ok && built[c.ID] }
+	uses, elements, parts := 0, 0, 0
+	merged := mapExprs(n.With(p.Input), func(e expr.Expr) expr.Expr {
+		expr.Walk(e, func(e expr.Expr) bool {
+			if isBuilt(e) {
+				uses++
+			} else if call, ok := e.(*expr.Call); ok && takesElement(call) && isBuilt(call.Args[0]) {
+				elements++
+			}
+			return true
+		})
+		e = substitute(e, p.Out, p.Exprs)
+		expr.Walk(e, func(expr.Expr) bool { parts++; return parts <= maxMergedParts })
+		return e
+	})
+	if uses == 0 || elements < uses || parts > maxMergedParts {
+		return nil
+	}
+	return merged
+}
+
+func takesElement(call *expr.Call) bool {
+	switch strings.TrimPrefix(call.Name, dialect.Athena.Functions) {
+	case "index", "element_at", "size", "cardinality":
+		return true
+	}
+	return false
+}
+
+// readJSONOnce replaces CAST(json_parse(s) AS t) by a function that does not print and parse the text between the two. If only the keys of a map
+// of JSON values are used, it leaves out the values.
+func readJSONOnce(e expr.Expr) expr.Expr {
+	call, ok := e.(*expr.Call)
+	if !ok || len(call.Args) == 0 {
+		return e
+	}
+	inner, ok := call.Args[0].(*expr.Call)
+	if !ok {
+		return e
+	}
+	b, athena := expr.Builder{At: call.At}, dialect.Athena.Functions
+	var short expr.Expr
+	switch m, isMap := inner.T.(*arrow.MapType); {
+	case call.Name == athena+"cast" && inner.Name == athena+"json_parse" && datatype.IsNested(call.T):
+		short = b.Call(funcs.ParseJSONAs, inner.Args[0], call.Args[1])
+	case call.Name == "map_keys" && inner.Name == funcs.ParseJSONAs && isMap && datatype.Equal(m.ItemType(), datatype.JSON):
+		keys := datatype.Map(m.KeyType(), datatype.Void)
+		short = b.Call(call.Name, b.Call(inner.Name, inner.Args[0], expr.String(datatype.Name(keys))))
+	}
+	if short == nil || b.Err != nil {
+		return e
+	}
+	return short
+}
