@@ -88,6 +88,7 @@ func (p *probe) nextLeft(ctx context.Context) (err error) {
 		rec.Release()
 	}
 	p.state = vec.Zeroed(p.state, int(p.rec.NumRows()))
+	p.j.chunks.recall(p.state)
 	return p.planPasses()
 }
 
@@ -185,17 +186,14 @@ func (p *probe) candidates(current pass) (last bool, err error) {
 	if p.search.done() {
 		return true, nil
 	}
-	var decided []uint8
 	var open *openRows
 	if x := p.search.index; j.rightOnly() {
 		if open = p.open[x]; open == nil {
 			open = &openRows{p.matched, make([]int32, len(x.keys.order))}
 			p.open[x] = open
 		}
-	} else if j.leftOnly() {
-		decided = p.state
 	}
-	p.search.list(&p.pairs, p.batch, decided, open)
+	p.search.list(&p.pairs, p.batch, p.decided(), open)
 	return p.search.done(), nil
 }
 
@@ -209,12 +207,20 @@ func (p *probe) begin(current pass) error {
 			return err
 		}
 		if x != j.table.base {
-			if err := p.search.begin(j.env, current.lookup, x, p.rec); !badValue(err) {
+			if err := p.search.begin(j.env, current.lookup, x, p.rec, p.decided()); !badValue(err) {
 				return err
 			}
 		}
 	}
-	return p.search.begin(j.env, &j.base, j.table.base, p.rec)
+	return p.search.begin(j.env, &j.base, j.table.base, p.rec, p.decided())
+}
+
+// decided returns the states of the left rows if one match is enough for each, else nil.
+func (p *probe) decided() []uint8 {
+	if p.j.leftOnly() {
+		return p.state
+	}
+	return nil
 }
 
 // markFound marks the left rows with equal keys on the right.

@@ -1,7 +1,6 @@
 package join
 
 import (
-	"cmp"
 	"math"
 	"math/bits"
 	"slices"
@@ -18,7 +17,7 @@ import (
 type rangeIndex struct {
 	sorted []int64 // the first value, by position in the order of the key index
 	first  scale
-	// The second value, negated if its bound is an upper one; tree is nil if there is none.
+	// The second value, negated if its bound is an upper one; tree is empty if there is none.
 	tree   maxTree
 	reach  []int64 // the largest second value of the key up to each position
 	second scale
@@ -48,20 +47,17 @@ func splitBounds(bounds []bound) (first []bound, second *bound) {
 func newRangeIndex(x *keyIndex, first, second arrow.Array, secondIsLower bool) *rangeIndex {
 	r := &rangeIndex{first: newScale(first), sorted: make([]int64, len(x.order))}
 	values := r.first.numbers(first, nil)
-	type entry struct {
-		value int64
-		row   int32
-	}
-	entries := make([]entry, 0, x.longest)
+	var radix vec.Radix[int32]
+	entries := make([]vec.Keyed[int32], 0, x.longest)
 	for k := range len(x.starts) - 1 {
 		from, to := x.starts[k], x.starts[k+1]
 		entries = entries[:0]
 		for _, row := range x.order[from:to] {
-			entries = append(entries, entry{values[row], row})
+			entries = append(entries, vec.Keyed[int32]{Word: uint64(values[row]) ^ 1<<63, Of: row})
 		}
-		slices.SortFunc(entries, func(a, b entry) int { return cmp.Compare(a.value, b.value) })
+		radix.Sort(entries, len(entries))
 		for i, e := range entries {
-			r.sorted[int(from)+i], x.order[int(from)+i] = e.value, e.row
+			r.sorted[int(from)+i], x.order[int(from)+i] = int64(e.Word^1<<63), e.Of
 		}
 	}
 	if second == nil {
@@ -73,7 +69,7 @@ func newRangeIndex(x *keyIndex, first, second arrow.Array, secondIsLower bool) *
 	if !secondIsLower {
 		negate(r.reach)
 	}
-	r.tree = newMaxTree(r.reach)
+	r.tree = newMaxTree(slices.Clone(r.reach))
 	for k := range len(x.starts) - 1 {
 		for p := x.starts[k] + 1; p < x.starts[k+1]; p++ {
 			r.reach[p] = max(r.reach[p], r.reach[p-1])
@@ -105,44 +101,72 @@ func limits(s scale, b bound, a arrow.Array, to []int64) []int64 {
 
 // narrow shortens spans to the positions whose first value is within the limit of their row.
 func (r *rangeIndex) narrow(spans []span, lower bool, limits []int64) {
-	for i := range spans {
-		s := &spans[i]
-		values, limit := r.sorted[s.from:s.to], limits[s.row]
-		switch {
-		case lower:
-			s.from += countBelow(values, limit)
-		case limit < math.MaxInt64:
-			s.to = s.from + countBelow(values, limit+1)
+	var b bisection
+	for some := range slices.Chunk(spans, lanes) {
+		for i, s := range some {
+			switch limit := limits[s.row]; {
+			case lower:
+				b.set(i, s.from, s.to, limit)
+			case limit < math.MaxInt64:
+				b.set(i, s.from, s.to, limit+1)
+			default:
+				b.set(i, s.to, s.to, 0)
+			}
+		}
+		for i, at := range b.run(r.sorted, len(some)) {
+			if lower {
+				some[i].from = at
+			} else {
+				some[i].to = at
+			}
 		}
 	}
 }
 
 // skipShort moves the start of spans past the positions before which no second value reaches the floor of their row. Intervals that do not
-// overlap leave one position at most, so it searches from the end.
+// overlap leave one position at most, so it looks at the last few positions first.
 func (r *rangeIndex) skipShort(spans []span, floors []int64) {
-	for i := range spans {
-		s := &spans[i]
-		floor, step := floors[s.row], int32(1)
-		for step <= (s.to-s.from)/2 && r.reach[s.to-step] >= floor {
-			step *= 2
+	const few = 4
+	var b bisection
+	for some := range slices.Chunk(spans, lanes) {
+		for i, s := range some {
+			if s.to-s.from > few && r.reach[s.to-few] < floors[s.row] {
+				s.from = s.to - few + 1
+			}
+			b.set(i, s.from, s.to, floors[s.row])
 		}
-		if step <= (s.to-s.from)/2 {
-			s.from = s.to - step
+		for i, at := range b.run(r.reach, len(some)) {
+			some[i].from = at
 		}
-		s.from += countBelow(r.reach[s.from:s.to], floor)
 	}
 }
 
-// countBelow returns how many of the sorted values are less than v. No branch depends on the values.
-func countBelow(values []int64, v int64) int32 {
-	if len(values) == 0 {
-		return 0
+// lanes is the number of binary searches that run together. While one waits for memory, the others go on.
+const lanes = 32
+
+// bisection has binary searches in ascending stretches of the same values.
+type bisection struct {
+	at, size [lanes]int32
+	least    [lanes]int64
+}
+
+// set makes search i look for the first position in [from, to) whose value is at least least.
+func (b *bisection) set(i int, from, to int32, least int64) {
+	b.at[i], b.size[i], b.least[i] = from, to-from, least
+}
+
+// run returns the position that each of the first n searches finds, or the end of its stretch. No branch depends on the values.
+func (b *bisection) run(values []int64, n int) []int32 {
+	at, sizes, least := b.at[:n], b.size[:n], b.least[:n]
+	last := int32(len(values) - 1) // an empty stretch can begin after it
+	for range bits.Len32(uint32(slices.Max(sizes))) {
+		for i, size := range sizes {
+			half := size >> 1
+			below := int32(lessThan(values[min(at[i]+half, last)], least[i]))
+			at[i], sizes[i] = at[i]+(size-half)&-below, half
+		}
 	}
-	at := 0
-	for n := len(values); n > 1; n -= n / 2 {
-		at += n / 2 * lessThan(values[at+n/2-1], v)
-	}
-	return int32(at + lessThan(values[at], v))
+	return at
 }
 
 func lessThan(a, b int64) int {
@@ -154,7 +178,7 @@ func lessThan(a, b int64) int {
 
 // size returns the memory of the index in bytes.
 func (r *rangeIndex) size() int64 {
-	return 8*int64(len(r.sorted)+len(r.reach)+len(r.tree)) + r.first.size() + r.second.size()
+	return 8*int64(len(r.sorted)+len(r.reach)+len(r.tree.values)+len(r.tree.nodes)) + r.first.size() + r.second.size()
 }
 
 func (r *rangeIndex) release() {
@@ -162,29 +186,51 @@ func (r *rangeIndex) release() {
 	r.second.release()
 }
 
-// maxTree is a complete binary tree in an array, whose second half has the values. Node i has the larger value of nodes 2i and 2i+1.
-type maxTree []int64
-
-func newMaxTree(values []int64) maxTree {
-	leaves := 1 << bits.Len(uint(len(values)))
-	t := make(maxTree, 2*leaves)
-	fill(t[leaves+copy(t[leaves:], values):], math.MaxInt64) // ends each search
-	for i := leaves - 1; i > 0; i-- {
-		t[i] = max(t[2*i], t[2*i+1])
-	}
-	return t
+// maxTree finds values that reach a floor.
+type maxTree struct {
+	values []int64
+	// nodes is a complete binary tree, whose second half has the largest of each blockValues values. Node i has the larger of nodes 2i and 2i+1.
+	nodes []int64
 }
 
-// next returns the first position from p on whose value is at least floor, or the number of values if there is none.
-func (t maxTree) next(p int32, floor int64) int32 {
-	leaves := len(t) / 2
-	i := leaves + int(p)
-	for t[i] < floor {
-		i++
-		i >>= bits.TrailingZeros(uint(i))
+// blockValues are about a line of the processor's cache, and are read faster than a tree of them.
+const blockValues = 8
+
+func newMaxTree(values []int64) maxTree {
+	leaves := 1 << bits.Len(uint(len(values)/blockValues))
+	nodes := make([]int64, 2*leaves)
+	for from := 0; from < len(values); from += blockValues {
+		nodes[leaves+from/blockValues] = slices.Max(values[from:min(from+blockValues, len(values))])
+	}
+	for i := leaves - 1; i > 0; i-- {
+		nodes[i] = max(nodes[2*i], nodes[2*i+1])
+	}
+	return maxTree{values, nodes}
+}
+
+// next returns the first position in [p, to) whose value is at least floor. It returns at least to if there is none.
+func (t *maxTree) next(p, to int32, floor int64) int32 {
+	for p < to && t.values[p] < floor {
+		if p++; p%blockValues == 0 && p < to {
+			p = blockValues * t.nextBlock(p/blockValues, (to-1)/blockValues+1, floor)
+		}
+	}
+	return p
+}
+
+// nextBlock is next for the numbers of blocks.
+func (t *maxTree) nextBlock(block, to int32, floor int64) int32 {
+	leaves := len(t.nodes) / 2
+	i := leaves + int(block)
+	for height := 0; t.nodes[i] < floor; {
+		if i++; i<<height >= leaves+int(to) {
+			return to
+		}
+		up := bits.TrailingZeros(uint(i))
+		i, height = i>>up, height+up
 	}
 	for i < leaves {
-		i = 2*i + lessThan(t[2*i], floor)
+		i = 2*i + lessThan(t.nodes[2*i], floor)
 	}
-	return int32(i - leaves)
+	return int32(min(i-leaves, int(to)))
 }

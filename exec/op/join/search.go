@@ -42,16 +42,25 @@ func (s *search) findKeys(env *op.Env, keys keyPairs, x *keyIndex, rec arrow.Rec
 	return nil
 }
 
-// begin finds the candidates of the rows of rec in x, the index of l.
-func (s *search) begin(env *op.Env, l *lookup, x *index, rec arrow.Record) error {
+// begin finds the candidates of the rows of rec in x, the index of l. decided is as for list.
+func (s *search) begin(env *op.Env, l *lookup, x *index, rec arrow.Record, decided []uint8) error {
 	s.index, s.spans, s.floors, s.at, s.kept, s.quota = x, s.spans[:0], s.floors[:0], 0, 0, 1
 	if x.keys == nil {
 		return nil
 	}
-	if len(l.leftOnly) == 0 {
+	if len(l.leftOnly) == 0 && !slices.Contains(decided, rowMatched) {
 		return s.findSpans(env, l, rec)
 	}
-	rows, err := expr.EvalBool(env.Funcs, expr.All(l.leftOnly), rec)
+	var rows []int32
+	var err error
+	if len(l.leftOnly) > 0 {
+		rows, err = expr.EvalBool(env.Funcs, expr.All(l.leftOnly), rec)
+	} else {
+		rows = sequence(len(decided))
+	}
+	if decided != nil {
+		rows = slices.DeleteFunc(rows, func(row int32) bool { return decided[row] != 0 })
+	}
 	if err != nil || len(rows) == 0 {
 		return err
 	}
@@ -183,7 +192,7 @@ func (s *search) take(out *pairs, sp *span, n int32, open *openRows) {
 			at = open.next(order, at, sp.to)
 		}
 		if len(s.floors) > 0 && at < sp.to {
-			at = s.index.ranges.tree.next(at, s.floors[sp.row])
+			at = s.index.ranges.tree.next(at, sp.to, s.floors[sp.row])
 		}
 		if at >= sp.to {
 			sp.from = sp.to

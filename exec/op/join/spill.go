@@ -93,6 +93,9 @@ const maxFilterRows = 1 << 21
 // chunkPart: a chunk has at least this part of the query's memory, whatever other operators use. The time grows with the number of chunks.
 const chunkPart = 4
 
+// searchBytes is about the memory for each row of an index that searches, while it is built.
+const searchBytes = 80
+
 // readRight reads the right input into the table. If it does not fit, it spills all of it, or reads only the next chunk.
 func (j *join) readRight(ctx context.Context) error {
 	var recs []arrow.Record
@@ -111,7 +114,8 @@ func (j *join) readRight(ctx context.Context) error {
 			return err
 		}
 		recs, rows = append(recs, rec), rows+rec.NumRows()
-		held.Add(2 * vec.Size(rec))
+		size := vec.Size(rec)
+		held.Add(size + max(size, searchBytes*int64(min(len(j.lookups), 1))*rec.NumRows())) // the rows are copied, and then indexed
 		full := held.ShouldSpill()
 		if j.passesAll = j.kind == winnowpb.Join_KEY_FILTER && (full || rows > maxFilterRows); j.passesAll {
 			return nil
@@ -219,6 +223,16 @@ func (j *join) nextChunk(ctx context.Context) error {
 		return err
 	}
 	return j.rewindLeft()
+}
+
+// recall marks those of the next left rows that earlier chunks have matched.
+func (c *chunks) recall(states []uint8) {
+	if c == nil || c.at == len(c.states) {
+		return
+	}
+	for i := range states {
+		states[i] = c.states[c.at+i] & rowMatched
+	}
 }
 
 // merge adds the states of the next left rows to those from earlier chunks, and the reverse. It reports whether they are final.
