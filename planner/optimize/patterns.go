@@ -33,6 +33,8 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 							return expr.Any(merged)
 						}
 					}
+				case call.Name == "likeany":
+					return mergeLikeAny(call)
 				case isExtract(call):
 					extracts = append(extracts, call)
 				}
@@ -52,6 +54,24 @@ func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 			return expr.Rewrite(e, func(e expr.Expr) expr.Expr { return shareMatch(e, extracts) })
 		}), nil
 	})
+}
+
+// mergeLikeAny treats LIKE ANY with constant patterns as an OR of LIKEs, if some of those can be merged.
+func mergeLikeAny(call *expr.Call) expr.Expr {
+	b := expr.Builder{At: call.Span()}
+	var likes []expr.Expr
+	for _, pattern := range call.Args[1:] {
+		if _, ok := stringLiteral(pattern); !ok {
+			return call
+		}
+		likes = append(likes, b.Call("like", call.Args[0], pattern))
+	}
+	if b.Err == nil {
+		if merged := mergeSearches(likes, false); len(merged) < len(likes) {
+			return expr.Any(merged)
+		}
+	}
+	return call
 }
 
 // mergeSearches merges the searches on each value among the branches of an OR, or the negated searches among the conditions of an AND.
