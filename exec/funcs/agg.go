@@ -17,7 +17,8 @@ import (
 // This file has the code that aggregates share: access to arguments, growing slices of states, and arrays of results and partial states. The
 // aggregates are in agg_*.go.
 
-// nullView reports whether row i is NULL without an interface call. The zero value has no NULLs.
+// nullView reports whether row i is NULL without an interface call. The zero value has no NULLs. The methods of all views take pointers, since even
+// an inlined call would copy the view for each row.
 type nullView struct {
 	bits      []byte
 	off, mask int
@@ -39,7 +40,7 @@ func nullsOf(v Vec) nullView {
 }
 
 // at reports whether row i is NULL.
-func (w nullView) at(i int) bool {
+func (w *nullView) at(i int) bool {
 	return w.bits != nil && !bitutil.BitIsSet(w.bits, w.off+i&w.mask)
 }
 
@@ -63,7 +64,16 @@ func fixedOf[T arrow.FixedWidthType](v Vec) fixed[T] {
 }
 
 // at returns the value of row i, which must not be NULL.
-func (f fixed[T]) at(i int) T { return f.vals[i&f.mask] }
+func (f *fixed[T]) at(i int) T { return f.vals[i&f.mask] }
+
+// fixedAt returns the value of v in row i, for callers that need only a few.
+func fixedAt[T arrow.FixedWidthType](v Vec, i int) T { return operand[T](v)[v.At(i)] }
+
+// fixedReader returns a function that returns the value of v in a row.
+func fixedReader[T arrow.FixedWidthType](v Vec) func(i int) T {
+	in := fixedOf[T](v)
+	return in.at
+}
 
 // presentRows is how many rows eachPresent copies at a time.
 const presentRows = 512
@@ -119,7 +129,7 @@ func copyPresent[T arrow.FixedWidthType](toGroups []uint32, to []T, groups []uin
 }
 
 // present returns 1 if row i is not NULL and otherwise 0, without a branch on the row.
-func (w nullView) present(i int) int {
+func (w *nullView) present(i int) int {
 	if w.bits == nil {
 		return 1
 	}

@@ -202,7 +202,7 @@ func joinAggregate(name string, aliases []string, doc, separator string) Aggrega
 			if c == nil || !datatype.IsText(c.DataType()) || c.IsNull(0) {
 				return AggBound{}, badArg(name, 1, "a constant string", args[1].Type)
 			}
-			sep = string(bytesOf(Vec{Array: c, Const: true}).at(0))
+			sep = string(bytesReader(Vec{Array: c, Const: true})(0))
 		}
 		return AggBound{
 			Casts: []arrow.DataType{datatype.String, nil}[:len(args)], Type: datatype.String, Partial: datatype.Array(datatype.String),

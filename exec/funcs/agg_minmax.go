@@ -238,9 +238,15 @@ func bytesOf(v Vec) byteView {
 }
 
 // at returns the bytes of row i, which must not be NULL; they belong to the array.
-func (b byteView) at(i int) []byte {
+func (b *byteView) at(i int) []byte {
 	i &= b.mask
 	return b.data[b.offsets[i]:b.offsets[i+1]]
+}
+
+// bytesReader returns a function that returns the bytes of v in a row.
+func bytesReader(v Vec) func(i int) []byte {
+	in := bytesOf(v)
+	return in.at
 }
 
 // bytesArray returns an array of type t, which is stored as String or Binary; valid is as for fixedArray.

@@ -34,7 +34,7 @@ func bindSequence(args []Arg) (Bound, error) {
 					step = -1
 				}
 				if len(args) > 2 {
-					step = fixedOf[int64](args[2]).at(i)
+					step = fixedAt[int64](args[2], i)
 				}
 				if step == 0 || (step > 0) != (a.at(i) <= b.at(i)) && a.at(i) != b.at(i) {
 					return nil, diag.Errorf(diag.BadValue, "sequence from %d to %d does not go in steps of %d", a.at(i), b.at(i), step)
@@ -131,7 +131,7 @@ func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal1
 		sign = -1
 	}
 	if len(args) > 2 && isYearMonth(args[2].DataType()) {
-		months := fixedOf[int32](args[2]).at(i)
+		months := fixedAt[int32](args[2], i)
 		if from != to && (months == 0 || months > 0 != (sign > 0)) {
 			return nil, diag.Errorf(diag.BadValue, "sequence does not come from its start to its end in steps of %d months", months)
 		}
@@ -144,7 +144,7 @@ func stepOf(args []Vec, i int, from, to decimal128.Num) (func(k int64) (decimal1
 	}
 	by := decimal128.FromI64(int64(sign) * nanosPerDay)
 	if len(args) > 2 {
-		if by = fixedOf[decimal128.Num](args[2]).at(i); from != to && by.Sign() != sign {
+		if by = fixedAt[decimal128.Num](args[2], i); from != to && by.Sign() != sign {
 			return nil, diag.Errorf(diag.BadValue, "sequence does not come from its start to its end in steps of %s", datatype.AppendDayTime(nil, by))
 		}
 	}

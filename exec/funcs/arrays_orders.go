@@ -187,22 +187,19 @@ func bindArrayHistogram(args []Arg) (Bound, error) {
 		var keys []int32
 		var counts []int64
 		ends, from := make([]int32, n), int32(0)
-		seen := map[string]int{} // of each key: its place in counts
-		var key []byte
+		seen, nulls := newValueSet(values, values), nullsOf(Vec{Array: values})
 		for i, end := range x.ends {
-			clear(seen)
+			seen.reset()
+			first := len(counts)
 			for _, e := range x.elem[from:end] {
-				if vec.IsNull(values, int(e)) {
+				if nulls.at(int(e)) {
 					continue
 				}
-				key = vec.AppendKey(key[:0], values, int(e))
-				at, known := seen[string(key)]
-				if !known {
-					at = len(counts)
-					seen[string(key)] = at
+				at, isNew := seen.add(int(e))
+				if isNew {
 					keys, counts = append(keys, e), append(counts, 0)
 				}
-				counts[at]++
+				counts[first+at]++
 			}
 			ends[i], from = int32(len(keys)), end
 		}

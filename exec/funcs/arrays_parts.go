@@ -74,7 +74,7 @@ func bindRange(name string, args []Arg, numbers int, part func(size int64, arg f
 		var failed error
 		out := takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
 			first, end := offset(args[0].At(i))
-			from, to, err := part(int64(end-first), func(k int) int64 { return fixedOf[int64](args[k]).at(i) })
+			from, to, err := part(int64(end-first), func(k int) int64 { return fixedAt[int64](args[k], i) })
 			if err != nil {
 				failed = err
 				return take

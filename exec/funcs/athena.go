@@ -252,7 +252,7 @@ func splitByText(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 		most := int64(-1)
 		if len(args) > 2 {
-			if most = fixedOf[int64](args[2]).at(i); most < 1 {
+			if most = fixedAt[int64](args[2], i); most < 1 {
 				return false, diag.Errorf(diag.BadValue, "split takes a number of parts from 1, not %d", most)
 			}
 		}
@@ -277,7 +277,7 @@ func regexpFind(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error) {
 			return dst, false, nil
 		}
 		if len(args) > 2 {
-			g = fixedOf[int64](args[2]).at(i)
+			g = fixedAt[int64](args[2], i)
 		}
 		if err := groupInRange("regexp_extract", r.Regexp, g); err != nil {
 			return nil, false, err
@@ -330,7 +330,7 @@ func bindAthenaStrpos(args []Arg) (Bound, error) {
 			}
 			pos, nth := int64(1), int64(1)
 			if len(args) > 2 {
-				nth = fixedOf[int64](args[2]).at(i)
+				nth = fixedAt[int64](args[2], i)
 			}
 			if nth < 0 {
 				pos, nth = -1, -nth

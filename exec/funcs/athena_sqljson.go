@@ -86,12 +86,12 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 						dst = append(dst, ',')
 					}
 					if object {
-						dst = append(datatype.AppendQuoted(dst, string(bytesOf(texts[k-1]).at(i))), ':')
+						dst = append(datatype.AppendQuoted(dst, string(bytesReader(texts[k-1])(i))), ':')
 					}
 					if null {
 						dst = append(dst, "null"...)
 					} else {
-						dst = append(dst, bytesOf(texts[k]).at(i)...)
+						dst = append(dst, bytesReader(texts[k])(i)...)
 					}
 				}
 				return append(dst, shut), true

@@ -72,7 +72,7 @@ func bitCount(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	x := fixedOf[int64](args[0])
 	width := func(int) int64 { return 64 }
 	if len(args) > 1 {
-		width = fixedOf[int64](args[1]).at
+		width = fixedReader[int64](args[1])
 	}
 	o := newFixed[int64](c, datatype.BigInt, n, args...)
 	for i := range o.vals {

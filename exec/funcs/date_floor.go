@@ -195,7 +195,7 @@ func bindWindowStart(name string, timeAt, widthAt int, epoch int32) func(args []
 			o := newFixed[decimal128.Num](c, datatype.Timestamp, n, args...)
 			origin := func(int) decimal128.Num { return start }
 			if len(args) == 3 {
-				origin = fixedOf[decimal128.Num](args[2]).at
+				origin = fixedReader[decimal128.Num](args[2])
 			}
 			if err := k(name, o, fixedOf[decimal128.Num](args[timeAt]), args[widthAt], origin); err != nil {
 				o.discard()

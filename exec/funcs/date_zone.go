@@ -117,7 +117,7 @@ func bindSessionShift(name string, shift func(v decimal128.Num, zone, session *t
 // momentsOf returns the value of each row in nanoseconds; a bigint is milliseconds.
 func momentsOf(v Vec) func(i int) decimal128.Num {
 	if v.DataType().ID() != arrow.INT64 {
-		return fixedOf[decimal128.Num](v).at
+		return fixedReader[decimal128.Num](v)
 	}
 	millis := fixedOf[int64](v)
 	return func(i int) decimal128.Num { return decimal128.FromI64(millis.at(i)).Mul(decimal128.FromI64(1e6)) }

@@ -81,7 +81,7 @@ func jsonLength(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	root := []byte("$")
 	path := func(int) []byte { return root }
 	if len(args) > 1 {
-		path = bytesOf(args[1]).at
+		path = bytesReader(args[1])
 	}
 	o := newFixed[int32](c, datatype.Int, n, args...)
 	var f jsonFinder

@@ -90,7 +90,7 @@ func TestJSONReaderEqualsPlain(t *testing.T) {
 		for k, q := range chosen {
 			got := bytesOf(Vec{Array: cols[k]})
 			for i := range texts.Len() {
-				doc := bytesOf(texts).at(i)
+				doc := bytesReader(texts)(i)
 				want, ok := q.inText(&s, nil, doc)
 				if ok = ok && texts.IsValid(i); ok == got.nulls.at(i) || ok && string(want) != string(got.at(i)) {
 					t.Fatalf("%s of %q is %s, want %q, %v", names[some[k]], doc, datatype.Text(cols[k], i), want, ok)

@@ -178,7 +178,7 @@ func guessSize(c *Ctx, n int, args []Vec) int {
 	size := 0
 	for _, a := range args {
 		if s, ok := a.Array.(*array.String); ok && s.Len() > 0 {
-			size += len(bytesOf(a).all()) * (n / s.Len())
+			size += len(s.ValueBytes()) * (n / s.Len())
 		}
 	}
 	if size < least {

@@ -281,7 +281,7 @@ func (s *seeded) kernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	if n > 0 && s.gen == nil {
 		var seed int64 // a NULL counts as 0, as in Hive
 		if !args[0].Null(0) {
-			seed = fixedOf[int64](args[0]).at(0)
+			seed = fixedAt[int64](args[0], 0)
 		}
 		gen := newJavaRandom(seed)
 		s.gen = &gen

@@ -96,7 +96,7 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	group := func(int) int64 { return 1 }
 	if len(args) > 2 {
-		group = fixedOf[int64](args[2]).at
+		group = fixedReader[int64](args[2])
 	}
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		r := re.at(c, pattern.at(i))
@@ -130,7 +130,7 @@ func regexpExtractAll(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, er
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	group := func(int) int64 { return 0 }
 	if len(args) > 2 {
-		group = fixedOf[int64](args[2]).at
+		group = fixedReader[int64](args[2])
 	}
 	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 		r := re.at(c, pattern.at(i))
@@ -202,7 +202,7 @@ func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, erro
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	numbers := [2]func(int) int64{func(int) int64 { return 1 }, func(int) int64 { return 1 }}
 	for k := 2; k < len(args); k++ {
-		numbers[k-2] = fixedOf[int64](args[k]).at
+		numbers[k-2] = fixedReader[int64](args[k])
 	}
 	o := newFixed[int32](c, datatype.Int, n, args...)
 	for i := range o.vals {

@@ -249,7 +249,7 @@ func trimKernel(left, right bool) Kernel {
 		s := bytesOf(args[0])
 		cut := func(int) []byte { return []byte(" ") }
 		if len(args) > 1 {
-			cut = bytesOf(args[1]).at
+			cut = bytesReader(args[1])
 		}
 		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
 			v, chars := s.at(i), cut(i)
@@ -277,7 +277,7 @@ func padKernel(left bool) Kernel {
 		s, length := bytesOf(args[0]), fixedOf[int64](args[1])
 		pad := func(int) []byte { return []byte(" ") }
 		if len(args) > 2 {
-			pad = bytesOf(args[2]).at
+			pad = bytesReader(args[2])
 		}
 		return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 			v, want, fill := s.at(i), length.at(i), pad(i)

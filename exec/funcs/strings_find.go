@@ -72,12 +72,12 @@ func instrKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, sub := bytesOf(args[0]), bytesOf(args[1])
 	pos, nth := func(int) int64 { return 1 }, func(int) int64 { return 1 }
 	if len(args) > 2 {
-		pos = fixedOf[int64](args[2]).at
+		pos = fixedReader[int64](args[2])
 	}
 	if len(args) > 3 {
-		nth = fixedOf[int64](args[3]).at
+		nth = fixedReader[int64](args[3])
 		for i := range args[3].Len() {
-			if args[3].IsValid(i) && fixedOf[int64](args[3]).at(i) < 1 {
+			if args[3].IsValid(i) && fixedAt[int64](args[3], i) < 1 {
 				return nil, diag.Errorf(diag.BadValue, "instr takes an occurrence of at least 1, not %s", datatype.Text(args[3].Array, i))
 			}
 		}
@@ -134,7 +134,7 @@ func locateKernel(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	sub, s := bytesOf(args[0]), bytesOf(args[1])
 	pos := func(int) int64 { return 1 }
 	if len(args) > 2 {
-		pos = fixedOf[int64](args[2]).at
+		pos = fixedReader[int64](args[2])
 	}
 	return intRows(c, args, n, func(i int) int32 {
 		v, p := s.at(i), pos(i)

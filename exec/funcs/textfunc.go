@@ -129,7 +129,7 @@ func constText(args []Arg, i int) (s string, ok bool) {
 	if i >= len(args) || args[i].Const == nil || !datatype.IsText(args[i].Type) || args[i].Const.IsNull(0) {
 		return "", false
 	}
-	return string(bytesOf(Vec{Array: args[i].Const, Const: true}).at(0)), true
+	return string(bytesReader(Vec{Array: args[i].Const, Const: true})(0)), true
 }
 
 // textRows returns a column of type t, text or binary. f appends the value of row i to dst. If f returns false, the row is NULL. f is not called
@@ -213,14 +213,14 @@ func runeOffset(s []byte, k int) int {
 func isASCIIBytes(s []byte) bool { return textsearch.ASCIIPrefix(s) == len(s) }
 
 // all returns the bytes of all values.
-func (b byteView) all() []byte {
+func (b *byteView) all() []byte {
 	if len(b.offsets) == 0 {
 		return nil
 	}
 	return b.data[b.offsets[0]:b.offsets[len(b.offsets)-1]]
 }
 
-func (b byteView) isASCII() bool { return isASCIIBytes(b.all()) }
+func (b *byteView) isASCII() bool { return isASCIIBytes(b.all()) }
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
