@@ -14,7 +14,7 @@ import (
 
 // dictionary has the distinct values of a source in an input.
 type dictionary struct {
-	firsts *input  // the first row with each value, in order, so that the first error is the same
+	firsts *input  // the first row with each value; distinctRows keeps their order, so that the first error is the same
 	codes  []int32 // for each row, the row of firsts with its value
 }
 

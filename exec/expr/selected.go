@@ -32,7 +32,7 @@ func (in *input) selectedDictionary(n *notes) *dictionary {
 		return d
 	}
 	source, rows := in.selected(col.Index)
-	if rows == nil || vec.Ascends(rows) {
+	if rows == nil {
 		return nil
 	}
 	firsts, codes := repeatedRows(rows, source.Len())
@@ -46,30 +46,23 @@ func (in *input) selectedDictionary(n *notes) *dictionary {
 	return in.dictionaries[col]
 }
 
-// repeatedRows is distinctRows for rows of an array of n values. It returns nil unless they are near each other and at most half of them are
-// distinct.
+// repeatedRows gives rows of an array of n values their distance from the least one as a code, and returns the first position of each code. A code
+// that does not occur gets position 0, so that no value is computed which no row has. Both are nil unless there are at most half as many
+// codes as rows.
 func repeatedRows(rows []int32, n int) (firsts, codes []int32) {
-	least, most := int32(0), int32(n-1)
-	if n > 8*len(rows) {
-		least, most = slices.Min(rows), slices.Max(rows)
-	}
-	if int(most-least) >= 8*len(rows) {
-		return nil, nil
-	}
-	known := make([]int32, most-least+1) // the code plus one
-	firsts, codes = make([]int32, min(len(known), len(rows)/2)), make([]int32, len(rows))
-	count := int32(0)
-	for i, row := range rows {
-		code := known[row-least]
-		if code == 0 {
-			if int(count) == len(firsts) {
+	least, most, limit := int32(0), int32(n-1), int32(len(rows)/2)
+	if n > len(rows)/16 {
+		least, most = rows[len(rows)-1], rows[len(rows)-1]
+		for _, row := range rows {
+			if least, most = min(least, row), max(most, row); most-least >= limit {
 				return nil, nil
 			}
-			firsts[count] = int32(i)
-			count++
-			code, known[row-least] = count, count
 		}
-		codes[i] = code - 1
 	}
-	return firsts[:count], codes
+	firsts, codes = make([]int32, most-least+1), slices.Clone(rows)
+	for i := len(codes) - 1; i >= 0; i-- {
+		codes[i] -= least
+		firsts[codes[i]] = int32(i)
+	}
+	return firsts, codes
 }

@@ -27,7 +27,7 @@ func (r *Reader) Selected(i int, rows []int32) (source arrow.Array, positions []
 	err = r.reading(i, func() (err error) {
 		if d := c.dictionary; d == nil || d.Len() != coded.Size || c.nulls && d.NullN() == 0 {
 			expected := int64(len(rows)) * (1 + r.Left()/(r.to-r.from))
-			if expected < 2*int64(coded.Size) || len(t.dict.data)+copied*coded.Size > mostDictionary || t.longest*r.batch > mostText {
+			if expected < 4*int64(coded.Size) || len(t.dict.data)+copied*coded.Size > mostDictionary || t.longest*r.batch > mostText {
 				return nil
 			}
 			c.dropDictionary()

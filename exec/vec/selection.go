@@ -57,16 +57,6 @@ func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 	return nil, nil
 }
 
-// Ascends reports whether each of rows is larger than the one before, as those that a filter leaves are.
-func Ascends(rows []int32) bool {
-	for i := 1; i < len(rows); i++ {
-		if rows[i] <= rows[i-1] {
-			return false
-		}
-	}
-	return true
-}
-
 // Add appends columns of rec at the given rows, none of which is negative. If rows is nil, it appends the whole columns.
 func (s *Selection) Add(rec arrow.Record, columns []int, rows []int32) {
 	if len(rows) == int(rec.NumRows()) && InSequence(rows) {

@@ -41,7 +41,7 @@ func newDictionaries(env *op.Env, keys []expr.Expr, rec arrow.Record) (out []*di
 		if _, ok := source.(*array.String); !ok || len(rows) == 0 || source.Len() > maxSourceRows {
 			continue
 		}
-		if source.Len() <= env.BatchRows && vec.Ascends(rows) { // the rows that a filter has left of one batch
+		if source.Len() <= env.BatchRows && ascends(rows) { // the rows that a filter has left of one batch
 			continue
 		}
 		at := slices.IndexFunc(lists, func(l []int32) bool { return sameList(l, rows) })
@@ -51,6 +51,15 @@ func newDictionaries(env *op.Env, keys []expr.Expr, rec arrow.Record) (out []*di
 		out[at].keys, out[at].columns = append(out[at].keys, k), append(out[at].columns, col.Index)
 	}
 	return out
+}
+
+func ascends(rows []int32) bool {
+	for i := 1; i < len(rows); i++ {
+		if rows[i] <= rows[i-1] {
+			return false
+		}
+	}
+	return true
 }
 
 func sameList(a, b []int32) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
