@@ -44,6 +44,7 @@ func hiveQuery(form jsonForm) pathParser {
 			return w.list(dst, f.doc, f.vals), true
 		}
 		keys := p.keys()
+		onlyKeys := len(keys) > 0 && len(keys) == len(p.steps) && len(p.steps[len(keys)-1].index) == 0
 		return &JSONQuery{t: datatype.String, keys: keys,
 			inText: func(s *jsonScratch, dst, doc []byte) ([]byte, bool) {
 				if !s.finder.find(doc, p) {
@@ -52,7 +53,7 @@ func hiveQuery(form jsonForm) pathParser {
 				return write(s, dst)
 			},
 			inMember: func(s *jsonScratch, dst, doc []byte, v span) ([]byte, bool) {
-				if kind := doc[v.from]; len(keys) == len(p.steps) && len(p.steps[len(keys)-1].index) == 0 && form != jsonQuoted && kind != '{' && kind != '[' {
+				if kind := doc[v.from]; onlyKeys && form != jsonQuoted && kind != '{' && kind != '[' {
 					return s.writer.scalarText(dst, doc, v)
 				}
 				if !s.finder.findFrom(doc, v, p.steps[len(keys)-1:]) {

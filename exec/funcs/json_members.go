@@ -10,9 +10,9 @@ import (
 // memberFinder finds the values of several sequences of keys in the JSON texts of a column. It copies some texts at a time into a chunk for the vector
 // scanner, and checks each distinct sequence of tokens only once. Texts with rare syntax, such as line ends or escapes in keys, go to jsonScanner.
 type memberFinder struct {
-	members []jsonKey // a tree; the first is the whole text
-	paths   [][]int   // for each query, the members that its keys lead through
-	endings [256]bool // by keyEnding: a wanted key may end like this
+	members []jsonKey  // a tree; the first is the whole text
+	paths   [][]int    // for each query, the members that its keys lead through
+	endings [256]int32 // by keyEnding: the first member whose key may end like this, or 0
 
 	tokens   *textscan.JSON // nil: the keys are not fit for it
 	numbers  *textscan.JSONNumbers
@@ -26,21 +26,23 @@ type memberFinder struct {
 	events []uint32 // those from at on
 	odd    []uint32 // the same for JSONNumbers.Odd
 	doc    []byte
-	open   []int // the members of doc that are objects with wanted keys
 }
 
 // jsonKey is a wanted member of an object.
 type jsonKey struct {
-	name     string
-	children []int
-	last     bool  // a query ends here. For other members only value.from is needed.
-	value    span  // in the current text; to is 0 if it is missing
-	token    int32 // the first of the value, counted in the current text
+	name       string
+	parent     int
+	children   []int
+	sameEnding int32 // the next member with its keyEnding, or 0
+	last       bool  // a query ends here. For other members only value.from is needed.
+	value      span  // in the current text; to is 0 if it is missing
+	token      int32 // the first of the value, counted in the current text; noToken if it is missing
 }
 
 const (
 	jsonChunk = 32 << 10 // bytes that are scanned at once: with their tokens they stay in the cache
 	longJSON  = 1 << 20  // longer texts are not copied
+	noToken   = -2       // not in any Outline.In
 	textEnd   = '\n'     // follows each text in a chunk
 )
 
@@ -57,16 +59,17 @@ func newMemberFinder(queries []*JSONQuery) *memberFinder {
 			i := slices.IndexFunc(children, func(m int) bool { return f.members[m].name == name })
 			if i < 0 {
 				i, children = len(children), append(children, len(f.members))
-				f.members = append(f.members, jsonKey{name: name})
+				m, quoted := jsonKey{name: name, parent: at}, `"`+name
+				if plain = plain && name != "" && !strings.ContainsAny(name, `"\`); plain {
+					first := &f.endings[keyEnding(quoted[len(name)-1], quoted[len(name)])]
+					m.sameEnding, *first = *first, int32(len(f.members))
+					distances = append(distances, len(name)+2)
+				}
+				f.members = append(f.members, m)
 				f.members[at].children = children
 			}
 			at = children[i]
 			f.paths[k] = append(f.paths[k], at)
-			if plain = plain && name != "" && !strings.ContainsAny(name, `"\`); plain {
-				quoted := `"` + name
-				f.endings[keyEnding(quoted[len(name)-1], quoted[len(name)])] = true
-				distances = append(distances, len(name)+2)
-			}
 		}
 		f.members[at].last = true
 	}
@@ -105,8 +108,8 @@ func (f *memberFinder) next() (doc []byte, regular bool) {
 }
 
 func (f *memberFinder) forget() {
-	for i := range f.members {
-		f.members[i].value.to = 0
+	for i := 1; i < len(f.members); i++ {
+		f.members[i].value.to, f.members[i].token = 0, noToken
 	}
 }
 
@@ -126,13 +129,14 @@ func (f *memberFinder) byTokens() bool {
 	outline := f.outlines.Of(f.tokens, first, f.token)
 	ok := f.validNumbers(end) && outline.Good
 	f.forget()
-	f.open = append(f.open[:0], 0)
 	b, events, i := f.chunk, f.events, 0
 	for ; int(events[i]) < end; i++ { // the end of each text is an event
 		switch p := int(events[i]); {
 		case !ok:
 		case b[p] == ':' && b[p-1] == '"':
-			ok = !f.endings[keyEnding(b[p-3], b[p-2])] || f.key(p, start, first, outline.In)
+			if member := f.endings[keyEnding(b[p-3], b[p-2])]; member != 0 {
+				ok = f.key(member, p, start, first, outline.In)
+			}
 		case b[p] == '"': // ends a string with escapes
 			ok = b[p+1] != ':'
 		default:
@@ -156,48 +160,43 @@ func (f *memberFinder) validNumbers(end int) bool {
 	return ok
 }
 
-// key notes the value after a colon if its key is wanted. The text begins at byte start with token first, and in is from its outline. key returns false
-// if the member is there twice.
-func (f *memberFinder) key(colon, start, first int, in []int32) bool {
+// key notes the value after a colon if its key is that of member, or of another one with the same ending. The text begins at byte start with token
+// first, and in is from its outline. key returns false if the member is there twice.
+func (f *memberFinder) key(member int32, colon, start, first int, in []int32) bool {
 	b, token := f.chunk, f.tokens.Tokens(colon)-first
-	for _, object := range f.open {
-		if f.members[object].token != in[token] {
-			continue
-		}
-		for _, child := range f.members[object].children {
-			m := &f.members[child]
-			quote := colon - len(m.name) - 2
-			if quote < start || b[quote] != '"' || string(b[quote+1:colon-1]) != m.name {
-				continue
-			}
-			if m.value.to != 0 {
-				return false
-			}
-			from := colon + 1
-			for b[from] <= ' ' {
-				from++
-			}
-			to := from + 1
-			if m.last {
-				if after := token + 2; in[after] == in[token] {
-					to = f.tokens.After(from)
-				} else {
-					for in[after] != in[token] {
-						after++
-					}
-					to = f.tokens.Start(first+after, from)
-				}
-				for b[to-1] <= ' ' {
-					to--
-				}
-			}
-			if m.value, m.token = (span{from - start, to - start}), int32(token+1); b[from] == '{' && len(m.children) > 0 {
-				f.open = append(f.open, child)
-			}
+	m := &f.members[member]
+	for {
+		object, quote := &f.members[m.parent], colon-len(m.name)-2
+		if object.token == in[token] && quote >= start && b[quote] == '"' && string(b[quote+1:colon-1]) == m.name {
 			break
 		}
-		break
+		if m.sameEnding == 0 {
+			return true
+		}
+		m = &f.members[m.sameEnding]
 	}
+	if m.value.to != 0 {
+		return false
+	}
+	from := colon + 1
+	for b[from] <= ' ' {
+		from++
+	}
+	to := from + 1
+	if m.last {
+		if after := token + 2; in[after] == in[token] {
+			to = f.tokens.After(from)
+		} else {
+			for in[after] != in[token] {
+				after++
+			}
+			to = f.tokens.Start(first+after, from)
+		}
+		for b[to-1] <= ' ' {
+			to--
+		}
+	}
+	m.value, m.token = span{from - start, to - start}, int32(token+1)
 	return true
 }
 

@@ -265,6 +265,9 @@ func (w *jsonWriter) scalarText(dst, doc []byte, v span) (out []byte, ok bool) {
 		return appendUnescaped(dst, b[1:len(b)-1]), true
 	case 'n':
 		return dst, false
+	case '{', '[':
+		return w.value(dst, doc, v), true
+	default:
+		return appendJSONScalar(dst, b), true
 	}
-	return w.value(dst, doc, v), true
 }

@@ -76,7 +76,7 @@ func (t *Table) NewReader() *textfile.Reader {
 // ignored returns the records that hold no data, by properties that are winnow's own.
 func (t *Table) ignored() textfile.Ignored {
 	p := t.spec.props
-	return textfile.Ignored{Comment: []byte(p[commentKey]), Blank: p.isTrue(blankKey), Separator: t.separator()}
+	return textfile.Ignored{Comment: []byte(p[commentKey]), Blank: p.isTrue(blankKey), Separator: t.sep}
 }
 
 // Splittable reports whether the files of a table can be cut at byte ranges that are read apart. It is false for a file with the name of a

@@ -16,7 +16,7 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 	if !t.Lines() || len(head) == 0 {
 		return false
 	}
-	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.separator(), columns: len(t.spec.Columns)}
+	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 	l.sample(head)
 	if len(l.lines) == 0 {
 		return false
@@ -80,8 +80,7 @@ func (t *Table) EndsBlank(b []byte) bool {
 	if last == '\r' && n > 2 {
 		last = b[n-3]
 	}
-	sep := t.separator()
-	if last != '\n' && (last != sep || sep == 0) || !t.Lines() { // the common case: the line ends with text
+	if last != '\n' && (last != t.sep || t.sep == 0) || !t.Lines() { // the common case: the line ends with text
 		return false
 	}
 	skip := t.ignored()
@@ -433,7 +432,7 @@ func (l *headCheck) isHeader(line []byte) bool {
 
 // Misplaced returns a phrase about a column that has another position in the header line than in the table; "" if there is none.
 func (t *Table) Misplaced(header []byte) string {
-	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.separator(), columns: len(t.spec.Columns)}
+	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
 	if l.sep == 0 || len(header) == 0 {
 		return ""
 	}

@@ -166,6 +166,7 @@ type Table struct {
 	Footer  int // records to skip at its end
 	MaxLine int // bytes of the longest record; a longer record is a row of NULLs
 	spec    *spec
+	sep     byte // see separator
 	files   textfile.Opener
 }
 
@@ -176,6 +177,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 		return nil, err
 	}
 	t := &Table{Format: f, Types: s.types, spec: s}
+	t.sep = t.separator()
 	if t.Framing, err = s.framing(f); err != nil {
 		return nil, err
 	}
