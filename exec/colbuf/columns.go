@@ -8,8 +8,7 @@ package colbuf
 
 import (
 	"github.com/apache/arrow/go/v15/arrow"
-
-	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
 // Columns holds decoded rows column by column. Finish turns them into Arrow arrays without a copy; once the arrays are released, their
@@ -40,9 +39,9 @@ type Counts struct {
 	UnreadAt int64
 }
 
-// NewColumns returns empty columns of the given types.
-func NewColumns(types []arrow.DataType) *Columns {
-	c, mem := &Columns{Cols: make([]*Column, len(types))}, vec.NewPoolAllocator(vec.UninitializedAllocator{})
+// NewColumns returns empty columns of the given types. Their arrays return their memory to mem, and they themselves need no release.
+func NewColumns(types []arrow.DataType, mem memory.Allocator) *Columns {
+	c := &Columns{Cols: make([]*Column, len(types))}
 	for i, t := range types {
 		c.Cols[i] = NewColumn(t, mem)
 	}

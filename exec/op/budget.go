@@ -122,6 +122,9 @@ func (s *Shared) Close() error {
 // Allocator returns the allocator of the query, which reuses the buffers that its tasks release. A page of new memory costs more than filling it
 // with values.
 func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
+	if s == nil {
+		return vec.NewPoolAllocator(mem)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mem == nil {

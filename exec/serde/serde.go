@@ -6,10 +6,12 @@
 package serde
 
 import (
+	"cmp"
 	"io"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -31,6 +33,7 @@ type Spec struct {
 
 // Need says which columns and rows of a table a scan reads.
 type Need struct {
+	Mem memory.Allocator // of the columns; nil: the heap
 	// Columns are indexes in Spec.Columns, each at most once. The decoded Columns are in this order.
 	Columns []int
 	// Where has conditions on these columns. A record that does not meet all of them is skipped. Table.Pushes is true for each.
@@ -220,7 +223,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 	for i, c := range need.Columns {
 		types[i] = t.Types[c]
 	}
-	c := colbuf.NewColumns(types)
+	c := colbuf.NewColumns(types, cmp.Or(need.Mem, memory.DefaultAllocator))
 	c.RejectNulls = !colbuf.NullPasses(need.Where)
 	for i, col := range c.Cols {
 		if i < len(need.Entries) && need.Entries[i] {

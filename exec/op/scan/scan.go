@@ -145,6 +145,8 @@ func (s *scan) openDecoder() (err error) {
 	if s.decoder, err = s.table.NewDecoder(s.columns.need); err != nil {
 		return err
 	}
+	// This is the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not count.
+	s.columns.need.Mem = s.env.Shared.Allocator(vec.UninitializedAllocator{})
 	s.cols = s.table.NewColumns(s.columns.need)
 	s.findChunks()
 	return nil
