@@ -169,10 +169,11 @@ func bindStack(args []Arg) (TableBound, error) {
 		if int64(n)*rows > 1<<30 {
 			return nil, nil, diag.Errorf(diag.Limit, "%w: stack would make %d rows", vec.ErrOutgrown, int64(n)*rows)
 		}
-		row := make([]int32, 0, n*int(rows))
+		row := make([]int32, n*int(rows))
 		for i := range n {
-			for range rows {
-				row = append(row, int32(i))
+			same := row[i*int(rows):][:rows]
+			for k := range same {
+				same[k] = int32(i)
 			}
 		}
 		cols := make([]arrow.Array, width)

@@ -1,6 +1,8 @@
 package vec
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -150,11 +152,23 @@ func (s *Selection) NewSlice(from, to int64) arrow.Record {
 		s.Retain()
 		return s
 	}
-	rows := make([]int32, to-from)
-	for i := range rows {
-		rows[i] = int32(from) + int32(i)
+	out := NewSelection(s.mem, s.schema, int(to-from))
+	for i, a := range s.arrays {
+		list := s.rows[i]
+		if list == nil {
+			out.AddArray(array.NewSlice(a, from, to))
+			continue
+		}
+		if first := slices.Index(s.rows, list); first < i {
+			list = out.rows[first]
+			list.Retain()
+		} else {
+			list = memory.SliceBuffer(list, 4*int(from), 4*out.n)
+		}
+		a.Retain()
+		out.arrays, out.rows = append(out.arrays, a), append(out.rows, list)
 	}
-	return Select(s.mem, s, rows)
+	return out
 }
 
 // size estimates the bytes of all columns without copying them.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -22,6 +21,7 @@ type generate struct {
 	args  []expr.Expr
 	outer bool
 	kept  []int // the columns of the input: all
+	cycle []int32
 
 	made arrow.Record // the rows of which Next has returned those before at; nil if there are none
 	at   int64
@@ -135,25 +135,23 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 		if a.Len() == len(rows) {
 			out.AddArray(a)
 		} else {
-			addCycle(out, a)
+			g.addCycle(out, a)
 		}
 	}
 	return out, nil
 }
 
 // addCycle appends a column that repeats the values of a. It takes over a.
-func addCycle(out *vec.Selection, a arrow.Array) {
+func (g *generate) addCycle(out *vec.Selection, a arrow.Array) {
 	defer a.Release()
-	rows := make([]int32, out.NumRows())
+	g.cycle = vec.Sized(g.cycle, int(out.NumRows()))
 	for i := range a.Len() {
-		rows[i] = int32(i)
+		g.cycle[i] = int32(i)
 	}
-	for done := a.Len(); done < len(rows); done *= 2 {
-		copy(rows[done:], rows[:done])
+	for done := a.Len(); done < len(g.cycle); done *= 2 {
+		copy(g.cycle[done:], g.cycle[:done])
 	}
-	values := array.NewRecord(arrow.NewSchema([]arrow.Field{{Type: a.DataType()}}, nil), []arrow.Array{a}, int64(a.Len()))
-	defer values.Release()
-	out.Add(values, []int{0}, rows)
+	out.AddRows(a, g.cycle)
 }
 
 // longestRow returns a positive number of bytes that no row of rec exceeds.
