@@ -74,7 +74,7 @@ func bindRange(name string, args []Arg, numbers int, part func(size int64, arg f
 		var failed error
 		out := takeLists(c, t, args, n, values, func(take []int32, i int) []int32 {
 			first, end := offset(args[0].At(i))
-			from, to, err := part(int64(end-first), func(k int) int64 { return fixedOf[int64](args[k]).at(i) })
+			from, to, err := part(int64(end-first), func(k int) int64 { return fixedAt[int64](args[k], i) })
 			if err != nil {
 				failed = err
 				return take
@@ -125,18 +125,14 @@ func bindOverlap(args []Arg) (Bound, error) {
 	return Bound{Casts: casts, Type: datatype.Bool, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
 		others, otherOffset := listOf(args[1].Array)
-		texts := plainTexts(values) && plainTexts(others)
-		keyOf, otherKey := elementKeys(values, texts), elementKeys(others, texts)
-		var set keySet
+		keys, set := newValueKeys(values, others), newValueSet(others, values)
 		return boolRows(c, args, n, func(i int) bool {
-			if !args[1].Const || len(set.keys) == 0 {
-				set.clear()
-				for j, to := otherOffset(args[1].At(i)); j < to; j++ {
-					set.add(otherKey(j))
-				}
+			if !args[1].Const || len(set.places.keys) == 0 {
+				set.fill(otherOffset(args[1].At(i)))
 			}
+			keys.reset()
 			for j, to := offset(args[0].At(i)); j < to; j++ {
-				if set.has(keyOf(j)) && !vec.IsNull(values, j) {
+				if set.places.find(keys.at(j)) >= 0 && !vec.IsNull(values, j) {
 					return true
 				}
 			}
@@ -171,17 +167,17 @@ func bindMapEntries(args []Arg) (Bound, error) {
 
 func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	s, between, within := stringsOf(args[0]), stringsOf(args[1]), stringsOf(args[2])
+	var places keyPlaces
 	return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
-		seen := map[string]bool{}
-		for _, pair := range strings.Split(s.at(i), between.at(i)) {
+		places.reset()
+		for pair := range strings.SplitSeq(s.at(i), between.at(i)) {
 			if pair == "" {
 				continue
 			}
 			key, value, ok := strings.Cut(pair, within.at(i))
-			if !ok || seen[key] {
+			if _, isNew := places.add(key); !ok || !isNew {
 				return false, diag.Errorf(diag.BadValue, "split_to_map: %q is not a pair of a new key and a value", pair)
 			}
-			seen[key] = true
 			keys.add(key)
 			values.add(value)
 		}
@@ -190,8 +186,7 @@ func splitToMap(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 }
 
 // sortElements implements ORDER BY in an aggregate. It returns the first fields of an array of structs, sorted by the other fields. A constant says
-// how to sort by each field: a or d for ascending or descending, then f or l for NULLs first or last. An n at the end leaves NULLs out. A positive
-// integer constant as third argument says that only so many of the first elements are needed.
+// how to sort by each field: a or d for ascending or descending, then f or l for NULLs first or last. An n at the end leaves NULLs out.
 var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Bound, error) {
 	how, _ := constText(args, 1)
 	l, ok := args[0].Type.(*arrow.ListType)
@@ -202,13 +197,6 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 	if !ok {
 		return Bound{}, badArg("ORDER BY", 0, "an array of structs", args[0].Type)
 	}
-	var most int64
-	if len(args) > 2 {
-		var err error
-		if most, err = constInt("ORDER BY", args, 2); err != nil {
-			return Bound{}, err
-		}
-	}
 	t := datatype.Array(s.Field(0).Type)
 	return Bound{Type: t, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 		values, offset := listOf(args[0].Array)
@@ -216,12 +204,7 @@ var sortElements = []Scalar{{Name: "sort elements", Bind: func(args []Arg) (Boun
 		compare := fieldOrder(fields, how)
 		return takeLists(c, t, args[:1], n, fields.Field(0), func(take []int32, i int) []int32 {
 			base := len(take)
-			from, to := offset(args[0].At(i))
-			if most > 0 && most < int64(to-from) {
-				take = firstSorted(take, from, to, int(most), compare)
-			} else {
-				take = sortedBy(take, offset, args[0].At(i), compare)
-			}
+			take = sortedBy(take, offset, args[0].At(i), compare)
 			if strings.HasSuffix(how, "n") {
 				kept := slices.DeleteFunc(take[base:], func(j int32) bool { return vec.IsNull(fields.Field(0), int(j)) })
 				take = take[:base+len(kept)]
@@ -261,21 +244,4 @@ func fieldOrder(fields *array.Struct, how string) func(a, b int32) int {
 		}
 		return 0
 	}
-}
-
-// firstSorted appends the first n of the elements [from, to) in the stable order of compare; there are more than n, and n is positive. Whenever it
-// has 2n candidates it keeps the better half. Most later elements then take one comparison, with the last of those.
-func firstSorted(take []int32, from, to, n int, compare func(a, b int32) int) []int32 {
-	base, last := len(take), int32(-1)
-	for j := int32(from); j < int32(to); j++ {
-		if last >= 0 && compare(j, last) >= 0 {
-			continue
-		}
-		if take = append(take, j); len(take)-base == 2*n {
-			slices.SortStableFunc(take[base:], compare)
-			take, last = take[:base+n], take[base+n-1]
-		}
-	}
-	slices.SortStableFunc(take[base:], compare)
-	return take[:base+n]
 }

@@ -145,6 +145,8 @@ type AggBound struct {
 	// OfSorted is set if the result depends only on the sorted values of the first argument, which is BIGINT or DOUBLE. It returns the results of
 	// n groups. For each in turn it calls open, which returns the group's number of values, and then at(i) for the i-th least value, from 0.
 	OfSorted func(mem memory.Allocator, n int, open func(group int) int64, at func(i int64) float64) arrow.Array
+	// OfMoment is set if the arguments, one or a pair, are DOUBLE and the result depends only on their Moment. It returns false for NULL.
+	OfMoment func(Moment) (float64, bool)
 }
 
 // Result returns the call's value per group of s, a state of the call or of one with the same Core.
@@ -221,6 +223,7 @@ type TableBound struct {
 	Columns []arrow.Field // names and types of the rows it makes
 	// Eval returns the rows made of n input rows: row[j] is the input row that output row j came from
 	// (ascending), cols one array per column. The caller releases cols.
+	// A column with fewer values than there are output rows repeats them in a cycle.
 	Eval func(c *Ctx, args []Vec, n int) (row []int32, cols []arrow.Array, err error)
 }
 

@@ -96,7 +96,7 @@ func regexpExtract(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, error
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	group := func(int) int64 { return 1 }
 	if len(args) > 2 {
-		group = fixedOf[int64](args[2]).at
+		group = fixedReader[int64](args[2])
 	}
 	return tryTextRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool, error) {
 		r := re.at(c, pattern.at(i))
@@ -130,7 +130,7 @@ func regexpExtractAll(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, er
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	group := func(int) int64 { return 0 }
 	if len(args) > 2 {
-		group = fixedOf[int64](args[2]).at
+		group = fixedReader[int64](args[2])
 	}
 	return textListRows(c, args, n, func(items *textItems, i int) (bool, error) {
 		r := re.at(c, pattern.at(i))
@@ -202,7 +202,7 @@ func regexpPosition(c *Ctx, re *searchers, args []Vec, n int) (arrow.Array, erro
 	s, pattern := stringsOf(args[0]), stringsOf(args[1])
 	numbers := [2]func(int) int64{func(int) int64 { return 1 }, func(int) int64 { return 1 }}
 	for k := 2; k < len(args); k++ {
-		numbers[k-2] = fixedOf[int64](args[k]).at
+		numbers[k-2] = fixedReader[int64](args[k])
 	}
 	o := newFixed[int32](c, datatype.Int, n, args...)
 	for i := range o.vals {
@@ -287,9 +287,9 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			}
 			return ""
 		}
-		var pieces, names, vals []string
+		var pieces, vals []string
 		var found []bool
-		place := map[string]int{} // of a key among the pairs of a row that has many
+		var places keyPlaces
 		return textMapRows(c, args, n, func(keys, values *textItems, i int) (bool, error) {
 			outer, inner := d1.at(c, delim(1, i)), d2.at(c, delim(2, i))
 			if outer == nil || inner == nil {
@@ -303,11 +303,8 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 			for len(pieces) > 1 && pieces[len(pieces)-1] == "" || len(pieces) == 1 && pieces[0] == "" && s.at(i) != "" {
 				pieces = pieces[:len(pieces)-1]
 			}
-			const fewPairs = 16
-			if len(place) > 0 {
-				clear(place)
-			}
-			names, vals, found = names[:0], vals[:0], found[:0]
+			places.reset()
+			vals, found = vals[:0], found[:0]
 			for _, p := range pieces {
 				m, err := inner.Find(p)
 				if tooHard(c, err) {
@@ -317,18 +314,10 @@ func strToMap(pairs, keyEnds *regexArg) Kernel {
 				if has {
 					key, value = p[:m[0]], p[m[1]:]
 				}
-				at := -1
-				if len(pieces) <= fewPairs {
-					at = slices.Index(names, key)
-				} else if k, ok := place[key]; ok {
-					at = k
-				} else {
-					place[key] = len(names)
-				}
-				if at < 0 {
-					at = len(names)
+				at, isNew := places.add(key)
+				if isNew {
 					keys.add(key)
-					names, vals, found = append(names, key), append(vals, ""), append(found, false)
+					vals, found = append(vals, ""), append(found, false)
 				}
 				vals[at], found[at] = value, has // the last of the same keys
 			}

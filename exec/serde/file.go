@@ -27,9 +27,9 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	in := &Input{Input: text, Odd: t.checkHead(path, text.Head, warn)}
 	switch {
 	case t.Format.unwrap != nil:
-		in.Reader = t.Format.unwrap(t.spec.props, path, in.Reader)
+		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
 	case t.needsLines(text.Head):
-		in.Reader, in.Undivided = textfile.ObjectLines(in.Reader), true
+		in.Reader, in.Undivided, in.Verbatim = textfile.ObjectLines(in.Reader), true, false
 	}
 	return in, nil
 }
@@ -76,7 +76,7 @@ func (t *Table) NewReader() *textfile.Reader {
 // ignored returns the records that hold no data, by properties that are winnow's own.
 func (t *Table) ignored() textfile.Ignored {
 	p := t.spec.props
-	return textfile.Ignored{Comment: []byte(p[commentKey]), Blank: p.isTrue(blankKey), Separator: t.separator()}
+	return textfile.Ignored{Comment: []byte(p[commentKey]), Blank: p.isTrue(blankKey), Separator: t.sep}
 }
 
 // Splittable reports whether the files of a table can be cut at byte ranges that are read apart. It is false for a file with the name of a

@@ -6,10 +6,12 @@
 package serde
 
 import (
+	"cmp"
 	"io"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -31,6 +33,7 @@ type Spec struct {
 
 // Need says which columns and rows of a table a scan reads.
 type Need struct {
+	Mem memory.Allocator // of the columns; nil: the heap
 	// Columns are indexes in Spec.Columns, each at most once. The decoded Columns are in this order.
 	Columns []int
 	// Where has conditions on these columns. A record that does not meet all of them is skipped. Table.Pushes is true for each.
@@ -166,6 +169,7 @@ type Table struct {
 	Footer  int // records to skip at its end
 	MaxLine int // bytes of the longest record; a longer record is a row of NULLs
 	spec    *spec
+	sep     byte // see separator
 	files   textfile.Opener
 
 	readBack *readBack // shared by the writers of files; nil before the first
@@ -178,6 +182,7 @@ func (f *Format) Open(in Spec) (*Table, error) {
 		return nil, err
 	}
 	t := &Table{Format: f, Types: s.types, spec: s}
+	t.sep = t.separator()
 	if t.Framing, err = s.framing(f); err != nil {
 		return nil, err
 	}
@@ -220,7 +225,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 	for i, c := range need.Columns {
 		types[i] = t.Types[c]
 	}
-	c := colbuf.NewColumns(types)
+	c := colbuf.NewColumns(types, cmp.Or(need.Mem, memory.DefaultAllocator))
 	c.RejectNulls = !colbuf.NullPasses(need.Where)
 	for i, col := range c.Cols {
 		if i < len(need.Entries) && need.Entries[i] {
@@ -266,6 +271,12 @@ func (t *Table) NewEncoder() (Encoder, error) {
 
 // rowCounter decodes no columns, as for count(*): it only looks at the ends of records.
 type rowCounter struct{ framing textfile.Framing }
+
+// OnlyCounts reports whether d does nothing but count records.
+func OnlyCounts(d Decoder) bool {
+	_, ok := d.(rowCounter)
+	return ok
+}
 
 func (r rowCounter) Decode(_ []byte, out *colbuf.Columns) error {
 	out.AddRows(1)

@@ -2,6 +2,7 @@ package row
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -20,6 +21,11 @@ type generate struct {
 	args  []expr.Expr
 	outer bool
 	kept  []int // the columns of the input: all
+	cycle []int32
+
+	made arrow.Record // the rows of which Next has returned those before at; nil if there are none
+	at   int64
+	step int64 // how many of them it returns at a time
 }
 
 // NewGenerate returns the operator of a Generate node: LATERAL VIEW.
@@ -48,7 +54,37 @@ func NewGenerate(env *op.Env, n *winnowpb.Node, in op.Operator) (op.Operator, er
 	return g, err
 }
 
-func (g *generate) Next(ctx context.Context) (arrow.Record, error) { return g.Map(ctx, g.expand) }
+// Next returns selections of the input, so that its columns are repeated only if they are read.
+func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
+	if g.made == nil {
+		rec, err := g.Map(ctx, g.expand)
+		if err != nil || rec.NumRows() <= g.step {
+			return rec, err
+		}
+		g.made, g.at = rec, 0
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	to := min(g.at+g.step, g.made.NumRows())
+	some := g.made.NewSlice(g.at, to)
+	if g.at = to; to == g.made.NumRows() {
+		g.drop()
+	}
+	return some, nil
+}
+
+func (g *generate) drop() {
+	if g.made != nil {
+		g.made.Release()
+		g.made = nil
+	}
+}
+
+func (g *generate) Close() error {
+	g.drop()
+	return g.BatchMapper.Close()
+}
 
 func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	n := int(rec.NumRows())
@@ -76,22 +112,59 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 	}
 	if g.outer {
 		var idx []int32
-		rows, idx = withEmpty(rows, n)
-		for i, a := range made {
-			made[i] = vec.Take(g.Env.Funcs.Mem, a, idx)
-			a.Release()
+		if rows, idx = withEmpty(rows, n); slices.Contains(idx, -1) { // then no column is a cycle
+			for i, a := range made {
+				made[i] = vec.Take(g.Env.Funcs.Mem, a, idx)
+				a.Release()
+			}
 		}
 	}
 	// A selection copies outside of the quota, when it is too late to try fewer rows.
-	if mostRepeats(rows)*vec.Size(rec) > g.Env.Budget.BatchBytes() {
-		return op.NewRecord(g.OutSchema, append(vec.TakeAll(g.Env.Funcs.Mem, rec.Columns(), rows), made...), len(rows))
+	g.step = int64(len(rows))
+	if most := g.Env.Budget.BatchBytes(); mostRepeats(rows)*vec.Size(rec) > most {
+		g.step = max(1, most/longestRow(rec))
+	}
+	for _, a := range made {
+		if a.Len() < len(rows) {
+			g.step = min(g.step, max(1, g.Env.Budget.BatchBytes()/max(1, vec.Longest(a))))
+		}
 	}
 	out := vec.NewSelection(g.Env.Mem, g.OutSchema, len(rows))
 	out.Add(rec, g.kept, rows)
 	for _, a := range made {
-		out.AddArray(a)
+		if a.Len() == len(rows) {
+			out.AddArray(a)
+		} else {
+			g.addCycle(out, a)
+		}
 	}
 	return out, nil
+}
+
+// addCycle appends a column that repeats the values of a. It takes over a.
+func (g *generate) addCycle(out *vec.Selection, a arrow.Array) {
+	defer a.Release()
+	g.cycle = vec.Sized(g.cycle, int(out.NumRows()))
+	for i := range a.Len() {
+		g.cycle[i] = int32(i)
+	}
+	for done := a.Len(); done < len(g.cycle); done *= 2 {
+		copy(g.cycle[done:], g.cycle[:done])
+	}
+	out.AddRows(a, g.cycle)
+}
+
+// longestRow returns a positive number of bytes that no row of rec exceeds.
+func longestRow(rec arrow.Record) int64 {
+	size := int64(1)
+	for i := range int(rec.NumCols()) {
+		a, _ := vec.Selected(rec, i)
+		if a == nil {
+			a = rec.Column(i)
+		}
+		size += min(vec.Longest(a), vec.ArraySize(a))
+	}
+	return size
 }
 
 // mostRepeats returns how often the most frequent of rows, which are in order, occurs.

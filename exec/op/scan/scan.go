@@ -145,6 +145,8 @@ func (s *scan) openDecoder() (err error) {
 	if s.decoder, err = s.table.NewDecoder(s.columns.need); err != nil {
 		return err
 	}
+	// This is the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not count.
+	s.columns.need.Mem = s.env.Shared.Allocator(vec.UninitializedAllocator{})
 	s.cols = s.table.NewColumns(s.columns.need)
 	s.findChunks()
 	return nil
@@ -255,10 +257,29 @@ func (s *scan) DecodedBytes() int64 { return s.limits.bytes }
 
 // step decodes the next chunk of the open file, or closes the file at its end.
 func (s *scan) step() error {
-	chunk, err := s.reader.Next()
-	if err != nil {
-		return s.endFile(err)
+	var ended, err error
+	if m := s.file.mapped; m == nil {
+		ended, err = s.decodeNext()
+	} else if changed := m.Use(m.used(s.reader), func() { ended, err = s.decodeSeveral() }); changed != nil {
+		return s.file.located(changed)
 	}
+	if ended != nil {
+		return s.endFile(ended)
+	}
+	return err
+}
+
+// decodeNext decodes the next chunk. ended says why the file has none.
+func (s *scan) decodeNext() (ended, err error) {
+	chunk, ended := s.reader.Next()
+	if ended != nil {
+		return ended, nil
+	}
+	return nil, s.addChunk(chunk)
+}
+
+// addChunk decodes a chunk and counts its rows.
+func (s *scan) addChunk(chunk textfile.Chunk) error {
 	before, leftOut := s.cols.Rows(), s.cols.Counts.LeftOut
 	if err := s.decode(chunk); err != nil {
 		return s.file.located(err)
