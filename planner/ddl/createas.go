@@ -1,0 +1,68 @@
+package ddl
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// ctas sets the columns of t to those of the query. PARTITIONED BY names the last of them.
+func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
+	names := st.Columns
+	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {
+		return diag.At(names[0].Span(), diag.Type, "%d column names for %d columns of the query", len(names), len(as))
+	}
+	keys := map[string]bool{}
+	for _, k := range st.PartitionedBy {
+		keys[strings.ToLower(k.Name.Name)] = true
+	}
+	for i, f := range as {
+		c := catalog.Column{Name: f.Name, Type: columnType(f.T)}
+		if i < len(names) {
+			c.Name, c.Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
+		}
+		if keys[c.Name] {
+			t.Partition = append(t.Partition, c)
+		} else {
+			t.Columns = append(t.Columns, c)
+		}
+	}
+	if len(t.Partition) != len(st.PartitionedBy) {
+		return diag.At(st.PartitionedBy[0].Span(), diag.Unknown, "a partition column is not among the query's columns")
+	}
+	slices.SortStableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
+	return nil
+}
+
+// columnType returns the type of a table's column for values of type t. No table has the type of NULL or time zones, nested or not.
+func columnType(t arrow.DataType) arrow.DataType {
+	switch t := t.(type) {
+	case *datatype.TimestampTZType:
+		return datatype.Timestamp
+	case *arrow.MapType:
+		return datatype.Map(columnType(t.KeyType()), columnType(t.ItemType()))
+	case *arrow.ListType:
+		return datatype.Array(columnType(t.Elem()))
+	case *arrow.StructType:
+		if datatype.HasUnion(t) {
+			return t
+		}
+		fields := slices.Clone(t.Fields())
+		for i := range fields {
+			fields[i].Type = columnType(fields[i].Type)
+		}
+		return datatype.Struct(fields...)
+	}
+	return storable(t)
+}
+
+func rank(defs []ast.ColumnDef, name string) int {
+	return slices.IndexFunc(defs, func(d ast.ColumnDef) bool { return strings.EqualFold(d.Name.Name, name) })
+}
