@@ -151,6 +151,10 @@ func (r *readBack) refuse(rec arrow.Record) error {
 				WithHint("raise the table property '%s', or write to a table that is STORED AS PARQUET", maxLineKey)
 		}
 	}
+	if r.records != int(rec.NumRows()) { // each row alone is a record, but not behind another
+		return diag.Errorf(diag.BadValue, WrittenPrefix+"%d rows would be read as %d, because column %s does not always begin as '%s' requires",
+			rec.NumRows(), r.records, t.spec.Columns[0].Name, startKey).WithHint("write them to a table without that property")
+	}
 	return nil
 }
 
