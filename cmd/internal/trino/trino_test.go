@@ -133,7 +133,7 @@ func TestStatements(t *testing.T) {
 func TestTools(t *testing.T) {
 	url := serve(t)
 	for _, tt := range []struct{ sql, column, row string }{
-		{"create table days (n int) partitioned by (day string)", "rows", "[0]"},
+		{"create table days (n int) partitioned by (day string) stored as textfile", "rows", "[0]"},
 		{"insert into days values (1, '2024-01-02')", "rows", "[1]"},
 		{"SHOW FUNCTIONS", "Function", `["!"]`},
 		{"SHOW TABLES FROM winnow.default", "Table", `["days"]`},
