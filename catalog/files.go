@@ -84,7 +84,8 @@ type Folder struct {
 	Path  string
 	Files []File
 	Gone  bool `json:",omitempty"` // the folder is removed with its last file
-	// Copy is set if other programs read the folder, so that its files go to the trash even where the store must copy them.
+	// Copy is set for an export, and for winnow's files in an external table. Other programs read the folder, so the files leave it even where the
+	// store must copy them.
 	Copy bool `json:",omitempty"`
 }
 

@@ -24,7 +24,7 @@ func TestOtherFiles(t *testing.T) {
 		table.Catalog, table.Props = c.catalog, map[string]string{"recursive": c.recursive}
 		parts := []catalog.PartitionSpec{{Values: []catalog.Value{{Text: "2024"}}, Location: c.partition}}
 		err := Trino(&Fake{}).otherFiles(table, parts, func() ([]string, error) {
-			return []string{c.replaced[:strings.LastIndexByte(c.replaced, '/')]}, nil
+			return []string{c.replaced[:max(0, strings.LastIndexByte(c.replaced, '/'))]}, nil
 		})
 		if c.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: %v", c, err)

@@ -46,7 +46,7 @@ func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d 
 		}
 		return err
 	}
-	if d.Export && connectors.Scheme(f.Path) == "" && !t.InWarehouse(f.Path) { // not all programs skip a hidden folder
+	if f.Copy && connectors.Scheme(f.Path) == "" && !t.InWarehouse(f.Path) { // not all programs skip a hidden folder, and listings would grow
 		if err = moveTo(strings.TrimSuffix(t.Warehouse, "/") + EntryPath(d) + fmt.Sprint("/", len(d.Trash))); err != nil { // as on another disk
 			err = moveTo(t.pathOf(d, f.Path))
 		}
