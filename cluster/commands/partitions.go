@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -19,11 +20,6 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 	t, err := s.env.DataTable(st.Name)
 	if err != nil {
 		return err
-	}
-	if _, adds := st.Action.(*ast.AddPartitions); t.Found && !adds {
-		if s.env, t, err = s.register(ctx, st.Name); err != nil {
-			return err
-		}
 	}
 	if t.PathPartitioned() && !t.Found {
 		return diag.At(st.Span(), diag.Conflict, "the partitions of %s are its folders (winnow.partitions=path)", t.FullName())
@@ -68,6 +64,11 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []string, changes ...catalog.Change) error {
 	tx := s.begin()
 	defer tx.end()
+	if slices.ContainsFunc(changes, func(c catalog.Change) bool { _, ok := c.(catalog.ReplacePartition); return ok }) {
+		if err := tx.registerFound(ctx, t); err != nil {
+			return err
+		}
+	}
 	for _, folder := range folders {
 		if err := tx.move(ctx, t, folder); err != nil {
 			return err
@@ -77,24 +78,27 @@ func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []str
 	return tx.commit(ctx)
 }
 
-// register adds the folders that are found as partitions of a table to the catalog, which has the list from then on.
-func (s *Statement) register(ctx context.Context, name ast.QName) (*ddl.Env, *catalog.Table, error) {
-	t, err := s.env.DataTable(name)
+// registerFound makes the commit begin by registering the partitions of table, if they have been found by their folders so far. The catalog has the
+// list from then on, so it must not miss a folder that another statement writes meanwhile.
+func (t *transaction) registerFound(ctx context.Context, table *catalog.Table) error {
+	if !table.Found {
+		return nil
+	}
+	found, err := t.s.env.Partitions(ctx, table)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	found, err := s.env.Partitions(ctx, t)
-	if err != nil {
-		return nil, nil, err
+	t.change(append(listed(table), catalog.AddPartitions{Database: table.Database, Name: table.Name, Partitions: found, Found: true})...)
+	return t.move(ctx, table, table.Location)
+}
+
+// registered returns t as it is when the catalog has the list of its partitions.
+func registered(t *catalog.Table) *catalog.Table {
+	if t.Found {
+		t = t.Clone()
+		t.Found = false
 	}
-	if err = s.Apply(ctx, append(listed(t), catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: found, Found: true})...); err != nil {
-		return nil, nil, err
-	}
-	if s.env, err = s.Env(ctx); err != nil {
-		return nil, nil, err
-	}
-	t, err = s.env.DataTable(name)
-	return s.env, t, err
+	return t
 }
 
 // listed returns the change that registers the partitions of t, if they have been found by their folders so far.
@@ -102,9 +106,7 @@ func listed(t *catalog.Table) []catalog.Change {
 	if !t.Found {
 		return nil
 	}
-	next := t.Clone()
-	next.Found = false
-	return []catalog.Change{catalog.ReplaceTable{Old: t, New: next}}
+	return []catalog.Change{catalog.ReplaceTable{Old: t, New: registered(t)}}
 }
 
 // warnUnlisted warns about folders of t that are no longer read, because add registers the first partitions of t.
@@ -161,7 +163,10 @@ func (s *Statement) dropPartitions(ctx context.Context, t *catalog.Table, a *ast
 	}
 	tx := s.begin()
 	defer tx.end()
-	tx.change(catalog.Into{Table: t})
+	if err := tx.registerFound(ctx, t); err != nil {
+		return err
+	}
+	tx.change(catalog.Into{Table: registered(t)})
 	change := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 	for _, p := range parts {
 		change.Values = append(change.Values, p.Values)
@@ -198,6 +203,9 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	next := catalog.PartitionSpec{Values: values, Location: old.Location, Own: old.Own}
 	tx := s.begin()
 	defer tx.end()
+	if err := tx.registerFound(ctx, t); err != nil {
+		return err
+	}
 	if err := tx.movePartition(ctx, t, old, t, values); err != nil {
 		return err
 	}
@@ -214,7 +222,7 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 // movePartition declares that the partition p of from becomes the one with these values of to. Both tables must stay as they are, and no other
 // statement may write to either partition.
 func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p catalog.PartitionSpec, to *catalog.Table, values []catalog.Value) error {
-	t.change(catalog.Into{Table: from}, catalog.Into{Table: to})
+	t.change(catalog.Into{Table: registered(from)}, catalog.Into{Table: registered(to)})
 	if err := t.move(ctx, from, p.Location); err != nil {
 		return err
 	}
@@ -259,6 +267,9 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 	}
 	tx := s.begin()
 	defer tx.end()
+	if err := tx.registerFound(ctx, t); err != nil {
+		return err
+	}
 	add := catalog.AddPartitions{Database: t.Database, Name: t.Name}
 	drop := catalog.DropPartitions{Database: from.Database, Name: from.Name}
 	for _, p := range parts {

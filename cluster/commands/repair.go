@@ -60,7 +60,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 			return Outcome{}, err
 		}
 		add := catalog.AddPartitions{Database: t.Database, Name: t.Name, Partitions: missing, IfNotExists: true, Found: true}
-		if err := s.Apply(ctx, append(listed(t), add)...); err != nil {
+		if err := s.addFound(ctx, t, add); err != nil {
 			return Outcome{}, err
 		}
 		added = len(missing)
@@ -86,6 +86,19 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		return Outcome{Text: fmt.Sprintf("partitions found %d, added %d, dropped %d", len(wanted), added, dropped)}, nil
 	}
 	return Outcome{Listed: true, Lines: lines}, nil
+}
+
+// addFound registers folders of t. If they are its first registered ones, no other statement may add a folder meanwhile, which t would not read.
+func (s *Statement) addFound(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) error {
+	tx := s.begin()
+	defer tx.end()
+	if t.Found {
+		if err := tx.move(ctx, t, t.Location); err != nil {
+			return err
+		}
+	}
+	tx.change(append(listed(t), add)...)
+	return tx.commit(ctx)
 }
 
 // difference returns the partitions that are only in found, and those that are only in have. Both lists are sorted.
