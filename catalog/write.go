@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -117,7 +118,7 @@ func (a Access) Conflict(earlier Access) error {
 		return conflict("dropped, moved or altered", folder)
 	}
 	// a has missed the other's rows, so it counts as the first. That is impossible if the other would have read or replaced the rows of a.
-	missed := common(a.Read, theirs, true)
+	missed := cmp.Or(common(a.Read, theirs, true), common(a.Replaced, earlier.Added, false))
 	if missed != "" && (common(earlier.Read, mine, true) != "" || common(earlier.Replaced, a.Added, false) != "") {
 		return conflict("written to", missed)
 	}

@@ -49,6 +49,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return diag.Errorf(diag.Denied, "%s has files: external data is never moved or deleted", t.location).
 			WithHint("write to an empty place, or set winnow.force.overwrite=true to move the old files to the trash")
 	}
+	if t.dynamic > 0 { // the folders below must still be empty at the commit
+		tx.write.Access.Moved = append(tx.write.Access.Moved, t.location)
+	}
 	tx.change(catalog.Replace{At: s.Session.Now, Table: path.Base(t.location), Folder: catalog.Folder{Path: t.location, Files: old, Copy: true}})
 	store, err := s.Set.Store(t.location)
 	if err != nil {

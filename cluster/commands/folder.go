@@ -143,6 +143,9 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 		return diag.Errorf(diag.Exists, "%s has files: the new table would have their rows besides those of its query", table.Location).
 			WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
 	}
+	if err := t.move(ctx, table, table.Location); err != nil { // it must still be empty at the commit
+		return err
+	}
 	folder := new(catalog.Resolver).Folder(table.Location)
 	return t.require(ctx, table, []string{table.Location}, func(now []catalog.Owner) error {
 		for _, o := range now {

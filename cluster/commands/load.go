@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -76,6 +77,11 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		}
 		dir = dir[:strings.LastIndexByte(dir[:first], '/')+1]
 	}
+	counts, err := s.counting(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	s.Read = append(s.Read, dir)
 	var files, below []connectors.Object // below: files in folders that match
 	for o, err := range store.List(ctx, dir) {
 		if err != nil {
@@ -84,6 +90,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, dir), "/")
 		switch {
 		case connectors.Hidden(path.Base(o.Path)) && rest != "":
+		case !counts[o.Path] && !visibility.Hidden(rest): // a pattern may name a hidden folder
 		case pattern == nil && !strings.Contains(rest, "/"), pattern != nil && pattern.MatchString(o.Path):
 			files = append(files, o)
 		case pattern != nil && pattern.MatchString(path.Dir(o.Path)):
@@ -102,6 +109,17 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		return nil, diag.At(st.Span(), diag.NotFound, "no files at %s", st.Path)
 	}
 	return files, nil
+}
+
+// counting returns the paths of the files at or below location that are neither replaced nor of a write that has not committed.
+func (s *Statement) counting(ctx context.Context, location string) (map[string]bool, error) {
+	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+	objects, err := visible.List(ctx, s.Set, nil, location, s.Warn)
+	counts := make(map[string]bool, len(objects))
+	for _, o := range objects {
+		counts[o.Path] = true
+	}
+	return counts, err
 }
 
 // loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.

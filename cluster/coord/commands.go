@@ -90,20 +90,25 @@ func (s *statement) commands() *commands.Statement {
 // maxRead is the most partitions of a scan that a write declares one by one.
 const maxRead = 64
 
-// noteRead adds the folders of a scan to those that a write declares at its commit. The folder of the table stands for all its partitions,
+// noteRead adds the folders of a scan to those that a write declares at its commit. The folder of the table stands for all partitions in it,
 // also for new ones.
 func (s *statement) noteRead(scan *logical.Scan) {
 	if s.writes == nil || scan.Table.Location == "" {
 		return
 	}
 	p := scan.Pruned
-	if p != nil && len(p.Partitions) <= maxRead && len(p.Partitions) != p.Total && len(p.Partitions) > 0 {
-		for _, part := range p.Partitions {
-			s.writes.Read = append(s.writes.Read, part.Location)
-		}
+	whole := p == nil || len(p.Partitions) > maxRead || len(p.Partitions) == p.Total || len(p.Partitions) == 0
+	if whole {
+		s.writes.Read = append(s.writes.Read, scan.Table.Location)
+	}
+	if p == nil {
 		return
 	}
-	s.writes.Read = append(s.writes.Read, scan.Table.Location)
+	for _, part := range p.Partitions {
+		if !whole || !connectors.Below(part.Location, scan.Table.Location) {
+			s.writes.Read = append(s.writes.Read, part.Location)
+		}
+	}
 }
 
 // host implements commands.Host.

@@ -86,10 +86,10 @@ func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, para
 	}
 	for try := 1; ; try++ {
 		res, err = s.carryOut(ctx, text, st)
-		if !errors.Is(err, catalog.ErrStale) || s.writes != nil && s.writes.Rows > 0 {
+		if !errors.Is(err, catalog.ErrStale) {
 			return res, err
 		}
-		if try == maxPlans {
+		if try == maxPlans || s.writes != nil && s.writes.Rows > 0 {
 			return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
 		}
 		s.release()

@@ -225,6 +225,7 @@ func TestPairsOfStatements(t *testing.T) {
 		{"alter table t drop partition (p = 'new')", "insert into t values (2, 'new')", true, "1 2"},
 		{"truncate table t", rename, true, "1"},
 		{"truncate table t", "insert into t values (2, 'new')", false, "2"},
+		{"truncate table t", "insert into t select a + 1, p from t", true, "1 2"},
 		{"alter table t set fileformat parquet", "insert into t values (2, 'other')", true, "1 2"},
 		{"insert overwrite table t partition (p) select a + 10, p from t", "insert into t values (2, 'new')", false, "2 11"},
 		{"insert into t select a + 10, p from t", "insert overwrite table t partition (p = 'new') values (2)", true, "2"},
