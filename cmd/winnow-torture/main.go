@@ -36,6 +36,7 @@ var proofs = []proof{
 	{"P37", "each value and record that could not be read is counted", defectsCounted},
 	{"P38", "writers killed at any step: no write is torn, lost or left over; each rule of commit left out must show", killedWriters},
 	{"P39", "reports of 60 days whose processes are killed: each planned run has its rows once", reportsOnce},
+	{"history", "random histories of all statements that change tables or files leave the rows of a model; each defence left out must show", randomHistories},
 	{"points", "each named fault point fails at its n-th call, once and for ever: never a wrong answer", faultPoints},
 }
 
@@ -63,6 +64,8 @@ type result struct {
 	// Control is the percentage of runs that failed without the defence; nil if there were no such runs.
 	Control  *int `json:"control_percent,omitempty"`
 	controls int  // those runs
+	// Counts says how often each kind of step has succeeded, if the proof has kinds.
+	Counts map[string]int `json:"counts,omitempty"`
 
 	took     []time.Duration
 	messages []string

@@ -50,6 +50,7 @@ type settings struct {
 	tap       grpc.StreamServerInterceptor // sees what workers and coordinator are sent
 	stores    map[string]connectors.Store  // besides the local files, by scheme
 	machine   *sys.Machine                 // of the coordinator; nil: the usual one
+	configure func(*coord.Config)          // has the last word on the coordinator; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error
 }
@@ -154,6 +155,9 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 		}
 		w.exchange = exchange.Addr().String()
 		cfg.Runner, cfg.ExchangeAddress = dispatch.Remote{Here: here, Peers: w.newPeers(m)}, w.exchange
+	}
+	if s.configure != nil {
+		s.configure(&cfg)
 	}
 	w.coord, w.set = coord.New(cfg), set
 	if exchange != nil {
@@ -266,6 +270,20 @@ func (w *world) ask(ctx context.Context, sql string) ([]string, error) {
 		}
 		rec.Release()
 	}
+}
+
+// vacuum empties the trash.
+func (w *world) vacuum(ctx context.Context) error {
+	discarded, err := w.coord.Trash().List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, entry := range discarded {
+		if err := w.coord.Trash().Vacuum(ctx, entry); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 var errHung = errors.New("the deadline has passed")

@@ -1,14 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,78 +14,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/s3"
 	"github.com/winnowdb/winnow/connectors/s3/s3test"
-	"github.com/winnowdb/winnow/connectors/sys"
 )
-
-// writerEnv has an order, as JSON, if the process is a writer of killedWriters and not a proof.
-const writerEnv = "WINNOW_TORTURE_WRITER"
-
-// order is a statement that a separate process runs.
-type order struct {
-	Warehouse string
-	S3        string // URL of the server of s3://b; "" for none
-	HDFS      string // folder that stands for hdfs://nn; "" for none
-	SQL       string
-	Kill      int // the call of a fault point at which the process is killed; 0: none
-	Off       int // the rule of commit that it does not keep; 0: it keeps all
-}
-
-// obey runs the order of this process, if it has one, and ends the process. It prints the number of fault points.
-func obey() {
-	text, ok := os.LookupEnv(writerEnv)
-	if !ok {
-		return
-	}
-	var o order
-	err := json.Unmarshal([]byte(text), &o)
-	var mu sync.Mutex
-	calls := 0
-	out := &fence{}
-	if err == nil {
-		var w *world
-		w, err = newWorld(out, o.Warehouse+".spill", settings{warehouse: o.Warehouse, off: o.Off, stores: o.stores(out), memory: 64 << 20, fault: func(int, string) error {
-			mu.Lock()
-			defer mu.Unlock()
-			if calls++; calls == o.Kill {
-				self, err := os.FindProcess(os.Getpid())
-				if err != nil {
-					return err
-				}
-				self.Kill()
-				time.Sleep(deadline) // no call comes after the signal
-			}
-			return nil
-		}})
-		if err == nil {
-			_, err = w.ask(context.Background(), o.SQL)
-			w.close()
-		}
-	}
-	if n := out.refused.Load(); n > 0 {
-		err = errors.Join(err, fmt.Errorf("%d connections to other machines were tried", n))
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	fmt.Println(calls)
-	os.Exit(0)
-}
-
-// stores returns the stores of the order, without local files.
-func (o order) stores(out *fence) map[string]connectors.Store {
-	m := map[string]connectors.Store{}
-	if o.S3 != "" {
-		m["s3"] = s3.New(s3.Config{Endpoint: o.S3, Anonymous: true}, out.machine(""))
-	}
-	if o.HDFS != "" {
-		m["hdfs"] = newNameNode(o.HDFS, sys.Host(""))
-	}
-	return m
-}
 
 // lax is a catalog that breaks one of the rules of commit.
 type lax struct {
@@ -191,7 +118,7 @@ func newWriting(out *fence, dir, scheme string, seed uint64, off int) (*writing,
 		w.HDFS, location = filepath.Join(dir, "namenode"), " location 'hdfs://nn/d'"
 	}
 	var err error
-	w.world, err = newWorld(out, dir, settings{warehouse: w.Warehouse, off: off, stores: w.stores(out), memory: 64 << 20, fault: func(_ int, point string) error {
+	w.world, err = newWorld(out, dir, settings{warehouse: w.Warehouse, off: off, stores: w.stores(out.machine("")), memory: 64 << 20, fault: func(_ int, point string) error {
 		if point == "scan.open" && off == holdRule { // what has been listed is replaced meanwhile
 			time.Sleep(slowRead)
 		}
@@ -265,32 +192,9 @@ func (w *writing) draw(busy map[string]bool) *attempt {
 func (w *writing) run(a *attempt, kill int) error {
 	o := w.order
 	o.SQL, o.Kill = a.sql, kill
-	text, err := json.Marshal(&o)
-	if err != nil {
-		return err
-	}
-	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), deadline)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program)
-	cmd.Env = append(os.Environ(), writerEnv+"="+string(text))
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
-	err = cmd.Run()
-	if ctx.Err() != nil {
-		return fmt.Errorf("%s: %w", a.sql, errHung)
-	}
-	if cmd.ProcessState == nil {
-		return err
-	}
-	a.done, a.refused, a.message = err == nil, cmd.ProcessState.ExitCode() == 1, strings.TrimSpace(said.String())
-	if a.done {
-		a.message = strings.TrimSpace(out.String())
-	}
-	return nil
+	end, err := o.runApart()
+	a.done, a.refused, a.message = end.done, end.refused, end.message
+	return err
 }
 
 // round runs some writers at the same time, with readers beside them, and then checks the result.
@@ -450,14 +354,8 @@ func (w *writing) lookTables(all []*attempt) {
 // leftOver empties the trash and reports the remaining files that belong to no table.
 func (w *writing) leftOver() error {
 	ctx := context.Background()
-	discarded, err := w.world.coord.Trash().List(ctx)
-	if err != nil {
+	if err := w.world.vacuum(ctx); err != nil {
 		return err
-	}
-	for _, t := range discarded {
-		if err := w.world.coord.Trash().Vacuum(ctx, t); err != nil {
-			return err
-		}
 	}
 	used := map[string]bool{}
 	for _, t := range w.rows("show tables in d") {

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cmd/internal/report"
+	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
+)
+
+// defence is a part of winnow that a control goes without.
+type defence string
+
+const (
+	ownersDefence     defence = "owners of locations"
+	recordDefence     defence = "the record of writes"
+	validationDefence defence = "validation at commit"
+	userDefence       defence = "executed as"
+	coverageDefence   defence = "the record of covered times"
+)
+
+// controls has each defence with the kinds of steps that its histories prefer, so that few seeds are needed.
+var controls = []struct {
+	without defence
+	prefer  []string
+}{
+	{ownersDefence, []string{"create", "drop", "add partition", "rename partition"}},
+	{recordDefence, []string{"slow query", "truncate"}},
+	{validationDefence, []string{"insert", "rename partition"}},
+	{userDefence, []string{"schedule", "report"}},
+	{coverageDefence, []string{"schedule", "report"}},
+}
+
+// controlSeeds limits the histories that are played until a missing defence shows.
+const controlSeeds = 300
+
+// controlHistories switches off one defence after the other. A history must then be wrong that is right with the defence.
+func controlHistories(out *fence, dir string, r *result) {
+	missed := 0
+	for _, c := range controls {
+		t, shown := trial{out: out, dir: dir, prefer: c.prefer}, false
+		for !shown && t.seed < controlSeeds {
+			t.seed++
+			t.without = c.without
+			if _, events, err := t.random(); errors.Is(err, errWrong) {
+				t.without = ""
+				_, err = t.replay(events)
+				shown = err == nil
+			}
+		}
+		r.Counts["seeds without "+string(c.without)] = int(t.seed)
+		if shown {
+			missed++
+		} else {
+			r.Failed++
+			r.say("without %s nothing was wrong in %d histories", c.without, t.seed)
+		}
+	}
+	r.control(missed, len(controls))
+}
+
+// warehouse returns w without d.
+func (d defence) warehouse(w catalog.Warehouse) catalog.Warehouse {
+	switch d {
+	case ownersDefence:
+		return ownerless{w}
+	case recordDefence:
+		return lax{lax{w, numbersRule}, replacedRule}
+	case validationDefence:
+		return unvalidated{w}
+	}
+	return w
+}
+
+// ownerless is a catalog in which no location has an owner.
+type ownerless struct{ catalog.Warehouse }
+
+// Owners implements catalog.Warehouse.
+func (ownerless) Owners(context.Context, catalog.Question) ([]catalog.Owner, error) { return nil, nil }
+
+// Apply implements catalog.Warehouse.
+func (o ownerless) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
+	return o.Warehouse.Apply(ctx, w, slices.DeleteFunc(slices.Clone(changes), func(c catalog.Change) bool {
+		_, checks := c.(catalog.CheckOwners)
+		return checks
+	})...)
+}
+
+// unvalidated is a catalog that ignores which folders a write has used.
+type unvalidated struct{ catalog.Warehouse }
+
+// Apply implements catalog.Warehouse.
+func (u unvalidated) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
+	if w != nil {
+		w.Access = catalog.Access{}
+	}
+	return u.Warehouse.Apply(ctx, w, changes...)
+}
+
+// laxSchedules are scheduled queries without a defence.
+type laxSchedules struct {
+	schedules
+	without defence
+}
+
+// schedules names the embedded field, which would hide the method Schedules.
+type schedules = report.Schedules
+
+// ChangeSchedules implements report.Schedules.
+func (l laxSchedules) ChangeSchedules(ctx context.Context, f func(schedule.State) error) error {
+	return l.schedules.ChangeSchedules(ctx, func(s schedule.State) error { return f(laxState{s, l.without}) })
+}
+
+type laxState struct {
+	schedule.State
+	without defence
+}
+
+// Queries implements schedule.State.
+func (l laxState) Queries() ([]*schedule.Query, error) {
+	all, err := l.State.Queries()
+	for _, q := range all {
+		if l.without == userDefence {
+			q.User = model.Admin
+		}
+	}
+	return all, err
+}
+
+// Covered implements schedule.State.
+func (l laxState) Covered(query uint64, since time.Time) ([]schedule.Span, error) {
+	if l.without == coverageDefence {
+		return nil, nil
+	}
+	return l.State.Covered(query, since)
+}

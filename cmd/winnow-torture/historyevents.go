@@ -1,0 +1,242 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// event is a step with what happens to it.
+type event struct {
+	step   *model.Step
+	beside *model.Step // runs while step waits; nil: none
+	at     int         // the fault point at which step waits for beside, or else is killed; 0: none
+	all    bool        // every table is read afterwards, not only those that the event could change
+}
+
+// history is a site, and the states of the model that agree with it.
+type history struct {
+	*site
+	states model.States
+	slow   *slowQuery // nil: none runs
+	script []string
+	counts map[string]int // of steps that succeeded, by kind
+}
+
+// slowQuery is a query that waits while other steps run.
+type slowQuery struct {
+	*held
+	query   model.Query
+	rows    []string
+	answers []string // that the table has had since the query began
+	// disturbed: another warehouse or program has worked meanwhile, from which a query is not isolated.
+	disturbed bool
+}
+
+// errWrong marks the errors that are wrong answers of winnow.
+var errWrong = errors.New("wrong")
+
+func wrong(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", errWrong, fmt.Sprintf(format, args...))
+}
+
+// play runs an event and compares the tables with the model.
+func (h *history) play(e event) (err error) {
+	// Tables are read if they can change, or could have changed had the steps succeeded.
+	possible := h.states.After(e.step, model.Killed)
+	switch {
+	case e.beside != nil:
+		possible = h.states.AfterBoth(e.step, e.beside, model.Killed, model.Killed)
+		err = h.together(e)
+	case e.at > 0:
+		err = h.kill(e)
+	default:
+		err = h.alone(e.step)
+	}
+	if err == nil && len(h.states) == 0 {
+		err = wrong("the model allows no such outcome")
+	}
+	if err != nil {
+		return err
+	}
+	if h.slow != nil {
+		h.slow.answers = append(h.slow.answers, possible.Answers(h.slow.query)...)
+		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile
+	}
+	return h.compare(e.step.Warehouse, func(q model.Query) bool {
+		answers := possible.Answers(q)
+		return len(answers) > 1 || e.all && (q.User == model.Admin || answers[0] != model.Failure)
+	})
+}
+
+// record adds a step to the script, and returns its outcome.
+func (h *history) record(step *model.Step, circumstances string, refusal error) (model.Outcome, error) {
+	line := step.Text + "; --"
+	if step.Command != model.SQL {
+		line = "-- " + step.Describe() + ":"
+	}
+	outcome, said := model.Succeeded, "ok"
+	switch {
+	case errors.Is(refusal, errKilled):
+		outcome = model.Killed
+	case diag.KindOf(refusal) == diag.Conflict && circumstances != "":
+		outcome = model.Conflicted
+	case refusal != nil:
+		outcome = model.Refused
+	default:
+		h.counts[step.Kind]++
+	}
+	if refusal != nil {
+		said = strings.TrimPrefix(strings.ReplaceAll(refusal.Error(), "\n", " "), step.Text)
+	}
+	h.script = append(h.script, fmt.Sprintf("%s warehouse %d, %s%s: %s", line, step.Warehouse, step.User, circumstances, said))
+	return outcome, crashed(refusal)
+}
+
+// crashed returns err if it is never a correct answer.
+func crashed(err error) error {
+	var known *diag.Error
+	if errors.Is(err, errHung) || errors.As(err, &known) && known.Kind == diag.Internal {
+		return err
+	}
+	return nil
+}
+
+func (h *history) alone(step *model.Step) (err error) {
+	var refusal error
+	switch step.Command {
+	case model.BeginRead:
+		err = h.beginSlowQuery(model.Query{Warehouse: step.Warehouse, User: step.User, Table: step.Text})
+	case model.EndRead:
+		err = h.endSlowQuery()
+	default:
+		refusal, err = h.run(step)
+	}
+	outcome, crash := h.record(step, "", refusal)
+	h.states = h.states.After(step, outcome)
+	return errors.Join(err, crash)
+}
+
+var errKilled = errors.New("killed")
+
+// kill runs a step in a process that is killed, unless it ends first.
+func (h *history) kill(e event) (err error) {
+	o := h.order(e.step.Warehouse)
+	if o.Job, err = h.job(e.step); err != nil {
+		return err
+	}
+	o.Kill = e.at
+	end, err := o.runApart()
+	if err != nil {
+		return err
+	}
+	var refusal error
+	if end.refused {
+		refusal = errors.New(end.message)
+	} else if !end.done {
+		refusal = fmt.Errorf("%w at fault point %d", errKilled, e.at)
+		h.counts["kill"]++
+	}
+	outcome, err := h.record(e.step, "", refusal)
+	h.states = h.states.After(e.step, outcome)
+	if next := e.step.Resumption(); outcome == model.Killed && next != nil {
+		return errors.Join(err, h.alone(next))
+	}
+	return err
+}
+
+// lockedOut is how long a step may take beside a held one. After that it is taken to wait for a lock, and both go on.
+const lockedOut = 300 * time.Millisecond
+
+// together runs one step while another one is held.
+func (h *history) together(e event) error {
+	first, err := h.job(e.step)
+	if err != nil {
+		return err
+	}
+	srv, err := h.server(e.step.Warehouse, heldProcess)
+	if err != nil {
+		return err
+	}
+	// At catalog.changed the catalog is still locked, so nothing could happen meanwhile.
+	held := hold(srv, e.at, func(point string) bool { return !onlyReads(point) && point != "catalog.changed" }, func() error { return srv.run(first) })
+	var refusal error
+	done := make(chan struct{})
+	go func() { // ends with the step
+		defer close(done)
+		refusal, err = h.run(e.beside)
+	}()
+	select {
+	case <-done:
+	case <-time.After(lockedOut):
+	}
+	a, crashA := h.record(e.step, fmt.Sprintf(", held at fault point %d", e.at), held.finish())
+	<-done
+	b, crashB := h.record(e.beside, ", meanwhile", refusal)
+	h.counts["pair"]++
+	h.states = h.states.AfterBoth(e.step, e.beside, a, b)
+	return errors.Join(err, crashA, crashB)
+}
+
+func (h *history) beginSlowQuery(q model.Query) error {
+	srv, err := h.server(q.Warehouse, slowProcess)
+	if err != nil {
+		return err
+	}
+	slow := &slowQuery{query: q}
+	slow.held = hold(srv, 1, onlyReads, func() (err error) {
+		slow.rows, err = srv.query(q)
+		return err
+	})
+	h.slow = slow
+	return nil
+}
+
+// endSlowQuery checks that the query returns rows that the table has had at one moment.
+func (h *history) endSlowQuery() error {
+	slow := h.slow
+	h.slow = nil
+	err := slow.finish()
+	if got := answerOf(slow.rows, err); !slow.disturbed && !slices.Contains(slow.answers, got) {
+		return wrong("the slow query of %s returned %s (%v), expected one of %s", slow.query.Table, got, err, slow.answers)
+	}
+	return crashed(err)
+}
+
+// answerOf returns the result of a query in the model's terms. A table whose folder does not exist says so, and has no rows.
+func answerOf(rows []string, err error) string {
+	if err != nil && diag.KindOf(err) != diag.NotFound {
+		return model.Failure
+	}
+	return model.Answer(rows)
+}
+
+// compare runs the wanted queries. It begins with the warehouse of the last step, because that one clears up after a kill.
+func (h *history) compare(first int, wanted func(model.Query) bool) error {
+	for i := range model.Warehouses {
+		warehouse := (first + i) % model.Warehouses
+		for _, q := range h.states.Queries(warehouse) {
+			if !wanted(q) {
+				continue
+			}
+			srv, err := h.server(warehouse, mainProcess)
+			if err != nil {
+				return err
+			}
+			rows, err := srv.query(q)
+			got := answerOf(rows, err)
+			left := h.states.Answering(q, got)
+			if len(left) == 0 || crashed(err) != nil {
+				h.script = append(h.script, fmt.Sprintf("select * from %s; -- warehouse %d, %s", q.Table, warehouse, q.User))
+				return wrong("%s has %s (%v), expected %s", q.Table, got, err, strings.Join(h.states.Answers(q), " or "))
+			}
+			h.states = left
+		}
+	}
+	return nil
+}

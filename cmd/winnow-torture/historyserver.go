@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/backup"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cmd/internal/report"
+	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/planner/rights"
+)
+
+// job is a step of a history with real paths.
+type job struct {
+	*model.Step
+	Day int // of the simulated clock
+}
+
+// server is one process of a warehouse in a history, with users and scheduled queries.
+type server struct {
+	*world
+	reports *report.Runner
+	machine *sys.Machine
+	day     atomic.Int64
+	held    atomic.Pointer[held] // the last work that was held
+}
+
+// newServer opens the warehouse of o. Without a function for its fault points, work can be held at them.
+func newServer(out *fence, o order, fault func(point string) error) (*server, error) {
+	rules, err := rights.ParseRules([]byte(model.Rules))
+	if err != nil {
+		return nil, err
+	}
+	policy := &rights.Policy{Rules: rules, Admins: []string{model.Admin}}
+	s, dir, start := &server{}, filepath.Dir(o.Warehouse), time.Now()
+	m := out.machine(dir)
+	if m.Fault = fault; fault == nil {
+		m.Fault = s.pass
+	}
+	m.Now = func() time.Time { return model.Noon(int(s.day.Load())).Add(time.Since(start)) }
+	s.world, err = newWorld(out, dir, settings{warehouse: o.Warehouse, stores: o.stores(m), memory: 64 << 20, machine: m, configure: func(cfg *coord.Config) {
+		cfg.Rights, cfg.Paths = func() *rights.Policy { return policy }, []string{dir, sharedBucket}
+		cfg.Source = o.Without.warehouse(cfg.Source)
+	}})
+	if err != nil {
+		return nil, err
+	}
+	s.machine = m
+	s.reports = &report.Runner{Schedules: laxSchedules{s.store, o.Without}, Coord: s.coord, Now: m.Now, Folder: dir + "/saved", Log: slog.New(slog.DiscardHandler)}
+	return s, nil
+}
+
+func (s *server) pass(point string) error {
+	if h := s.held.Load(); h != nil {
+		h.pass(point)
+	}
+	return nil
+}
+
+// session returns the server's world with a new connection of a user, which the caller closes.
+func (s *server) session(user string) *world {
+	w := *s.world
+	w.conn = s.coord.Connect(user)
+	return &w
+}
+
+// query returns all rows of a table.
+func (s *server) query(q model.Query) ([]string, error) {
+	w := s.session(q.User)
+	rows, err := w.ask(context.Background(), "select * from "+q.Table)
+	return rows, errors.Join(err, w.conn.Close(context.Background()))
+}
+
+// run carries out a statement or a command of winnow.
+func (s *server) run(j *job) (err error) {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), deadline, errHung)
+	defer cancel()
+	s.day.Store(int64(j.Day))
+	switch j.Command {
+	case model.SQL:
+		w := s.session(j.User)
+		return errors.Join(w.do(j.Text), w.conn.Close(ctx))
+	case model.Vacuum:
+		return s.vacuum(ctx)
+	case model.Backup:
+		_, err := backup.Create(ctx, s.set, s.machine, s.store.Warehouse(), j.Path)
+		return err
+	case model.Adopt:
+		return s.store.Adopt(ctx)
+	case model.RunNow:
+		_, err = s.reports.Backfill(ctx, model.Schedule, time.Time{}, time.Time{}, true)
+	case model.Backfill:
+		_, err = s.reports.Backfill(ctx, model.Schedule, model.Noon(j.From).Add(-12*time.Hour), model.Noon(j.To), false)
+	case model.RunDue:
+	default:
+		return fmt.Errorf("%s is no command of winnow", j.Command)
+	}
+	if err == nil {
+		_, _, err = s.reports.RunDue(ctx)
+	}
+	return err
+}

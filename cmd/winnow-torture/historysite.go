@@ -1,0 +1,205 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/backup"
+	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
+	"github.com/winnowdb/winnow/connectors/s3/s3test"
+)
+
+const sharedBucket = "s3://b"
+
+// The processes of a warehouse that live through a history.
+const (
+	mainProcess = iota
+	heldProcess
+	slowProcess
+	processes
+)
+
+// site has the warehouses of a history and the folder that they share.
+type site struct {
+	out     *fence
+	dir     string
+	s3      *s3test.Server // nil: the shared folder is on disk
+	without defence
+	day     int
+	servers [model.Warehouses][processes]*server // each is opened when it is first needed
+}
+
+func (s *site) close() error {
+	if s.s3 != nil {
+		s.s3.Close()
+	}
+	return os.RemoveAll(s.dir)
+}
+
+func (s *site) folder(warehouse int) string {
+	return filepath.Join(s.dir, fmt.Sprint("warehouse", warehouse))
+}
+
+func (s *site) shared() string {
+	if s.s3 != nil {
+		return sharedBucket
+	}
+	return filepath.Join(s.dir, "shared")
+}
+
+func (s *site) order(warehouse int) order {
+	o := order{Warehouse: s.folder(warehouse), Without: s.without}
+	if s.s3 != nil {
+		o.S3 = s.s3.URL
+	}
+	return o
+}
+
+func (s *site) server(warehouse, process int) (_ *server, err error) {
+	srv := &s.servers[warehouse][process]
+	if *srv == nil {
+		*srv, err = newServer(s.out, s.order(warehouse), nil)
+	}
+	return *srv, err
+}
+
+// job returns the step with real paths.
+func (s *site) job(step *model.Step) (*job, error) {
+	resolved := *step
+	resolved.Text, resolved.Path = strings.ReplaceAll(step.Text, model.SharedRoot, s.shared()), s.shared()+"/"+step.Path
+	for _, name := range model.Tables() {
+		if !strings.Contains(step.Text, model.FolderOf(name)) {
+			continue
+		}
+		srv, err := s.server(step.Warehouse, mainProcess)
+		if err != nil {
+			return nil, err
+		}
+		snap, err := srv.store.Load(context.Background())
+		if err != nil {
+			return nil, err
+		}
+		database, table, _ := strings.Cut(model.Qualified(name), ".")
+		t := snap.Table(database, table)
+		if t == nil {
+			return nil, fmt.Errorf("the catalog has no table %s", name)
+		}
+		resolved.Text = strings.ReplaceAll(resolved.Text, model.FolderOf(name), t.Location)
+	}
+	return &job{&resolved, s.day}, nil
+}
+
+// run carries out a step without a fault. refusal is the error of winnow.
+func (s *site) run(step *model.Step) (refusal, err error) {
+	saved, current := filepath.Join(s.dir, "saved.db"), filepath.Join(s.folder(model.First), store.File)
+	switch step.Command {
+	case model.PutFile:
+		return nil, s.putFile(step.Path, step.Text)
+	case model.NextDay:
+		s.day++
+		return nil, nil
+	case model.Copy:
+		if err := s.remove(model.Second); err != nil {
+			return nil, err
+		}
+		return nil, os.CopyFS(s.folder(model.Second), os.DirFS(s.folder(model.First))) // it keeps no modification times
+	case model.Restore:
+		return s.restore(step)
+	case model.SaveCatalog:
+		return nil, copyFile(current, saved)
+	case model.PutBack:
+		clear(s.servers[model.First][:])
+		return nil, copyFile(saved, current)
+	}
+	srv, err := s.server(step.Warehouse, mainProcess)
+	if err != nil {
+		return nil, err
+	}
+	j, err := s.job(step)
+	if err != nil {
+		return nil, err
+	}
+	return srv.run(j), nil
+}
+
+// restore restores a backup beside the step's warehouse, and then moves it to that place.
+func (s *site) restore(step *model.Step) (refusal, err error) {
+	srv, err := s.server(model.Observer, mainProcess)
+	if err != nil {
+		return nil, err
+	}
+	beside := filepath.Join(s.dir, "restored")
+	if _, refusal := backup.Restore(context.Background(), srv.set, srv.machine, s.shared()+"/"+step.Path, beside); refusal != nil {
+		return refusal, nil
+	}
+	return nil, errors.Join(s.remove(step.Warehouse), os.Rename(beside, s.folder(step.Warehouse)))
+}
+
+// remove ends the servers of a warehouse and deletes its folder.
+func (s *site) remove(warehouse int) error {
+	clear(s.servers[warehouse][:])
+	return os.RemoveAll(s.folder(warehouse))
+}
+
+func copyFile(from, to string) error {
+	b, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, b, 0o666)
+}
+
+func (s *site) putFile(path, text string) error {
+	if s.s3 != nil {
+		s.s3.Put(path, []byte(text))
+		return nil
+	}
+	file := filepath.Join(s.shared(), path)
+	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, []byte(text), 0o666))
+}
+
+// held is work of a process that waits at a fault point.
+type held struct {
+	counts                func(point string) bool
+	left                  atomic.Int64 // calls of the points that count, until it waits
+	reached, resume, done chan struct{}
+	err                   error // of the work, when it is done
+}
+
+// hold starts work on srv, and returns when it has ended or has made its nth call of the fault points that count. From then on all points wait.
+func hold(srv *server, n int, counts func(point string) bool, work func() error) *held {
+	h := &held{counts: counts, reached: make(chan struct{}), resume: make(chan struct{}), done: make(chan struct{})}
+	h.left.Store(int64(n))
+	srv.held.Store(h)
+	go func() { // ends after finish
+		defer close(h.done)
+		h.err = work()
+	}()
+	select {
+	case <-h.reached:
+	case <-h.done:
+	}
+	return h
+}
+
+func (h *held) pass(point string) {
+	if h.counts(point) && h.left.Add(-1) == 0 {
+		close(h.reached)
+	}
+	if h.left.Load() <= 0 {
+		<-h.resume
+	}
+}
+
+// finish lets the work go on and returns its error.
+func (h *held) finish() error {
+	close(h.resume)
+	<-h.done
+	return h.err
+}

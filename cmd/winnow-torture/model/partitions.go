@@ -1,0 +1,177 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+)
+
+// exists reports whether a folder exists. One without files may.
+func (e *effect) exists(folder string) bool {
+	files, used := e.foldersOf(folder)[folder]
+	return len(files) > 0 || used && e.either()
+}
+
+// register ends the discovery of t's partitions: those that have a folder now are registered.
+func (e *effect) register(t *table) {
+	for p, part := range t.partitions {
+		if t.discovered && !e.exists(part.folder) {
+			t.partitions[p] = partition{}
+		}
+	}
+	t.discovered = false
+}
+
+// partitionChange is alteration for a table with partition columns.
+func partitionChange(name, action string, change func(*effect, *table) verdict) *Step {
+	return alteration(name, "alter table "+name+" "+action, func(e *effect, t *table) verdict {
+		if !t.partitioned {
+			return fails
+		}
+		return change(e, t)
+	})
+}
+
+func (d *draft) addPartition() *Step {
+	name, old := d.table(partitionedTable)
+	p, at := d.rnd.IntN(partitionCount), location{}
+	action := "add " + partitionClause(p)
+	if !d.oneIn(3) {
+		at = d.location(old.format, false)
+		action += at.clause()
+	}
+	step := partitionChange(name, action, func(e *effect, t *table) (v verdict) {
+		if t.discovered { // the other folders are no longer read
+			t.discovered, t.partitions = false, [partitionCount]partition{}
+		}
+		if t.partitions[p].folder != "" {
+			return fails
+		}
+		if at == (location{}) {
+			v = e.newPartition(t, p)
+		} else {
+			v = e.locatePartition(t, p, at, t.format)
+		}
+		e.add(t.partitions[p].folder, t.format, nil)
+		return v
+	})
+	if step != nil {
+		step.Concurrent = at.table == ""
+	}
+	return step
+}
+
+// locatePartition gives a partition a location. A managed table over the files of another managed table is unspecified.
+func (e *effect) locatePartition(t *table, p int, at location, f format) verdict {
+	folder, v := e.resolve(at)
+	t.partitions[p] = partition{folder, f}
+	return max(v, when(at.table != "" && !t.external, unspecified))
+}
+
+func (d *draft) movePartition() *Step {
+	name, old := d.table(partitionedTable)
+	p := d.partitionOf(old)
+	at := d.sharedLocation(old.format, false)
+	return partitionChange(name, partitionClause(p)+" set"+at.clause(), func(e *effect, t *table) verdict {
+		if e.register(t); t.partitions[p].folder == "" {
+			return fails
+		}
+		return e.locatePartition(t, p, at, t.partitions[p].format)
+	})
+}
+
+// release removes a partition from t. Its files go with it if t owns them, unless another table reads them.
+func (e *effect) release(t *table, p int) (v verdict) {
+	folder := t.partitions[p].folder
+	t.partitions[p] = partition{}
+	if !t.owns(folder) {
+		return succeeds
+	}
+	e.moveFiles()
+	if e.readByOthers(*t, folder) {
+		return mayFail
+	}
+	e.setFiles(folder, nil)
+	return succeeds
+}
+
+func (d *draft) dropPartition() *Step {
+	name, old := d.table(partitionedTable)
+	p := d.partitionOf(old)
+	d.drawUser(name)
+	return partitionChange(name, "drop if exists "+partitionClause(p), func(e *effect, t *table) verdict {
+		v := e.removes(name, *t)
+		if e.register(t); t.partitions[p].folder == "" {
+			return v
+		}
+		return max(v, e.release(t, p))
+	})
+}
+
+// handOver makes partition p of from partition q of to, which may be the same table. The files move if from owns them.
+func (e *effect) handOver(from, to *table, p, q int) (v verdict) {
+	part := from.partitions[p]
+	if part.folder == "" || to.partitions[q].folder != "" {
+		return fails
+	}
+	if !from.owns(part.folder) {
+		from.partitions[p], to.partitions[q] = partition{}, part
+		return succeeds
+	}
+	v = e.newPartition(to, q)
+	to.partitions[q].format = part.format
+	folder := to.partitions[q].folder
+	v = max(v, when(len(e.files(folder)) > 0, unspecified))
+	e.add(folder, part.format, nil)
+	for _, f := range e.files(part.folder) {
+		e.add(folder, f.format, f.rows)
+	}
+	return max(v, e.release(from, p))
+}
+
+func (d *draft) renamePartition() *Step {
+	name, old := d.table(partitionedTable)
+	p, q := d.partitionOf(old), d.rnd.IntN(partitionCount)
+	return partitionChange(name, partitionClause(p)+" rename to "+partitionClause(q), func(e *effect, t *table) verdict {
+		e.register(t)
+		return max(when(p == q, unspecified), e.handOver(t, t, p, q))
+	})
+}
+
+func (d *draft) exchangePartition() *Step {
+	name, _ := d.table(partitionedTable)
+	giver, old := d.table(partitionedTable)
+	p := d.partitionOf(old)
+	if name == giver || old.partitions[p].folder == "" && !d.oneIn(4) {
+		return nil
+	}
+	return partitionChange(name, fmt.Sprintf("exchange %s with table %s", partitionClause(p), Qualified(giver)), func(e *effect, t *table) verdict {
+		from, v := e.table(giver)
+		if v != succeeds || from.shape != t.shape || from.wide != t.wide || from.discovered {
+			return max(v, fails)
+		}
+		e.register(t)
+		v = max(when(from.format != t.format || from.partitions[p].format != t.format || giver == maskedTable, mayFail), e.handOver(&from, t, p, p))
+		e.tables[giver] = from
+		return v
+	})
+}
+
+// repair registers the folders that no partition has. Discovery goes on if there is none.
+func (d *draft) repair() *Step {
+	name, _ := d.table(partitionedTable)
+	return alteration(name, "msck repair table "+name, func(e *effect, t *table) verdict {
+		if t.discovered {
+			found := *t
+			if e.register(&found); slices.ContainsFunc(found.partitions[:], func(p partition) bool { return p.folder != "" }) {
+				*t = found
+			}
+			return succeeds
+		}
+		for p, part := range t.partitions {
+			if folder := t.defaultFolder(p); t.partitioned && part.folder == "" && !t.reads(folder) && e.exists(folder) {
+				t.partitions[p] = partition{folder, t.format}
+			}
+		}
+		return succeeds
+	})
+}

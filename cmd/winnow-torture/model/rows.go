@@ -1,0 +1,141 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+var (
+	// awkwardTexts fit into every format.
+	awkwardTexts = []string{"", " ", "a,b", "tab\there", "it's", `"quoted"`, "ORC", "PAR1", "NULL", "größe 語", "semi;colon", "p=x/y"}
+	// harshTexts need escapes in text files.
+	harshTexts = []string{`\N`, "a\x01b", `back\slash`, "two\nlines", "return\r"}
+)
+
+func literal(text string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\x01", `\001`).Replace(text) + "'"
+}
+
+// holds says whether files of the format can have the rows. A line end is refused; other harsh texts change, with a warning.
+func (f format) holds(rows []row) (v verdict) {
+	for _, r := range rows {
+		if f == plainText && slices.Contains(harshTexts, r.text) {
+			v = max(v, fails, when(!strings.ContainsAny(r.text, "\n\r"), unspecified))
+		}
+	}
+	return v
+}
+
+func (f format) clause() string {
+	if f == parquet {
+		return " stored as parquet"
+	}
+	return " stored as textfile"
+}
+
+// newRows draws rows with ids that no other row has.
+func (d *draft) newRows(texts []string) []row {
+	rows := make([]row, 1+d.rnd.IntN(3))
+	for i := range rows {
+		d.ids++
+		rows[i] = row{d.ids, pick(d, texts...), d.rnd.IntN(partitionCount)}
+	}
+	return rows
+}
+
+// source is a query with the columns id, s and p.
+type source struct {
+	values []row  // if it reads no table
+	table  string // "": none
+	shape  shape
+	shift  int  // is added to the ids of the table
+	even   bool // it leaves out odd ids
+}
+
+// idRange is above the number of new rows in a history.
+const idRange = 10000
+
+func (d *draft) source() source {
+	src := source{even: d.oneIn(6)}
+	if d.oneIn(3) {
+		if name, t := d.table(anyTable); name != "" {
+			d.ids++
+			src.table, src.shape, src.shift = name, t.shape, d.ids*idRange
+			return src
+		}
+	}
+	texts := awkwardTexts
+	if d.oneIn(4) {
+		texts = harshTexts
+	}
+	src.values = d.newRows(texts)
+	return src
+}
+
+// from returns the FROM clause.
+func (src source) from() string {
+	where := ""
+	if src.even {
+		where = " where id % 2 = 0"
+	}
+	if src.table != "" {
+		text, p := "s", "p"
+		if src.shape.renamed {
+			text = "note"
+		}
+		if !src.shape.partitioned {
+			p = literal(partitionValues[:1])
+		}
+		return fmt.Sprintf("from (select cast(id + %d as int) as id, %s as s, %s as p from %s%s) v", src.shift, text, p, Qualified(src.table), where)
+	}
+	var values []string
+	for _, r := range src.values {
+		values = append(values, fmt.Sprintf("(%d, %s, '%c')", r.id, literal(r.text), partitionValues[r.p]))
+	}
+	return fmt.Sprintf("from (select * from (values %s) w (id, s, p)%s) v", strings.Join(values, ", "), where)
+}
+
+// read returns the rows of src.
+func (e *effect) read(src source) (rows []row, v verdict) {
+	rows = slices.Clone(src.values)
+	if src.table != "" {
+		t, ok := e.tables[src.table]
+		if !ok || !e.may(t, selecting) || e.stranded(t) || t.renamed != src.shape.renamed {
+			return nil, fails
+		}
+		rows = e.rows(src.table, t)
+		v = max(when(len(rows) == 0, mayFail), when(t.partitioned != src.shape.partitioned, unspecified)) // its folder may be missing
+	}
+	rows = slices.DeleteFunc(rows, func(r row) bool { return src.even && r.id%2 != 0 })
+	for i := range rows {
+		rows[i].id += src.shift
+	}
+	return rows, v
+}
+
+func rowsOf(rows []row, p int) []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.p != p })
+}
+
+// add writes a file of the step.
+func (e *effect) add(folder string, f format, rows []row) {
+	e.written = append(e.written, folder)
+	files := slices.Clip(e.files(folder))
+	if len(rows) > 0 {
+		files = append(files, file{rows, f, e.tag, e.number})
+		e.known[e.number] = true
+	}
+	e.setFiles(folder, files)
+}
+
+// clear replaces the files of a folder. Unless the folder is owned, only force replaces files that another catalog or program wrote.
+func (e *effect) clear(folder string, owned, force bool) (v verdict) {
+	for _, f := range e.files(folder) {
+		if !owned && !force {
+			v = max(v, when(f.tag != e.tag && !e.known[f.write], fails), when(f.tag != e.tag || e.unknown(f), mayFail))
+		}
+	}
+	e.setFiles(folder, nil)
+	return v
+}

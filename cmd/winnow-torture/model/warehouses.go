@@ -1,0 +1,137 @@
+package model
+
+import (
+	"fmt"
+	"strings"
+)
+
+// slowQuery begins or ends a query of the first warehouse. While it runs, replaced files and dropped tables stay in their places.
+func (d *draft) slowQuery() *Step {
+	if d.index != First {
+		return nil
+	}
+	step, reading := &Step{Command: EndRead}, d.reading
+	if !reading {
+		if step.Text, _ = d.table(anyTable); step.Text == "" {
+			return nil
+		}
+		step.Command = BeginRead
+	}
+	step.apply = func(e *effect) verdict {
+		v := when(e.reading != reading, unspecified)
+		e.reading = !reading
+		return v
+	}
+	return step
+}
+
+// copyWarehouse puts a copy of the first warehouse in the place of the second.
+func (d *draft) copyWarehouse() *Step {
+	d.index = Second
+	return &Step{Command: Copy, apply: func(e *effect) verdict {
+		*e.warehouse = e.warehouses[First].clone()
+		e.borrows, e.copied, e.warehouses[First].copied = e.remote, true, true
+		return succeeds
+	}}
+}
+
+// olderCatalog copies the file of the first catalog, or puts that copy back.
+func (d *draft) olderCatalog() *Step {
+	d.index = First
+	if d.saved == nil {
+		return &Step{Command: SaveCatalog, apply: func(e *effect) verdict {
+			saved := e.catalog.clone()
+			e.saved = &saved
+			return when(e.reading || len(e.dropped) > 0, unspecified)
+		}}
+	}
+	return &Step{Command: PutBack, apply: func(e *effect) verdict {
+		if e.saved == nil || e.reading {
+			return unspecified
+		}
+		e.catalog, e.saved, e.copied = e.saved.clone(), nil, true
+		return succeeds
+	}}
+}
+
+// backUpOrRestore backs up the first warehouse, or restores the backup in the place of the second.
+func (d *draft) backUpOrRestore() *Step {
+	if d.lastBackup != "" && d.other == nil && !d.oneIn(3) {
+		path := d.lastBackup
+		d.index = Second
+		return &Step{Command: Restore, Path: path, apply: func(e *effect) verdict {
+			b, whole := e.backups[path]
+			if !whole {
+				return fails
+			}
+			*e.warehouse = b.clone()
+			e.tag, e.schedule.paused = -e.number, e.schedule.defined
+			return succeeds
+		}}
+	}
+	if d.index != First {
+		return nil
+	}
+	path := fmt.Sprint("backup", d.steps)
+	d.lastBackup = path
+	return &Step{Command: Backup, Path: path, Killable: true, Concurrent: true, apply: func(e *effect) (v verdict) {
+		v = when(e.copied, mayFail)
+		copied := e.state.clone().scope(First, Admin)
+		for _, t := range e.tables {
+			v = max(v, when(e.stranded(t), unspecified))
+		}
+		copied.gather()
+		e.backups[path] = *copied.warehouse
+		return v
+	}}
+}
+
+// gather gives all that the warehouse manages a place inside it, and forgets the trash.
+func (s scope) gather() {
+	s.dropped, s.remote, s.copied = nil, false, false
+	moved := func(folder string) string {
+		for _, t := range s.tables {
+			if !t.external && !inWarehouse(t.folder) && below(folder, t.folder) {
+				return strings.TrimPrefix(folder, "d")
+			}
+		}
+		return folder
+	}
+	for folder, files := range s.shared {
+		s.setFiles(moved(folder), files)
+	}
+	tables := map[string]table{}
+	for name, t := range s.tables {
+		t.folder = moved(t.folder)
+		for p := range t.partitions {
+			t.partitions[p].folder = moved(t.partitions[p].folder)
+		}
+		tables[name] = t
+	}
+	s.tables = tables
+	for name, t := range tables {
+		for p, part := range t.partitions {
+			if t.external || part.folder == "" || inWarehouse(part.folder) {
+				continue
+			}
+			to := t.defaultFolder(p)
+			if len(s.files(to)) > 0 || t.reads(to) || s.readByOthers(t, to) {
+				to = fmt.Sprint(t.folder, "-", p)
+			}
+			s.setFiles(to, s.files(part.folder))
+			t.partitions[p].folder = to
+		}
+		tables[name] = t
+	}
+}
+
+// adopt gives the catalog a new tag, so that unknown files count as those of another warehouse.
+func (d *draft) adopt() *Step {
+	if name, _ := d.table(d.stranded); name == "" && (!d.copied || !d.oneIn(4)) {
+		return nil
+	}
+	return &Step{Command: Adopt, Killable: true, apply: func(e *effect) verdict {
+		e.tag, e.copied = -e.number, false
+		return when(e.borrows, unspecified)
+	}}
+}
