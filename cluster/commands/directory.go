@@ -45,9 +45,12 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return err
 	case len(old) > 0 && t.dynamic > 0:
 		return diag.Errorf(diag.Exists, "%s has files", t.location).WithHint("unload into an empty folder")
-	case len(old) > 0 && !(own && t.overwrite) && !s.force():
-		return diag.Errorf(diag.Denied, "%s has files: external data is never moved or deleted", t.location).
-			WithHint("write to an empty place, or set winnow.force.overwrite=true to move the old files to the trash")
+	case len(old) > 0 && !t.overwrite && !s.force():
+		return diag.Errorf(diag.Denied, "%s has files", t.location).
+			WithHint("unload into an empty folder, or set winnow.force.overwrite=true to move the old files to the trash")
+	case !own && !s.force():
+		return diag.Errorf(diag.Denied, "%s has files of another program, user or warehouse, or of an earlier version of winnow", t.location).
+			WithHint("write to an empty folder, or set winnow.force.overwrite=true once to move the old files to the trash")
 	}
 	if t.dynamic > 0 { // the folders below must still be empty at the commit
 		tx.write.Access.Moved = append(tx.write.Access.Moved, t.location)

@@ -26,8 +26,8 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 		return err
 	}
 	if !own && !owns(t, folder) && !s.force() {
-		return diag.Errorf(diag.Denied, "%s is external and has files: external data is never moved or deleted", t.FullName()).
-			WithHint("only files that this warehouse has written are replaced: insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
+		return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", t.FullName()).
+			WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
 	}
 	store, err := s.Set.Store(folder)
 	if err != nil {

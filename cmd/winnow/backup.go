@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -70,11 +72,7 @@ func restoreCommand() *cobra.Command {
 				return err
 			}
 			if adopt {
-				if err := e.Catalog.Adopt(cmd.Context()); err != nil {
-					return err
-				}
-				_, err := fmt.Fprintf(cmd.OutOrStdout(), "the tables of %s now have the files that are in their folders; MSCK shows partitions that the catalog lacks\n", e.Warehouse)
-				return err
+				return adoptFiles(cmd, e)
 			}
 			r, err := backup.Restore(cmd.Context(), e.Set, e.Machine, args[0], e.Warehouse)
 			if err != nil {
@@ -87,6 +85,32 @@ func restoreCommand() *cobra.Command {
 	f.RegisterWarehouse(cmd.Flags())
 	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept the files that a newer state or another copy of the catalog has written")
 	return cmd
+}
+
+// adoptFiles runs restore --adopt.
+func adoptFiles(cmd *cobra.Command, e *engine.Engine) error {
+	if err := e.Catalog.Adopt(cmd.Context()); err != nil {
+		return err
+	}
+	snap, err := e.Catalog.Load(cmd.Context())
+	if err != nil {
+		return err
+	}
+	tables, err := snap.Tables(func(*catalog.Database) bool { return true })
+	if err != nil {
+		return err
+	}
+	var shared []string
+	for _, t := range tables {
+		if t.Kind == catalog.Managed && t.InFiles() && !e.Coord.Trash().InWarehouse(t.Location) {
+			shared = append(shared, fmt.Sprintf("outside the warehouse: dropping or overwriting %s (%s) takes its rows from every copy of this catalog\n",
+				t.FullName(), redact.Text(t.Location)))
+		}
+	}
+	slices.Sort(shared)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "the tables of %s now have the files that are in their folders; MSCK shows partitions that the catalog lacks\n%s",
+		e.Warehouse, strings.Join(shared, ""))
+	return err
 }
 
 // onePlace accepts exactly one argument.
