@@ -47,34 +47,34 @@ func Formats() []*Format {
 				"com.cloudera.hive.serde.JSONSerDe", "com.proofpoint.hive.serde.JsonSerde",
 			},
 			keys:  []string{"mapping."},
-			check: checkJSON, decoder: newJSON, encoder: newJSONEncoder, where: true, fields: true, JSON: true,
+			check: checkJSON, decoder: newJSON, encoder: newJSONEncoder, where: true, fields: true, JSON: true, ByName: true,
 		},
 		{
 			Name:    "openx",
 			Classes: []string{"org.openx.data.jsonserde.JsonSerDe"},
 			keys:    []string{"mapping.", "case.insensitive", "dots.in.keys", "ignore.malformed.json"},
-			check:   checkJSON, decoder: newOpenX, encoder: newJSONEncoder, where: true, fields: true, JSON: true,
+			check:   checkJSON, decoder: newOpenX, encoder: newJSONEncoder, where: true, fields: true, JSON: true, ByName: true,
 		},
 		{
 			Name:    "cloudtrail",
 			Classes: []string{"com.amazon.emr.hive.serde.CloudTrailSerde"},
-			check:   checkJSON, decoder: newJSON, where: true, fields: true, unwrap: cloudTrailEvents,
+			check:   checkJSON, decoder: newJSON, where: true, fields: true, unwrap: cloudTrailEvents, ByName: true,
 		},
 		{
 			Name:    "grok",
 			Classes: []string{"com.amazonaws.glue.serde.GrokSerDe"},
 			keys:    []string{"input.format", "input.grokCustomPatterns"},
-			check:   checkGrok, decoder: newGrok, where: true,
+			check:   checkGrok, decoder: newGrok, where: true, ByName: true,
 		},
 		{
 			Name:    "xml",
 			Classes: []string{"com.ibm.spss.hive.serde2.xml.XmlSerDe"},
 			keys:    []string{xpathKey, xmlStartKey, xmlEndKey},
-			check:   checkXML, decoder: newXML, where: true, unwrap: elements,
+			check:   checkXML, decoder: newXML, where: true, unwrap: elements, ByName: true,
 		},
 		{
 			Name:  "logfmt",
-			check: checkLogfmt, decoder: newLogfmt, where: true,
+			check: checkLogfmt, decoder: newLogfmt, where: true, ByName: true,
 		},
 		{
 			Name:  "lines",
@@ -83,7 +83,7 @@ func Formats() []*Format {
 		{
 			Name:    ParquetName,
 			Classes: []string{"org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", "parquet.hive.serde.ParquetHiveSerDe"},
-			check:   checkParquet,
+			check:   checkParquet, ByName: true,
 		},
 	}
 }

@@ -90,7 +90,9 @@ type Format struct {
 	// unwrap turns the text of a whole file into lines, one per record. path is for errors. nil: the text has lines.
 	unwrap func(p props, path string, text io.Reader) io.Reader
 	// JSON says that records are JSON values. Files may have them in another form than one per line.
-	JSON   bool
+	JSON bool
+	// ByName says that the name of a column, and not its position, decides which values it has.
+	ByName bool
 	where  bool // decoders obey Need.Where
 	fields bool // decoders obey Need.Fields
 }

@@ -81,6 +81,9 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 		if err := distinct(own, st.Name.Span()); err != nil {
 			return err
 		}
+		if err := rights.RedefinePartition(e.Bind.Rights, t, old, own); err != nil {
+			return diag.Place(err, st.Action.Span())
+		}
 		return e.check(own, st.Span())
 	})
 	return changes, true, err
@@ -105,8 +108,9 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	}
 	parts = slices.DeleteFunc(parts, func(p catalog.PartitionSpec) bool { return (p.Own != "") != cascade })
 	return redefineEach(c.Old, parts, func(own *catalog.Table) error {
+		old := own.Clone()
 		own.Columns = c.New.Columns
-		return nil
+		return diag.Place(rights.RedefinePartition(e.Bind.Rights, c.Old, old, own), action.Span())
 	})
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Rules name tables and columns, and grants name columns, while the files have values by position. A change that would move values out from
-// under such a name is refused here.
+// Rules name tables and columns, and grants name columns, while the files have values by position or under names of their own. A change that
+// would move values out from under such a name is refused here.
 
 // Redefine checks that the table or view old may get the definition next, and returns the grants that it has then: those to a column follow it
 // when action renames it, and end when it is dropped. r is nil in a process without logins, which knows no rules.
@@ -37,10 +37,35 @@ func Redefine(r *Rights, old, next *catalog.Table, action ast.AlterAction) ([]ca
 		return name
 	})
 	if moved != "" {
-		return nil, diag.Errorf(diag.Denied, "column %s of %s is granted by itself, and could show the values of other columns afterwards", moved, old.FullName()).
-			WithHint("revoke the grants of columns first: SHOW GRANT ON TABLE %s lists them", old.FullName())
+		return nil, errGranted(old, moved)
 	}
 	return grants, nil
+}
+
+// RedefinePartition checks that a partition of t, whose files are read as old, may be read as next. Their columns give their values to those of
+// t at the same positions, and may have other names.
+func RedefinePartition(r *Rights, t, old, next *catalog.Table) error {
+	for i, c := range t.Columns[:min(len(t.Columns), len(old.Columns), len(next.Columns))] {
+		if sameValues(old, old.Columns[i].Name, next, next.Columns[i].Name) {
+			continue
+		}
+		if r != nil && slices.ContainsFunc(r.policy.Rules.of(t), func(rule *tableRule) bool { return rule.hides(c.Name) || slices.Contains(rule.reads, c.Name) }) {
+			return errRuled(t, c.Name)
+		}
+		if slices.ContainsFunc(t.Grants, func(g catalog.Grant) bool { return slices.Contains(g.Columns, c.Name) }) {
+			return errGranted(t, c.Name)
+		}
+	}
+	return nil
+}
+
+func errGranted(t *catalog.Table, column string) error {
+	return diag.Errorf(diag.Denied, "column %s of %s is granted by itself, and could show the values of other columns afterwards", column, t.FullName()).
+		WithHint("revoke the grants of columns first: SHOW GRANT ON TABLE %s lists them", t.FullName())
+}
+
+func errRuled(t *catalog.Table, column string) error {
+	return diag.Errorf(diag.Denied, "a rule that hides a part of %s depends on column %s as it is: change the rules first", t.FullName(), column)
 }
 
 // redefine returns an error if a rule that limits old, for whichever user, would hide other values in next.
@@ -52,7 +77,7 @@ func (rules *Rules) redefine(old, next *catalog.Table) error {
 				continue
 			}
 			if !sameValues(old, c.Name, next, c.Name) || read && !datatype.Equal(c.Type, next.AllColumns()[position(next, c.Name)].Type) {
-				return diag.Errorf(diag.Denied, "a rule that hides a part of %s depends on column %s as it is: change the rules first", old.FullName(), c.Name)
+				return errRuled(old, c.Name)
 			}
 		}
 	}
@@ -104,7 +129,13 @@ func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) boo
 	case i >= len(old.Columns) || j >= len(next.Columns): // the values of partition columns are not in the files
 		return i-len(old.Columns) == j-len(next.Columns)
 	}
-	return i == j && maps.Equal(layout(old), layout(next))
+	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next))
+}
+
+// byName reports whether a column of t may read other values under another name. A storage handler may look for it in a header.
+func byName(t *catalog.Table) bool {
+	f, err := serde.Lookup(t.Format.Reader())
+	return t.Handler != "" || err != nil || f.ByName
 }
 
 // position returns the index of a column in t.AllColumns, or -1.
