@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -48,8 +50,9 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 		}
 		p.moved[from], next[i].Wanted = to, ""
 	}
+	readers := p.readers(all, tables)
 	for i, t := range tables {
-		parts, err := p.relocateTable(ctx, t, next[i], all.Partitions[t.ID])
+		parts, err := p.relocateTable(ctx, t, next[i], all.Partitions[t.ID], readers)
 		if err != nil {
 			return r, err
 		}
@@ -60,12 +63,54 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 	return r, nil
 }
 
+// readers has the IDs of the tables that read each folder of the backup.
+type readers map[string][]uint64
+
+// readers returns which tables read the folders, once the managed tables have been moved, and reserves those folders.
+func (p *plan) readers(all *store.Contents, tables []*catalog.Table) readers {
+	out := readers{}
+	for _, t := range tables {
+		locations := []string{t.Location}
+		if fixed, _, ok := strings.Cut(templateOf(t), "${"); ok {
+			locations = append(locations, fixed+"*")
+		}
+		for _, part := range all.Partitions[t.ID] {
+			locations = append(locations, part.Location)
+		}
+		for _, location := range locations {
+			from, _ := folderOf(location)
+			folder, ok := p.follow(from)
+			if !ok || !t.InFiles() {
+				continue
+			}
+			out[folder] = append(out[folder], t.ID)
+			p.reserve(folder)
+			if rel, _ := p.inside(folder); folder != from {
+				if info, err := os.Stat(from); err == nil && info.IsDir() { // an empty one has not moved with the files
+					p.addFolder(rel, from)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// highest returns the highest folder below the warehouse that is or contains location and that a table other than t reads, or "".
+func (r readers) highest(t *catalog.Table, location, warehouse string) (folder string) {
+	for at := catalog.Canonical(location); at != warehouse && connectors.Below(at, warehouse); at = path.Dir(at) {
+		if slices.ContainsFunc(r[at], func(id uint64) bool { return id != t.ID }) {
+			folder = at
+		}
+	}
+	return folder
+}
+
 // relocateTable completes the locations of next, which is t in the backup, and returns the partitions that get another one.
-func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec) (changed []catalog.PartitionSpec, err error) {
+func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec, readers readers) (changed []catalog.PartitionSpec, err error) {
 	if t.Kind == catalog.View {
 		return nil, nil
 	}
-	elsewhere := ""
+	elsewhere, beside := "", ""
 	follow := func(location string) string {
 		location, ok := p.follow(location)
 		if !ok && elsewhere == "" {
@@ -93,8 +138,13 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 			part.Location = follow(old)
 		} else {
 			to := next.PartitionLocation(part.Values)
-			if rel, _ := p.inside(to); p.taken[rel] { // a numbered folder in the table's would look like another partition
-				to = p.free(next.Location) + "/" + t.PartitionName(part.Values)
+			// Another table that reads the folder would get the rows, and a numbered folder in the table's would look like another partition.
+			shared := readers.highest(t, to, p.Warehouse)
+			if rel, _ := p.inside(to); p.taken[rel] || shared != "" {
+				if beside == "" {
+					beside = p.free(cmp.Or(readers.highest(t, next.Location, p.Warehouse), next.Location))
+				}
+				to = beside + "/" + t.PartitionName(part.Values)
 			}
 			if part.Location, err = p.bring(ctx, "partition "+t.PartitionName(part.Values)+" of "+t.FullName(), old, to); err != nil {
 				return nil, err

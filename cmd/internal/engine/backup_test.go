@@ -165,6 +165,34 @@ func TestRestoredIsIndependent(t *testing.T) {
 	}
 }
 
+// TestRestoreAddsNoRows: a partition that is moved into the warehouse stays out of the folders that other tables read.
+func TestRestoreAddsNoRows(t *testing.T) {
+	const partitioned = "(n int) partitioned by (k string) "
+	for name, c := range map[string]struct{ folder, reader string }{
+		"same folder":      {"$DIR/t", partitioned + "location '$DIR/t'"},
+		"in the warehouse": {"$DIR/warehouse/t", partitioned + "location '$DIR/warehouse/t'"},
+		"pattern above":    {"$DIR/warehouse/all/t", "(n int) location '$DIR/warehouse/all/*/*'"},
+		"empty folder":     {"$DIR/t", "(n int) location '$DIR/t/k=z'"},
+		"template": {"$DIR/t", partitioned + `location '$DIR/warehouse/projected' tblproperties ('projection.enabled'='true',
+			'projection.k.type'='enum', 'projection.k.values'='a,z', 'storage.location.template'='$DIR/t/k=${k}')`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newOriginal(t)
+			o.file("outside/a.txt", "3\n")
+			if err := os.MkdirAll(o.dir+"/t/k=z", 0o755); err != nil {
+				t.Fatal(err)
+			}
+			o.run("create table t "+partitioned+"location '"+c.folder+"'", "insert into t values (1, 'a')",
+				"alter table t add partition (k='z') location '$DIR/outside'", "create external table reader "+c.reader)
+			conn, _ := restored(t, o.backUp())
+			const query = "select 't', n from t union all select 'reader', n from reader"
+			if got, want := enginetest.SortedRows(t, conn, query), enginetest.SortedRows(t, o.conn, query); got != want {
+				t.Errorf("got\n%swant\n%s", got, want)
+			}
+		})
+	}
+}
+
 // TestBackupOfChangingFiles: a workbook that is written anew is copied whole, and an export that is replaced is not copied in part.
 func TestBackupOfChangingFiles(t *testing.T) {
 	const export = "insert overwrite directory '$DIR/warehouse/export' select "
