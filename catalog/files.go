@@ -30,6 +30,8 @@ const (
 type Commit struct {
 	State  State
 	Number uint64 // of a Committed write: later commits and entries of the trash have higher ones
+	Export bool   // as in Write
+	User   string // as in Write
 }
 
 // Writes has the records of the writes in a snapshot.

@@ -20,6 +20,7 @@ type Write struct {
 	Access Access
 	// Export is set if the statement only writes to folders by path. Other programs read those, so the files that it replaces leave at once.
 	Export bool
+	User   string // who has logged in, if the statement writes to a folder by path
 }
 
 // FilePrefix is the first part of the names of files that winnow writes.

@@ -14,20 +14,29 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ended is the record of a write in writesBucket.
+// ended is the record of a write in writesBucket: its number and, unless both are empty, a byte for export and then user.
 type ended struct {
 	number uint64 // of the commit; 0: the write was aborted
 	export bool   // as in catalog.Write
+	user   string // as in catalog.Write
 }
 
 func (e ended) encode() []byte {
-	if e.export {
-		return append(numberKey(e.number), 'x')
+	switch {
+	case e.export:
+		return append(numberKey(e.number), "x"+e.user...)
+	case e.user != "":
+		return append(numberKey(e.number), "-"+e.user...)
 	}
 	return numberKey(e.number)
 }
 
-func decodeEnded(v []byte) ended { return ended{number(v[:min(8, len(v))]), len(v) > 8} }
+func decodeEnded(v []byte) ended {
+	if len(v) <= 8 {
+		return ended{number: number(v)}
+	}
+	return ended{number(v[:8]), v[8] == 'x', string(v[9:])}
+}
 
 func keyOf(write string) []byte {
 	w, _ := catalog.ParseWrite(write)
@@ -53,7 +62,7 @@ func (c *change) commit(w *catalog.Write) error {
 	}
 	c.wrote = true
 	b.FillPercent = 0.9 // the keys come nearly in order
-	return b.Put(keyOf(w.Name), ended{n, w.Export}.encode())
+	return b.Put(keyOf(w.Name), ended{n, w.Export, w.User}.encode())
 }
 
 // validate checks w against the commits since its snapshot, and records its folders for the statements that still run.
@@ -150,7 +159,7 @@ func (w *writes) Lookup(write, folder string) (catalog.Commit, error) {
 	}
 	switch {
 	case ok && e.number > 0 && (e.number < w.next || e.export):
-		return catalog.Commit{State: catalog.Committed, Number: e.number}, nil
+		return catalog.Commit{State: catalog.Committed, Number: e.number, Export: e.export, User: e.user}, nil
 	case ok:
 		return catalog.Commit{State: catalog.Uncommitted}, nil
 	case name.Tag != w.seen.tag:

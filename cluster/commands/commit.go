@@ -81,6 +81,9 @@ func (t *transaction) declare() {
 		access.Replaced = append(access.Replaced, r.Path)
 	}
 	t.write.Export = len(t.exports) > 0 && !t.tables
+	if r := t.s.env.Bind.Rights; r != nil && len(t.exports) > 0 {
+		t.write.User = r.User()
+	}
 }
 
 func (t *transaction) replaced() (all []catalog.Replace) {

@@ -52,6 +52,9 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		return diag.Errorf(diag.Denied, "%s has files of another program, user or warehouse, or of an earlier version of winnow", t.location).
 			WithHint("write to an empty folder, or set winnow.force.overwrite=true once to move the old files to the trash")
 	}
+	if err := s.checkWriter(t.location, old, true); err != nil {
+		return err
+	}
 	if t.dynamic > 0 { // the folders below must still be empty at the commit
 		tx.write.Access.Moved = append(tx.write.Access.Moved, t.location)
 	}
@@ -77,6 +80,26 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 		tx.add(files)
 	}
 	return err
+}
+
+// checkWriter returns an error if a user who is not an administrator would replace the files of another user that no privileges protect:
+// an export or, if the folder is written byPath, any file. winnow.force.overwrite allows it.
+func (s *Statement) checkWriter(folder string, files []catalog.File, byPath bool) error {
+	if !s.limited() || s.force() {
+		return nil
+	}
+	for _, f := range files {
+		p := folder + "/" + f.Name
+		commit, err := s.env.Bind.Snapshot.Files.Commit(catalog.WriteOf(p), p)
+		if err != nil {
+			return err
+		}
+		if (byPath || commit.Export) && commit.User != s.env.Bind.Rights.User() {
+			return diag.Errorf(diag.Denied, "%s has files that you have not exported", folder).
+				WithHint("write to an empty folder, or set winnow.force.overwrite=true to move the old files to the trash")
+		}
+	}
+	return nil
 }
 
 // unload runs UNLOAD (query) TO 'path' WITH (…).

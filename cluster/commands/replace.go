@@ -29,6 +29,11 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 		return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", t.FullName()).
 			WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
 	}
+	if !owns(t, folder) {
+		if err := s.checkWriter(folder, files, false); err != nil {
+			return err
+		}
+	}
 	store, err := s.Set.Store(folder)
 	if err != nil {
 		return err
