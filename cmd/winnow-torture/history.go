@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -127,6 +128,7 @@ const mostScripts = 10
 
 // randomHistories plays a history for each seed. Then it switches off one defence after the other, and each must be missed.
 func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}
 	for seed := first; seed < first+seeds; seed++ {
 		t, start := trial{out: out, dir: dir, seed: seed}, time.Now()

@@ -68,10 +68,13 @@ func (h *history) play(e event) (err error) {
 		h.slow.answers = append(h.slow.answers, possible.Answers(h.slow.query)...)
 		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile
 	}
-	return h.compare(e.step.Warehouse, func(q model.Query) bool {
-		answers := possible.Answers(q)
-		return len(answers) > 1 || e.all && (q.User == model.Admin || answers[0] != model.Failure)
-	})
+	for i := 0; i < model.Warehouses && err == nil; i++ {
+		h.states, err = h.compare(h.states, (e.step.Warehouse+i)%model.Warehouses, func(q model.Query) bool {
+			answers := possible.Answers(q)
+			return len(answers) > 1 || e.all && (q.User == model.Admin || answers[0] != model.Failure)
+		})
+	}
+	return err
 }
 
 // record adds a step to the script, and returns its outcome.
@@ -144,6 +147,10 @@ func (h *history) kill(e event) (err error) {
 	}
 	outcome, err := h.record(e.step, "", refusal)
 	h.states = h.states.After(e.step, outcome)
+	if outcome == model.Killed && err == nil { // other warehouses see a commit when the next statement has removed its markers
+		refusal, err = h.run(&model.Step{Warehouse: e.step.Warehouse, User: model.Admin, Text: "select 1"})
+		err = errors.Join(err, refusal)
+	}
 	if next := e.step.Resumption(); outcome == model.Killed && next != nil {
 		return errors.Join(err, h.alone(next))
 	}
@@ -163,8 +170,13 @@ func (h *history) together(e event) error {
 	if err != nil {
 		return err
 	}
+	heldAt := fmt.Sprintf(", held at fault point %d", e.at)
 	// At catalog.changed the catalog is still locked, so nothing could happen meanwhile.
 	held := hold(srv, e.at, func(point string) bool { return !onlyReads(point) && point != "catalog.changed" }, func() error { return srv.run(first) })
+	if err := h.glance(e); err != nil {
+		_, crash := h.record(e.step, heldAt, held.finish())
+		return errors.Join(err, crash)
+	}
 	var refusal error
 	done := make(chan struct{})
 	go func() { // ends with the step
@@ -175,12 +187,19 @@ func (h *history) together(e event) error {
 	case <-done:
 	case <-time.After(lockedOut):
 	}
-	a, crashA := h.record(e.step, fmt.Sprintf(", held at fault point %d", e.at), held.finish())
+	a, crashA := h.record(e.step, heldAt, held.finish())
 	<-done
 	b, crashB := h.record(e.beside, ", meanwhile", refusal)
 	h.counts["pair"]++
 	h.states = h.states.AfterBoth(e.step, e.beside, a, b)
 	return errors.Join(err, crashA, crashB)
+}
+
+// glance checks that the warehouse of a held step shows all of it or nothing.
+func (h *history) glance(e event) error {
+	possible := h.states.After(e.step, model.Killed)
+	_, err := h.compare(possible, e.step.Warehouse, func(q model.Query) bool { return q.User == model.Admin && len(possible.Answers(q)) > 1 })
+	return err
 }
 
 func (h *history) beginSlowQuery(q model.Query) error {
@@ -216,27 +235,24 @@ func answerOf(rows []string, err error) string {
 	return model.Answer(rows)
 }
 
-// compare runs the wanted queries. It begins with the warehouse of the last step, because that one clears up after a kill.
-func (h *history) compare(first int, wanted func(model.Query) bool) error {
-	for i := range model.Warehouses {
-		warehouse := (first + i) % model.Warehouses
-		for _, q := range h.states.Queries(warehouse) {
-			if !wanted(q) {
-				continue
-			}
-			srv, err := h.server(warehouse, mainProcess)
-			if err != nil {
-				return err
-			}
-			rows, err := srv.query(q)
-			got := answerOf(rows, err)
-			left := h.states.Answering(q, got)
-			if len(left) == 0 || crashed(err) != nil {
-				h.script = append(h.script, fmt.Sprintf("select * from %s; -- warehouse %d, %s", q.Table, warehouse, q.User))
-				return wrong("%s has %s (%v), expected %s", q.Table, got, err, strings.Join(h.states.Answers(q), " or "))
-			}
-			h.states = left
+// compare runs the wanted queries of a warehouse, and returns the states that agree with their answers.
+func (h *history) compare(states model.States, warehouse int, wanted func(model.Query) bool) (model.States, error) {
+	for _, q := range states.Queries(warehouse) {
+		if !wanted(q) {
+			continue
 		}
+		srv, err := h.server(warehouse, mainProcess)
+		if err != nil {
+			return nil, err
+		}
+		rows, err := srv.query(q)
+		got := answerOf(rows, err)
+		left := states.Answering(q, got)
+		if len(left) == 0 || crashed(err) != nil {
+			h.script = append(h.script, fmt.Sprintf("select * from %s; -- warehouse %d, %s", q.Table, warehouse, q.User))
+			return nil, wrong("%s has %s (%v), expected %s", q.Table, got, err, strings.Join(states.Answers(q), " or "))
+		}
+		states = left
 	}
-	return nil
+	return states, nil
 }
