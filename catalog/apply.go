@@ -58,7 +58,7 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 		return s.replaceTable(c)
 	case Into:
 		return s, s.into(c)
-	case Replace:
+	case Replace, BeginDelete:
 		return s, nil
 	case AddPartitions:
 		return s, s.check(c.Database, c.Name)

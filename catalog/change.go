@@ -89,6 +89,9 @@ type Undrop struct {
 	Table *Table
 }
 
+// BeginDelete ends UNDROP for Of, a dropped table, before its first file is deleted.
+type BeginDelete struct{ Of *Discarded }
+
 // Schedules is a change of the scheduled queries and their executions.
 type Schedules struct {
 	Do func(schedule.State) error
@@ -118,6 +121,7 @@ func (ReplacePartition) sealed() {}
 func (Into) sealed()             {}
 func (Replace) sealed()          {}
 func (CheckOwners) sealed()      {}
+func (BeginDelete) sealed()      {}
 func (Undrop) sealed()           {}
 func (Schedules) sealed()        {}
 func (SetMacro) sealed()         {}

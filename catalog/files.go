@@ -109,16 +109,17 @@ func Canonical(location string) string {
 // Discarded is a dropped table, or a set of replaced files. The files are in the trash, or still in their place while a statement may read
 // them.
 type Discarded struct {
-	Number  uint64 // its key in the catalog
-	Name    string // db.table
-	When    time.Time
-	Version uint64   // the first version of the catalog without it
-	Table   *Table   // nil: the files were replaced
-	Write   string   // the name of the write that has replaced them, which their tombstones have; "": there are none
-	Export  bool     // as in Write
-	Folders []Folder // the replaced files, with their original folders
-	Trash   []string // the folders in the trash that have it now; empty: it is in its original place
-	Stays   bool     // its store cannot move files, so they stay in their original place
+	Number   uint64 // its key in the catalog
+	Name     string // db.table
+	When     time.Time
+	Version  uint64   // the first version of the catalog without it
+	Table    *Table   // nil: the files were replaced
+	Write    string   // the name of the write that has replaced them, which their tombstones have; "": there are none
+	Export   bool     // as in Write
+	Folders  []Folder // the replaced files, with their original folders
+	Trash    []string // the folders in the trash that have it now; empty: it is in its original place
+	Deleting bool     // vacuum has begun to delete the table, which cannot be restored any more
+	Stays    bool     // its store cannot move files, so they stay in their original place
 }
 
 // Had reports whether o, a file in the folder of a dropped table, was there when the table was dropped. Numbers of commits need no clocks that agree.

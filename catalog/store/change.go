@@ -212,10 +212,12 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 		if err := c.sweepTrash(now, of); err != nil {
 			return nil, err
 		}
+	case catalog.BeginDelete:
+		return now, c.beginDelete(of.Of)
 	case catalog.Undrop:
 		of.Table = of.Table.Clone()
 		ch = of
-		if err := c.undiscard(of.Of); err != nil {
+		if err := c.undrop(of.Of); err != nil {
 			return nil, err
 		}
 	}

@@ -16,15 +16,16 @@ import (
 
 // storedDiscarded is the stored form of catalog.Discarded; its number is the key.
 type storedDiscarded struct {
-	Name    string
-	When    time.Time
-	Version uint64
-	Table   []byte           `json:",omitempty"` // an entry of the tables bucket
-	Folders []catalog.Folder `json:",omitempty"`
-	Trash   []string         `json:",omitempty"`
-	Stays   bool             `json:",omitempty"`
-	Write   string           `json:",omitempty"`
-	Export  bool             `json:",omitempty"`
+	Name     string
+	When     time.Time
+	Version  uint64
+	Table    []byte           `json:",omitempty"` // an entry of the tables bucket
+	Folders  []catalog.Folder `json:",omitempty"`
+	Trash    []string         `json:",omitempty"`
+	Stays    bool             `json:",omitempty"`
+	Deleting bool             `json:",omitempty"`
+	Write    string           `json:",omitempty"`
+	Export   bool             `json:",omitempty"`
 }
 
 // discard stores d in the bucket of replaced files or in that of the trash.
@@ -33,7 +34,7 @@ func (c *change) discard(bucket []byte, d *catalog.Discarded) error {
 		d.Version = c.version
 	}
 	c.s.untidy = c.s.untidy || len(d.Trash) == 0 && !d.Stays
-	out := storedDiscarded{Name: d.Name, When: d.When, Version: d.Version, Stays: d.Stays, Write: d.Write, Export: d.Export}
+	out := storedDiscarded{Name: d.Name, When: d.When, Version: d.Version, Stays: d.Stays, Deleting: d.Deleting, Write: d.Write, Export: d.Export}
 	if d.Table != nil {
 		entry, err := c.s.encode(d.Table, d.Table.Changed)
 		if err != nil {
@@ -77,7 +78,7 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	if err := json.Unmarshal(v, &in); err != nil {
 		return nil, damagedEntry("discarded files", k, err)
 	}
-	d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Folders: in.Folders, Write: in.Write, Export: in.Export}
+	d := &catalog.Discarded{Number: number(k), Name: in.Name, When: in.When, Version: in.Version, Stays: in.Stays, Deleting: in.Deleting, Folders: in.Folders, Write: in.Write, Export: in.Export}
 	if in.Table != nil {
 		d.Table = s.decode("", "", in.Table)
 	}
@@ -90,15 +91,42 @@ func (s *Store) decodeDiscarded(k, v []byte) (*catalog.Discarded, error) {
 	return d, nil
 }
 
-// undiscard removes d, a dropped table, from its bucket and keeps its partitions.
-func (c *change) undiscard(d *catalog.Discarded) error {
+// stored returns the present record of d, and its bucket.
+func (c *change) stored(d *catalog.Discarded) (_ *catalog.Discarded, bucket []byte, err error) {
 	key := numberKey(d.Number)
 	for _, bucket := range [][]byte{replacedBucket, trashBucket} {
-		if b := c.tx.Bucket(bucket); b.Get(key) != nil {
-			return b.Delete(key)
+		if v := c.tx.Bucket(bucket).Get(key); v != nil {
+			now, err := c.s.decodeDiscarded(key, v)
+			return now, bucket, err
 		}
 	}
-	return diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+	return nil, nil, diag.Errorf(diag.Conflict, "%s is no longer in the trash", d.Name)
+}
+
+// undiscard removes d from its bucket. A dropped table keeps its partitions.
+func (c *change) undiscard(d *catalog.Discarded) error {
+	_, bucket, err := c.stored(d)
+	if err != nil {
+		return err
+	}
+	return c.tx.Bucket(bucket).Delete(numberKey(d.Number))
+}
+
+// undrop is undiscard for a table that vacuum has not begun to delete.
+func (c *change) undrop(d *catalog.Discarded) error {
+	if now, _, err := c.stored(d); err == nil && now.Deleting {
+		return diag.Errorf(diag.Conflict, "winnow vacuum has begun to delete %s", d.Name)
+	}
+	return c.undiscard(d)
+}
+
+func (c *change) beginDelete(d *catalog.Discarded) error {
+	now, bucket, err := c.stored(d)
+	if err != nil {
+		return err
+	}
+	now.Deleting = true
+	return c.discard(bucket, now)
 }
 
 // Discarded returns the dropped tables and replaced files that have not been deleted yet, oldest first.

@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -172,18 +173,9 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 		db = s.Session.Database
 	}
 	full := strings.ToLower(db) + "." + strings.ToLower(st.Name.Name())
-	all, err := s.Source.Discarded(ctx)
+	last, err := s.lastDropped(ctx, st, full)
 	if err != nil {
 		return err
-	}
-	var last *catalog.Discarded
-	for _, d := range all {
-		if d.Table != nil && strings.EqualFold(d.Name, full) {
-			last = d
-		}
-	}
-	if last == nil {
-		return diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
 	}
 	if s.env.Bind.Snapshot.Table(last.Table.Database, last.Table.Name) != nil {
 		return diag.At(st.Name.Span(), diag.Exists, "table %s exists", full).WithHint("rename it first")
@@ -191,9 +183,29 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	if r := s.env.Bind.Rights; r != nil && !r.Owns(last.Table) {
 		return diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
 	}
+	if len(last.Trash) == 0 && !last.Stays { // a killed process may have moved its folder, and a running one may be about to
+		if err := errors.Join(s.Source.Tidy(ctx, s.Trash), s.Source.Claim(ctx, last.Table.Location)); err != nil {
+			return err
+		}
+		return catalog.ErrStale // the record now says where the folder is
+	}
 	t := last.Table.Clone()
 	if len(last.Trash) > 0 { // it is read from the trash until its folder has been moved back
 		t.Location, t.Wanted = last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location))
 	}
 	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
+}
+
+// lastDropped returns the last dropped table with a full name that vacuum has not begun to delete.
+func (s *Statement) lastDropped(ctx context.Context, st *ast.UndropTable, full string) (*catalog.Discarded, error) {
+	all, err := s.Source.Discarded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range slices.Backward(all) {
+		if d.Table != nil && !d.Deleting && strings.EqualFold(d.Name, full) {
+			return d, nil
+		}
+	}
+	return nil, diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
 }

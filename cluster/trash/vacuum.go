@@ -229,17 +229,13 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 
 // Vacuum deletes e, which List has returned.
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
-	if e.known != nil && e.known.Table != nil { // the user may have taken long to answer
-		now, err := t.Source.Discarded(ctx)
-		if err != nil {
-			return err
-		}
-		if !slices.ContainsFunc(now, func(d *catalog.Discarded) bool { return d.Number == e.known.Number }) {
-			return diag.Errorf(diag.Conflict, "%s has left the trash since it was listed", e.Name).WithHint("run winnow vacuum again")
-		}
-	}
 	if used, err := t.used(ctx, e.folders()); used {
 		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "a table reads the files of %s since they were listed", e.Name).WithHint("run winnow vacuum again"))
+	}
+	if e.known != nil && e.known.Table != nil { // this fails if UNDROP has come first
+		if err := t.Source.Apply(ctx, nil, catalog.BeginDelete{Of: e.known}); err != nil {
+			return err
+		}
 	}
 	for _, p := range e.paths {
 		if err := t.Set.Remove(ctx, p); err != nil {
