@@ -70,7 +70,7 @@ func (t trial) random() (h *history, events []event, err error) {
 		e := event{step: steps.Draw(states, warehouse, nil), all: (len(events)+1)%(eventsPerHistory/2) == 0}
 		point := 1 + rnd.IntN(1+rnd.IntN(mostPoints))
 		if e.step.Killable && rnd.IntN(16) == 0 {
-			e.at = point
+			e.at, e.unseen = point, !e.all && rnd.IntN(2) == 0
 		} else if e.step.Concurrent && rnd.IntN(5) == 0 {
 			e.at, e.beside = point, steps.Draw(states, e.step.Warehouse, e.step)
 		}

@@ -16,6 +16,7 @@ type event struct {
 	step   *model.Step
 	beside *model.Step // runs while step waits; nil: none
 	at     int         // the fault point at which step waits for beside, or else is killed; 0: none
+	unseen bool        // nothing is read after the kill, so the next step meets what it has left
 	all    bool        // every table is read afterwards, not only those that the event could change
 }
 
@@ -23,7 +24,8 @@ type event struct {
 type history struct {
 	*site
 	states model.States
-	slow   *slowQuery // nil: none runs
+	slow   *slowQuery  // nil: none runs
+	killed *model.Step // nil: no clean-up is due
 	script []string
 	counts map[string]int // of steps that succeeded, by kind
 }
@@ -47,6 +49,11 @@ func wrong(format string, args ...any) error {
 
 // play runs an event and compares the tables with the model.
 func (h *history) play(e event) (err error) {
+	if h.killed != nil && (e.beside != nil || !e.step.FollowsDirectly(h.killed)) {
+		if err := h.cleanUp(); err != nil {
+			return err
+		}
+	}
 	// Tables are read if they can change, or could have changed had the steps succeeded.
 	possible := h.states.After(e.step, model.Killed)
 	switch {
@@ -68,8 +75,12 @@ func (h *history) play(e event) (err error) {
 		h.slow.answers = append(h.slow.answers, possible.Answers(h.slow.query)...)
 		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile
 	}
-	for i := 0; i < model.Warehouses && err == nil; i++ {
-		h.states, err = h.compare(h.states, (e.step.Warehouse+i)%model.Warehouses, func(q model.Query) bool {
+	if e.unseen {
+		return nil
+	}
+	err = h.cleanUp()
+	for warehouse := 0; warehouse < model.Warehouses && err == nil; warehouse++ {
+		h.states, err = h.compare(h.states, warehouse, func(q model.Query) bool {
 			answers := possible.Answers(q)
 			return len(answers) > 1 || e.all && (q.User == model.Admin || answers[0] != model.Failure)
 		})
@@ -147,14 +158,23 @@ func (h *history) kill(e event) (err error) {
 	}
 	outcome, err := h.record(e.step, "", refusal)
 	h.states = h.states.After(e.step, outcome)
-	if outcome == model.Killed && err == nil { // other warehouses see a commit when the next statement has removed its markers
-		refusal, err = h.run(&model.Step{Warehouse: e.step.Warehouse, User: model.Admin, Text: "select 1"})
-		err = errors.Join(err, refusal)
+	if outcome == model.Killed {
+		h.killed = e.step
 	}
 	if next := e.step.Resumption(); outcome == model.Killed && next != nil {
 		return errors.Join(err, h.alone(next))
 	}
 	return err
+}
+
+// cleanUp runs a query in the warehouse of a killed step, which finishes what that has left. Other warehouses see its commit only then.
+func (h *history) cleanUp() error {
+	if h.killed == nil {
+		return nil
+	}
+	refusal, err := h.run(&model.Step{Warehouse: h.killed.Warehouse, User: model.Admin, Text: "select 1"})
+	h.killed = nil
+	return errors.Join(err, refusal)
 }
 
 // lockedOut is how long a step may take beside a held one. After that it is taken to wait for a lock, and both go on.
@@ -177,6 +197,9 @@ func (h *history) together(e event) error {
 		_, crash := h.record(e.step, heldAt, held.finish())
 		return errors.Join(err, crash)
 	}
+	if held.left.Load() <= 0 {
+		h.counts["pair"]++
+	}
 	var refusal error
 	done := make(chan struct{})
 	go func() { // ends with the step
@@ -190,7 +213,6 @@ func (h *history) together(e event) error {
 	a, crashA := h.record(e.step, heldAt, held.finish())
 	<-done
 	b, crashB := h.record(e.beside, ", meanwhile", refusal)
-	h.counts["pair"]++
 	h.states = h.states.AfterBoth(e.step, e.beside, a, b)
 	return errors.Join(err, crashA, crashB)
 }

@@ -86,11 +86,18 @@ func (s *Step) Resumption() *Step {
 	return &next
 }
 
+// FollowsDirectly reports whether the model holds for s although nothing has cleaned up after a killed step.
+func (s *Step) FollowsDirectly(killed *Step) bool {
+	return s.Warehouse == killed.Warehouse && s.Killable && !strings.Contains(s.Text, folderMark)
+}
+
 // SharedRoot stands in Step.Text for the folder that all warehouses share.
 const SharedRoot = "$SHARED"
 
 // FolderOf returns what stands in Step.Text for the present location of a table.
-func FolderOf(table string) string { return "$FOLDER(" + table + ")" }
+func FolderOf(table string) string { return folderMark + "(" + table + ")" }
+
+const folderMark = "$FOLDER"
 
 // verdict says what must become of a step. Of two verdicts on its parts, the greater one holds.
 type verdict int
