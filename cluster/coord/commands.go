@@ -97,7 +97,7 @@ func (s *statement) noteRead(scan *logical.Scan) {
 		return
 	}
 	p := scan.Pruned
-	whole := p == nil || len(p.Partitions) > maxRead || len(p.Partitions) == p.Total || len(p.Partitions) == 0
+	whole := p == nil || len(p.Conditions) == 0 || len(p.Partitions) > maxRead || len(p.Partitions) == p.Total || len(p.Partitions) == 0
 	if whole {
 		s.writes.Read = append(s.writes.Read, scan.Table.Location)
 	}

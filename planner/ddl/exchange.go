@@ -29,6 +29,11 @@ func Exchanged(t, from *catalog.Table, p catalog.PartitionSpec, at diag.Span) (o
 			return "", err
 		}
 	}
+	if same, err := t.Own(); err != nil {
+		return "", err
+	} else if p.Own == same {
+		p.Own = ""
+	}
 	after, err := p.Defined(t)
 	if err != nil {
 		return "", err

@@ -20,6 +20,7 @@ func TestPairsOverSharedFolders(t *testing.T) {
 	for _, c := range []struct{ before, slow, quick, rows string }{
 		{found, "msck repair table t", "insert into t values (2, 'new')", "1 2"},
 		{found, "alter table t drop partition (p = 'old')", "insert into t values (2, 'new')", "1 2"},
+		{found, double, double, "1 2"},
 		{apart, double, double, "1 2"},
 		{"create table other (a int)", "insert overwrite directory '$D' select 1", "create external table t stored as textfile location '$D' as select 2 a", "2"},
 		{
