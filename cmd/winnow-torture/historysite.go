@@ -86,11 +86,11 @@ func (s *site) job(step *model.Step) (*job, error) {
 			return nil, err
 		}
 		database, table, _ := strings.Cut(model.Qualified(name), ".")
-		t := snap.Table(database, table)
-		if t == nil {
-			return nil, fmt.Errorf("the catalog has no table %s", name)
+		folder := s.shared() + "/nowhere" // the step must then fail for another reason
+		if t := snap.Table(database, table); t != nil {
+			folder = t.Location
 		}
-		resolved.Text = strings.ReplaceAll(resolved.Text, model.FolderOf(name), t.Location)
+		resolved.Text = strings.ReplaceAll(resolved.Text, model.FolderOf(name), folder)
 	}
 	return &job{&resolved, s.day}, nil
 }
