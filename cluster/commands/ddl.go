@@ -139,12 +139,20 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	if err := s.checkFormatChange(ctx, replace); err != nil {
 		return err
 	}
+	dependsOnFiles, err := s.keepColumns(ctx, replace)
+	if err != nil {
+		return err
+	}
 	partitions, err := s.env.Follow(ctx, replace, st.Action)
 	if err != nil {
 		return err
 	}
+	if err := s.warnLostName(ctx, replace, partitions); err != nil {
+		return err
+	}
 	var folders []string
-	if replace.Old.Format.SerDe != replace.New.Format.SerDe || len(partitions) > 0 { // a partition that is added meanwhile would not keep its format
+	// A partition that is added meanwhile would not keep its format.
+	if dependsOnFiles || replace.Old.Format.SerDe != replace.New.Format.SerDe || len(partitions) > 0 {
 		folders = append(folders, replace.Old.Location)
 	}
 	return s.applyTo(ctx, replace.Old, folders, append([]catalog.Change{replace}, partitions...)...)

@@ -36,8 +36,11 @@ func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.P
 		return err
 	}
 	why, err := s.misfit(ctx, defined, files, s.Warn)
-	if why == "" {
+	if err != nil {
 		return err
+	}
+	if why == "" {
+		return s.warnEscapes(ctx, defined, files)
 	}
 	into, hint := t.FullName(), "LOAD DATA copies files as they are: INSERT … SELECT * FROM 'path' converts their rows"
 	if p.Own != "" {

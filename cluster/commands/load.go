@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -197,6 +198,15 @@ func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load
 	src.Location = strings.TrimPrefix(st.Path, "file://")
 	src.Props = map[string]string{"recursive": "true"} // with the folders below it, as in Hive
 	maps.Copy(src.Props, t.Props)
+	if ddl.EscapedByDefault(t) || ddl.PlainText(t) { // the files are read as they were written
+		escaped, err := InEscapedTable(ctx, s.Source, src.Location)
+		if err != nil {
+			return err
+		}
+		if src.Format.Props = nil; escaped {
+			src.Format.Props = ddl.DefaultEscapes()
+		}
+	}
 	var items []ast.PartItem
 	for _, c := range t.Partition {
 		if !hasValue(st.Partition, c.Name) {

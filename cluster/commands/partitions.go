@@ -277,6 +277,9 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		if to.Own, err = ddl.Exchanged(t, from, p, a.With.Span()); err != nil {
 			return err
 		}
+		if to.Own, err = s.exchangedFormat(ctx, t, from, p, to.Own); err != nil {
+			return err
+		}
 		if err := tx.movePartition(ctx, from, p, t, p.Values); err != nil {
 			return err
 		}

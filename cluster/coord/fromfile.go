@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -33,7 +35,7 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 		rows, err := s.c.listFiles(ctx, location, how == "read_text")
 		return nil, rows, err
 	}
-	found, err := sample.Infer(ctx, s.c.cfg.Set, location)
+	found, err := s.infer(ctx, location)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,6 +55,23 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 	return t, nil, nil
 }
 
+// infer infers a table from the files at location. Their text does not show whether backslashes are escapes, but the catalog may know.
+func (s *statement) infer(ctx context.Context, location string) (*sample.Table, error) {
+	found, err := sample.Infer(ctx, s.c.cfg.Set, location)
+	if err != nil {
+		return nil, err
+	}
+	escaped, err := commands.InEscapedTable(ctx, s.conn.source, location)
+	switch {
+	case !escaped:
+	case found.SerDe == "" && found.Log == "":
+		found.Table = append(found.Table, infer.Prop{Key: "escape.delim", Value: `\`})
+	default:
+		found.Notes = slices.Insert(found.Notes, 0, "the files belong to a table with escapes, which only that table decodes")
+	}
+	return found, err
+}
+
 // createInferred returns the parsed CREATE TABLE of an inferred table.
 func createInferred(f *sample.Table) (*ast.CreateTable, error) {
 	st, err := parseOne(dialect.Hive, strings.TrimSuffix(f.DDL(ast.QuoteName(f.Name), f.Location, false), ";\n"))
@@ -64,7 +83,7 @@ func createInferred(f *sample.Table) (*ast.CreateTable, error) {
 
 // likeFile adds the columns and the format of the files to CREATE TABLE … LIKE FILE 'path'. The table is external, since the files exist already.
 func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.CreateTable, error) {
-	found, err := sample.Infer(ctx, s.c.cfg.Set, st.LikeFile.Path)
+	found, err := s.infer(ctx, st.LikeFile.Path)
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}

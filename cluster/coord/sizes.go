@@ -97,6 +97,9 @@ func (s *scanSizes) statistics(ctx context.Context, scan *logical.Scan) *optimiz
 		Rows: int64(float64(f.Rows()) * float64(size.bytes) / float64(o.Size)),
 		Column: func(index int) (least, largest arrow.Array, distinct int64) {
 			c := scan.Table.Columns[index]
+			if parquet.ByPosition(scan.Table.Properties()) { // the footer has other names
+				return nil, nil, 0
+			}
 			if least, largest, distinct = f.Summary(parquet.Column{Name: strings.ToLower(c.Name), Type: c.Type}); o.Size < size.bytes/2 {
 				return nil, nil, distinct
 			}

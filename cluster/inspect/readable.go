@@ -1,8 +1,10 @@
 package inspect
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -22,7 +24,7 @@ func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(stri
 		return nil
 	}
 	if serde.IsParquet(t.Format.Reader()) {
-		return t.readableParquet(ctx, o)
+		return t.readableParquet(ctx, o, warn)
 	}
 	return t.open(ctx, o, func(spec serde.Spec, table *serde.Table, raw io.Reader) error {
 		in, err := table.OpenInput(o.Path, raw, warn)
@@ -41,7 +43,64 @@ func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(stri
 	})
 }
 
-func (t Table) readableParquet(ctx context.Context, o connectors.Object) error {
+// HasBackslash reports whether the text of o has a backslash other than that of a NULL. Without one, escapes make no difference.
+func (t Table) HasBackslash(ctx context.Context, o connectors.Object) (has bool, err error) {
+	_, otherNull := t.Properties()["serialization.null.format"]
+	err = t.open(ctx, o, func(_ serde.Spec, table *serde.Table, raw io.Reader) error {
+		in, err := table.OpenInput(o.Path, raw, func(string) {})
+		if err != nil {
+			return err
+		}
+		defer in.Close()
+		separates := func(c byte) bool { return c >= 1 && c <= 8 || c == '\n' || c == '\r' }
+		for text, last := bufio.NewReaderSize(in, 1<<16), byte('\n'); !has; {
+			chunk, err := text.ReadSlice('\\')
+			switch {
+			case errors.Is(err, bufio.ErrBufferFull):
+				last = chunk[len(chunk)-1]
+				continue
+			case errors.Is(err, io.EOF):
+				return nil
+			case err != nil:
+				return err
+			case len(chunk) > 1:
+				last = chunk[len(chunk)-2]
+			}
+			after, err := text.Peek(2)
+			if err != nil && !errors.Is(err, io.EOF) {
+				return err
+			}
+			has = otherNull || !separates(last) || len(after) == 0 || after[0] != 'N' || len(after) == 2 && !separates(after[1])
+		}
+		return nil
+	})
+	return has, err
+}
+
+// Misplaced describes a column of t that the Parquet file o has at another position, or returns "".
+func (t Table) Misplaced(ctx context.Context, o connectors.Object) (string, error) {
+	store, err := t.Set.Store(o.Path)
+	if err != nil || o.Size == 0 {
+		return "", err
+	}
+	f, err := parquet.Open(o.Path, parquet.Object(ctx, store, o), o.Size)
+	if err != nil {
+		return "", err
+	}
+	return t.misplaced(f), nil
+}
+
+func (t Table) misplaced(f *parquet.File) string {
+	have := f.Columns()
+	for i, c := range t.Columns[:min(len(t.Columns), len(have))] {
+		if have[i].Name != c.Name {
+			return fmt.Sprintf("a file has column %s at the position of %s", have[i].Name, c.Name)
+		}
+	}
+	return ""
+}
+
+func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn func(string)) error {
 	store, err := t.Set.Store(o.Path)
 	if err != nil {
 		return err
@@ -52,6 +111,16 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object) error {
 		return err
 	}
 	columns := serde.ParquetColumns(Spec(t.Table).Columns)
+	if parquet.ByPosition(t.Properties()) {
+		if why := t.misplaced(f); why != "" {
+			warn(t.FullName() + " matches columns by position, and " + why)
+		}
+		names := make([]string, len(columns))
+		for i, c := range columns {
+			names[i] = c.Name
+		}
+		f = f.Named(names)
+	}
 	wanted := func(have arrow.Field) bool {
 		return slices.ContainsFunc(columns, func(c parquet.Column) bool { return c.Name == have.Name })
 	}

@@ -69,13 +69,21 @@ func session(t *testing.T, dir, text string) string {
 	t.Helper()
 	conn := enginetest.Connect(t, dir, "cat")
 	var out strings.Builder
+	var warnings []string
 	for line := range strings.Lines(text) {
 		sql, ok := strings.CutPrefix(line, "> ")
 		if !ok {
 			continue
 		}
 		out.WriteString(line)
-		rows, _, err := enginetest.Rows(conn, strings.ReplaceAll(sql, "$DIR", dir))
+		if sql == "\\warnings\n" { // of the statement before, as in the shell
+			for _, w := range warnings {
+				out.WriteString(strings.ReplaceAll(w, dir, "$DIR") + "\n")
+			}
+			continue
+		}
+		rows, summary, err := enginetest.Rows(conn, strings.ReplaceAll(sql, "$DIR", dir))
+		warnings = summary.Stats.GetWarnings()
 		if err != nil {
 			rows = err.Error() + "\n"
 			var d *diag.Error

@@ -17,7 +17,12 @@ const (
 	CompressionKey = "parquet.compression"
 	// TimestampKey says how timestamps are written: as microseconds (the default), nanoseconds or INT96.
 	TimestampKey = "parquet.timestamp"
+	// PositionKey is true if columns are matched with those of the files by position, and not by name.
+	PositionKey = "parquet.column.index.access"
 )
+
+// ByPosition reports whether a table with these properties matches columns by position.
+func ByPosition(props map[string]string) bool { return strings.EqualFold(props[PositionKey], "true") }
 
 // Format is how files of a table are written.
 type Format struct {

@@ -96,6 +96,17 @@ func (f *File) Columns() []arrow.Field {
 	return out
 }
 
+// Named returns the file with its first columns under these names, and without the others.
+func (f *File) Named(names []string) *File {
+	named := *f
+	named.fields = make([]*node, min(len(names), len(f.fields)))
+	for i := range named.fields {
+		n := *f.fields[i]
+		n.name, named.fields[i] = names[i], &n
+	}
+	return &named
+}
+
 func damaged(path, format string, args ...any) *diag.Error {
 	return diag.Errorf(diag.BadFile, "%s: %s", path, fmt.Sprintf(format, args...)).
 		WithHint("the table property 'on_bad_file'='skip' leaves damaged files out")

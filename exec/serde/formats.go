@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -83,6 +84,7 @@ func Formats() []*Format {
 		{
 			Name:    ParquetName,
 			Classes: []string{"org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe", "parquet.hive.serde.ParquetHiveSerDe"},
+			keys:    []string{parquet.PositionKey},
 			check:   checkParquet, ByName: true,
 		},
 	}

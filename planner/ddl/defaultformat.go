@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,6 +20,29 @@ const (
 	DefaultFormatSetting = "hive.default.fileformat"
 	ManagedFormatSetting = "hive.default.fileformat.managed"
 )
+
+// defaultedProperty marks a table that is Parquet though its statement names no format.
+const defaultedProperty = "winnow.default.format"
+
+// ParquetByDefault reports whether t is Parquet though its statement named no format.
+func ParquetByDefault(t *catalog.Table) bool {
+	return t.Props[defaultedProperty] == "true" && serde.IsParquet(t.Format.Reader())
+}
+
+// DefaultEscapes returns the SerDe properties with which text keeps all values.
+func DefaultEscapes() map[string]string {
+	return map[string]string{"escape.delim": `\`, serde.EscapeLineEndsProperty: "true"}
+}
+
+// EscapedByDefault reports whether t has the text format that CREATE TABLE AS chooses.
+func EscapedByDefault(t *catalog.Table) bool {
+	return t.Format.Reader() == lazySimple && maps.Equal(t.Format.Props, DefaultEscapes())
+}
+
+// PlainText reports whether t has Hive's default format: text with the default delimiters and no escapes.
+func PlainText(t *catalog.Table) bool {
+	return t.Format.Reader() == lazySimple && !t.Format.Links() && len(t.Format.Props) == 0 && t.Properties()["escape.delim"] == ""
+}
 
 // defaultFormat sets the format of a new table whose statement names none. The session may have chosen one. If not, a table that exists for
 // the rows that are written to it gets a format that keeps them all, and a table that may be for existing files is Hive's plain text.
@@ -42,7 +66,7 @@ func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 		return err
 	}
 	if given := t.Properties(); (st.As != nil || needed) && given["field.delim"] == "" && given["escape.delim"] == "" {
-		t.Format.Props["escape.delim"], t.Format.Props[serde.EscapeLineEndsProperty] = `\`, "true"
+		maps.Copy(t.Format.Props, DefaultEscapes())
 	}
 	return nil
 }
@@ -70,6 +94,7 @@ func (e *Env) tryParquet(t *catalog.Table) error {
 	if t.Properties()[parquet.TimestampKey] == "" && anyType(t, isTimestamp) {
 		next.Props[parquet.TimestampKey] = "int96" // as Hive and Athena write them; no other type has both all years and all digits
 	}
+	next.Props[defaultedProperty] = "true"
 	_, err := e.Check(next)
 	if err == nil {
 		*t = *next

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -66,6 +67,9 @@ func readingProperties(t *catalog.Table) map[string]string {
 	out := serde.ReadingProperties(t.Format.Reader(), t.Properties())
 	if strings.EqualFold(t.Props["recursive"], "true") {
 		out["recursive"] = "true"
+	}
+	if serde.IsParquet(t.Format.Reader()) && parquet.ByPosition(t.Properties()) {
+		out[parquet.PositionKey] = "true"
 	}
 	return out
 }

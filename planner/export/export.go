@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -80,6 +81,9 @@ func decisiveProps(t *catalog.Table) map[string]string {
 				out[key] = value
 			}
 		}
+	}
+	if serde.IsParquet(t.Format.Reader()) && parquet.ByPosition(t.Properties()) {
+		out[parquet.PositionKey] = "true"
 	}
 	return out
 }

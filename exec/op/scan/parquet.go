@@ -26,6 +26,7 @@ import (
 type parquetScan struct {
 	*scan
 	want         []parquet.Column // the needed data columns
+	names        []string         // of all data columns, if they are matched by position
 	groupFilters []groupFilter
 	rowFilters   []*rowFilter
 	written      []expr.Expr // all conditions, in the order of the query
@@ -67,6 +68,11 @@ func newParquetScan(s *scan) (op.Operator, error) {
 			column.Fields = fields
 		}
 		p.want = append(p.want, column)
+	}
+	if parquet.ByPosition(props) {
+		for _, c := range s.spec.DataColumns {
+			p.names = append(p.names, strings.ToLower(c.Name))
+		}
 	}
 	for i := range s.spec.Columns {
 		p.all = append(p.all, i)
@@ -303,6 +309,9 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	ctx, stop := context.WithCancel(ctx)
 	src := parquet.Object(ctx, store, object(rng))
 	f, err := p.footer(src, rng)
+	if err == nil && p.names != nil {
+		f = f.Named(p.names)
+	}
 	if err != nil {
 		stop()
 		return err

@@ -1,0 +1,137 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// keepColumns looks at the files of a table whose columns change. A table that is Parquet only by default behaves as a table of text does: if
+// names change, c.New gets the property that matches columns by position, and a change that its files cannot follow is an error.
+// dependsOnFiles: the outcome holds only for the files that exist now.
+func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (dependsOnFiles bool, err error) {
+	old, next := c.Old, c.New
+	if !ddl.ParquetByDefault(old) {
+		return false, nil
+	}
+	renamed, retyped := len(next.Columns) < len(old.Columns), ""
+	for i, was := range old.Columns[:min(len(old.Columns), len(next.Columns))] {
+		is := next.Columns[i]
+		renamed = renamed || is.Name != was.Name
+		if !holds(is.Type, was.Type) {
+			retyped = fmt.Sprintf("the Parquet values of column %s, which is %s, would be read as %s", was.Name, datatype.Name(was.Type), datatype.Name(is.Type))
+		}
+	}
+	positional := parquet.ByPosition(old.Properties())
+	if !renamed && retyped == "" && (!positional || len(next.Columns) == len(old.Columns)) {
+		return false, nil
+	}
+	parts, err := s.partitionsOrAll(ctx, old)
+	if err != nil {
+		return false, err
+	}
+	for _, p := range parts {
+		before, err := p.Defined(old)
+		if err != nil {
+			return false, err
+		}
+		files, err := s.objectsIn(ctx, old, folderOf(p), old.PathPartitioned() || bind.Recursive(s.env.Bind, old))
+		if err != nil {
+			return false, err
+		}
+		if len(files) == 0 || !serde.IsParquet(before.Format.Reader()) {
+			continue
+		}
+		if renamed {
+			next.Props[parquet.PositionKey] = "true"
+		}
+		why := retyped
+		for i := 0; why == "" && renamed && !positional && i < len(files); i++ {
+			if why, err = (inspect.Table{Table: before, Set: s.Set}).Misplaced(ctx, files[i]); err != nil {
+				return false, err
+			}
+		}
+		if why == "" && p.Own == "" {
+			if why, err = s.misfit(ctx, next, files, func(string) {}); err != nil {
+				return false, err
+			}
+		}
+		if why != "" {
+			return false, diag.Errorf(diag.Unsupported, "%s would lose values: %s", old.FullName(), why).
+				WithHint("convert its rows: create table %[1]s_copy as select * from %[1]s; truncate table %[1]s; run this statement again; "+
+					"insert into %[1]s select … from %[1]s_copy; drop table %[1]s_copy", old.FullName())
+		}
+	}
+	return true, nil
+}
+
+// partitionsOrAll returns the registered partitions of t, or else one that stands for its whole folder.
+func (s *Statement) partitionsOrAll(ctx context.Context, t *catalog.Table) ([]catalog.PartitionSpec, error) {
+	if t.IsPartitioned() && !t.PathPartitioned() {
+		return s.env.Partitions(ctx, t)
+	}
+	return []catalog.PartitionSpec{{Location: t.Location}}, nil
+}
+
+// holds reports whether Parquet values of the type was are the same when they are read as is.
+func holds(is, was arrow.DataType) bool {
+	switch was := was.(type) {
+	case *arrow.ListType:
+		list, ok := is.(*arrow.ListType)
+		return ok && holds(list.Elem(), was.Elem())
+	case *arrow.Decimal128Type:
+		d, ok := is.(*arrow.Decimal128Type)
+		return ok && d.Scale >= was.Scale && d.Precision-d.Scale >= was.Precision-was.Scale
+	}
+	if datatype.IsInteger(was) && datatype.IsInteger(is) {
+		return is.(arrow.FixedWidthDataType).BitWidth() >= was.(arrow.FixedWidthDataType).BitWidth()
+	}
+	return datatype.Equal(is, was) || datatype.IsText(is) && datatype.IsText(was) || datatype.IsInteger(was) && is.ID() == arrow.FLOAT64
+}
+
+// warnLostName warns if a column of a managed table gets a new name, by which it is not found in the files. partitions are the changes of
+// partitions that have a format of their own.
+func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, partitions []catalog.Change) error {
+	t := c.Old
+	lost := slices.IndexFunc(t.Columns, func(was catalog.Column) bool { return !c.New.Has(was.Name) })
+	added := slices.IndexFunc(c.New.Columns, func(is catalog.Column) bool { return !t.Has(is.Name) })
+	if t.Kind != catalog.Managed || t.Handler != "" || lost < 0 || added < 0 {
+		return nil
+	}
+	byName := matchesByName(c.New)
+	for _, change := range partitions {
+		if p, ok := change.(catalog.ReplacePartition); ok {
+			defined, err := p.New.Defined(c.New)
+			if err != nil {
+				return err
+			}
+			byName = byName || matchesByName(defined)
+		}
+	}
+	if !byName {
+		return nil
+	}
+	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), true)
+	if len(files) > 0 {
+		s.Warn(fmt.Sprintf("%s finds columns in its files by name: %s is NULL in the rows that were written with the name %s",
+			t.FullName(), c.New.Columns[added].Name, t.Columns[lost].Name))
+	}
+	return err
+}
+
+func matchesByName(t *catalog.Table) bool {
+	format, err := serde.Lookup(t.Format.Reader())
+	return err == nil && format.ByName && (format.Name != serde.ParquetName || !parquet.ByPosition(t.Properties()))
+}
