@@ -38,6 +38,8 @@ type Commit struct {
 type Writes interface {
 	// Lookup returns the record of a write that has a file at p.
 	Lookup(write, p string) (Commit, error)
+	// Added reports whether all paths, which have the names of committed writes, are those at which these writes have put files.
+	Added(paths []string) (bool, error)
 }
 
 // Files is what a snapshot knows about the files of tables. Package cluster/visibility applies it to listings.
@@ -56,7 +58,7 @@ func (f *Files) Commit(write, p string) (Commit, error) {
 	return f.Writes.Lookup(write, p)
 }
 
-// Wrote reports whether a committed write of this catalog has made the file at p. f may be nil.
+// Wrote reports whether a committed write of this catalog has made the file at p, or one of which it is a copy. f may be nil.
 func (f *Files) Wrote(p string) (bool, error) {
 	commit, err := f.Commit(WriteOf(p), p)
 	return commit.State == Committed, err

@@ -18,6 +18,7 @@ type Write struct {
 	Seen   uint64 // version of the snapshot that the statement uses
 	Folder string // temporary folder, removed at the end of the write
 	Access Access
+	Files  []string // paths of its new files
 	// Export is set if the statement only writes to folders by path. Other programs read those, so the files that it replaces leave at once.
 	Export bool
 	User   string // who has logged in, if the statement writes to a folder by path

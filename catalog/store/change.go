@@ -35,7 +35,7 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 	}
 	c := &change{s: s, tx: tx, version: now.version + 1, tag: now.tag}
 	older := s.older(tx, now)
-	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, ownersBucket, foldersBucket, movesBucket, writesBucket, recentBucket, openBucket, replacedBucket, trashBucket} {
+	for _, name := range [][]byte{metaBucket, databasesBucket, listsBucket, ownersBucket, foldersBucket, movesBucket, writesBucket, addedBucket, recentBucket, openBucket, replacedBucket, trashBucket} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return nil, err
 		}

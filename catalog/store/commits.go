@@ -60,6 +60,9 @@ func (c *change) commit(w *catalog.Write) error {
 	if err != nil {
 		return err
 	}
+	if err := c.recordFiles(w); err != nil {
+		return err
+	}
 	c.wrote = true
 	b.FillPercent = 0.9 // the keys come nearly in order
 	return b.Put(keyOf(w.Name), ended{n, w.Export, w.User}.encode())

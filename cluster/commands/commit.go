@@ -70,6 +70,7 @@ func (t *transaction) finish(ctx context.Context) {
 
 // declare tells the catalog which folders the write uses.
 func (t *transaction) declare() {
+	t.write.Files = t.placed
 	access := &t.write.Access
 	access.Read, access.Added, access.Replaced = t.s.Read, nil, nil
 	for _, p := range t.placed {

@@ -77,10 +77,17 @@ func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog
 	return own, nil
 }
 
-// allOwn reports whether this warehouse has written all of the files in folder.
+// allOwn reports whether this warehouse has written all of the files in folder, at those very paths.
 func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
 	own, err := s.ownFiles(folder, files)
-	return len(own) == len(files), err
+	if err != nil || len(own) < len(files) || len(files) == 0 {
+		return len(files) == 0, err
+	}
+	paths := make([]string, len(files))
+	for i, f := range files {
+		paths[i] = folder + "/" + f.Name
+	}
+	return s.env.Bind.Snapshot.Files.Writes.Added(paths)
 }
 
 // filesIn returns the records of the files of objectsIn, with names relative to folder.

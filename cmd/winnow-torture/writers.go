@@ -32,7 +32,7 @@ const (
 )
 
 // allCommitted takes every write for committed.
-type allCommitted struct{}
+type allCommitted struct{ catalog.Writes }
 
 func (allCommitted) Lookup(string, string) (catalog.Commit, error) {
 	return catalog.Commit{State: catalog.Committed}, nil
@@ -45,7 +45,7 @@ func (l lax) forget(s *catalog.Snapshot) *catalog.Snapshot {
 	out, files := *s, *s.Files
 	switch l.off {
 	case numbersRule:
-		files.Writes = allCommitted{}
+		files.Writes = allCommitted{files.Writes}
 	case replacedRule:
 		files.Replaced = nil
 	}

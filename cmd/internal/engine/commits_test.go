@@ -367,3 +367,24 @@ func TestExportToRelativePath(t *testing.T) {
 	p.do("create table t (a int)")
 	p.fails("load data inpath 'missing' into table t", "no files")
 }
+
+func TestCopiesOfFilesAreNotOwn(t *testing.T) {
+	p, shared := processIn(t, t.TempDir()), filepath.ToSlash(t.TempDir())
+	export := func(folder string) string {
+		return fmt.Sprintf("insert overwrite directory '%s/%s' select 1", shared, folder)
+	}
+	p.do(export("out"))
+	files, err := filepath.Glob(shared + "/out/part-*")
+	if err != nil || len(files) != 1 {
+		t.Fatal(files, err)
+	}
+	if err := errors.Join(os.CopyFS(shared+"/archive", os.DirFS(shared+"/out")), os.WriteFile(files[0]+".md5", []byte("0"), 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	p.fails(export("archive"), "winnow.force.overwrite")
+	p.fails(export("out"), "winnow.force.overwrite")
+	if err := errors.Join(os.Remove(files[0]+".md5"), os.Symlink(shared+"/out", shared+"/link")); err != nil {
+		t.Fatal(err)
+	}
+	p.do(export("link/") + ";" + export("out"))
+}
