@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"go.etcd.io/bbolt"
 
@@ -29,6 +30,17 @@ func (s *Store) older(tx *bbolt.Tx, now state) bool {
 	mine := lastChange(now.tag, now.version)
 	last := s.locks.read(lastChangeAt, len(mine))
 	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine
+}
+
+// inherited returns the lowest ID of a table that was created since the catalog file was last copied, and the identity of the file. It only keeps
+// a copy from deleting files, and never decides which files count.
+func (s *Store) inherited(meta *bbolt.Bucket) (id uint64, identity string, err error) {
+	identity, err = identityOf(s.path)
+	stored := string(meta.Get(identityKey))
+	if stored != "" && stored != identity && !strings.HasSuffix(stored, "-"+identity) { // format 2 stored the device too
+		return number(meta.Get(nextKey)), identity, err
+	}
+	return number(meta.Get(inheritedKey)), identity, err
 }
 
 // present returns an error if the catalog file is empty, or has gone since this process read it. The error is fs.ErrNotExist if there has been none.

@@ -60,6 +60,13 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 			return nil, err
 		}
 	}
+	inherited, identity, err := s.inherited(meta)
+	if err == nil {
+		err = put(meta, map[string][]byte{string(inheritedKey): numberKey(inherited), string(identityKey): []byte(identity)})
+	}
+	if err != nil {
+		return nil, err
+	}
 	if c.tag == "" {
 		c.tag = newTag(s.machine.Rand())
 		return c, meta.Put(tagKey, []byte(c.tag))

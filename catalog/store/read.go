@@ -42,6 +42,8 @@ var (
 	definitionsKey  = []byte("definitions") // version that last changed a database or table
 	nextKey         = []byte("next")        // the next free number
 	tagKey          = []byte("tag")
+	identityKey     = []byte("identity")     // of the file; a copy has another one
+	inheritedKey    = []byte("inherited")    // see catalog.Files
 	olderKey        = []byte("older")        // it is set while the catalog is known to be older than its files
 	numberedTagKey  = []byte("numbered tag") // the tag and the next number when the catalog left format 2
 	numberedNextKey = []byte("numbered next")
@@ -110,7 +112,11 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
+	inherited, _, err := s.inherited(tx.Bucket(metaBucket))
+	if err != nil {
+		return nil, err
+	}
+	snap.Files = &catalog.Files{Inherited: inherited, Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
 	moves := tx.Bucket(movesBucket)
 	first, _ := moves.Cursor().First()
 	s.untidy = first != nil

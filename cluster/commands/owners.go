@@ -236,5 +236,6 @@ func (t *transaction) renews(c catalog.Replace, o catalog.Owner) (bool, error) {
 	if o.Kind == catalog.OfTable && o.Pattern() != "" {
 		return true, nil
 	}
-	return t.s.allOwn(c.Path, c.Files)
+	own, err := t.s.ownFiles(c.Path, c.Files) // by name, since the folder of a managed table can have moved
+	return len(own) == len(c.Files), err
 }

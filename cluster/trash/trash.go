@@ -79,6 +79,9 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	if d.Stays = !ok || connectors.Scheme(from) != ""; d.Stays {
 		return nil
 	}
+	if d.Stays, err = t.shared(ctx, d.Table); d.Stays || err != nil {
+		return err
+	}
 	keepers, err := t.keepers(ctx, from, catalog.Attached)
 	if d.Stays = err != nil || slices.ContainsFunc(keepers, func(o catalog.Owner) bool { return !o.Is(d.Table) }); d.Stays {
 		return nil // without an answer the folder stays too; vacuum asks again, and reports the error
@@ -102,6 +105,15 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	}
 	d.Trash = []string{to}
 	return nil
+}
+
+// shared reports whether the warehouse is a copy, and its original may still have the folder of table.
+func (t *Trash) shared(ctx context.Context, table *catalog.Table) (bool, error) {
+	if t.InWarehouse(table.Location) {
+		return false, nil
+	}
+	snap, err := t.Source.Load(ctx)
+	return err == nil && snap.Files != nil && table.ID < snap.Files.Inherited, err
 }
 
 // keepers returns the owners because of which a folder must be neither moved nor deleted.

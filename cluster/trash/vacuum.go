@@ -20,6 +20,7 @@ type Entry struct {
 	When  time.Time
 	Files int
 	Bytes int64
+	Left  string // a folder that is not deleted, because the warehouse is a copy and the original may use it
 
 	paths []string // files and folders to delete
 	known *catalog.Discarded
@@ -164,6 +165,10 @@ func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) erro
 // stayedTable adds the folder of d, a dropped table that could not be moved, to e. If files were put there since, it adds only the others.
 func (t *Trash) stayedTable(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	folder := strings.TrimSuffix(d.Table.Location, "/")
+	if shared, err := t.shared(ctx, d.Table); shared || err != nil {
+		e.Left = folder
+		return err
+	}
 	if used, err := t.used(ctx, []string{folder}); used {
 		return err
 	}

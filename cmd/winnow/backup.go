@@ -103,7 +103,7 @@ func adoptFiles(cmd *cobra.Command, e *engine.Engine) error {
 	var shared []string
 	for _, t := range tables {
 		if t.Kind == catalog.Managed && t.InFiles() && !e.Coord.Trash().InWarehouse(t.Location) {
-			shared = append(shared, fmt.Sprintf("outside the warehouse: dropping or overwriting %s (%s) takes its rows from every copy of this catalog\n",
+			shared = append(shared, fmt.Sprintf("outside the warehouse: overwriting or truncating %s (%s) changes its rows in every copy of this catalog\n",
 				t.FullName(), redact.Text(t.Location)))
 		}
 	}
