@@ -123,8 +123,10 @@ func (t trial) shorten(h *history, events []event, err error) string {
 	return fmt.Sprintf("seed %d, %s = %s: %v\n%s\n", t.seed, model.SharedRoot, h.shared(), err, strings.Join(h.script, "\n"))
 }
 
-// mostScripts is the number of failing histories that are shortened and printed.
-const mostScripts = 10
+const (
+	mostScripts      = 10  // failing histories that are shortened and printed
+	seedsForAllKinds = 200 // in so many histories each kind of step must succeed
+)
 
 // randomHistories plays a history for each seed. Then it switches off one defence after the other, and each must be missed.
 func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
@@ -151,6 +153,12 @@ func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
 		}
 	}
 	delete(r.Counts, "") // the preparations
+	for _, kind := range model.Kinds() {
+		if seeds >= seedsForAllKinds && r.Counts[kind] == 0 {
+			r.Failed++
+			r.say("no step of the kind %q has succeeded", kind)
+		}
+	}
 	if r.Wrong+r.Failed == 0 {
 		controlHistories(out, dir, &r)
 	}

@@ -106,10 +106,18 @@ func (h *history) record(step *model.Step, circumstances string, refusal error) 
 		h.counts[step.Kind]++
 	}
 	if refusal != nil {
-		said = strings.TrimPrefix(strings.ReplaceAll(refusal.Error(), "\n", " "), step.Text)
+		said = strings.ReplaceAll(withoutStatement(refusal).Error(), "\n", " ")
 	}
 	h.script = append(h.script, fmt.Sprintf("%s warehouse %d, %s%s: %s", line, step.Warehouse, step.User, circumstances, said))
 	return outcome, crashed(refusal)
+}
+
+// withoutStatement returns winnow's own part of an error of world.do.
+func withoutStatement(err error) error {
+	if d := (*diag.Error)(nil); errors.As(err, &d) {
+		return d
+	}
+	return err
 }
 
 // crashed returns err if it is never a correct answer.
