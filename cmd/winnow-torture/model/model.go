@@ -122,6 +122,7 @@ type effect struct {
 	scope
 	number         int
 	killed         bool
+	exporter       string   // of the files that it writes from now on
 	written        []string // folders
 	choices, asked uint
 }

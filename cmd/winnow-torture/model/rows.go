@@ -123,7 +123,7 @@ func (e *effect) add(folder string, f format, rows []row) {
 	e.written = append(e.written, folder)
 	files := slices.Clip(e.files(folder))
 	if len(rows) > 0 {
-		files = append(files, file{rows, f, e.tag, e.number})
+		files = append(files, file{rows, f, e.tag, e.number, e.exporter})
 		e.known[e.number] = true
 	}
 	e.setFiles(folder, files)
@@ -132,6 +132,8 @@ func (e *effect) add(folder string, f format, rows []row) {
 // clear replaces the files of a folder. Unless the folder is owned, only force replaces files that another catalog or program wrote.
 func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 	for _, f := range e.files(folder) {
+		exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own
+		v = max(v, when(exported && e.user != Admin && !force && f.exporter != e.user, mayFail))
 		if !owned && !force {
 			v = max(v, when(f.tag != e.tag && !e.known[f.write], fails), when(f.tag != e.tag || e.unknown(f), mayFail))
 		}

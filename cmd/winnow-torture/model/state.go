@@ -28,10 +28,11 @@ const (
 
 // file has the rows that one step has added to a folder.
 type file struct {
-	rows   []row
-	format format
-	tag    int // of the catalog that wrote it; 0: another program
-	write  int // number of the step
+	rows     []row
+	format   format
+	tag      int    // of the catalog that wrote it; 0: another program
+	write    int    // number of the step
+	exporter string // the user who wrote it by path; "": it was written to a table
 }
 
 // folders has the files that count, by folder. A folder that has an entry without files may or may not exist.

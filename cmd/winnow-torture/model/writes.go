@@ -173,6 +173,7 @@ func (to export) directoryClause() string {
 
 func (e *effect) export(to export, rows []row) verdict {
 	v := max(e.reaches(to.folder), when(to.format.holds(rows) != succeeds, unspecified))
+	e.exporter = e.user
 	if !to.partitioned {
 		v = max(v, when(to.unload && len(e.files(to.folder)) > 0, fails), e.clear(to.folder, false, to.force))
 		e.add(to.folder, to.format, rows)
