@@ -21,15 +21,15 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 	if err != nil {
 		return err
 	}
-	own, err := s.allOwn(folder, files)
-	if err != nil {
-		return err
-	}
-	if !own && !owns(t, folder) && !s.force() {
-		return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", t.FullName()).
-			WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
-	}
+	old := catalog.Folder{Path: folder, Files: files}
 	if !owns(t, folder) {
+		if old.Copy, err = s.allOwn(folder, files); err != nil {
+			return err
+		}
+		if !old.Copy && !s.force() {
+			return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", t.FullName()).
+				WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
+		}
 		if err := s.checkWriter(folder, files, false); err != nil {
 			return err
 		}
@@ -38,7 +38,6 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 	if err != nil {
 		return err
 	}
-	old := catalog.Folder{Path: folder, Files: files, Copy: own && !owns(t, folder)}
 	if !moves(store) && !old.Copy && len(files) > 0 {
 		s.Warn(fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
 	}
