@@ -213,7 +213,7 @@ func (st *stage) goesOn(out *fence, srv *s3test.Server, seed uint64) {
 	var s *script
 	for range 3 {
 		s = &script{srv: srv, rnd: rand.New(rand.NewPCG(seed, 16))}
-		srv.Before = s.before
+		srv.Before(s.before)
 		for range 12 {
 			s.cut = 0
 			if err := readWhole(storesOf(out, srv, true)["s3"], path); err != nil {
@@ -275,7 +275,7 @@ type bucket struct {
 
 // askBucket runs one question in a new world with the tables of ddl.
 func askBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, error) {
-	b.srv.Before = nil
+	b.srv.Before(nil)
 	w, err := newWorld(out, dir, settings{workers: b.workers, splitSize: 1 << 10, stores: storesOf(out, b.srv, b.defended)})
 	if err != nil {
 		return nil, err
@@ -285,6 +285,6 @@ func askBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, err
 	if err := w.do(ddl); err != nil {
 		return nil, err
 	}
-	b.srv.Before = b.before
+	b.srv.Before(b.before)
 	return w.ask(context.Background(), sql)
 }

@@ -15,7 +15,7 @@ import (
 // TestHeaders deals with a server that refuses every request which lacks what some stores want, or signs what they change.
 func TestHeaders(t *testing.T) {
 	f := newFake(t)
-	f.Before = func(w http.ResponseWriter, r *http.Request) bool {
+	f.Before(func(w http.ResponseWriter, r *http.Request) bool {
 		missing := ""
 		switch signed := r.Header.Get("Authorization"); {
 		case strings.Contains(signed, "accept-encoding"):
@@ -29,7 +29,7 @@ func TestHeaders(t *testing.T) {
 		}
 		s3test.Fail(w, http.StatusForbidden, strings.ReplaceAll(fmt.Sprint(r.Method, " ", missing), " ", "-"))
 		return true
-	}
+	})
 	s := f.store()
 	for _, settings := range []map[string]string{
 		{connectors.PayerSetting: "true"},

@@ -158,9 +158,9 @@ func TestLies(t *testing.T) {
 			f := newFake(t)
 			s := f.store()
 			put(t, s, "s3://b/x", []byte("0123456789"))
-			f.Before = once(2, c.match, c.answer)
+			f.Before(once(2, c.match, c.answer))
 			wantBytes(t, s, only(t, s, "s3://b/x"), []byte("0123456789"))
-			f.Before = once(-1, c.match, c.answer)
+			f.Before(once(-1, c.match, c.answer))
 			s = New(Config{Endpoint: f.URL, RetryFor: time.Millisecond}, sys.Host(""))
 			o := connectors.Object{Path: "s3://b/x", Size: 10}
 			_, err := paths(t, s, "s3://b/")
@@ -205,11 +205,11 @@ func TestListings(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFake(t)
 			n := 0
-			f.Before = inTurn(func(w http.ResponseWriter, r *http.Request) bool {
+			f.Before(inTurn(func(w http.ResponseWriter, r *http.Request) bool {
 				io.WriteString(w, c.pages[min(n, len(c.pages)-1)])
 				n++
 				return true
-			})
+			}))
 			got, err := paths(t, f.store(), "s3://b/")
 			if text := strings.ReplaceAll(strings.Join(got, " "), "s3://b/", ""); text != c.want || diag.KindOf(err) != c.kind {
 				t.Errorf("got %q, %v", text, err)
@@ -234,14 +234,14 @@ func TestRegion(t *testing.T) {
 			f := newFake(t)
 			t.Setenv("AWS_REGION", "us-east-1")
 			wrong := 0
-			f.Before = inTurn(func(w http.ResponseWriter, r *http.Request) bool {
+			f.Before(inTurn(func(w http.ResponseWriter, r *http.Request) bool {
 				if strings.Contains(r.Header.Get("Authorization"), "/eu-west-1/s3/") {
 					return false
 				}
 				wrong++
 				refuse(w, r)
 				return true
-			})
+			}))
 			s := f.store()
 			put(t, s, "s3://b/x", []byte("data"))
 			wantBytes(t, s, only(t, s, "s3://b/x"), []byte("data"))
@@ -257,11 +257,11 @@ func TestRedirect(t *testing.T) {
 	other := newFake(t)
 	for _, status := range []int{301, 302, 307, 308} {
 		f := newFake(t)
-		f.Before = func(w http.ResponseWriter, r *http.Request) bool {
+		f.Before(func(w http.ResponseWriter, r *http.Request) bool {
 			w.Header().Set("Location", other.URL+r.URL.Path)
 			w.WriteHeader(status)
 			return true
-		}
+		})
 		_, err := paths(t, f.store(), "s3://b/x/")
 		if diag.KindOf(err) != diag.Denied || !strings.Contains(err.Error(), other.URL) {
 			t.Errorf("%d: %v", status, err)
@@ -280,7 +280,7 @@ func TestLostAnswers(t *testing.T) {
 			f := newFake(t)
 			s := f.store()
 			lost := false
-			f.Before = inTurn(func(w http.ResponseWriter, r *http.Request) bool {
+			f.Before(inTurn(func(w http.ResponseWriter, r *http.Request) bool {
 				line := r.Method + " " + r.URL.RequestURI()
 				if lost || !strings.HasPrefix(strings.ReplaceAll(line, "?partNumber=2&", "?partNumber=2"), step) {
 					return false
@@ -288,7 +288,7 @@ func TestLostAnswers(t *testing.T) {
 				lost = true
 				f.Answer(&discard{}, r)
 				panic(http.ErrAbortHandler)
-			})
+			}))
 			put(t, s, "s3://b/small", data[:100])
 			put(t, s, "s3://b/big", data)
 			if !lost {
@@ -336,13 +336,13 @@ func TestAbortCleans(t *testing.T) {
 			t.Errorf("%s: %d uploads begun, %d left, %d bytes", name, begun, left, len(f.Object("x")))
 		}
 	}
-	f.Before = func(w http.ResponseWriter, r *http.Request) bool {
+	f.Before(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method == "PUT" {
 			s3test.Fail(w, 403, "AccessDenied")
 			return true
 		}
 		return false
-	}
+	})
 	w, err := f.store().Create(t.Context(), "s3://b/x")
 	if err != nil {
 		t.Fatal(err)
@@ -380,7 +380,7 @@ func TestErrors(t *testing.T) {
 		{501, "NotImplemented", diag.Protocol, "NotImplemented"},
 	} {
 		f := newFake(t)
-		f.Before = func(w http.ResponseWriter, r *http.Request) bool { s3test.Fail(w, c.status, c.code); return true }
+		f.Before(func(w http.ResponseWriter, r *http.Request) bool { s3test.Fail(w, c.status, c.code); return true })
 		s := New(Config{Endpoint: f.URL, RetryFor: time.Millisecond}, sys.Host(""))
 		_, err := paths(t, s, "s3://b/dir/")
 		if diag.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.text) {

@@ -338,13 +338,13 @@ func TestOverwritesLeaveNoWork(t *testing.T) {
 
 // TestBucketWithFewPermissions writes where only partitions may be written and nothing may be deleted.
 func TestBucketWithFewPermissions(t *testing.T) {
-	enginetest.StartBucket(t).Before = func(w http.ResponseWriter, r *http.Request) bool {
+	enginetest.StartBucket(t).Before(func(w http.ResponseWriter, r *http.Request) bool {
 		denied := r.URL.Query().Has("delete") || r.Method == http.MethodPut && !strings.Contains(r.URL.Path, "/t/p=")
 		if denied {
 			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
 		}
 		return denied
-	}
+	})
 	first, second := processIn(t, t.TempDir()), processIn(t, t.TempDir())
 	const create = "create external table t (a int) partitioned by (p int) location 's3://b/t'"
 	first.do(create + "; insert into t values (1, 1); insert into t partition (p = 2) values (2); insert overwrite table t partition (p = 2) values (3)")

@@ -21,14 +21,14 @@ import (
 	"time"
 )
 
-// Server is the server. Before, if set, gets each request first. It returns true if it has sent the response.
+// Server is the server.
 type Server struct {
 	URL      string
 	PageSize int // keys in a page of a listing
-	Before   func(w http.ResponseWriter, r *http.Request) bool
 
 	http    *httptest.Server
 	mu      sync.Mutex
+	before  func(w http.ResponseWriter, r *http.Request) bool
 	objects map[string]object
 	uploads map[string]map[int][]byte
 	meta    map[string]string // of an upload
@@ -93,12 +93,21 @@ func (f *Server) Uploads() (begun, left int) {
 	return len(f.meta), len(f.uploads)
 }
 
+// Before sets a function that gets each request first, and returns true if it has sent the response. It may be nil. Requests that their clients have
+// given up can still be running when it is called.
+func (f *Server) Before(before func(w http.ResponseWriter, r *http.Request) bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.before = before
+}
+
 // ServeHTTP handles one request.
 func (f *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f.mu.Lock()
 	f.log = append(f.log, r.Method+" "+r.URL.RequestURI())
+	before := f.before
 	f.mu.Unlock()
-	if f.Before == nil || !f.Before(w, r) {
+	if before == nil || !before(w, r) {
 		f.Answer(w, r)
 	}
 }
