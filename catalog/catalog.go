@@ -276,6 +276,8 @@ type Warehouse interface {
 	Begin(ctx context.Context, s *Snapshot) (*Write, error)
 	// Owners returns the tables, partitions and databases whose folders are at, above or below the locations of q.
 	Owners(ctx context.Context, q Question) ([]Owner, error)
+	// Shared returns the folders that the warehouse shares with the one from which it was copied.
+	Shared(ctx context.Context) (Shared, error)
 	// Claim keeps the folders of dropped tables at or above a location in their place, for a new table. CreateTable forgets those at it.
 	Claim(ctx context.Context, location string) error
 	// Enter records the folders in which w writes files. If w is killed, its files are removed from them. Enter is called before the first

@@ -44,11 +44,10 @@ type Writes interface {
 
 // Files is what a snapshot knows about the files of tables. Package cluster/visibility applies it to listings.
 type Files struct {
-	Tag       string // of the catalog; its copies have the same
-	Writes    Writes
-	Replaced  map[string]File // replaced files that are still in place, by Canonical path; without those that only tombstones hide
-	Older     bool            // the catalog was put back over a newer one
-	Inherited uint64          // tables with a lower ID were created before the catalog was copied, so the original has them too
+	Tag      string // of the catalog; its copies have the same
+	Writes   Writes
+	Replaced map[string]File // replaced files that are still in place, by Canonical path; without those that only tombstones hide
+	Older    bool            // the catalog was put back over a newer one
 }
 
 // Commit returns the record of a write that has a file at p. f may be nil, and write may be "".

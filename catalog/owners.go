@@ -64,6 +64,17 @@ func At(locations ...string) Question { return Question{Locations: locations} }
 // Overlaps reports whether one of two resolved folders is the other or contains it.
 func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Below(b, a) }
 
+// Shared is what a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like a copy.
+type Shared struct {
+	Folders  []string // of the managed tables that lay outside the warehouse when it was copied; resolved
+	Original string   // the folder of the original; "" if it is gone or on another machine
+}
+
+// Overlaps reports whether a resolved folder is at, above or below a shared one.
+func (s Shared) Overlaps(folder string) bool {
+	return slices.ContainsFunc(s.Folders, func(shared string) bool { return Overlaps(folder, shared) })
+}
+
 // Live reports whether the owner is a table that can be queried, or a part of one.
 func (o Owner) Live() bool { return o.Table != nil && o.Kind != OfDropped }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
 	"go.etcd.io/bbolt"
 
@@ -30,17 +29,6 @@ func (s *Store) older(tx *bbolt.Tx, now state) bool {
 	mine := lastChange(now.tag, now.version)
 	last := s.locks.read(lastChangeAt, len(mine))
 	return len(last) == len(mine) && last[:8] == mine[:8] && last > mine
-}
-
-// inherited returns the lowest ID of a table that was created since the catalog file was last copied, and the identity of the file. It only keeps
-// a copy from deleting files, and never decides which files count.
-func (s *Store) inherited(meta *bbolt.Bucket) (id uint64, identity string, err error) {
-	identity, err = identityOf(s.path)
-	stored := string(meta.Get(identityKey))
-	if stored != "" && stored != identity && !strings.HasSuffix(stored, "-"+identity) { // format 2 stored the device too
-		return number(meta.Get(nextKey)), identity, err
-	}
-	return number(meta.Get(inheritedKey)), identity, err
 }
 
 // present returns an error if the catalog file is empty, or has gone since this process read it. The error is fs.ErrNotExist if there has been none.
@@ -88,13 +76,16 @@ func (s *Store) Ready(ctx context.Context) error {
 
 // Adopt accepts the files that a newer state or another copy of the catalog has written. It gives the catalog a new tag, so that they count as
 // those of another warehouse.
-func (s *Store) Adopt(context.Context) error {
+func (s *Store) Adopt(context.Context) error { return s.updateExisting((*change).retag) }
+
+// updateExisting is update for a warehouse that must have a catalog already.
+func (s *Store) updateExisting(f func(*change) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.present(); errors.Is(err, fs.ErrNotExist) {
 		return diag.Errorf(diag.NotFound, "there is no catalog in %s", s.warehouse).WithHint("--warehouse names the folder of the warehouse")
 	}
-	return s.update((*change).retag)
+	return s.update(f)
 }
 
 // retag gives the catalog a new tag. No file with that tag is newer than the catalog.

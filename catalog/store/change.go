@@ -21,6 +21,7 @@ type change struct {
 	tx       *bbolt.Tx
 	version  uint64 // the version that it makes
 	tag      string
+	ancestry ancestry
 	resolver catalog.Resolver
 	defined  bool               // a database or table has changed
 	old      *catalog.Discarded // the files that the transaction replaces
@@ -60,11 +61,7 @@ func (s *Store) change(tx *bbolt.Tx) (*change, error) {
 			return nil, err
 		}
 	}
-	inherited, identity, err := s.inherited(meta)
-	if err == nil {
-		err = put(meta, map[string][]byte{string(inheritedKey): numberKey(inherited), string(identityKey): []byte(identity)})
-	}
-	if err != nil {
+	if err := c.recordFile(); err != nil {
 		return nil, err
 	}
 	if c.tag == "" {

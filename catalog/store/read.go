@@ -43,7 +43,8 @@ var (
 	nextKey         = []byte("next")        // the next free number
 	tagKey          = []byte("tag")
 	identityKey     = []byte("identity")     // of the file; a copy has another one
-	inheritedKey    = []byte("inherited")    // see catalog.Files
+	pathKey         = []byte("path")         // of the file
+	ancestryKey     = []byte("ancestry")     // JSON; only a copy has it
 	olderKey        = []byte("older")        // it is set while the catalog is known to be older than its files
 	numberedTagKey  = []byte("numbered tag") // the tag and the next number when the catalog left format 2
 	numberedNextKey = []byte("numbered next")
@@ -112,11 +113,7 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	inherited, _, err := s.inherited(tx.Bucket(metaBucket))
-	if err != nil {
-		return nil, err
-	}
-	snap.Files = &catalog.Files{Inherited: inherited, Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
+	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
 	moves := tx.Bucket(movesBucket)
 	first, _ := moves.Cursor().First()
 	s.untidy = first != nil

@@ -10,9 +10,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// checkOwners returns an error if the changes of t would remove rows of another table, or give a new partition the rows of another one.
+// checkOwners returns an error if the changes of t would remove rows of another table or warehouse, or give a new partition the rows of another one.
 func (t *transaction) checkOwners(ctx context.Context) error {
 	if err := t.checkReplaced(ctx); err != nil {
+		return err
+	}
+	if err := t.checkShared(ctx); err != nil {
 		return err
 	}
 	for _, change := range t.changes {
@@ -224,6 +227,39 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 		}
 	}
 	t.changes = kept
+	return nil
+}
+
+// checkShared keeps a copy of a warehouse from removing the files of its original's managed tables. If the original is not on this machine, the
+// warehouse may only have been moved, and its jobs must go on; then the statement warns.
+func (t *transaction) checkShared(ctx context.Context) error {
+	var removed []catalog.Folder
+	for _, change := range t.changes {
+		if c, ok := change.(catalog.Replace); ok && len(c.Files) > 0 {
+			removed = append(removed, c.Folder)
+		}
+	}
+	if len(removed) == 0 {
+		return nil
+	}
+	shared, err := t.s.Source.Shared(ctx)
+	if err != nil || len(shared.Folders) == 0 {
+		return err
+	}
+	var r catalog.Resolver
+	for _, f := range removed {
+		folder := r.Folder(f.Path)
+		if !shared.Overlaps(folder) || !slices.ContainsFunc(f.Files, func(file catalog.File) bool { return shared.Overlaps(folder + "/" + file.Name) }) {
+			continue
+		}
+		const takeOver = "if the original is no longer used, run winnow restore --take-over"
+		if shared.Original != "" && !t.s.force() {
+			return diag.Errorf(diag.Denied, "the warehouse %s, of which this one is a copy, would lose rows: it has the files in %s too", shared.Original, f.Path).
+				WithHint("%s; winnow backup and winnow restore make a copy with tables of its own; winnow.force.overwrite=true changes both", takeOver)
+		}
+		t.s.Warn("this warehouse was copied or moved, and its original loses the rows in " + f.Path + " too: " + takeOver)
+		break
+	}
 	return nil
 }
 

@@ -109,11 +109,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 
 // shared reports whether the warehouse is a copy, and its original may still have the folder of table.
 func (t *Trash) shared(ctx context.Context, table *catalog.Table) (bool, error) {
-	if t.InWarehouse(table.Location) {
-		return false, nil
-	}
-	snap, err := t.Source.Load(ctx)
-	return err == nil && snap.Files != nil && table.ID < snap.Files.Inherited, err
+	shared, err := t.Source.Shared(ctx)
+	return shared.Overlaps(new(catalog.Resolver).Folder(table.Location)), err
 }
 
 // keepers returns the owners because of which a folder must be neither moved nor deleted.

@@ -17,6 +17,7 @@ type defence string
 
 const (
 	ownersDefence     defence = "owners of locations"
+	copyDefence       defence = "the folders that a copy shares"
 	recordDefence     defence = "the record of writes"
 	validationDefence defence = "validation at commit"
 	userDefence       defence = "executed as"
@@ -29,6 +30,7 @@ var controls = []struct {
 	prefer  []string
 }{
 	{ownersDefence, []string{"create", "drop", "add partition", "rename partition"}},
+	{copyDefence, []string{"database", "copy", "truncate", "drop partition"}},
 	{recordDefence, []string{"slow query", "truncate"}},
 	{validationDefence, []string{"insert", "rename partition"}},
 	{userDefence, []string{"schedule", "report"}},
@@ -68,6 +70,8 @@ func (d defence) warehouse(w catalog.Warehouse) catalog.Warehouse {
 	switch d {
 	case ownersDefence:
 		return ownerless{w}
+	case copyDefence:
+		return unshared{w}
 	case recordDefence:
 		return lax{lax{w, numbersRule}, replacedRule}
 	case validationDefence:
@@ -89,6 +93,12 @@ func (o ownerless) Apply(ctx context.Context, w *catalog.Write, changes ...catal
 		return checks
 	})...)
 }
+
+// unshared is a catalog that does not know that it is a copy.
+type unshared struct{ catalog.Warehouse }
+
+// Shared implements catalog.Warehouse.
+func (unshared) Shared(context.Context) (catalog.Shared, error) { return catalog.Shared{}, nil }
 
 // unvalidated is a catalog that ignores which folders a write has used.
 type unvalidated struct{ catalog.Warehouse }

@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -51,17 +49,19 @@ func backupCommand() *cobra.Command {
 
 func restoreCommand() *cobra.Command {
 	var f engine.Flags
-	var adopt bool
+	var adopt, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "restore SOURCE",
 		Short: "make a new warehouse from a backup",
 		Long: "restore checks a backup and makes a warehouse of it, in a folder that is new or empty. Managed tables that lay outside of the\n" +
 			"original are put inside, so the original may still be in use. Scheduled queries start paused.\n\n" +
-			"With --adopt and no SOURCE it makes a catalog that was copied or put back by hand accept the files that were written without it.",
+			"With --adopt and no SOURCE it makes a catalog that was copied or put back by hand accept the files that were written without it.\n" +
+			"With --take-over and no SOURCE it makes a warehouse that was copied or moved by hand the only owner of its managed tables in other\n" +
+			"folders and buckets. Use that only when the original no longer runs.",
 		Example: "  winnow restore /backups/2024-03-01 --warehouse /data/restored\n" +
 			"  winnow restore s3://backups/winnow/2024-03-01 --warehouse /data/warehouse",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if adopt {
+			if adopt || takeOver {
 				return noArgs(cmd, args)
 			}
 			return onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
@@ -70,6 +70,11 @@ func restoreCommand() *cobra.Command {
 			e, err := f.Open(version, engine.Cluster{})
 			if err != nil {
 				return err
+			}
+			if takeOver {
+				if err := takeOverFolders(cmd, e); err != nil || !adopt {
+					return err
+				}
 			}
 			if adopt {
 				return adoptFiles(cmd, e)
@@ -84,6 +89,7 @@ func restoreCommand() *cobra.Command {
 	}
 	f.RegisterWarehouse(cmd.Flags())
 	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept the files that a newer state or another copy of the catalog has written")
+	cmd.Flags().BoolVar(&takeOver, "take-over", false, "own the managed tables that a copied or moved warehouse shares with its original")
 	return cmd
 }
 
@@ -92,24 +98,30 @@ func adoptFiles(cmd *cobra.Command, e *engine.Engine) error {
 	if err := e.Catalog.Adopt(cmd.Context()); err != nil {
 		return err
 	}
-	snap, err := e.Catalog.Load(cmd.Context())
+	shared, err := e.Catalog.Shared(cmd.Context())
 	if err != nil {
 		return err
 	}
-	tables, err := snap.Tables(func(*catalog.Database) bool { return true })
+	return printFolders(cmd, "the tables of "+e.Warehouse+" now have the files that are in their folders; MSCK shows partitions that the catalog lacks",
+		"shared with the warehouse from which it was copied", shared.Folders)
+}
+
+// takeOverFolders runs restore --take-over.
+func takeOverFolders(cmd *cobra.Command, e *engine.Engine) error {
+	folders, err := e.Catalog.TakeOver(cmd.Context())
 	if err != nil {
 		return err
 	}
-	var shared []string
-	for _, t := range tables {
-		if t.Kind == catalog.Managed && t.InFiles() && !e.Coord.Trash().InWarehouse(t.Location) {
-			shared = append(shared, fmt.Sprintf("outside the warehouse: overwriting or truncating %s (%s) changes its rows in every copy of this catalog\n",
-				t.FullName(), redact.Text(t.Location)))
-		}
+	return printFolders(cmd, e.Warehouse+" now shares no managed table with an original", "taken over", folders)
+}
+
+// printFolders prints a line, and then one with a label for each folder.
+func printFolders(cmd *cobra.Command, first, label string, folders []string) error {
+	lines := []string{first}
+	for _, folder := range folders {
+		lines = append(lines, label+": "+redact.Text(folder))
 	}
-	slices.Sort(shared)
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "the tables of %s now have the files that are in their folders; MSCK shows partitions that the catalog lacks\n%s",
-		e.Warehouse, strings.Join(shared, ""))
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 	return err
 }
 

@@ -52,7 +52,7 @@ func vacuum(cmd *cobra.Command, e *engine.Engine, yes bool, older time.Duration)
 		}
 		fmt.Fprintf(out, "%s  %s  %d files  %d bytes\n", t.When.Format("2006-01-02 15:04:05"), t.Name, t.Files, t.Bytes)
 		if t.Left != "" {
-			fmt.Fprintf(out, "  its files stay in %s: the warehouse was copied since the table was created, and the original may use them\n", redact.Text(t.Left))
+			fmt.Fprintf(out, "  its files stay in %s: the warehouse was copied or moved, and the original may use them (see winnow restore --help)\n", redact.Text(t.Left))
 		}
 		old = append(old, t)
 		bytes += t.Bytes

@@ -74,6 +74,23 @@ func TestBackupOfEachFormat(t *testing.T) {
 	}
 }
 
+// TestTakeOver: restore names the folders that a copy shares with its original, until the copy takes them over.
+func TestTakeOver(t *testing.T) {
+	dir := filepath.ToSlash(t.TempDir())
+	output(t, "sql", "-q", "--warehouse", dir+"/first", "-e", "create table m location '"+dir+"/m' as select 1 a")
+	if err := os.CopyFS(dir+"/copy", os.DirFS(dir+"/first")); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		flag  string
+		names bool
+	}{{"--adopt", true}, {"--take-over", true}, {"--adopt", false}} {
+		if got := output(t, "restore", step.flag, "--warehouse", dir+"/copy"); strings.HasSuffix(got, "/m\n") != step.names {
+			t.Errorf("%s: %s", step.flag, got)
+		}
+	}
+}
+
 // TestHelpOfBackup: the command and the page have one name.
 func TestHelpOfBackup(t *testing.T) {
 	if got := output(t, "help", "backup"); !strings.Contains(got, "winnow backup DEST [flags]") || !strings.Contains(got, "\n# Backup and restore\n") {

@@ -388,25 +388,3 @@ func TestCopiesOfFilesAreNotOwn(t *testing.T) {
 	}
 	p.do(export("link/") + ";" + export("out"))
 }
-
-func TestCopyKeepsTheOriginalsTables(t *testing.T) {
-	onEachStore(t, func(t *testing.T, shared string) {
-		original := processIn(t, t.TempDir())
-		original.do(fmt.Sprintf("create table m location '%s/m' as select 1 a", shared))
-		twin := original.copied()
-		twin.do(fmt.Sprintf("drop table m; create table n location '%s/n' as select 2 a; drop table n", shared))
-		trash, err := twin.Coord.Trash().List(t.Context())
-		if err != nil || len(trash) != 2 || trash[0].Left == "" {
-			t.Fatalf("got %+v, %v", trash, err)
-		}
-		for _, e := range trash {
-			if err := twin.Coord.Trash().Vacuum(t.Context(), e); err != nil {
-				t.Fatal(err)
-			}
-		}
-		original.has("m", "1")
-		if n := twin.visibleFiles(shared + "/n"); n > 0 {
-			t.Errorf("%d files of the copy's own table are left", n)
-		}
-	})
-}

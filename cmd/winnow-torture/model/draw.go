@@ -113,7 +113,7 @@ func pick[T any](d *draft, from ...T) T { return from[d.rnd.IntN(len(from))] }
 
 func (d *draft) oneIn(n int) bool { return d.rnd.IntN(n) == 0 }
 
-var tableNames = [...]string{"a", "b", maskedTable, "d.a"}
+var tableNames = [...]string{"a", "b", maskedTable, "d.a", "d.b"}
 
 // Tables returns the names that tables can have.
 func Tables() []string { return tableNames[:] }

@@ -137,8 +137,10 @@ func (e *effect) either() bool {
 func (s *state) outcomes(step *Step, killed bool, f func(*state, verdict)) {
 	for choices, asked := uint(0), uint(0); choices < 1<<asked; choices++ {
 		e := &effect{scope: s.clone().scope(step.Warehouse, step.User), number: step.number, killed: killed, choices: choices}
-		v := step.apply(e)
-		if v < fails && !e.defined() || e.borrows && slices.ContainsFunc(step.uses, inDatabase) {
+		var v verdict
+		if e.borrows && slices.ContainsFunc(step.uses, inDatabase) {
+			v = onBorrowed(step)
+		} else if v = step.apply(e); v < fails && !e.defined() {
 			v = unspecified
 		}
 		asked = max(asked, e.asked)

@@ -156,7 +156,7 @@ func (d *draft) undrop() *Step {
 func (d *draft) vacuum() *Step {
 	return &Step{Command: Vacuum, Killable: true, apply: func(e *effect) verdict {
 		e.dropped = slices.DeleteFunc(e.dropped, func(droppedTable) bool { return !e.killed && !e.reading || e.either() })
-		return max(when(e.copied, mayFail), when(e.borrows, unspecified))
+		return when(e.copied, mayFail)
 	}}
 }
 
@@ -236,6 +236,7 @@ func (d *draft) changeColumns() *Step {
 
 func (d *draft) createOrDropDatabase() *Step {
 	d.use("d.a")
+	d.use("d.b")
 	if !d.database {
 		text, remote := "create database d", !d.oneIn(3)
 		if remote {

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -33,6 +34,16 @@ func (d *draft) copyWarehouse() *Step {
 		e.borrows, e.copied, e.warehouses[First].copied = e.remote, true, true
 		return succeeds
 	}}
+}
+
+// onBorrowed returns the verdict on a step of a copy that uses the database of its original. A step that only removes or moves may succeed or
+// not, but changes nothing for the original. The model does not follow these tables of the copy.
+func onBorrowed(step *Step) verdict {
+	removes := slices.Contains([]string{"drop", "rename", "truncate", "drop partition", "rename partition"}, step.Kind)
+	if removes && !slices.ContainsFunc(step.uses, func(name string) bool { return !inDatabase(name) }) {
+		return mayFail
+	}
+	return unspecified
 }
 
 // olderCatalog copies the file of the first catalog, or puts that copy back.
@@ -132,6 +143,6 @@ func (d *draft) adopt() *Step {
 	}
 	return &Step{Command: Adopt, Killable: true, apply: func(e *effect) verdict {
 		e.tag, e.copied = -e.number, false
-		return when(e.borrows, unspecified)
+		return succeeds
 	}}
 }

@@ -1,0 +1,135 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// A catalog records the path and the identity of its own file. One that finds another identity is a copy, and its first change records the folders
+// that the original has too. This only keeps a copy from removing files, and never decides which files count.
+
+// ancestry is what a catalog knows about those from which it was copied.
+type ancestry struct {
+	Folders   []string // as in catalog.Shared
+	Originals []catalogFile
+}
+
+// catalogFile is a catalog in one place.
+type catalogFile struct{ Path, Identity string }
+
+// is reports whether the file has an identity. Format 2 stored the device too.
+func (f catalogFile) is(identity string) bool {
+	return f.Identity == identity || strings.HasSuffix(f.Identity, "-"+identity)
+}
+
+// Shared implements catalog.Warehouse.
+func (s *Store) Shared(context.Context) (catalog.Shared, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var from ancestry
+	err := s.view(func(tx *bbolt.Tx) (err error) {
+		from, _, err = s.ancestry(tx)
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return from.shared(), err
+}
+
+func (a ancestry) shared() catalog.Shared {
+	shared := catalog.Shared{Folders: a.Folders}
+	for _, f := range a.Originals {
+		if identity, err := identityOf(f.Path); err == nil && f.is(identity) {
+			shared.Original = filepath.Dir(f.Path)
+		}
+	}
+	return shared
+}
+
+// ancestry returns the ancestry of the catalog. copied reports that it was copied after its last change, so that the result is not stored yet.
+func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
+	meta := tx.Bucket(metaBucket)
+	if meta == nil {
+		return from, false, nil
+	}
+	if stored := meta.Get(ancestryKey); stored != nil {
+		if err := json.Unmarshal(stored, &from); err != nil {
+			return from, false, s.damaged(err)
+		}
+	}
+	last := catalogFile{string(meta.Get(pathKey)), string(meta.Get(identityKey))}
+	identity, err := identityOf(s.path)
+	if err != nil || last.Identity == "" || last.is(identity) {
+		return from, false, err
+	}
+	folders, err := s.managedOutside(tx)
+	from.Folders = slices.Compact(slices.Sorted(slices.Values(append(from.Folders, folders...))))
+	if len(folders) > 0 && last.Path != "" { // format 2 stored no path
+		from.Originals = append(from.Originals, last)
+	}
+	return from, true, err
+}
+
+// managedOutside returns the resolved folders of the managed tables outside the warehouse, with those of dropped tables that are still in place.
+func (s *Store) managedOutside(tx *bbolt.Tx) (folders []string, err error) {
+	var tables []*catalog.Table
+	eachWith(tx.Bucket(tablesBucket), nil, func(_, entry []byte) { tables = append(tables, s.decode("", "", entry)) })
+	dropped, err := s.droppedInPlace(tx)
+	for _, o := range dropped {
+		tables = append(tables, o.Table)
+	}
+	var r catalog.Resolver
+	warehouse := r.Folder(s.absolute(below))
+	for _, t := range tables {
+		if t.Kind != catalog.Managed || !t.InFiles() {
+			continue
+		}
+		if folder := r.Folder(t.Location); !connectors.Below(folder, warehouse) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders, err
+}
+
+// recordFile stores the path and the identity of the catalog's file, and the ancestry if it is a new copy.
+func (c *change) recordFile() error {
+	meta := c.tx.Bucket(metaBucket)
+	from, copied, err := c.s.ancestry(c.tx)
+	if err != nil {
+		return err
+	}
+	c.ancestry = from
+	identity, err := identityOf(c.s.path)
+	if err != nil {
+		return err
+	}
+	if copied {
+		encoded, err := json.Marshal(from)
+		if err := errors.Join(err, meta.Put(ancestryKey, encoded)); err != nil {
+			return err
+		}
+	}
+	return errors.Join(meta.Put(pathKey, []byte(c.s.path)), meta.Put(identityKey, []byte(identity)))
+}
+
+// TakeOver makes a copied or moved warehouse the only owner of the folders that it shares with its original, and returns them.
+func (s *Store) TakeOver(context.Context) (folders []string, err error) {
+	err = s.updateExisting(func(c *change) error {
+		folders = c.ancestry.Folders
+		return c.forgetAncestry()
+	})
+	return folders, err
+}
+
+func (c *change) forgetAncestry() error { return c.tx.Bucket(metaBucket).Delete(ancestryKey) }

@@ -1,0 +1,112 @@
+package engine_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+)
+
+// sharingWarehouse returns a process whose managed tables d.m and d.p lie in shared.
+func sharingWarehouse(t *testing.T, shared string) process {
+	p := processIn(t, t.TempDir())
+	p.do("create database d location '" + shared + "'; create table d.m (a int); insert into d.m values (1);" +
+		"create table d.p (a int) partitioned by (k int); insert into d.p partition (k = 1) values (2)")
+	return p
+}
+
+// vacuum empties the trash, and returns the number of dropped tables whose files it leaves.
+func (p process) vacuum() (left int) {
+	p.t.Helper()
+	trash, err := p.Coord.Trash().List(p.t.Context())
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	for _, e := range trash {
+		if err := p.Coord.Trash().Vacuum(p.t.Context(), e); err != nil {
+			p.t.Fatal(err)
+		}
+		if e.Left != "" {
+			left++
+		}
+	}
+	return left
+}
+
+// warns runs a statement and returns its warnings.
+func (p process) warns(sql string) string {
+	p.t.Helper()
+	_, sum, err := enginetest.Rows(p.conn, sql)
+	if err != nil {
+		p.t.Fatalf("%s: %v", sql, err)
+	}
+	return strings.Join(sum.Stats.GetWarnings(), "\n")
+}
+
+func TestCopyKeepsTheOriginalsRows(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := sharingWarehouse(t, shared)
+		for _, c := range []struct{ allowed, refused string }{
+			{allowed: "drop database d cascade"},
+			{allowed: "alter table d.m rename to d.n; alter table d.p rename to default.p; drop table p"},
+			{allowed: "drop table d.m; undrop table d.m"},
+			{allowed: "create table n (a int) location '$/m'; drop table d.m; drop table n"},
+			{"drop table d.m", "create table n (a int) location '$/m'"},
+			{"drop table d.m; create external table e (a int) location '$/m'", "insert overwrite table e values (5)"},
+			{"select 1", "insert overwrite table d.m values (5)"},
+			{"select 1", "truncate table d.p"},
+			{"select 1", "alter table d.p drop partition (k = 1)"},
+			{"alter table d.p rename to d.q", "alter table d.q partition (k = 1) rename to partition (k = 2)"},
+			{"create table q like d.p", "alter table q exchange partition (k = 1) with table d.p"},
+		} {
+			twin := original.copied()
+			twin.do(strings.ReplaceAll(c.allowed, "$", shared))
+			for _, p := range []process{twin, twin.copied()} {
+				if c.refused != "" {
+					p.fails(strings.ReplaceAll(c.refused, "$", shared), "of which this one is a copy, would lose rows")
+				}
+				p.vacuum()
+			}
+			original.has("d.m", "1")
+			original.has("d.p", "2")
+			if t.Failed() {
+				t.Fatalf("after %+v", c)
+			}
+		}
+	})
+}
+
+func TestCopyOwnsItsNewTables(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		twin := sharingWarehouse(t, shared).copied()
+		twin.do("drop table d.m; create table d.n as select 2 a; insert overwrite table d.n values (3); drop table d.n")
+		if left, files := twin.vacuum(), twin.visibleFiles(shared+"/n"); left != 1 || files > 0 {
+			t.Errorf("vacuum left %d tables, and %d files of the copy's own", left, files)
+		}
+	})
+}
+
+func TestMovedWarehouseTakesOver(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := sharingWarehouse(t, shared)
+		moved := original.copied()
+		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
+			t.Fatal(err)
+		}
+		if w := moved.warns("insert overwrite table d.m values (5)"); !strings.Contains(w, "--take-over") {
+			t.Errorf("before it takes over, the warnings are %q", w)
+		}
+		if folders, err := moved.Catalog.TakeOver(t.Context()); err != nil || len(folders) != 2 {
+			t.Fatalf("took over %q, %v", folders, err)
+		}
+		if w := moved.warns("insert overwrite table d.m values (6)"); strings.Contains(w, "--take-over") {
+			t.Errorf("afterwards the warnings are %q", w)
+		}
+		moved.has("d.m", "6")
+		moved.do("drop table d.m")
+		if left, files := moved.vacuum(), moved.visibleFiles(shared+"/m"); left > 0 || files > 0 {
+			t.Errorf("vacuum left %d tables and %d files", left, files)
+		}
+	})
+}
