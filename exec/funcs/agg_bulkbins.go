@@ -3,6 +3,7 @@ package funcs
 import (
 	"cmp"
 	"math"
+	"math/bits"
 	"slices"
 )
 
@@ -161,37 +162,58 @@ func sortBins(b, scratch []bin) []bin {
 		slices.SortFunc(b, func(p, q bin) int { return cmp.Compare(p.x, q.x) })
 		return scratch
 	}
-	const digits, width = 6, 11
-	var counts [digits][1 << width]uint32
-	for i := range b {
-		k := orderedBits(b[i].x)
-		for d := range digits {
-			counts[d][k>>(d*width)&(1<<width-1)]++
-		}
+	// The highest bits in which the values differ decide nearly all of the order. Values that agree in them are sorted afterwards.
+	var differing uint64
+	for _, v := range b {
+		differing |= orderedBits(v.x) ^ orderedBits(b[0].x)
 	}
+	shift := uint(max(0, bits.Len64(differing)-binDigits*binDigitBits))
 	scratch = grow(scratch, len(b))
-	from, to := b, scratch[:len(b)]
-	for d := range digits {
-		c := &counts[d]
-		if c[orderedBits(from[0].x)>>(d*width)&(1<<width-1)] == uint32(len(b)) {
-			continue // all agree in this digit
+	distributeBins(b, scratch[:len(b)], shift)
+	for i := 1; i < len(b); i++ {
+		if b[i].x >= b[i-1].x {
+			continue
 		}
-		at := uint32(0)
+		high, first := orderedBits(b[i].x)>>shift, i-1
+		for first > 0 && orderedBits(b[first-1].x)>>shift == high {
+			first--
+		}
+		for i < len(b) && orderedBits(b[i].x)>>shift == high {
+			i++
+		}
+		sortBins(b[first:i], scratch)
+	}
+	return scratch
+}
+
+// The number of digits by which distributeBins sorts, and their size.
+const binDigits, binDigitBits = 3, 11
+
+// distributeBins is a radix sort of b by the digits of x from bit shift on. scratch has the length of b.
+func distributeBins(b, scratch []bin, shift uint) {
+	const mask = 1<<binDigitBits - 1
+	var counts [binDigits][mask + 1]uint32
+	for _, v := range b {
+		k := orderedBits(v.x) >> (shift & 63)
+		counts[0][k&mask]++
+		counts[1][k>>binDigitBits&mask]++
+		counts[2][k>>(2*binDigitBits)&mask]++
+	}
+	from, to := b, scratch
+	for d := range counts {
+		c, at := &counts[d], uint32(0)
 		for i, n := range c {
 			c[i] = at
 			at += n
 		}
 		for _, v := range from {
-			p := &c[orderedBits(v.x)>>(d*width)&(1<<width-1)]
+			p := &c[orderedBits(v.x)>>(shift&63)&mask]
 			to[*p] = v
 			*p++
 		}
-		from, to = to, from
+		from, to, shift = to, from, shift+binDigitBits
 	}
-	if &from[0] != &b[0] {
-		copy(b, from)
-	}
-	return scratch
+	copy(b, from)
 }
 
 // orderedBits returns an integer for v with the same order as the values.

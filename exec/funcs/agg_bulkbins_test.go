@@ -106,10 +106,13 @@ func TestBulkHistogramInfinite(t *testing.T) {
 func TestSortBins(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	var scratch []bin
-	for _, n := range []int{0, 1, radixFrom - 1, radixFrom, 5000} {
+	for _, n := range []int{0, 1, radixFrom - 1, radixFrom, 5000, 5001, 5002} {
 		b := make([]bin, n)
 		for i := range b {
 			b[i] = bin{math.Float64frombits(r.Uint64()), float64(i)}
+			if n > 5000 { // values that differ only in their last bits, in many short runs or a few long ones
+				b[i].x = float64(r.IntN(map[int]int{5001: 900, 5002: 3}[n])-1) * (1 + r.Float64()/1e9)
+			}
 			if i%7 == 0 || b[i].x != b[i].x {
 				b[i].x = float64(i % 50)
 			}
