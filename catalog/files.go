@@ -137,6 +137,8 @@ func (d *Discarded) Had(files *Files, o connectors.Object) (bool, error) {
 type Keeper interface {
 	// Discard moves the files of d to the trash and sets d.Trash, or d.Stays.
 	Discard(ctx context.Context, d *Discarded) error
+	// Movable reports whether the folder of a table can be moved without taking files from another copy of the warehouse.
+	Movable(ctx context.Context, table *Table) (bool, error)
 	// Abandon removes the files of w, a killed write, from folders. It also removes a folder that w has created; owned reports whether a
 	// folder belongs to a table and stays.
 	Abandon(ctx context.Context, w *Write, folders []string, owned func(folder string) bool) error

@@ -66,7 +66,7 @@ func Overlaps(a, b string) bool { return connectors.Below(a, b) || connectors.Be
 
 // Shared is what a copy of a warehouse has in common with its original. A warehouse that was moved to another file system looks like a copy.
 type Shared struct {
-	Folders  []string // of the managed tables that lay outside the warehouse when it was copied; resolved
+	Folders  []string // of the managed tables and their partitions that lay outside the warehouse when it was copied; resolved
 	Original string   // the folder of the original; "" if it is gone or on another machine
 }
 

@@ -153,7 +153,7 @@ func (c *Copy) Detach(pause func(schedule.State) error) error {
 		if _, err := c.tx.CreateBucket(openBucket); err != nil {
 			return err
 		}
-		return errors.Join(c.retag(), c.forgetAncestry(), c.schedules(pause))
+		return errors.Join(c.retag(), c.schedules(pause))
 	})
 }
 

@@ -21,7 +21,6 @@ type change struct {
 	tx       *bbolt.Tx
 	version  uint64 // the version that it makes
 	tag      string
-	ancestry ancestry
 	resolver catalog.Resolver
 	defined  bool               // a database or table has changed
 	old      *catalog.Discarded // the files that the transaction replaces

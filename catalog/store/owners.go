@@ -296,12 +296,12 @@ func (c *change) takeOver(t *catalog.Table) error {
 }
 
 // destination returns where the folder of t, a renamed or restored table, can be moved: to t.Wanted, or beside it if that is taken. It returns
-// t.Location if another table or warehouse would lose files, or if there is no room.
+// t.Location if another table would lose files, or if there is no room.
 func (c *change) destination(t *catalog.Table) (string, error) {
 	inTrash := strings.Contains(t.Location, "/"+trashFolder+"/")
 	owners, err := c.owners(t.Location)
 	from, warehouse := c.resolver.Folder(t.Location), c.resolver.Folder(c.s.absolute(below))
-	if err != nil || c.ancestry.shared().Overlaps(from) || slices.ContainsFunc(owners, func(o catalog.Owner) bool {
+	if err != nil || slices.ContainsFunc(owners, func(o catalog.Owner) bool {
 		return !o.Is(t) && o.Needs(from, warehouse) && (!inTrash || connectors.Below(o.Folder, from))
 	}) {
 		return t.Location, err

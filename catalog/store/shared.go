@@ -44,17 +44,13 @@ func (s *Store) Shared(context.Context) (catalog.Shared, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	return from.shared(), err
-}
-
-func (a ancestry) shared() catalog.Shared {
-	shared := catalog.Shared{Folders: a.Folders}
-	for _, f := range a.Originals {
+	shared := catalog.Shared{Folders: from.Folders}
+	for _, f := range from.Originals {
 		if identity, err := identityOf(f.Path); err == nil && f.is(identity) {
 			shared.Original = filepath.Dir(f.Path)
 		}
 	}
-	return shared
+	return shared, err
 }
 
 // ancestry returns the ancestry of the catalog. copied reports that it was copied after its last change, so that the result is not stored yet.
@@ -81,7 +77,8 @@ func (s *Store) ancestry(tx *bbolt.Tx) (from ancestry, copied bool, err error) {
 	return from, true, err
 }
 
-// managedOutside returns the resolved folders of the managed tables outside the warehouse, with those of dropped tables that are still in place.
+// managedOutside returns the resolved folders outside the warehouse that managed tables and their partitions have. Dropped tables count while they
+// are in place.
 func (s *Store) managedOutside(tx *bbolt.Tx) (folders []string, err error) {
 	var tables []*catalog.Table
 	eachWith(tx.Bucket(tablesBucket), nil, func(_, entry []byte) { tables = append(tables, s.decode("", "", entry)) })
@@ -95,8 +92,17 @@ func (s *Store) managedOutside(tx *bbolt.Tx) (folders []string, err error) {
 		if t.Kind != catalog.Managed || !t.InFiles() {
 			continue
 		}
-		if folder := r.Folder(t.Location); !connectors.Below(folder, warehouse) {
-			folders = append(folders, folder)
+		own := r.Folder(t.Location)
+		if !connectors.Below(own, warehouse) {
+			folders = append(folders, own)
+		}
+		if parts := tx.Bucket(partitionsBucket).Bucket(numberKey(t.ID)); parts != nil {
+			eachWith(parts, nil, func(key, value []byte) {
+				folder := r.Folder(s.decodePartition(t, parseKey(key), value).Location)
+				if !connectors.Below(folder, warehouse) && !connectors.Below(folder, own) {
+					folders = append(folders, folder)
+				}
+			})
 		}
 	}
 	return folders, err
@@ -109,7 +115,6 @@ func (c *change) recordFile() error {
 	if err != nil {
 		return err
 	}
-	c.ancestry = from
 	identity, err := identityOf(c.s.path)
 	if err != nil {
 		return err
@@ -126,10 +131,9 @@ func (c *change) recordFile() error {
 // TakeOver makes a copied or moved warehouse the only owner of the folders that it shares with its original, and returns them.
 func (s *Store) TakeOver(context.Context) (folders []string, err error) {
 	err = s.updateExisting(func(c *change) error {
-		folders = c.ancestry.Folders
-		return c.forgetAncestry()
+		from, _, err := s.ancestry(c.tx)
+		folders = from.Folders
+		return errors.Join(err, c.tx.Bucket(metaBucket).Delete(ancestryKey))
 	})
 	return folders, err
 }
-
-func (c *change) forgetAncestry() error { return c.tx.Bucket(metaBucket).Delete(ancestryKey) }

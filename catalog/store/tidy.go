@@ -36,7 +36,7 @@ func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
 		return err
 	}
 	defer s.locks.drop(tidyByte)
-	err = errors.Join(s.tidyWrites(ctx, k), s.tidyDiscarded(ctx, k), s.tidyMoves())
+	err = errors.Join(s.tidyWrites(ctx, k), s.tidyDiscarded(ctx, k), s.tidyMoves(ctx, k))
 	if errors.Is(err, fs.ErrPermission) { // another user does it
 		return nil
 	}
@@ -204,44 +204,45 @@ func (s *Store) tidyDiscarded(ctx context.Context, k catalog.Keeper) error {
 
 // tidyMoves moves the folders of renamed tables if no running statement can read them. The catalog is locked until it has the new
 // locations. If the process is killed in between, the next reader finds out by the folders that exist.
-func (s *Store) tidyMoves() error {
+func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
+	var waiting []*catalog.Table
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	waiting := false
 	err := s.view(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
 		if err == nil && now.format >= secondFormat {
-			k, _ := tx.Bucket(movesBucket).Cursor().First()
-			waiting = k != nil
+			waiting = s.moving(tx)
 		}
 		return err
 	})
-	if !waiting || err != nil {
+	s.mu.Unlock()
+	if len(waiting) == 0 || err != nil {
 		return err
 	}
 	_, read, err := s.locks.first(firstVersion, firstWrite)
 	if read || err != nil {
 		return err
 	}
+	movable := map[string]bool{} // by location
+	for _, t := range waiting {
+		if movable[t.Location], err = k.Movable(ctx, t); err != nil {
+			return err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	err = s.update(func(c *change) error {
 		if _, read, err := s.locks.first(firstVersion, firstWrite); read || err != nil {
 			return errors.Join(err, errRead)
 		}
-		var tables []*catalog.Table
-		err := c.tx.Bucket(movesBucket).ForEach(func(k, _ []byte) error {
-			database, name, _ := strings.Cut(string(k), "\x00")
-			if t := (within{c, database}).Table(name); t != nil {
-				tables = append(tables, t)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		for _, t := range tables {
+		for _, t := range s.moving(c.tx) {
 			to, err := c.destination(t)
 			if err != nil {
 				return err
+			}
+			if may, asked := movable[t.Location]; !asked { // it was renamed just now, and waits for the next call
+				continue
+			} else if !may {
+				to = t.Location
 			}
 			t.Location, t.Wanted = moveFolder(t, to), ""
 			if err := c.putTable(t); err != nil {
@@ -254,6 +255,17 @@ func (s *Store) tidyMoves() error {
 		return nil
 	}
 	return err
+}
+
+// moving returns the tables whose folders wait to be moved.
+func (s *Store) moving(tx *bbolt.Tx) (tables []*catalog.Table) {
+	eachWith(tx.Bucket(movesBucket), nil, func(key, _ []byte) {
+		if entry := tx.Bucket(tablesBucket).Get(key); entry != nil {
+			database, name, _ := strings.Cut(string(key), "\x00")
+			tables = append(tables, s.decode(database, name, entry))
+		}
+	})
+	return tables
 }
 
 // moveFolder moves the folder of t to another location, and returns the one in which the table is then.

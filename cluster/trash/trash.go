@@ -68,7 +68,8 @@ func (t *Trash) Discard(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// discardTable moves the folder of a dropped table to the trash. The folder stays if it is on another machine or disk, or another table reads it.
+// discardTable moves the folder of a dropped table to the trash. The folder stays if it is on another machine or disk, or another table or copy of
+// the warehouse reads it.
 func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	from := catalog.Canonical(d.Table.Location)
 	store, err := t.Set.Store(from)
@@ -79,7 +80,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	if d.Stays = !ok || connectors.Scheme(from) != ""; d.Stays {
 		return nil
 	}
-	if d.Stays, err = t.shared(ctx, d.Table); d.Stays || err != nil {
+	movable, err := t.Movable(ctx, d.Table)
+	if d.Stays = !movable; d.Stays {
 		return err
 	}
 	keepers, err := t.keepers(ctx, from, catalog.Attached)
@@ -105,6 +107,30 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	}
 	d.Trash = []string{to}
 	return nil
+}
+
+// Movable implements catalog.Keeper. Both copies may have made a table in the same folder since they parted; the other one's files show that.
+func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
+	if shared, err := t.shared(ctx, table); shared || err != nil {
+		return false, err
+	}
+	if local := connectors.Scheme(catalog.Canonical(table.Location)) == ""; !local || t.InWarehouse(table.Location) {
+		return local, nil
+	}
+	snap, err := t.Source.Load(ctx)
+	if err != nil {
+		return false, err
+	}
+	files, err := t.filesBelow(ctx, strings.TrimSuffix(table.Location, "/"))
+	if err != nil {
+		return false, nil // it stays, which is safe; a query or vacuum reports the error
+	}
+	for _, o := range files {
+		if commit, err := snap.Files.Commit(catalog.WriteOf(o.Path), o.Path); commit.State == catalog.Unknown || err != nil {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // shared reports whether the warehouse is a copy, and its original may still have the folder of table.

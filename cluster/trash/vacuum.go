@@ -232,8 +232,11 @@ func (t *Trash) unknown(ctx context.Context, known map[string]bool) ([]Entry, er
 	return out, nil
 }
 
-// Vacuum deletes e, which List has returned.
+// Vacuum deletes e, which List has returned. An entry that is Left stays on the list, so that a new table in its folder does not get its rows.
 func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
+	if e.Left != "" {
+		return nil
+	}
 	if used, err := t.used(ctx, e.folders()); used {
 		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "a table reads the files of %s since they were listed", e.Name).WithHint("run winnow vacuum again"))
 	}

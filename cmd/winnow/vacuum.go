@@ -46,19 +46,23 @@ func vacuum(cmd *cobra.Command, e *engine.Engine, yes bool, older time.Duration)
 	}
 	var old []trash.Entry
 	var bytes int64
+	empty := "the trash is empty"
 	for _, t := range all {
 		if e.Machine.Now().Sub(t.When) < older {
 			continue
 		}
-		fmt.Fprintf(out, "%s  %s  %d files  %d bytes\n", t.When.Format("2006-01-02 15:04:05"), t.Name, t.Files, t.Bytes)
+		when := t.When.Format("2006-01-02 15:04:05")
 		if t.Left != "" {
-			fmt.Fprintf(out, "  its files stay in %s: the warehouse was copied or moved, and the original may use them (see winnow restore --help)\n", redact.Text(t.Left))
+			fmt.Fprintf(out, "%s  %s  stays in %s: the original of this warehouse may use it (see winnow restore --take-over)\n", when, t.Name, redact.Text(t.Left))
+			empty = "nothing can be deleted"
+			continue
 		}
+		fmt.Fprintf(out, "%s  %s  %d files  %d bytes\n", when, t.Name, t.Files, t.Bytes)
 		old = append(old, t)
 		bytes += t.Bytes
 	}
 	if len(old) == 0 {
-		fmt.Fprintln(out, "the trash is empty")
+		fmt.Fprintln(out, empty)
 		return nil
 	}
 	if !yes && !confirm(out, os.Stdin, fmt.Sprintf("delete these %d for good, %d bytes? [y/N] ", len(old), bytes)) {

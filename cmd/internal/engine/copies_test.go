@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
 )
 
@@ -87,6 +88,49 @@ func TestCopyOwnsItsNewTables(t *testing.T) {
 	})
 }
 
+func TestCopiesMakeTheSameTable(t *testing.T) {
+	for _, sql := range []string{"drop table d.n", "alter table d.n rename to d.o", "drop database d cascade"} {
+		onEachStore(t, func(t *testing.T, shared string) {
+			original := sharingWarehouse(t, shared)
+			twin := original.copied()
+			twin.do("create table d.n (a int)")
+			original.do("create table d.n as select 3 a")
+			twin.do(sql)
+			twin.vacuum()
+			original.has("d.n", "3")
+		})
+	}
+}
+
+func TestCopyKeepsPartitionsElsewhere(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := processIn(t, t.TempDir())
+		original.do("create table p (a int) partitioned by (k int); alter table p add partition (k = 1) location '" + shared + "/one';" +
+			"insert into p values (1, 1), (2, 2)")
+		twin := original.copied()
+		twin.fails("truncate table p", "would lose rows")
+		twin.do("truncate table p partition (k = 2); drop table p")
+		twin.vacuum()
+		original.has("p", "1 2")
+	})
+}
+
+func TestRestoredWarehouseKeepsTheOriginalsRows(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original, place, dir := sharingWarehouse(t, shared), t.TempDir(), t.TempDir()
+		if _, err := backup.Create(t.Context(), original.Set, original.Machine, original.Warehouse, place); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := backup.Restore(t.Context(), original.Set, original.Machine, place, enginetest.Flags(dir).Warehouse); err != nil {
+			t.Fatal(err)
+		}
+		restored := processIn(t, dir)
+		restored.do("insert overwrite table d.m values (5)")
+		restored.fails("insert overwrite directory '"+shared+"/m' select 9", "would lose rows")
+		original.has("d.m", "1")
+	})
+}
+
 func TestMovedWarehouseTakesOver(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		original := sharingWarehouse(t, shared)
@@ -97,6 +141,10 @@ func TestMovedWarehouseTakesOver(t *testing.T) {
 		if w := moved.warns("insert overwrite table d.m values (5)"); !strings.Contains(w, "--take-over") {
 			t.Errorf("before it takes over, the warnings are %q", w)
 		}
+		moved.do("drop table d.p")
+		moved.vacuum()
+		moved.do("create table d.p (a int) partitioned by (k int) location '" + shared + "/p'; insert into d.p partition (k = 1) values (3)")
+		moved.has("d.p", "3")
 		if folders, err := moved.Catalog.TakeOver(t.Context()); err != nil || len(folders) != 2 {
 			t.Fatalf("took over %q, %v", folders, err)
 		}
