@@ -17,7 +17,7 @@ func splitDistinct(_ context.Context, env *Env, n logical.Node) (logical.Node, e
 		switch {
 		case !ok:
 			return n, nil
-		case mergesDistinct(agg):
+		case mergesDistinct(agg) && mergingPays(env, agg):
 			return mergeDistinct(env, agg)
 		case mixedDistinct(agg) && env.Workers > 1:
 			return expandDistinct(env, agg)

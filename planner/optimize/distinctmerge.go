@@ -33,6 +33,18 @@ func mergesDistinct(agg *logical.Aggregate) bool {
 	return len(agg.Keys) == 0 && len(others.Calls) > 0 && sameDistinct(&distinct)
 }
 
+// mergingPays reports whether mergeDistinct is faster than one task that gets all rows. It keeps and sends a state of each other call for each
+// distinct value, which costs about as much again for each call. On one machine only enough slots make up for that.
+func mergingPays(env *Env, agg *logical.Aggregate) bool {
+	others := 0
+	for _, c := range agg.Calls {
+		if !c.Distinct {
+			others++
+		}
+	}
+	return env.Workers > 1 || env.Slots == 0 || env.Slots > 2*others
+}
+
 // plainAvg reports whether c is avg of a number other than a decimal. It is a sum of doubles divided by a count.
 func plainAvg(c logical.AggCall) bool {
 	return c.Name == "avg" && (datatype.IsInteger(c.Args[0].Type()) || datatype.IsFloating(c.Args[0].Type()))

@@ -178,6 +178,26 @@ func TestRules(t *testing.T) {
 	}
 }
 
+// TestDistinctBesideOthers: on one machine, other aggregates are computed for each distinct value only if there are enough slots for them.
+func TestDistinctBesideOthers(t *testing.T) {
+	for _, c := range []struct {
+		workers, slots int
+		merged         bool
+	}{{1, 2, false}, {1, 4, false}, {1, 8, true}, {2, 2, true}} {
+		n, env := plan(t, "select count(distinct host), count(*), sum(bytes) from logs")
+		env.Workers, env.Slots = c.workers, c.slots
+		for _, rule := range optimize.Rules() {
+			var err error
+			if n, err = rule.Apply(t.Context(), env, n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := logical.Print(n); strings.Contains(got, "Aggregate by [host]") != c.merged {
+			t.Errorf("%+v:\n%s", c, got)
+		}
+	}
+}
+
 // around runs the first rules, then the next one, twice: it must find nothing left to do.
 func around(t *testing.T, rules int, sql string) (before, after string) {
 	ctx := context.Background()
