@@ -137,7 +137,8 @@ func (t *texts) append(l *textList, b []byte, n, most int) ([]byte, error) {
 			if at+size > most {
 				return nil, errLong
 			}
-			l.data = grow(t.mem, data[:at], size+2*copied)
+			rest := min(len(b)-pos, pos/(i+1)*(n-i), mostBatch) // if the other values are as long as those so far
+			l.data = grow(t.mem, data[:at], max(size, rest)+2*copied)
 			data = l.data[:cap(l.data)]
 		}
 		switch value := b[pos : pos+size]; {
