@@ -131,8 +131,8 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	}
 	replace := change.(catalog.ReplaceTable)
 	if old := replace.Old.Location; replace.New.Location != old && replace.Old.FullName() != replace.New.FullName() {
-		if s.movable(ctx, replace.Old) { // it is renamed when no statement reads it any more
-			replace.New.Wanted = replace.New.Location
+		if to := catalog.Canonical(replace.New.Location); connectors.Scheme(to) == "" && s.movable(ctx, replace.Old) {
+			replace.New.Wanted = to // it is moved when no statement reads it any more
 		}
 		replace.New.Location = old
 	}

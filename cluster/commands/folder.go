@@ -158,23 +158,38 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 }
 
 // inherit keeps the folder of a new table in its place if it is in that of a dropped table. A managed table begins without the rows that were
-// inserted into a dropped one at its location; inherit returns the names of their files. Files of other programs stay, and so do all files if
-// another table reads them.
+// inserted into an earlier one at its location: a dropped one, or one of the original from which the warehouse was copied or restored. inherit
+// returns the names of their files. Files of other programs stay, and so do all files if another table reads them.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
-	s, folder := t.s, new(catalog.Resolver).Folder(table.Location)
-	above := slices.DeleteFunc(slices.Clone(owners), func(o catalog.Owner) bool { return o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) })
-	if len(above) == 0 || table.Temporary {
+	if table.Temporary {
 		return nil, nil
 	}
-	if err := s.Source.Claim(ctx, table.Location); err != nil || table.Kind != catalog.Managed || catalog.Vacant(above, folder) {
+	s, folder := t.s, new(catalog.Resolver).Folder(table.Location)
+	above := slices.DeleteFunc(slices.Clone(owners), func(o catalog.Owner) bool { return o.Kind != catalog.OfDropped || !connectors.Below(folder, o.Folder) })
+	if len(above) > 0 {
+		if err := s.Source.Claim(ctx, table.Location); err != nil {
+			return nil, err
+		}
+	}
+	if table.Kind != catalog.Managed {
+		return nil, nil
+	}
+	shared, err := s.Source.Shared(ctx)
+	if err != nil {
 		return nil, err
+	}
+	original := slices.Contains(shared.Folders, folder)
+	if !original && catalog.Vacant(above, folder) {
+		return nil, s.warnWritten(ctx, table)
 	}
 	old := catalog.Folder{Path: strings.TrimSuffix(table.Location, "/")}
 	files, err := s.filesIn(ctx, nil, old.Path, true)
 	if err != nil {
 		return nil, err
 	}
-	if old.Files, err = s.ownFiles(old.Path, files); err != nil {
+	if original { // it may have written more since
+		old.Files = slices.DeleteFunc(files, func(f catalog.File) bool { return catalog.WriteOf(f.Name) == "" })
+	} else if old.Files, err = s.ownFiles(old.Path, files); err != nil {
 		return nil, err
 	}
 	readers, err := s.readers(ctx, catalog.Linked, old)
@@ -186,4 +201,26 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		names[f.Name] = true
 	}
 	return names, t.replace(ctx, table, old)
+}
+
+// probedFiles is the number of files among which warnWritten looks: one page of a listing.
+const probedFiles = 1000
+
+// warnWritten warns if the folder of a new managed table has files that winnow wrote. They may belong to a table of another warehouse.
+func (s *Statement) warnWritten(ctx context.Context, t *catalog.Table) error {
+	store, err := s.Set.Store(t.Location)
+	if err != nil {
+		return err
+	}
+	folder, seen := strings.TrimSuffix(t.Location, "/")+"/", 0
+	for o, err := range store.List(ctx, folder) {
+		if seen++; err != nil || seen > probedFiles {
+			break // a table can be created without permission to list; its queries report the error
+		}
+		if catalog.WriteOf(o.Path) != "" && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(o.Path, folder), "/"), connectors.Hidden) {
+			s.Warn(t.Location + " has files that winnow wrote for another table: the new table has their rows, and DROP, TRUNCATE and overwrites remove them")
+			break
+		}
+	}
+	return nil
 }

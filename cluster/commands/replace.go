@@ -26,8 +26,19 @@ func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Tab
 		if old.Copy, err = s.allOwn(folder, files); err != nil {
 			return err
 		}
+		if !old.Copy && t.Kind == catalog.Managed && s.Trash.InWarehouse(folder) { // a restore may have brought the files there
+			own, err := s.ownFiles(folder, files)
+			if err != nil {
+				return err
+			}
+			old.Copy = len(own) == len(files)
+		}
 		if !old.Copy && !s.force() {
-			return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", t.FullName()).
+			what := t.FullName()
+			if t.Kind == catalog.Managed {
+				what = "the partition of " + what + " in " + folder
+			}
+			return diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", what).
 				WithHint("insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash")
 		}
 		if err := s.checkWriter(folder, files, false); err != nil {

@@ -388,3 +388,18 @@ func TestCopiesOfFilesAreNotOwn(t *testing.T) {
 	}
 	p.do(export("link/") + ";" + export("out"))
 }
+
+func TestRenameIntoAnotherStore(t *testing.T) {
+	t.Chdir(t.TempDir())
+	enginetest.StartBucket(t)
+	for _, location := range []string{"s3://b/d", "file://" + filepath.ToSlash(t.TempDir())} {
+		p := processIn(t, t.TempDir())
+		p.do("create database d location '" + location + "'; create table m as select 1 a; alter table m rename to d.m")
+		p.has("d.m", "1")
+		p.do("drop table d.m; undrop table d.m; insert into d.m values (2); alter table d.m rename to default.n")
+		p.has("n", "1 2")
+	}
+	if strays, err := os.ReadDir("."); len(strays) > 0 || err != nil {
+		t.Errorf("the working directory has %v, %v", strays, err)
+	}
+}

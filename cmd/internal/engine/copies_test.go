@@ -17,6 +17,18 @@ func sharingWarehouse(t *testing.T, shared string) process {
 	return p
 }
 
+// restored returns a process on a warehouse that is restored from a backup.
+func (p process) restored() process {
+	place, dir := p.t.TempDir(), p.t.TempDir()
+	if _, err := backup.Create(p.t.Context(), p.Set, p.Machine, p.Warehouse, place); err != nil {
+		p.t.Fatal(err)
+	}
+	if _, err := backup.Restore(p.t.Context(), p.Set, p.Machine, place, enginetest.Flags(dir).Warehouse); err != nil {
+		p.t.Fatal(err)
+	}
+	return processIn(p.t, dir)
+}
+
 // vacuum empties the trash, and returns the number of dropped tables whose files it leaves.
 func (p process) vacuum() (left int) {
 	p.t.Helper()
@@ -117,17 +129,41 @@ func TestCopyKeepsPartitionsElsewhere(t *testing.T) {
 
 func TestRestoredWarehouseKeepsTheOriginalsRows(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
-		original, place, dir := sharingWarehouse(t, shared), t.TempDir(), t.TempDir()
-		if _, err := backup.Create(t.Context(), original.Set, original.Machine, original.Warehouse, place); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := backup.Restore(t.Context(), original.Set, original.Machine, place, enginetest.Flags(dir).Warehouse); err != nil {
-			t.Fatal(err)
-		}
-		restored := processIn(t, dir)
+		original := sharingWarehouse(t, shared)
+		restored := original.restored()
 		restored.do("insert overwrite table d.m values (5)")
 		restored.fails("insert overwrite directory '"+shared+"/m' select 9", "would lose rows")
 		original.has("d.m", "1")
+	})
+}
+
+func TestRestoredWarehouseRunsTheOriginalsJobs(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := processIn(t, t.TempDir())
+		job := "drop table if exists m; create table m (a int) location '" + shared + "/m'; insert into m values (1)"
+		original.do(job + "; create table p (a int) partitioned by (k int); insert into p values (1, 1);" +
+			"alter table p add partition (k = 2) location '" + shared + "/two'; insert into p values (2, 2); alter table p set location '" + shared + "/p'")
+		restored := original.restored()
+		original.do(job)
+		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
+			t.Fatal(err)
+		}
+		restored.do(job + "; insert overwrite table p select a + 1, k from p")
+		restored.has("m", "1")
+		restored.has("p", "2 3")
+	})
+}
+
+func TestTableOverFilesOfAnotherWarehouse(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		sharingWarehouse(t, shared)
+		other := processIn(t, t.TempDir())
+		for folder, warns := range map[string]bool{"m": true, "p": true, "empty": false} {
+			w := other.warns("create table " + folder + " (a int) location '" + shared + "/" + folder + "'")
+			if strings.Contains(w, "files that winnow wrote") != warns {
+				t.Errorf("%s: the warnings are %q", folder, w)
+			}
+		}
 	})
 }
 
