@@ -28,6 +28,9 @@ func (t *transaction) commit(ctx context.Context) error {
 	if err := t.checkOwners(ctx); err != nil {
 		return err
 	}
+	if err := t.warnLeftovers(ctx); err != nil {
+		return err
+	}
 	if run := t.s.Scheduled; run != nil {
 		if err := t.s.deliver(ctx); err != nil {
 			return err

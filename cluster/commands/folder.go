@@ -180,7 +180,7 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	}
 	original := slices.Contains(shared.Folders, folder)
 	if !original && catalog.Vacant(above, folder) {
-		return nil, s.warnWritten(ctx, table)
+		return nil, nil
 	}
 	old := catalog.Folder{Path: strings.TrimSuffix(table.Location, "/")}
 	files, err := s.filesIn(ctx, nil, old.Path, true)
@@ -201,26 +201,4 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		names[f.Name] = true
 	}
 	return names, t.replace(ctx, table, old)
-}
-
-// probedFiles is the number of files among which warnWritten looks: one page of a listing.
-const probedFiles = 1000
-
-// warnWritten warns if the folder of a new managed table has files that winnow wrote. They may belong to a table of another warehouse.
-func (s *Statement) warnWritten(ctx context.Context, t *catalog.Table) error {
-	store, err := s.Set.Store(t.Location)
-	if err != nil {
-		return err
-	}
-	folder, seen := strings.TrimSuffix(t.Location, "/")+"/", 0
-	for o, err := range store.List(ctx, folder) {
-		if seen++; err != nil || seen > probedFiles {
-			break // a table can be created without permission to list; its queries report the error
-		}
-		if catalog.WriteOf(o.Path) != "" && !slices.ContainsFunc(strings.Split(strings.TrimPrefix(o.Path, folder), "/"), connectors.Hidden) {
-			s.Warn(t.Location + " has files that winnow wrote for another table: the new table has their rows, and DROP, TRUNCATE and overwrites remove them")
-			break
-		}
-	}
-	return nil
 }

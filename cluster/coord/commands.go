@@ -39,6 +39,9 @@ func (s *statement) ddlEnv(ctx context.Context) (*ddl.Env, error) {
 			if _, err := s.c.cfg.Set.Store(location); err != nil {
 				return "", err
 			}
+			if plain := catalog.Canonical(location); connectors.Below(plain, s.c.cfg.Warehouse) && !connectors.Below(location, s.c.cfg.Warehouse) {
+				location = plain // only in this spelling it follows a warehouse that is moved
+			}
 			return connectors.Absolute(location)
 		},
 		Warn: func(text string) { s.warned = append(s.warned, text) },

@@ -403,3 +403,42 @@ func TestRenameIntoAnotherStore(t *testing.T) {
 		t.Errorf("the working directory has %v, %v", strays, err)
 	}
 }
+
+func TestLocationInWarehouseFollowsIt(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table m (a int) location 'file:" + filepath.ToSlash(p.Warehouse) + "/m'; insert into m values (1)")
+	moved := p.copied()
+	if err := os.Rename(p.Warehouse, p.Warehouse+".old"); err != nil {
+		t.Fatal(err)
+	}
+	moved.has("m", "1")
+}
+
+func TestWarningOfLeftovers(t *testing.T) {
+	const partitioned = "create table t (a int) partitioned by (k int) location '$/t';"
+	const outside = partitioned + "alter table t add partition (k = 1) location '$/x'; insert into t values (1, 1);"
+	for _, c := range []struct {
+		before, sql string
+		warns       bool
+	}{
+		{"create external table e (a int) location '$/x'; insert into e values (1); drop table e; create table t (a int)", "alter table t set location '$/x'", true},
+		{"create temporary table t (a int) location '$/x'; insert into t values (1); drop table t", "create temporary table t (a int) location '$/x'", true},
+		{outside + "alter table t drop partition (k = 1)", "alter table t add partition (k = 1) location '$/x'", true},
+		{outside + "alter table t drop partition (k = 1); alter table t add partition (k = 2)", "alter table t partition (k = 2) set location '$/x'", true},
+		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
+			"insert into t values (2, 1)", true},
+		{outside + "select 1", "alter table t partition (k = 1) rename to partition (k = 2)", false},
+		{outside + "select 1", "insert into t values (2, 1), (3, 2)", false},
+		{outside + "alter table t drop partition (k = 1)", "create external table e (a int) location '$/x'", false},
+		{partitioned + "insert into t values (1, 1); alter table t drop partition (k = 1)", "insert into t values (2, 1)", false},
+		{"create table t location '$/x' as select 1 a; drop table t", "create table t location '$/x' as select 2 a", false},
+	} {
+		onEachStore(t, func(t *testing.T, shared string) {
+			p := processIn(t, t.TempDir())
+			p.do(strings.ReplaceAll(c.before, "$", shared))
+			if w := p.warns(strings.ReplaceAll(c.sql, "$", shared)); strings.Contains(w, "files that winnow wrote") != c.warns {
+				t.Errorf("%+v: the warnings are %q", c, w)
+			}
+		})
+	}
+}
