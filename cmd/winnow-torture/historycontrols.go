@@ -30,7 +30,7 @@ var controls = []struct {
 	prefer  []string
 }{
 	{ownersDefence, []string{"create", "drop", "add partition", "rename partition"}},
-	{copyDefence, []string{"database", "copy", "truncate", "drop partition"}},
+	{copyDefence, []string{"database", "create as", "copy", "truncate"}},
 	{recordDefence, []string{"slow query", "truncate"}},
 	{validationDefence, []string{"insert", "rename partition"}},
 	{userDefence, []string{"schedule", "report"}},

@@ -36,7 +36,7 @@ type slowQuery struct {
 	query   model.Query
 	rows    []string
 	answers []string // that the table has had since the query began
-	// disturbed: another warehouse or program has worked meanwhile, from which a query is not isolated.
+	// disturbed: another warehouse or program has worked meanwhile, or an export has run, from which a query is not isolated.
 	disturbed bool
 }
 
@@ -73,7 +73,8 @@ func (h *history) play(e event) (err error) {
 	}
 	if h.slow != nil {
 		h.slow.answers = append(h.slow.answers, possible.Answers(h.slow.query)...)
-		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile
+		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile ||
+			e.step.Exports() || e.beside != nil && e.beside.Exports()
 	}
 	if e.unseen {
 		return nil
@@ -98,7 +99,7 @@ func (h *history) record(step *model.Step, circumstances string, refusal error) 
 	switch {
 	case errors.Is(refusal, errKilled):
 		outcome = model.Killed
-	case diag.KindOf(refusal) == diag.Conflict && circumstances != "":
+	case circumstances != "" && (diag.KindOf(refusal) == diag.Conflict || ownFormatAppeared(refusal)):
 		outcome = model.Conflicted
 	case refusal != nil:
 		outcome = model.Refused
@@ -142,6 +143,12 @@ func (h *history) alone(step *model.Step) (err error) {
 	outcome, crash := h.record(step, "", refusal)
 	h.states = h.states.After(step, outcome)
 	return errors.Join(err, crash)
+}
+
+// ownFormatAppeared reports whether an INSERT has found a partition with another format when its files were written. A concurrent statement may
+// have added it.
+func ownFormatAppeared(refusal error) bool {
+	return diag.KindOf(refusal) == diag.Unsupported && strings.Contains(refusal.Error(), "has a format of its own")
 }
 
 var errKilled = errors.New("killed")

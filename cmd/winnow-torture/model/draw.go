@@ -137,6 +137,9 @@ func (d *draft) use(name string) string {
 // table draws a table that fits, preferably one that the concurrent step uses. The name is "" if there is none.
 func (d *draft) table(fits func(table) bool) (string, table) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.tables)), func(name string) bool { return !fits(d.tables[name]) })
+	if i := slices.IndexFunc(names, inDatabase); i >= 0 && d.borrows && d.oneIn(2) {
+		names = names[i : i+1]
+	}
 	if len(names) == 0 {
 		return "", table{}
 	}

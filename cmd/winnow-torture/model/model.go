@@ -76,6 +76,11 @@ func (s *Step) Describe() string {
 	return strings.TrimSpace(string(s.Command) + " " + s.Text + s.Path)
 }
 
+// Exports reports whether the step writes to a folder by its path.
+func (s *Step) Exports() bool {
+	return s.Kind == "unload" || strings.Contains(s.Text, "overwrite directory")
+}
+
 // Resumption returns the step that completes s after a kill; nil if s is whole or not there.
 func (s *Step) Resumption() *Step {
 	if s.Command != RunNow && s.Command != RunDue && s.Command != Backfill {

@@ -21,6 +21,9 @@ func definition(name string, t table) string {
 // newName draws the name of a new table, usually a free one.
 func (d *draft) newName() string {
 	name := pick(d, tableNames[:]...)
+	if d.remote && d.oneIn(2) {
+		name = "d.a"
+	}
 	for range len(tableNames) {
 		if _, taken := d.tables[name]; taken || inDatabase(name) && !d.database {
 			name = pick(d, tableNames[:]...)

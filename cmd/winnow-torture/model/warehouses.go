@@ -28,6 +28,9 @@ func (d *draft) slowQuery() *Step {
 
 // copyWarehouse puts a copy of the first warehouse in the place of the second.
 func (d *draft) copyWarehouse() *Step {
+	if _, shares := d.warehouses[First].tables["d.a"]; !shares && d.oneIn(2) {
+		return nil
+	}
 	d.index = Second
 	return &Step{Command: Copy, apply: func(e *effect) verdict {
 		*e.warehouse = e.warehouses[First].clone()
