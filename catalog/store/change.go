@@ -208,6 +208,11 @@ func (c *change) apply(now *catalog.Snapshot, w *catalog.Write, ch catalog.Chang
 	case catalog.Schedules:
 		return now, c.schedules(of.Do)
 	case catalog.ReplaceTable:
+		if of.New.Location != of.Old.Location {
+			if err := c.takeOver(of.New); err != nil {
+				return nil, err
+			}
+		}
 		if err := c.keepPlaces(of.Old, of.New); err != nil {
 			return nil, err
 		}

@@ -282,7 +282,7 @@ func (s *Store) Claim(ctx context.Context, location string) error {
 	})
 }
 
-// takeOver forgets the dropped tables at the location of t, a new table. Neither UNDROP nor vacuum may touch that folder any more.
+// takeOver forgets the dropped tables at the new location of t. Neither UNDROP nor vacuum may touch that folder any more.
 func (c *change) takeOver(t *catalog.Table) error {
 	if t.Location == "" {
 		return nil

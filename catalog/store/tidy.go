@@ -91,7 +91,7 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 		if err != nil {
 			return err
 		}
-		if now.format < secondFormat || s.older(tx, now) {
+		if now.format < secondFormat {
 			return errUnknown
 		}
 		name, _ := catalog.ParseWrite(w.Name)
@@ -101,6 +101,9 @@ func (s *Store) abandon(ctx context.Context, k catalog.Keeper, w *catalog.Write)
 			return errUnknown
 		} else {
 			committed = decodeEnded(b.Get([]byte(name.ID))).number > 0
+		}
+		if s.older(tx, now) && (!committed || name.ID == "") { // only the record of a commit is certain
+			return errUnknown
 		}
 		return nil
 	})

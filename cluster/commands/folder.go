@@ -159,7 +159,8 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 
 // inherit keeps the folder of a new table in its place if it is in that of a dropped table. A managed table begins without the rows that were
 // inserted into an earlier one at its location: a dropped one, or one of the original from which the warehouse was copied or restored. inherit
-// returns the names of their files. Files of other programs stay, and so do all files if another table reads them.
+// returns the names of their files. Files of other programs stay, and so do all files if another managed table reads them.
+// For external tables over the folder it is an overwrite.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
 	if table.Temporary {
 		return nil, nil
@@ -193,9 +194,10 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		return nil, err
 	}
 	readers, err := s.readers(ctx, catalog.Linked, old)
-	if err != nil || len(readers(old)) > 0 {
+	if err != nil || slices.ContainsFunc(readers(old), func(o catalog.Owner) bool { return o.Table.Kind == catalog.Managed }) {
 		return nil, err
 	}
+	t.overwritten[old.Path] = true
 	names := map[string]bool{}
 	for _, f := range old.Files {
 		names[f.Name] = true

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,12 +16,13 @@ import (
 
 const (
 	probedFiles  = 1000 // of a folder: one page of a listing
+	probedFound  = 100  // of the partitions that MSCK adds
 	probesAtOnce = 16
 )
 
-// warnLeftovers warns if a managed table or partition gets a folder that no table has, with files that winnow wrote and that t does not replace.
+// warnLeftovers warns if a managed table or partition gets a folder with files that winnow wrote and that t does not replace.
 func (t *transaction) warnLeftovers(ctx context.Context) error {
-	folders, err := t.s.unowned(ctx, t.gained())
+	folders, err := t.newFolders(ctx)
 	if err != nil {
 		return err
 	}
@@ -51,14 +53,14 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// gained returns the folders that the changes of t choose for managed tables and their partitions.
-func (t *transaction) gained() (folders []string) {
+// chosen returns the folders that the changes of t give to managed tables of the warehouse and to their partitions, each with its table.
+func (t *transaction) chosen() map[string]*catalog.Table {
+	folders := map[string]*catalog.Table{}
 	add := func(table *catalog.Table, location string) {
-		if table != nil && table.Kind == catalog.Managed && table.InFiles() {
-			folders = append(folders, strings.TrimSuffix(location, "/"))
+		if table != nil && table.Kind == catalog.Managed && table.Catalog == "" && table.InFiles() {
+			folders[strings.TrimSuffix(location, "/")] = table
 		}
 	}
-	snap := t.s.env.Bind.Snapshot
 	for _, change := range t.changes {
 		switch c := change.(type) {
 		case catalog.CreateTable:
@@ -68,30 +70,35 @@ func (t *transaction) gained() (folders []string) {
 				add(c.New, c.New.Location)
 			}
 		case catalog.AddPartitions:
-			for _, p := range c.Partitions {
-				if !c.Found {
-					add(snap.Table(c.Database, c.Name), p.Location)
+			for i, p := range c.Partitions {
+				if !c.Found || i < probedFound {
+					add(t.s.env.Bind.Snapshot.Table(c.Database, c.Name), p.Location)
 				}
 			}
 		case catalog.ReplacePartition:
-			add(snap.Table(c.Database, c.Name), c.New.Location)
+			add(t.s.env.Bind.Snapshot.Table(c.Database, c.Name), c.New.Location)
 		}
 	}
 	return folders
 }
 
-// unowned returns those of folders that are not the folder of a table or partition.
-func (s *Statement) unowned(ctx context.Context, folders []string) ([]string, error) {
-	if len(folders) == 0 {
+// newFolders returns those of the chosen folders that their tables do not have yet, and that no partition brings along.
+func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
+	chosen := t.chosen()
+	if len(chosen) == 0 {
 		return nil, nil
 	}
-	owners, err := s.Source.Owners(ctx, catalog.At(folders...))
-	owned := map[string]bool{}
+	folders := slices.Sorted(maps.Keys(chosen))
+	owners, err := t.s.Source.Owners(ctx, catalog.At(folders...))
+	at := map[string][]catalog.Owner{}
 	for _, o := range owners {
-		owned[o.Folder] = owned[o.Folder] || o.Live()
+		at[o.Folder] = append(at[o.Folder], o)
 	}
 	var r catalog.Resolver
-	return slices.DeleteFunc(folders, func(folder string) bool { return owned[r.Folder(folder)] }), err
+	leaves := t.leaves()
+	return slices.DeleteFunc(folders, func(folder string) bool {
+		return slices.ContainsFunc(at[r.Folder(folder)], func(o catalog.Owner) bool { return o.Live() && (o.Is(chosen[folder]) || leaves(o)) })
+	}), err
 }
 
 // hasEarlierWrites is a quick test that spares most folders a full listing. One that cannot be listed can still become a table, whose queries

@@ -149,6 +149,9 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		if st.Partition != nil && len(parts) == 0 {
 			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
 		}
+		if st.Partition == nil { // it would also empty a partition that another statement adds meanwhile
+			s.Read = append(s.Read, t.Location)
+		}
 		folders = nil
 		for _, p := range parts {
 			folders = append(folders, p.Location)

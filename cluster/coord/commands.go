@@ -58,6 +58,9 @@ func (s *statement) command(ctx context.Context, st ast.Statement) (*Result, err
 			}
 		}
 	}
+	if _, ok := st.(*ast.MultiInsert); ok {
+		defer s.pinPartitions()()
+	}
 	out, err := s.commands().Run(ctx, st)
 	if err != nil {
 		return nil, err

@@ -51,6 +51,8 @@ type statement struct {
 	stats   *winnowpb.Stats     // counts of the plans that an INSERT has run
 	// stores remembers the listings made for the last plan.
 	stores *connectors.Set
+	// pinned is where plans find partitions, if the statement has several plans.
+	pinned catalog.Warehouse
 	// scheduled is set if the statement is a run of a scheduled query.
 	scheduled *Scheduled
 	// found has the files that were listed to make the last plan, by the ID of the scan.
@@ -231,7 +233,8 @@ func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize
 	s.stores, s.found = listing.Once(ctx, s.c.cfg.Set), map[uint32]*splits.Found{}
 	slots, sizes := s.slots(), s.scanSizes()
 	p, err := planner.Plan(ctx, n, s.session, planner.Config{
-		Source: discover.Source{Warehouse: s.conn.source, Set: s.stores, Now: s.c.cfg.Machine.Now}, Size: sizes.bytes, Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
+		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.conn.source), Set: s.stores, Now: s.c.cfg.Machine.Now},
+		Size:   sizes.bytes, Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.c.cfg.Members.Workers()), BroadcastBytes: s.c.cfg.BroadcastBytes, Statistics: sizes.statistics,
 		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each,
 	})
@@ -279,6 +282,24 @@ func (s *statement) admitted(ctx context.Context, n logical.Node) (*planner.Plan
 	return p, s.admit(ctx, p)
 }
 
+// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is made with
+// it: outside the warehouse a missing one has been moved away, or its disk is not mounted.
+func (s *statement) checkFolder(ctx context.Context, t *catalog.Table) error {
+	if t.Kind == catalog.External {
+		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
+	}
+	folder := catalog.Canonical(t.Location)
+	if t.Kind != catalog.Managed || t.Catalog != "" || s.closed || connectors.Scheme(folder) != "" || s.c.trash.InWarehouse(folder) {
+		return nil
+	}
+	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location)
+	if diag.KindOf(err) != diag.NotFound {
+		return err
+	}
+	s.warned = append(s.warned, fmt.Sprintf("%s has no rows, because its folder %s does not exist", t.FullName(), t.Location))
+	return nil
+}
+
 // admit makes all checks that need no data, and then waits for a slot.
 func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.c.cfg.AllowTransform && hasTransform(p.Logical) {
@@ -299,10 +320,8 @@ func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
 			continue
 		}
-		if scan.Table.Kind == "EXTERNAL_TABLE" {
-			if err := splits.Missing(ctx, s.stores, scan.Table.FullName(), scan.Table.Location); err != nil {
-				return err
-			}
+		if err := s.checkFolder(ctx, scan.Table); err != nil {
+			return err
 		}
 	}
 	if s.run.admitted {

@@ -226,6 +226,9 @@ func TestPairsOfStatements(t *testing.T) {
 		{"truncate table t", rename, true, "1"},
 		{"truncate table t", "insert into t values (2, 'new')", false, "2"},
 		{"truncate table t", "insert into t select a + 1, p from t", true, "1 2"},
+		{"truncate table t", "insert into t select a + 1, 'other' from t", true, "1 2"},
+		{"insert into t select a + 1, 'other' from t", "truncate table t", true, ""},
+		{"truncate table t", "insert into t values (2, 'other')", false, "2"},
 		{"alter table t set fileformat parquet", "insert into t values (2, 'other')", true, "1 2"},
 		{"insert overwrite table t partition (p) select a + 10, p from t", "insert into t values (2, 'new')", false, "2 11"},
 		{"insert into t select a + 10, p from t", "insert overwrite table t partition (p = 'new') values (2)", true, "2"},
@@ -243,6 +246,25 @@ func TestPairsOfStatements(t *testing.T) {
 			quick.has("t", c.rows)
 		})
 	}
+}
+
+// TestBranchesReadTheSamePartitions adds a partition with rows while the first branch of a multi-insert writes.
+func TestBranchesReadTheSamePartitions(t *testing.T) {
+	dir, files := t.TempDir(), filepath.ToSlash(t.TempDir())
+	slow, quick := processIn(t, dir), processIn(t, dir)
+	slow.do("create external table t (a int) partitioned by (k int); alter table t add partition (k = 1); insert into t values (1, 1);" +
+		"create table u (a int); create table v (a int); insert overwrite directory '" + files + "' select 2")
+	var done atomic.Bool
+	slow.Machine.Fault = func(point string) error {
+		if point == "write.rows" && !done.Swap(true) {
+			quick.do("alter table t add partition (k = 2) location '" + files + "'")
+		}
+		return nil
+	}
+	slow.do("from t insert into u select a insert into v select a")
+	quick.has("t", "1 2")
+	quick.has("u", "1")
+	quick.has("v", "1")
 }
 
 // visibleFiles returns the number of files that other programs find in a folder.
@@ -427,6 +449,11 @@ func TestWarningOfLeftovers(t *testing.T) {
 		{outside + "alter table t drop partition (k = 1); alter table t add partition (k = 2)", "alter table t partition (k = 2) set location '$/x'", true},
 		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
 			"insert into t values (2, 1)", true},
+		{partitioned + "insert into t values (1, 1); alter table t set location '$/u'; alter table t drop partition (k = 1); alter table t set location '$/t'",
+			"msck repair table t", true},
+		{"create table t location '$/x' as select 1 a", "create table u (a int) location '$/x'", true},
+		{"create temporary table t (a int) partitioned by (k int); insert into t values (1, 1)", "insert into t values (2, 1)", false},
+		{outside + "create table u like t", "alter table u exchange partition (k = 1) with table t", false},
 		{outside + "select 1", "alter table t partition (k = 1) rename to partition (k = 2)", false},
 		{outside + "select 1", "insert into t values (2, 1), (3, 2)", false},
 		{outside + "alter table t drop partition (k = 1)", "create external table e (a int) location '$/x'", false},
@@ -440,5 +467,38 @@ func TestWarningOfLeftovers(t *testing.T) {
 				t.Errorf("%+v: the warnings are %q", c, w)
 			}
 		})
+	}
+}
+
+func TestRecreatedTableUnderAnExternalOne(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := processIn(t, t.TempDir())
+		p.do("create external table e (a int) location '" + shared + "/m'")
+		for _, row := range []string{"1", "2", "3"} {
+			p.do("drop table if exists m; create table m (a int) location '" + shared + "/m'; insert into m values (" + row + ")")
+			p.has("m", row)
+			p.has("e", row)
+		}
+	})
+}
+
+func TestSetLocationEndsUndrop(t *testing.T) {
+	enginetest.StartBucket(t)
+	p := processIn(t, t.TempDir())
+	p.do("create table m location 's3://b/m' as select 1 a; drop table m; create table n (a int); alter table n set location 's3://b/m'")
+	p.fails("undrop table m", "the trash has no table")
+}
+
+func TestMissingFolderOfManagedTable(t *testing.T) {
+	p, folder := processIn(t, t.TempDir()), filepath.ToSlash(t.TempDir())+"/m"
+	p.do("create table m (a int) location '" + folder + "'")
+	if w := p.has("m", ""); w != "" {
+		t.Errorf("an empty table warns %q", w)
+	}
+	if err := os.RemoveAll(folder); err != nil {
+		t.Fatal(err)
+	}
+	if w := p.has("m", ""); !strings.Contains(w, "does not exist") {
+		t.Errorf("the warnings are %q", w)
 	}
 }
