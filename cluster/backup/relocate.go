@@ -124,7 +124,9 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 	case t.Format.Links():
 		elsewhere = "the files that its lists name"
 	}
-	next.Location = follow(next.Location)
+	if next.Location = follow(next.Location); t.Kind == catalog.External && next.Location != t.Location {
+		p.note("external table "+t.FullName(), t.Location, next.Location)
+	}
 	if _, ok := p.inside(next.Wanted); !ok {
 		next.Wanted = ""
 	}

@@ -200,8 +200,35 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	t := last.Table.Clone()
 	if len(last.Trash) > 0 { // it is read from the trash until its folder has been moved back
 		t.Location, t.Wanted = last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location))
+	} else if changed, err := s.changedSince(ctx, last); err != nil {
+		return err
+	} else if changed {
+		s.Warn("files in " + t.Location + " were written or replaced after the DROP: " + t.FullName() + " has the rows that are there now")
 	}
 	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
+}
+
+// changedSince reports whether files were added or replaced in the folder of a dropped table that has stayed in its place.
+func (s *Statement) changedSince(ctx context.Context, d *catalog.Discarded) (bool, error) {
+	folder := catalog.Canonical(d.Table.Location)
+	all, err := s.Source.Discarded(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, later := range all {
+		if later.Number > d.Number && slices.ContainsFunc(later.Folders, func(f catalog.Folder) bool {
+			return len(f.Files) > 0 && connectors.Below(catalog.Canonical(f.Path), folder)
+		}) {
+			return true, nil
+		}
+	}
+	objects, err := s.objectsIn(ctx, nil, folder, true)
+	for _, o := range objects {
+		if had, err := d.Had(s.env.Bind.Snapshot.Files, o); !had || err != nil {
+			return !had, err
+		}
+	}
+	return false, err
 }
 
 // lastDropped returns the last dropped table with a full name that vacuum has not begun to delete.

@@ -222,7 +222,7 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 			}
 			if name := o.Table.FullName(); !warned[name] && !t.exports[c.Path] {
 				warned[name] = true
-				t.s.Warn(t.s.ownerName(o) + " reads the files in " + c.Path + " too: its rows change as well")
+				t.s.Warn(t.s.ownerName(o) + " reads the files in " + c.Path + " too: it loses the rows of those that are replaced")
 			}
 		}
 	}

@@ -120,7 +120,8 @@ func TestRestoredIsIndependent(t *testing.T) {
 	for _, m := range r.Moved {
 		moved = append(moved, m.Name+": "+m.To)
 	}
-	if want := []string{"database d: d.db", "table d.u: d.db/u", "table default.cloud: cloud", "table default.far: far-2", "partition k=3 of default.cloud: cloud/k=3"}; !slices.Equal(moved, want) {
+	if want := []string{"database d: d.db", "table d.u: d.db/u", "table default.cloud: cloud", "table default.far: far-2", "partition k=3 of default.cloud: cloud/k=3",
+		"external table default.reader: far-2"}; !slices.Equal(moved, want) {
 		t.Errorf("moved: %q, want %q", moved, want)
 	}
 	if left := filesAt(t, o.Engine, r.engine.Warehouse+"/gone"); len(left) > 0 {

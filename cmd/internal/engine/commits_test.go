@@ -502,3 +502,26 @@ func TestMissingFolderOfManagedTable(t *testing.T) {
 		t.Errorf("the warnings are %q", w)
 	}
 }
+
+// TestWarningsInFoldersOfDroppedTables uses S3, where such a folder stays in its place.
+func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
+	const reader = "create external table e (a int) location 's3://b/d/m'"
+	for _, c := range []struct{ before, sql, warning string }{
+		{"drop table d.m", "undrop table d.m", ""},
+		{"drop table d.m", "create table d.m as select 2 a", ""},
+		{"drop table d.m; insert overwrite directory 's3://b/d/m' select 2", "undrop table d.m", "after the DROP"},
+		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
+		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},
+		{reader + "; drop table d.m", "create table d.m as select 2 a", "table default.e reads s3://b/d/m"},
+		{"drop table d.m", reader, "the folder of a dropped table"},
+	} {
+		t.Run(c.before+"; "+c.sql, func(t *testing.T) {
+			enginetest.StartBucket(t)
+			p := processIn(t, t.TempDir())
+			p.do("create database d location 's3://b/d'; create table d.m as select 1 a; " + c.before)
+			if w := p.warns(c.sql); !strings.Contains(w, c.warning) || c.warning == "" && w != "" {
+				t.Errorf("the warnings are %q", w)
+			}
+		})
+	}
+}
