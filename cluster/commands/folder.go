@@ -2,7 +2,6 @@ package commands
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -82,9 +81,6 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		}
 		table.Location = catalog.Numbered(named, n)
 	}
-	if err := s.warnNumbered(ctx, table, named); err != nil {
-		return err
-	}
 	folder := new(catalog.Resolver).Folder(table.Location)
 	return t.require(ctx, table, []string{table.Location}, func(owners []catalog.Owner) error {
 		if catalog.Vacant(owners, folder) {
@@ -92,22 +88,6 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		}
 		return takenMeanwhile(table)
 	})
-}
-
-// warnNumbered warns if a managed table does not get its default folder, named, in which an external table may expect its rows.
-func (s *Statement) warnNumbered(ctx context.Context, t *catalog.Table, named string) error {
-	if t.Location == named || t.Kind != catalog.Managed {
-		return nil
-	}
-	owners, err := s.Source.Owners(ctx, catalog.At(named))
-	folder := new(catalog.Resolver).Folder(named)
-	for _, o := range owners {
-		if o.Live() && o.Table.Kind == catalog.External && connectors.Below(o.Folder, folder) {
-			s.Warn(fmt.Sprintf("%s gets the folder %s: %s reads %s, and will not have its rows", t.FullName(), t.Location, s.ownerName(o), named))
-			break
-		}
-	}
-	return err
 }
 
 func takenMeanwhile(table *catalog.Table) error {

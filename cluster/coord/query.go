@@ -282,24 +282,6 @@ func (s *statement) admitted(ctx context.Context, n logical.Node) (*planner.Plan
 	return p, s.admit(ctx, p)
 }
 
-// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is made with
-// it: outside the warehouse a missing one has been moved away, or its disk is not mounted.
-func (s *statement) checkFolder(ctx context.Context, t *catalog.Table) error {
-	if t.Kind == catalog.External {
-		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
-	}
-	folder := catalog.Canonical(t.Location)
-	if t.Kind != catalog.Managed || t.Catalog != "" || s.closed || connectors.Scheme(folder) != "" || s.c.trash.InWarehouse(folder) {
-		return nil
-	}
-	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location)
-	if diag.KindOf(err) != diag.NotFound {
-		return err
-	}
-	s.warned = append(s.warned, fmt.Sprintf("%s has no rows, because its folder %s does not exist", t.FullName(), t.Location))
-	return nil
-}
-
 // admit makes all checks that need no data, and then waits for a slot.
 func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.c.cfg.AllowTransform && hasTransform(p.Logical) {
@@ -317,6 +299,9 @@ func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 		s.noteRead(scan)
 		s.warnTwice(scan)
 		s.warnOld(scan.Table)
+		if err := s.warnDisplaced(ctx, scan.Table); err != nil {
+			return err
+		}
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
 			continue
 		}

@@ -22,6 +22,9 @@ func (t *Table) checkHead(path string, head []byte, warn func(string)) bool {
 		return false
 	}
 	say := func(format string, args ...any) { warn(fmt.Sprintf(format, args...)) }
+	if t.Footer > 0 { // they may be the footer, and skipping them would then cost the last rows
+		l.blanks = 0
+	}
 	if l.comments > 0 {
 		say("lines of %s begin with #: 'comment.prefix'='#' in the table's properties leaves them out", path)
 	}

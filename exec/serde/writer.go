@@ -24,7 +24,7 @@ type Writer struct {
 }
 
 // NewWriter returns a writer of one file of the table. The caller closes w after the Writer, and uses all writers of a table from one goroutine.
-// If readers of the table skip header lines, the file begins with lines of column names, and if they skip footer lines, it ends with empty
+// If readers of the table skip header lines, the file begins with lines of column names, and if they skip footer lines, it ends with filler
 // lines. Hive writes neither and then does not read all its rows.
 func (t *Table) NewWriter(w io.Writer, compression string) (out *Writer, err error) {
 	if t.readBack == nil {
@@ -80,10 +80,11 @@ func (t *Table) header() ([]byte, error) {
 	return text, err
 }
 
-// filler returns a record without data that readers count as a header or footer line.
+// filler returns a record without data that readers count as a header or footer line. It is not blank, so that it still counts
+// when the table is later told to skip blank lines.
 func (t *Table) filler() []byte {
 	text := ""
-	for _, text = range []string{"", "end", "-"} {
+	for _, text = range []string{"end", "-"} {
 		if !t.ignored().Has([]byte(text)) {
 			break
 		}

@@ -512,7 +512,9 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{"drop table d.m; insert overwrite directory 's3://b/d/m' select 2", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},
-		{reader + "; drop table d.m", "create table d.m as select 2 a", "table default.e reads s3://b/d/m"},
+		{reader, "select * from e", ""},
+		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "the rows of d.m are in s3://b/d/m-"},
+		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "are in s3://b/d/n"},
 		{"drop table d.m", reader, "the folder of a dropped table"},
 	} {
 		t.Run(c.before+"; "+c.sql, func(t *testing.T) {
@@ -524,4 +526,15 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFooterIsNotBlank(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table t (a int, s string) row format delimited fields terminated by ',' tblproperties ('skip.footer.line.count' = '1');" +
+		"insert into t values (1, 'a'), (2, 'b')")
+	if w := p.has("t", "1 2"); w != "" {
+		t.Errorf("the warnings are %q", w)
+	}
+	p.do("alter table t set tblproperties ('skip.blank.lines' = 'true')")
+	p.has("t", "1 2")
 }

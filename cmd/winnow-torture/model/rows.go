@@ -134,9 +134,13 @@ func (e *effect) clear(folder string, owned, force bool) (v verdict) {
 	for _, f := range e.files(folder) {
 		exported := e.exporter != "" || f.exporter != "" // no privileges protect exports, so users may be kept to their own
 		v = max(v, when(exported && e.user != Admin && !force && f.exporter != e.user, mayFail))
+		v = max(v, when(e.derived && !inWarehouse(folder) && !force, mayFail)) // a managed table of the original may have had the folder
 		if !owned && !force {
 			v = max(v, when(f.tag != e.tag && !e.known[f.write], fails), when(f.tag != e.tag || e.unknown(f), mayFail))
 		}
+	}
+	if e.reading { // the files stay for a while, and an older catalog would read them
+		e.moveFiles()
 	}
 	e.setFiles(folder, nil)
 	return v

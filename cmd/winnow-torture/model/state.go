@@ -132,6 +132,8 @@ type warehouse struct {
 	inside folders
 	// borrows: it is a copy, and the folders of its database d belong to the original.
 	borrows bool
+	// derived: it is a copy of the first warehouse, or was restored from it, and that one had managed tables or partitions outside.
+	derived bool
 	// copied: the catalog was copied or put back, so it may meet files of its own that it does not know. Then it deletes nothing.
 	copied bool
 }

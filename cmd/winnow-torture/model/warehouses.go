@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -35,8 +36,20 @@ func (d *draft) copyWarehouse() *Step {
 	return &Step{Command: Copy, apply: func(e *effect) verdict {
 		*e.warehouse = e.warehouses[First].clone()
 		e.borrows, e.copied, e.warehouses[First].copied = e.remote, true, true
+		e.derived = e.managesOutside()
 		return succeeds
 	}}
+}
+
+// managesOutside reports whether a managed table, also a dropped one, has a folder outside the warehouse.
+func (s scope) managesOutside() bool {
+	tables := slices.Collect(maps.Values(s.tables))
+	for _, old := range s.dropped {
+		tables = append(tables, old.table)
+	}
+	return slices.ContainsFunc(tables, func(t table) bool {
+		return !t.external && slices.ContainsFunc(t.folders(), func(folder string) bool { return !inWarehouse(folder) })
+	})
 }
 
 // onBorrowed returns the verdict on a step of a copy that uses the database of its original. A step that only removes or moves may succeed or
@@ -102,6 +115,7 @@ func (d *draft) backUpOrRestore() *Step {
 
 // gather gives all that the warehouse manages a place inside it, and forgets the trash.
 func (s scope) gather() {
+	s.derived = s.managesOutside()
 	s.dropped, s.remote, s.copied = nil, false, false
 	moved := func(folder string) string {
 		for _, t := range s.tables {
