@@ -146,6 +146,28 @@ type Keeper interface {
 	Finish(ctx context.Context, w *Write, folders []string) error
 }
 
+// Displaced returns the managed table in whose default folder a location is, if that table lies elsewhere. That happens when it is made again or
+// swapped by a rename while its old folder stays, so whoever reads the location would get the old rows for good.
+func (s *Snapshot) Displaced(location string) *Table {
+	location = Canonical(location)
+	for _, db := range s.Databases {
+		rest, below := strings.CutPrefix(location, Canonical(db.Location)+"/")
+		if !below {
+			continue
+		}
+		name, _, _ := strings.Cut(rest, "/")
+		if t := s.Table(db.Name, name); t != nil && t.Kind == Managed && !t.Temporary && !connectors.Below(location, Canonical(t.Location)) {
+			return t
+		}
+	}
+	return nil
+}
+
+// DisplacedWarning returns the warning for a reader of the default folder of t, which Displaced has returned.
+func DisplacedWarning(reader string, t *Table) string {
+	return reader + " reads the folder with the name of " + t.FullName() + ", which may have old rows: the rows of that table are in " + t.Location
+}
+
 // NamedFolder returns the default folder in parent for a table or database. A name can have any characters, so those are escaped that would lead to
 // another folder, or match it as a pattern.
 func NamedFolder(parent, name string) string {

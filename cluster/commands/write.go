@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -72,6 +73,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target)
 	if err := writable(b.Table); err != nil {
 		return err
 	}
+	s.warnOrder(b)
 	t := target{table: b.Table, seen: b.Table, static: b.Static, dynamic: b.Dynamic, overwrite: b.Target.Overwrite}
 	t.location = strings.TrimSuffix(b.Table.PartitionLocation(t.static), "/")
 	if t.dynamic == 0 && b.Table.Handler == "" {
@@ -100,6 +102,26 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target)
 		return err
 	}
 	return s.write(ctx, tx, plan, t)
+}
+
+// warnOrder warns if PARTITION (…) names its dynamic columns in another order than the table has. As in Hive, the table's order decides.
+func (s *Statement) warnOrder(b *bind.Target) {
+	if b.Target.Partition == nil {
+		return
+	}
+	var written, wanted []string
+	for _, p := range b.Target.Partition.Items {
+		if p.Value == nil {
+			written = append(written, p.Key.Name)
+		}
+	}
+	for _, c := range b.Table.Partition[len(b.Static):] {
+		wanted = append(wanted, c.Name)
+	}
+	if !slices.Equal(written, wanted) {
+		s.Warn(fmt.Sprintf("the last columns of the query are taken as %s, in the order of the table, and not as %s",
+			strings.Join(wanted, ", "), strings.Join(written, ", ")))
+	}
 }
 
 // written is a file that a task has written.

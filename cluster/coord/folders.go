@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -29,29 +30,24 @@ func (s *statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	return nil
 }
 
-// warnDisplaced warns if an external table reads the default folder of a managed table that lies elsewhere. That happens when the managed table is
-// made again or swapped by a rename: the old folder stays for its reader, which would keep the old rows for good.
-func (s *statement) warnDisplaced(ctx context.Context, t *catalog.Table) error {
+// warnDisplaced warns if an external table, or one of the partitions that a scan reads, lies in the former folder of a managed table.
+func (s *statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error {
+	t := scan.Table
 	if t.Kind != catalog.External || t.Catalog != "" || s.closed || s.snap == nil {
 		return nil
 	}
-	location := catalog.Canonical(t.Location)
-	for _, db := range s.snap.Databases {
-		home := catalog.Canonical(db.Location) + "/"
-		rest, below := strings.CutPrefix(location, home)
-		if !below {
-			continue
+	managed := s.snap.Displaced(t.Location)
+	for i := 0; managed == nil && scan.Pruned != nil && i < len(scan.Pruned.Partitions); i++ {
+		if location := scan.Pruned.Partitions[i].Location; !strings.HasPrefix(location, t.Location) {
+			managed = s.snap.Displaced(location)
 		}
-		name, _, _ := strings.Cut(rest, "/")
-		other := s.snap.Table(db.Name, name)
-		if other == nil || other.Kind != catalog.Managed || other.Temporary || connectors.Below(location, catalog.Canonical(other.Location)) {
-			continue
-		}
-		r, err := s.rights(ctx)
-		if err == nil && (r == nil || r.SeesAll(other)) {
-			s.warned = append(s.warned, fmt.Sprintf("%s reads %s, but the rows of %s are in %s", t.FullName(), home+name, other.FullName(), other.Location))
-		}
-		return err
 	}
-	return nil
+	if managed == nil {
+		return nil
+	}
+	r, err := s.rights(ctx)
+	if err == nil && (r == nil || r.SeesAll(managed)) {
+		s.warned = append(s.warned, catalog.DisplacedWarning(t.FullName(), managed))
+	}
+	return err
 }

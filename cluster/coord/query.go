@@ -299,7 +299,7 @@ func (s *statement) admit(ctx context.Context, p *planner.Planned) error {
 		s.noteRead(scan)
 		s.warnTwice(scan)
 		s.warnOld(scan.Table)
-		if err := s.warnDisplaced(ctx, scan.Table); err != nil {
+		if err := s.warnDisplaced(ctx, scan); err != nil {
 			return err
 		}
 		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {

@@ -513,7 +513,10 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},
 		{reader, "select * from e", ""},
-		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "the rows of d.m are in s3://b/d/m-"},
+		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
+		{"create external table e (a int) partitioned by (k int); alter table e add partition (k = 1) location 's3://b/d/m';" +
+			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
+		{"drop table d.m; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may have old rows"},
 		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "are in s3://b/d/n"},
 		{"drop table d.m", reader, "the folder of a dropped table"},
 	} {
@@ -537,4 +540,18 @@ func TestFooterIsNotBlank(t *testing.T) {
 	}
 	p.do("alter table t set tblproperties ('skip.blank.lines' = 'true')")
 	p.has("t", "1 2")
+}
+
+func TestOrderOfDynamicPartitions(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table t (a int) partitioned by (k int, y int, m int)")
+	for sql, warns := range map[string]bool{
+		"insert into t partition (k = 1, m, y) select 1, 12, 2024":  true,
+		"insert into t partition (k = 1, Y, m) select 1, 2024, 12":  false,
+		"insert into t partition (y = 2024, k = 1, m) select 1, 12": false,
+	} {
+		if w := p.warns(sql); strings.Contains(w, "taken as y, m") != warns || !warns && w != "" {
+			t.Errorf("%s: the warnings are %q", sql, w)
+		}
+	}
 }
