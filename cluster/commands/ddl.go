@@ -29,7 +29,7 @@ func (s *Statement) define(ctx context.Context, st ast.Statement) error {
 	case *ast.AlterTable:
 		return s.alterTable(ctx, st)
 	case *ast.DropDatabase:
-		return s.Apply(ctx, catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade})
+		return s.dropDatabase(ctx, st)
 	}
 	change, err := simpleChange(s.env, st)
 	if err != nil {
@@ -111,10 +111,24 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 		}
 		return diag.At(name.Span(), diag.Type, "%s is %s", t.FullName(), what).WithHint("%s", hint)
 	}
+	s.warnReader(ctx, t, "")
 	if err := s.Apply(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}); err != nil {
 		return err
 	}
 	return s.Trash.RemoveTemporary(ctx, t)
+}
+
+func (s *Statement) dropDatabase(ctx context.Context, st *ast.DropDatabase) error {
+	tables, err := s.env.Bind.Snapshot.Tables(func(db *catalog.Database) bool {
+		return st.Cascade && db.Catalog == "" && strings.EqualFold(db.Name, st.Name.Name)
+	})
+	if err != nil {
+		return err
+	}
+	for _, t := range tables {
+		s.warnReader(ctx, t, t.Database)
+	}
+	return s.Apply(ctx, catalog.DropDatabase{At: s.Session.Now, Name: st.Name.Name, IfExists: st.IfExists, Cascade: st.Cascade})
 }
 
 // alterTable runs ALTER TABLE.
@@ -131,7 +145,8 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	}
 	replace := change.(catalog.ReplaceTable)
 	if old := replace.Old.Location; replace.New.Location != old && replace.Old.FullName() != replace.New.FullName() {
-		if to := catalog.Canonical(replace.New.Location); connectors.Scheme(to) == "" && s.movable(ctx, replace.Old) {
+		to := catalog.Canonical(replace.New.Location)
+		if !s.warnReader(ctx, replace.Old, "") && connectors.Scheme(old) == "" && connectors.Scheme(to) == "" {
 			replace.New.Wanted = to // it is moved when no statement reads it any more
 		}
 		replace.New.Location = old
@@ -156,22 +171,6 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		folders = append(folders, replace.Old.Location)
 	}
 	return s.applyTo(ctx, replace.Old, folders, append([]catalog.Change{replace}, partitions...)...)
-}
-
-// movable reports whether the folder of t can follow a new name. It keeps its name on other machines, and if another table reads it or may read it.
-func (s *Statement) movable(ctx context.Context, t *catalog.Table) bool {
-	if connectors.Scheme(t.Location) != "" {
-		return false
-	}
-	owners, err := s.Source.Owners(ctx, catalog.Question{Locations: []string{t.Location}, Depth: catalog.Attached})
-	if err != nil {
-		s.Warn("the folder of " + t.FullName() + " keeps its name: " + err.Error())
-		return false
-	}
-	var r catalog.Resolver
-	return !slices.ContainsFunc(owners, func(o catalog.Owner) bool {
-		return !o.Is(t) && o.Needs(r.Folder(t.Location), r.Folder(s.env.Warehouse))
-	})
 }
 
 // undrop restores the last dropped table of a name.

@@ -86,7 +86,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	if folder, err := connectors.Absolute(dir); err != nil {
 		return nil, err
 	} else if t, r := s.env.Bind.Snapshot.Displaced(folder), s.env.Bind.Rights; t != nil && (r == nil || r.SeesAll(t)) {
-		s.Warn(catalog.DisplacedWarning("LOAD DATA", t))
+		s.Warn(catalog.DisplacedWarning(t))
 	}
 	var files, below []connectors.Object // below: files in folders that match
 	for o, err := range store.List(ctx, dir) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -122,6 +123,34 @@ func (t *transaction) checkPartitions(ctx context.Context, database, name string
 		}
 		return nil
 	})
+}
+
+// warnReader warns if the folder of a managed table that is dropped or renamed stays for another table, which then keeps its rows, and reports
+// whether it does. The tables of the database dropped do not count.
+func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped string) (stays bool) {
+	if t.Kind != catalog.Managed || t.Temporary || t.Catalog != "" || !t.InFiles() {
+		return false
+	}
+	q := catalog.At(t.Location)
+	if connectors.Scheme(t.Location) == "" { // only such a folder would move, which makes it worth asking other catalogs
+		q.Depth = catalog.Attached
+	}
+	owners, err := s.Source.Owners(ctx, q)
+	if err != nil {
+		s.Warn("the folder of " + t.FullName() + " stays in its place: " + err.Error())
+		return true
+	}
+	var r catalog.Resolver
+	for _, o := range owners {
+		if o.Is(t) || !o.Needs(r.Folder(t.Location), r.Folder(s.env.Warehouse)) {
+			continue
+		}
+		if stays = true; o.Live() && o.Table.Database != dropped {
+			s.Warn("the files of " + t.FullName() + " stay in " + t.Location + ", where " + s.ownerName(o) + " can still read their rows")
+			break
+		}
+	}
+	return stays
 }
 
 // ownerName returns the name of a live owner for a message. It does not name tables that the user cannot see, nor their partitions.

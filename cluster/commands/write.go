@@ -104,9 +104,10 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target)
 	return s.write(ctx, tx, plan, t)
 }
 
-// warnOrder warns if PARTITION (…) names its dynamic columns in another order than the table has. As in Hive, the table's order decides.
+// warnOrder warns if PARTITION (…) names its dynamic columns in another order than the table has. As in Hive, the table's order decides,
+// unless the statement lists its columns.
 func (s *Statement) warnOrder(b *bind.Target) {
-	if b.Target.Partition == nil {
+	if b.Target.Partition == nil || len(b.Target.Columns) > 0 {
 		return
 	}
 	var written, wanted []string

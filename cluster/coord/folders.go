@@ -47,7 +47,7 @@ func (s *statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error
 	}
 	r, err := s.rights(ctx)
 	if err == nil && (r == nil || r.SeesAll(managed)) {
-		s.warned = append(s.warned, catalog.DisplacedWarning(t.FullName(), managed))
+		s.warned = append(s.warned, catalog.DisplacedWarning(managed))
 	}
 	return err
 }

@@ -127,6 +127,12 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn fu
 	if !slices.ContainsFunc(f.Columns(), wanted) {
 		return diag.Errorf(diag.BadFile, "%s has none of the table's columns, which are matched by name", o.Path)
 	}
+	for _, c := range columns {
+		if !slices.ContainsFunc(f.Columns(), func(have arrow.Field) bool { return have.Name == c.Name }) {
+			warn(o.Path + " has no column " + c.Name + ": " + t.FullName() + " reads it as NULL")
+			break
+		}
+	}
 	r, err := f.NewReader(src, columns, parquet.Options{})
 	if err != nil {
 		return err

@@ -78,6 +78,9 @@ func unheeded(t *catalog.Table, key, value string) string {
 			return p.instead
 		}
 	}
+	if strings.HasPrefix(key, "projection.") && strings.Count(key, ".") > 1 { // of a column; the projection checks these
+		return ""
+	}
 	if near := diag.DidYouMean(key, textProperties); near != "" && !slices.Contains(textProperties, key) {
 		return near
 	}

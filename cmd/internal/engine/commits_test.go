@@ -513,6 +513,11 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{reader + "; drop table d.m; insert into e values (2)", "undrop table d.m", "after the DROP"},
 		{reader + "; drop table d.m; insert overwrite table e select 2 where false", "undrop table d.m", "after the DROP"},
 		{reader, "select * from e", ""},
+		{"select 1", "drop table d.m", ""},
+		{"create external table d.e (a int) location 's3://b/d/m'", "drop database d cascade", ""},
+		{reader, "drop database d cascade", "where table default.e can still read"},
+		{reader, "alter table d.m rename to d.n", "where table default.e can still read"},
+		{"create external table e (a int) location 's3://b/d'", "drop table d.m", "where table default.e can still read"},
 		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
 		{"create external table e (a int) partitioned by (k int); alter table e add partition (k = 1) location 's3://b/d/m';" +
 			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
@@ -546,12 +551,29 @@ func TestOrderOfDynamicPartitions(t *testing.T) {
 	p := processIn(t, t.TempDir())
 	p.do("create table t (a int) partitioned by (k int, y int, m int)")
 	for sql, warns := range map[string]bool{
-		"insert into t partition (k = 1, m, y) select 1, 12, 2024":  true,
-		"insert into t partition (k = 1, Y, m) select 1, 2024, 12":  false,
-		"insert into t partition (y = 2024, k = 1, m) select 1, 12": false,
+		"insert into t partition (k = 1, m, y) select 1, 12, 2024":             true,
+		"insert into t partition (k = 1, Y, m) select 1, 2024, 12":             false,
+		"insert into t partition (k = 1, m, y) (a, m, y) values (1, 12, 2024)": false,
+		"insert into t partition (y = 2024, k = 1, m) select 1, 12":            false,
 	} {
 		if w := p.warns(sql); strings.Contains(w, "taken as y, m") != warns || !warns && w != "" {
 			t.Errorf("%s: the warnings are %q", sql, w)
 		}
+	}
+}
+
+func TestLoadOfParquetWithoutAColumn(t *testing.T) {
+	p, folder := processIn(t, t.TempDir()), filepath.ToSlash(t.TempDir())
+	p.do("insert overwrite directory '" + folder + "' stored as parquet select 1 a, 2 amt; create table t (a int, amount int) stored as parquet")
+	if w := p.warns("load data inpath '" + folder + "' into table t"); !strings.Contains(w, "has no column amount") {
+		t.Errorf("the warnings are %q", w)
+	}
+}
+
+func TestProjectionPropertiesAreHeeded(t *testing.T) {
+	w := processIn(t, t.TempDir()).warns("create external table t (a int) partitioned by (p int) " +
+		"tblproperties ('projection.enabled' = 'true', 'projection.p.type' = 'integer', 'projection.p.range' = '1,2')")
+	if w != "" {
+		t.Errorf("the warnings are %q", w)
 	}
 }
