@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,6 +122,9 @@ func (o Owner) Reader(recursive bool) func(file string) bool {
 		if len(levels) == 0 {
 			_, matches = connectors.Glob(o.Folder + "/" + pattern)
 		}
+		if fits, glob := o.templateValues(), matches; fits != nil {
+			matches = func(file string) bool { return glob(file) && fits.MatchString(file[len(o.Folder):]) }
+		}
 	}
 	recursive = recursive || o.Kind == OfLinked || strings.EqualFold(o.Table.Props["recursive"], "true")
 	return func(file string) bool {
@@ -144,9 +146,6 @@ func (o Owner) Reader(recursive bool) func(file string) bool {
 	}
 }
 
-// TemplateProperty is the table property with the pattern of its partitions' locations.
-const TemplateProperty = "storage.location.template"
-
 // Owners returns the owners that the definition of t makes, without partitions. Their folders are not resolved yet.
 func (t *Table) Owners() (all []Owner) {
 	if t.Location == "" {
@@ -158,7 +157,7 @@ func (t *Table) Owners() (all []Owner) {
 	}
 	for key, template := range t.Props {
 		if strings.EqualFold(key, TemplateProperty) && template != "" && t.PathPartitioned() {
-			pattern := regexp.MustCompile(`\$\{[^}]*\}`).ReplaceAllString(strings.TrimSuffix(template, "/"), "**") // a value can have slashes
+			pattern := templateVariable().ReplaceAllString(strings.TrimSuffix(template, "/"), "**") // a value can have slashes
 			all = append(all, Owner{Kind: OfTemplate, Location: pattern, Table: t})
 		}
 	}

@@ -55,6 +55,7 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 			continue
 		}
 		if renamed {
+			s.Warn("the Parquet files of " + old.FullName() + " keep the old names of its columns: other tables and programs that read them by name do not see the change")
 			next.Props[parquet.PositionKey] = "true"
 		}
 		why := retyped

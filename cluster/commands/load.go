@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/ddl"
@@ -193,13 +194,13 @@ func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load
 	if strings.ContainsAny(st.Path, "*?[") {
 		return diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column takes one file or folder, not %q", st.Path)
 	}
-	if _, err := s.loadable(ctx, st); err != nil { // an error if there are no files
+	files, err := s.loadable(ctx, st)
+	if err != nil {
 		return err
 	}
 	ins := &ast.Insert{Target: ast.InsertTarget{Pos: st.Pos, Overwrite: st.Overwrite, Table: &st.Table, Partition: st.Partition}}
 	src := t.Clone()
 	src.Kind, src.Partition = catalog.External, nil
-	src.Name += " files" // no table can have this name
 	src.Location = strings.TrimPrefix(st.Path, "file://")
 	src.Props = map[string]string{"recursive": "true"} // with the folders below it, as in Hive
 	maps.Copy(src.Props, t.Props)
@@ -219,6 +220,12 @@ func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load
 			items = append(items, ast.PartItem{Pos: st.Pos, Key: ast.Ident{Pos: st.Pos, Name: c.Name}, Op: ast.OpEq})
 		}
 	}
+	if serde.IsParquet(t.Format.Reader()) { // the query warns of text that does not fit, but reads a missing column as NULL
+		if err := s.checkLoad(ctx, src, catalog.PartitionSpec{}, files); err != nil {
+			return err
+		}
+	}
+	src.Name += " files" // no table can have this name
 	if st.Partition == nil {
 		ins.Target.Partition = &ast.PartSpec{Pos: st.Pos, Items: items}
 	}

@@ -50,6 +50,9 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 		registered[catalog.Canonical(p.Location)] = true
 	}
 	missing = slices.DeleteFunc(missing, func(p catalog.PartitionSpec) bool { return registered[catalog.Canonical(p.Location)] })
+	if missing, err = s.withoutDropped(ctx, t, missing); err != nil {
+		return Outcome{}, err
+	}
 	var lines []string
 	for _, p := range missing {
 		lines = append(lines, fmt.Sprintf("Partitions not in metastore: %s:%s", t.Name, t.PartitionName(p.Values)))
@@ -128,4 +131,32 @@ func order(a []catalog.PartitionSpec, i int, b []catalog.PartitionSpec, j int) i
 		return -1
 	}
 	return catalog.CompareValues(a[i].Values, b[j].Values)
+}
+
+// withoutDropped leaves out the folders of dropped partitions that only exist because their trash is in them.
+func (s *Statement) withoutDropped(ctx context.Context, t *catalog.Table, found []catalog.PartitionSpec) (kept []catalog.PartitionSpec, err error) {
+	if t.Kind != catalog.Managed || len(found) == 0 {
+		return found, nil
+	}
+	discarded, err := s.Source.Discarded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	dropped := map[string]bool{}
+	for _, d := range discarded {
+		for _, f := range d.Folders {
+			dropped[f.Path] = dropped[f.Path] || f.Gone && !s.Trash.InWarehouse(f.Path)
+		}
+	}
+	for _, p := range found {
+		if dropped[folderOf(p)] {
+			if files, err := s.objectsIn(ctx, t, folderOf(p), true); err != nil {
+				return nil, err
+			} else if len(files) == 0 {
+				continue
+			}
+		}
+		kept = append(kept, p)
+	}
+	return kept, nil
 }

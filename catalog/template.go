@@ -1,0 +1,57 @@
+package catalog
+
+import (
+	"path"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// TemplateProperty is the table property with the pattern of its partitions' locations.
+const TemplateProperty = "storage.location.template"
+
+var (
+	templateVariable = lazyregexp.New(`\$\{[^}]*\}`)
+	plainValues      = lazyregexp.New(`^[\w-]+(,[\w-]+)*$`)
+)
+
+// templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of
+// their types. It is nil if o is no template, or one with wildcards or an unusual spelling.
+func (o Owner) templateValues() *regexp.Regexp {
+	if o.Kind != OfTemplate {
+		return nil
+	}
+	props := o.Table.Properties()
+	template := strings.TrimSuffix(props[TemplateProperty], "/")
+	fixed, _, _ := strings.Cut(template, "${")
+	rest := template[max(0, strings.LastIndexByte(fixed, '/')):]
+	if strings.ContainsAny(templateVariable().ReplaceAllString(template, ""), `*?[{\`) || rest != path.Clean(rest) || !utf8.ValidString(rest) {
+		return nil
+	}
+	pattern, end := "^", 0
+	for _, at := range templateVariable().FindAllStringIndex(rest, -1) {
+		key := "projection." + strings.ToLower(rest[at[0]+len("${"):at[1]-len("}")]) + "."
+		pattern += regexp.QuoteMeta(rest[end:at[0]]) + valuePattern(func(what string) string { return props[key+what] })
+		end = at[1]
+	}
+	return regexp.MustCompile(pattern + regexp.QuoteMeta(rest[end:]) + "(/|$)")
+}
+
+// valuePattern returns an expression that matches at least the values of a projected column with these properties.
+func valuePattern(property func(what string) string) string {
+	switch strings.ToLower(property("type")) {
+	case "integer":
+		return `-?\d+`
+	case "date":
+		if format := property("format"); strings.HasPrefix(format, "yy") {
+			return `\d\d.*`
+		}
+	case "enum":
+		if values := property("values"); plainValues().MatchString(values) {
+			return "(" + strings.ReplaceAll(values, ",", "|") + ")"
+		}
+	}
+	return ".*"
+}

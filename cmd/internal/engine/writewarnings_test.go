@@ -1,0 +1,53 @@
+package engine_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestFooterIsNotBlank(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table t (a int, s string) row format delimited fields terminated by ',' tblproperties ('skip.footer.line.count' = '1');" +
+		"insert into t values (1, 'a'), (2, 'b')")
+	if w := p.has("t", "1 2"); w != "" {
+		t.Errorf("the warnings are %q", w)
+	}
+	p.do("alter table t set tblproperties ('skip.blank.lines' = 'true')")
+	p.has("t", "1 2")
+}
+
+func TestOrderOfDynamicPartitions(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table t (a int) partitioned by (k int, y int, m int)")
+	for sql, warns := range map[string]bool{
+		"insert into t partition (k = 1, m, y) select 1, 12, 2024":             true,
+		"insert into t partition (k = 1, Y, m) select 1, 2024, 12":             false,
+		"insert into t partition (k = 1, m, y) (a, m, y) values (1, 12, 2024)": false,
+		"insert into t partition (y = 2024, k = 1, m) select 1, 12":            false,
+	} {
+		if w := p.warns(sql); strings.Contains(w, "taken as y, m") != warns || !warns && w != "" {
+			t.Errorf("%s: the warnings are %q", sql, w)
+		}
+	}
+}
+
+func TestLoadOfParquetWithoutAColumn(t *testing.T) {
+	p, folder := processIn(t, t.TempDir()), filepath.ToSlash(t.TempDir())
+	p.do("insert overwrite directory '" + folder + "' stored as parquet select 1 a, 2 amt; create table t (a int, amount int) stored as parquet")
+	if w := p.warns("load data inpath '" + folder + "' into table t"); !strings.Contains(w, "has no column amount") {
+		t.Errorf("the warnings are %q", w)
+	}
+	p.do("create table p (a int, amount int) partitioned by (amt int) stored as parquet")
+	if w := p.warns("load data inpath '" + folder + "' into table p"); !strings.Contains(w, "has no column amount") {
+		t.Errorf("with dynamic partitions the warnings are %q", w)
+	}
+}
+
+func TestProjectionPropertiesAreHeeded(t *testing.T) {
+	w := processIn(t, t.TempDir()).warns("create external table t (a int) partitioned by (p int) " +
+		"tblproperties ('projection.enabled' = 'true', 'projection.p.type' = 'integer', 'projection.p.range' = '1,2')")
+	if w != "" {
+		t.Errorf("the warnings are %q", w)
+	}
+}
