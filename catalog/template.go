@@ -17,6 +17,17 @@ var (
 	plainValues      = lazyregexp.New(`^[\w-]+(,[\w-]+)*$`)
 )
 
+// ChangeTemplate replaces the template of t, if it has one, by the result of f.
+func (t *Table) ChangeTemplate(f func(string) string) {
+	for _, props := range []map[string]string{t.Props, t.Format.Props} {
+		for key, template := range props {
+			if strings.EqualFold(key, TemplateProperty) {
+				props[key] = f(template)
+			}
+		}
+	}
+}
+
 // templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of
 // their types. It is nil if o is no template, or one with wildcards or an unusual spelling.
 func (o Owner) templateValues() *regexp.Regexp {

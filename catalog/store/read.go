@@ -291,13 +291,28 @@ func (s *Store) decode(database, name string, entry []byte) *catalog.Table {
 	}
 	t.ID, t.Changed = number(entry[:8]), number(entry[8:entryHead])
 	t.Location, t.Wanted = s.absolute(t.Location), s.absolute(t.Wanted)
+	t.ChangeTemplate(func(template string) string {
+		if stored, ok := strings.CutPrefix(template, templateMark); ok {
+			return s.absolute(stored)
+		}
+		return template
+	})
 	return t
 }
 
+// templateMark stands before a stored template that is relative to the warehouse. Earlier versions stored "./…" as the user wrote it.
+const templateMark = "\x00"
+
 // encode returns the entry of t. version is the version of the catalog that stores it.
 func (s *Store) encode(t *catalog.Table, version uint64) ([]byte, error) {
-	c := *t
+	c := *t.Clone()
 	c.Location, c.Wanted = s.relative(t.Location), s.relative(t.Wanted)
+	c.ChangeTemplate(func(template string) string {
+		if stored := s.relative(template); stored != template {
+			return templateMark + stored
+		}
+		return template
+	})
 	b, err := catalog.EncodeTable(&c)
 	if err != nil {
 		return nil, diag.Errorf(diag.Internal, "%w", err)

@@ -56,7 +56,8 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 		if err != nil {
 			return r, err
 		}
-		if len(parts) > 0 || next[i].Location != t.Location || next[i].Wanted != t.Wanted || templateOf(next[i]) != templateOf(t) {
+		// A template is stored again in any case, since earlier versions did not make it relative to the warehouse.
+		if len(parts) > 0 || next[i].Location != t.Location || next[i].Wanted != t.Wanted || templateOf(t) != "" {
 			r.Tables, r.Partitions[t.ID] = append(r.Tables, next[i]), parts
 		}
 	}
@@ -130,7 +131,7 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 	if _, ok := p.inside(next.Wanted); !ok {
 		next.Wanted = ""
 	}
-	changeTemplate(next, follow)
+	next.ChangeTemplate(follow)
 	for _, part := range parts {
 		if connectors.Below(catalog.Canonical(part.Location), catalog.Canonical(t.Location)) {
 			continue
@@ -221,14 +222,3 @@ func (p *plan) note(name, from, to string) {
 
 // templateOf returns the template for the locations of t's partitions, or "".
 func templateOf(t *catalog.Table) string { return t.Properties()[catalog.TemplateProperty] }
-
-// changeTemplate replaces the template of t, if it has one, by the result of f.
-func changeTemplate(t *catalog.Table, f func(string) string) {
-	for _, props := range []map[string]string{t.Props, t.Format.Props} {
-		for key, template := range props {
-			if strings.EqualFold(key, catalog.TemplateProperty) {
-				props[key] = f(template)
-			}
-		}
-	}
-}

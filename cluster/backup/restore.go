@@ -147,7 +147,7 @@ func (r *restore) build(ctx context.Context) (paused []string, err error) {
 		return nil, err
 	}
 	copied := store.OpenCopy(r.staging+"/"+catalogFile, filepath.FromSlash(r.warehouse), r.machine)
-	paused, err = r.detach(ctx, copied)
+	paused, err = r.detach(copied)
 	if err := errors.Join(err, copied.Close()); err != nil {
 		return nil, err
 	}
@@ -188,27 +188,12 @@ func (r *restore) fetch(ctx context.Context) error {
 }
 
 // detach makes the catalog independent of the original, and returns the scheduled queries that it has paused.
-func (r *restore) detach(ctx context.Context, copied *store.Copy) (paused []string, err error) {
+func (r *restore) detach(copied *store.Copy) (paused []string, err error) {
 	err = copied.Detach(func(s schedule.State) (err error) {
 		paused, err = pause(s, r.machine.Now().UTC())
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	all, err := copied.Read(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var templates store.Relocation // unlike locations, they are not stored relative to the warehouse
-	for _, t := range tablesOf(all) {
-		if connectors.Below(templateOf(t), r.Warehouse) {
-			t = t.Clone()
-			changeTemplate(t, func(template string) string { return r.warehouse + strings.TrimPrefix(template, r.Warehouse) })
-			templates.Tables = append(templates.Tables, t)
-		}
-	}
-	return paused, copied.Relocate(templates)
+	return paused, err
 }
 
 // pause disables all scheduled queries, and ends their runs and notices: the original may still be sending the same rows and messages.

@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -142,14 +143,16 @@ func (s *Statement) withoutDropped(ctx context.Context, t *catalog.Table, found 
 	if err != nil {
 		return nil, err
 	}
-	dropped := map[string]bool{}
+	dropped := map[string]bool{} // by the last folder's name, since the table's folder may have moved
 	for _, d := range discarded {
 		for _, f := range d.Folders {
-			dropped[f.Path] = dropped[f.Path] || f.Gone && !s.Trash.InWarehouse(f.Path)
+			if f.Gone && !s.Trash.InWarehouse(f.Path) {
+				dropped[path.Base(f.Path)] = true
+			}
 		}
 	}
 	for _, p := range found {
-		if dropped[folderOf(p)] {
+		if dropped[path.Base(folderOf(p))] && !s.Trash.InWarehouse(p.Location) {
 			if files, err := s.objectsIn(ctx, t, folderOf(p), true); err != nil {
 				return nil, err
 			} else if len(files) == 0 {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -127,11 +128,14 @@ func (t Table) readableParquet(ctx context.Context, o connectors.Object, warn fu
 	if !slices.ContainsFunc(f.Columns(), wanted) {
 		return diag.Errorf(diag.BadFile, "%s has none of the table's columns, which are matched by name", o.Path)
 	}
+	var missing []string
 	for _, c := range columns {
 		if !slices.ContainsFunc(f.Columns(), func(have arrow.Field) bool { return have.Name == c.Name }) {
-			warn(o.Path + " has no column " + c.Name + ": " + t.FullName() + " reads it as NULL")
-			break
+			missing = append(missing, c.Name)
 		}
+	}
+	if len(missing) > 0 {
+		warn(o.Path + " has no column " + strings.Join(missing, ", no ") + ": " + t.FullName() + " reads NULL there")
 	}
 	r, err := f.NewReader(src, columns, parquet.Options{})
 	if err != nil {

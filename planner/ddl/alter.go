@@ -69,6 +69,11 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		e.Warn("a partition of " + t.FullName() + " does not support this: the statement has no effect")
 		return nil, true, nil
 	}
+	if a, ok := st.Action.(*ast.SetProps); ok {
+		if err := e.settleProjection(next, among(a.Props), a.Span()); err != nil {
+			return nil, false, err
+		}
+	}
 	if err := distinct(next, st.Name.Span()); err != nil {
 		return nil, false, err
 	}

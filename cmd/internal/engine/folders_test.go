@@ -153,8 +153,27 @@ func TestTemplateReadsOnlyItsValues(t *testing.T) {
 func TestRepairLeavesDroppedPartitions(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		p := processIn(t, t.TempDir())
-		p.do("create table t (a int) partitioned by (k int) location '" + shared + "/t'; insert into t values (1, 1);" +
-			"alter table t drop partition (k = 1); msck repair table t; insert overwrite table t partition (k = 1) if not exists select 2")
-		p.has("t", "2")
+		p.do("create database d location '" + shared + "'; use d; create table t (a int) partitioned by (k int); insert into t values (1, 1);" +
+			"alter table t drop partition (k = 1); alter table t rename to u; msck repair table u;" +
+			"insert overwrite table u partition (k = 1) if not exists select 2")
+		p.has("u", "2")
 	})
+}
+
+func TestTemplateIsAnchoredLikeALocation(t *testing.T) {
+	dir := t.TempDir()
+	p := processIn(t, dir)
+	t.Chdir(filepath.Dir(p.Warehouse))
+	logs := filepath.Base(p.Warehouse) + "/logs"
+	p.do("create table m (a int); insert overwrite directory '" + logs + "/1' select 7; create external table e (a int) partitioned by (k int) location '" + logs +
+		"' tblproperties ('projection.enabled' = 'true', 'projection.k.type' = 'integer', 'projection.k.range' = '1,3', " +
+		"'storage.location.template' = '" + logs + "/${k}')")
+	t.Chdir(t.TempDir())
+	p.has("e", "7")
+	copied, restored := p.copied(), p.restored()
+	if err := os.Rename(p.Warehouse, p.Warehouse+".old"); err != nil {
+		t.Fatal(err)
+	}
+	copied.has("e", "7")
+	restored.has("e", "7")
 }

@@ -51,3 +51,13 @@ func TestProjectionPropertiesAreHeeded(t *testing.T) {
 		t.Errorf("the warnings are %q", w)
 	}
 }
+
+func TestProjectedDateInAnotherFormat(t *testing.T) {
+	for format, warns := range map[string]bool{"yyyy/MM/dd": true, "yyyy-MM-dd": false} {
+		w := processIn(t, t.TempDir()).warns("create external table t (a int) partitioned by (d date) tblproperties ('projection.enabled' = 'true', " +
+			"'projection.d.type' = 'date', 'projection.d.range' = 'NOW-2DAYS,NOW', 'projection.d.format' = '" + format + "')")
+		if strings.Contains(w, "declare the column as string") != warns {
+			t.Errorf("%s: the warnings are %q", format, w)
+		}
+	}
+}
