@@ -28,6 +28,18 @@ func (t *Table) ChangeTemplate(f func(string) string) {
 	}
 }
 
+// Moved notes that the folder of t is now at location, and will be moved to wanted unless that is "". A template in the folder follows it.
+func (t *Table) Moved(location, wanted string) {
+	from := Canonical(t.Location) + "/"
+	t.ChangeTemplate(func(template string) string {
+		if rest, ok := strings.CutPrefix(Canonical(template), from); ok && location != t.Location {
+			return location + "/" + rest
+		}
+		return template
+	})
+	t.Location, t.Wanted = location, wanted
+}
+
 // templateValues returns an expression that matches the paths, after the folder of o, in which the variables of its template have values of
 // their types. It is nil if o is no template, or one with wildcards or an unusual spelling.
 func (o Owner) templateValues() *regexp.Regexp {

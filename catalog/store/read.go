@@ -145,7 +145,7 @@ func moved(db *catalog.Database, t *catalog.Table) *catalog.Database {
 		return db
 	}
 	t = t.Clone()
-	t.Location, t.Wanted = t.Wanted, ""
+	t.Moved(t.Wanted, "")
 	out := *db
 	out.Tables = catalog.NewTables(db.Tables, t)
 	return &out

@@ -247,7 +247,7 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 			} else if !may {
 				to = t.Location
 			}
-			t.Location, t.Wanted = moveFolder(t, to), ""
+			t.Moved(moveFolder(t, to), "")
 			if err := c.putTable(t); err != nil {
 				return err
 			}

@@ -79,6 +79,9 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
 		s.Warn(fmt.Sprintf("%s exists with other columns", t.FullName()))
 	}
+	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
+		return err
+	}
 	return s.create(ctx, st, t, func(*transaction) error { return nil })
 }
 
@@ -151,6 +154,9 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		}
 		replace.New.Location = old
 	}
+	if err := s.env.WarnProjection(ctx, replace.Old, replace.New); err != nil {
+		return err
+	}
 	if err := s.checkFormatChange(ctx, replace); err != nil {
 		return err
 	}
@@ -198,7 +204,7 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	}
 	t := last.Table.Clone()
 	if len(last.Trash) > 0 { // it is read from the trash until its folder has been moved back
-		t.Location, t.Wanted = last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location))
+		t.Moved(last.Trash[0], catalog.Canonical(cmp.Or(t.Wanted, t.Location)))
 	} else if changed, err := s.changedSince(ctx, last); err != nil {
 		return err
 	} else if changed {

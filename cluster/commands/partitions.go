@@ -22,7 +22,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		return err
 	}
 	if t.PathPartitioned() && !t.Found {
-		return diag.At(st.Span(), diag.Conflict, "the partitions of %s are its folders (winnow.partitions=path)", t.FullName())
+		return diag.At(st.Span(), diag.Conflict, "the partitions of %s are its folders, by winnow.partitions=path or by projection", t.FullName())
 	}
 	switch a := st.Action.(type) {
 	case *ast.AddPartitions:

@@ -152,7 +152,7 @@ func (s *Statement) withoutDropped(ctx context.Context, t *catalog.Table, found 
 		}
 	}
 	for _, p := range found {
-		if dropped[path.Base(folderOf(p))] && !s.Trash.InWarehouse(p.Location) {
+		if dropped[path.Base(folderOf(p))] {
 			if files, err := s.objectsIn(ctx, t, folderOf(p), true); err != nil {
 				return nil, err
 			} else if len(files) == 0 {

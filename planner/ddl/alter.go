@@ -70,7 +70,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		return nil, true, nil
 	}
 	if a, ok := st.Action.(*ast.SetProps); ok {
-		if err := e.settleProjection(next, among(a.Props), a.Span()); err != nil {
+		if err := e.anchorTemplate(next, among(a.Props), a.Span()); err != nil {
 			return nil, false, err
 		}
 	}

@@ -118,7 +118,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 		e.warnDelimiters(st.Format)
 	}
 	e.warnUnheeded(t, func(string) bool { return true })
-	if err := e.settleProjection(t, func(string) bool { return true }, st.Span()); err != nil {
+	if err := e.anchorTemplate(t, func(string) bool { return true }, st.Span()); err != nil {
 		return nil, err
 	}
 	t.Location = e.location(t, st.Location)

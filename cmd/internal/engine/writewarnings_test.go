@@ -56,8 +56,16 @@ func TestProjectedDateInAnotherFormat(t *testing.T) {
 	for format, warns := range map[string]bool{"yyyy/MM/dd": true, "yyyy-MM-dd": false} {
 		w := processIn(t, t.TempDir()).warns("create external table t (a int) partitioned by (d date) tblproperties ('projection.enabled' = 'true', " +
 			"'projection.d.type' = 'date', 'projection.d.range' = 'NOW-2DAYS,NOW', 'projection.d.format' = '" + format + "')")
-		if strings.Contains(w, "declare the column as string") != warns {
+		if strings.Contains(w, "is read as NULL") != warns {
 			t.Errorf("%s: the warnings are %q", format, w)
 		}
+	}
+}
+
+func TestProjectionIsSwitchedOff(t *testing.T) {
+	p := processIn(t, t.TempDir())
+	p.do("create table t (a int) partitioned by (k int) tblproperties ('winnow.partitions' = 'path'); insert into t values (1, 1)")
+	if w := p.warns("alter table t unset tblproperties ('winnow.partitions')"); !strings.Contains(w, "MSCK") {
+		t.Errorf("the warnings are %q", w)
 	}
 }
