@@ -35,7 +35,16 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	if err := tx.openExport(ctx, t.location); err != nil {
 		return err
 	}
-	old, err := s.filesIn(ctx, nil, t.location, t.dynamic > 0)
+	objects, err := s.objectsIn(ctx, nil, t.location, true)
+	if err != nil {
+		return err
+	}
+	if all := len(objects); t.dynamic == 0 {
+		if objects = directlyIn(t.location, objects); len(objects) < all {
+			s.Warn("the folders below " + t.location + " keep their files")
+		}
+	}
+	old, err := s.records(ctx, t.location, objects)
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,11 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		if free {
 			break
 		}
-		table.Location = catalog.Numbered(named, n)
+		if next := catalog.Numbered(named, n); table.Kind == catalog.Managed {
+			table.Moved(next, "")
+		} else {
+			table.Location = next
+		}
 	}
 	folder := new(catalog.Resolver).Folder(table.Location)
 	return t.require(ctx, table, []string{table.Location}, func(owners []catalog.Owner) error {

@@ -106,7 +106,12 @@ func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string
 	if err != nil {
 		return nil, err
 	}
-	out := make([]catalog.File, len(objects))
+	return s.records(ctx, folder, objects)
+}
+
+// records returns the records of files in or below folder.
+func (s *Statement) records(ctx context.Context, folder string, objects []connectors.Object) (out []catalog.File, err error) {
+	out = make([]catalog.File, len(objects))
 	for i, o := range objects {
 		if out[i] = catalog.FileOf(o); s.Trash.InWarehouse(folder) {
 			if out[i].Sum, err = visibility.Checksum(ctx, s.Set, o); err != nil {
@@ -122,9 +127,15 @@ func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string
 func (s *Statement) objectsIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]connectors.Object, error) {
 	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 	objects, err := visible.List(ctx, s.Set, t, folder+"/", s.Warn)
-	return slices.DeleteFunc(objects, func(o connectors.Object) bool {
-		return !deep && strings.Contains(strings.TrimPrefix(o.Path, folder+"/"), "/")
-	}), err
+	if !deep {
+		objects = directlyIn(folder, objects)
+	}
+	return objects, err
+}
+
+// directlyIn removes the files in subfolders of folder from objects.
+func directlyIn(folder string, objects []connectors.Object) []connectors.Object {
+	return slices.DeleteFunc(objects, func(o connectors.Object) bool { return strings.Contains(strings.TrimPrefix(o.Path, folder+"/"), "/") })
 }
 
 // truncate removes the rows of a managed table, or of some of its partitions.

@@ -2,7 +2,7 @@ package ddl
 
 import (
 	"context"
-	"maps"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -33,15 +33,23 @@ func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 		e.Warn(t.FullName() + " no longer uses its registered partitions, nor their own locations and formats")
 	}
 	p, err := projection.Of(t)
-	if p == nil || old != nil && maps.Equal(old.Props, t.Props) {
+	if p == nil {
 		return err
 	}
-	sample := make([]catalog.Value, len(t.Partition))
-	for i := range sample {
-		sample[i].Null = true
-		if values, err := p.Values(i, e.Now); err == nil && len(values) > 0 { // injected values come with a query, which also reports other errors
-			sample[i] = catalog.Value{Text: values[0]}
+	var samples []catalog.PartitionSpec
+	for i := range t.Partition {
+		values, err := p.Values(i, e.Now)
+		if err != nil { // injected values come with a query, which also reports other errors
+			continue
+		}
+		if kind := t.Properties()["projection."+t.Partition[i].Name+".type"]; len(values) > 2 && !strings.EqualFold(kind, "enum") {
+			values = []string{values[0], values[len(values)-1]} // the ends of a range tell enough
+		}
+		for _, v := range values {
+			sample := slices.Repeat([]catalog.Value{{Null: true}}, len(t.Partition))
+			sample[i] = catalog.Value{Text: v}
+			samples = append(samples, catalog.PartitionSpec{Values: sample})
 		}
 	}
-	return e.WarnUnreadable(ctx, t, []catalog.PartitionSpec{{Values: sample}})
+	return e.WarnUnreadable(ctx, t, samples)
 }

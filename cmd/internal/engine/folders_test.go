@@ -179,11 +179,14 @@ func TestTemplateIsAnchoredLikeALocation(t *testing.T) {
 }
 
 func TestTemplateFollowsItsFolder(t *testing.T) {
-	p := processIn(t, t.TempDir())
-	p.do("create table t (a int) partitioned by (k int) tblproperties ('projection.enabled' = 'true', 'projection.k.type' = 'integer', " +
-		"'projection.k.range' = '1,3', 'storage.location.template' = '" + filepath.ToSlash(p.Warehouse) + "/t/k=${k}');" +
-		"insert into t values (1, 1); drop table t; undrop table t")
-	p.has("t", "1")
-	p.do("alter table t rename to u; insert into u values (2, 2)")
-	p.has("u", "1 2")
+	onEachStore(t, func(t *testing.T, shared string) {
+		p := processIn(t, t.TempDir())
+		create := "create table t (a int) partitioned by (k int) tblproperties ('projection.enabled' = 'true', 'projection.k.type' = 'integer', " +
+			"'projection.k.range' = '1,3', 'storage.location.template' = '" + shared + "/t/k=${k}')"
+		p.do("create database d location '" + shared + "'; use d;" + create + "; insert into t values (1, 1); drop table t; undrop table t")
+		p.has("t", "1")
+		p.do("alter table t rename to u; insert into u values (2, 2);" + create + "; insert into t values (3, 3)")
+		p.has("u", "1 2")
+		p.has("t", "3")
+	})
 }

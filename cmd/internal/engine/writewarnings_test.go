@@ -69,3 +69,24 @@ func TestProjectionIsSwitchedOff(t *testing.T) {
 		t.Errorf("the warnings are %q", w)
 	}
 }
+
+func TestProjectedValuesThatDoNotFit(t *testing.T) {
+	for _, properties := range []string{"'integer', 'projection.k.range' = '1,200'", "'enum', 'projection.k.values' = '1,latest,2'"} {
+		w := processIn(t, t.TempDir()).warns("create external table t (a int) partitioned by (k tinyint) " +
+			"tblproperties ('projection.enabled' = 'true', 'projection.k.type' = " + properties + ")")
+		if !strings.Contains(w, "is read as NULL") {
+			t.Errorf("%s: the warnings are %q", properties, w)
+		}
+	}
+}
+
+func TestExportAboveAnother(t *testing.T) {
+	p, export := processIn(t, t.TempDir()), "insert overwrite directory '"+filepath.ToSlash(t.TempDir())
+	p.do(export + "/day' select 1")
+	if w := p.warns(export + "/day' select 2"); w != "" {
+		t.Errorf("an export that runs again warns %q", w)
+	}
+	if w := p.warns(export + "' select 3"); !strings.Contains(w, "keep their files") {
+		t.Errorf("the warnings are %q", w)
+	}
+}
