@@ -35,6 +35,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	if err := tx.openExport(ctx, t.location); err != nil {
 		return err
 	}
+	s.warnDisplaced(t.location)
 	objects, err := s.objectsIn(ctx, nil, t.location, true)
 	if err != nil {
 		return err

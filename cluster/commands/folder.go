@@ -18,6 +18,8 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	switch {
 	case table.Temporary && st.Location == "": // it has a folder of its own
 	case table.Handler != "" && (st.Location != "" || table.Kind == catalog.Managed || !s.limited()): // the handler decides what its location means
+	case !s.limited() && table.Kind == catalog.Managed && templateInFolder(table): // in a folder with a number it would not find its files
+		err = t.useFolder(ctx, table, filled)
 	case st.Location == "", s.namesDefaultFolder(table):
 		err = t.chooseFolder(ctx, table, filled)
 	default:
@@ -43,6 +45,10 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	}
 	t.made = append(t.made, folder)
 	return m.MakeDir(ctx, table.Location)
+}
+
+func templateInFolder(t *catalog.Table) bool {
+	return connectors.Below(catalog.Canonical(t.Properties()[catalog.TemplateProperty]), catalog.Canonical(t.Location))
 }
 
 // limited reports whether the user has logged in and is not an administrator.
@@ -79,11 +85,7 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		if free {
 			break
 		}
-		if next := catalog.Numbered(named, n); table.Kind == catalog.Managed {
-			table.Moved(next, "")
-		} else {
-			table.Location = next
-		}
+		table.Location = catalog.Numbered(named, n)
 	}
 	folder := new(catalog.Resolver).Folder(table.Location)
 	return t.require(ctx, table, []string{table.Location}, func(owners []catalog.Owner) error {

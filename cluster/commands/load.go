@@ -84,11 +84,11 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		return nil, err
 	}
 	s.Read = append(s.Read, dir)
-	if folder, err := connectors.Absolute(dir); err != nil {
+	folder, err := connectors.Absolute(dir)
+	if err != nil {
 		return nil, err
-	} else if t, r := s.env.Bind.Snapshot.Displaced(folder), s.env.Bind.Rights; t != nil && (r == nil || r.SeesAll(t)) {
-		s.Warn(catalog.DisplacedWarning(t))
 	}
+	s.warnDisplaced(folder)
 	var files, below []connectors.Object // below: files in folders that match
 	for o, err := range store.List(ctx, dir) {
 		if err != nil {

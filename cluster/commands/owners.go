@@ -153,6 +153,13 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 	return stays
 }
 
+// warnDisplaced warns if a path is in the default folder of a managed table that lies elsewhere.
+func (s *Statement) warnDisplaced(location string) {
+	if t, r := s.env.Bind.Snapshot.Displaced(location), s.env.Bind.Rights; t != nil && (r == nil || r.SeesAll(t)) {
+		s.Warn(catalog.DisplacedWarning(t))
+	}
+}
+
 // ownerName returns the name of a live owner for a message. It does not name tables that the user cannot see, nor their partitions.
 func (s *Statement) ownerName(o catalog.Owner) string {
 	r := s.env.Bind.Rights

@@ -3,7 +3,6 @@ package coord
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
@@ -30,15 +29,15 @@ func (s *statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	return nil
 }
 
-// warnDisplaced warns if an external table, or one of the partitions that a scan reads, lies in the former folder of a managed table.
+// warnDisplaced warns if an external or projected table, or one of the partitions that a scan reads, lies in the former folder of a managed table.
 func (s *statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error {
 	t := scan.Table
-	if t.Kind != catalog.External || t.Catalog != "" || s.closed || s.snap == nil {
+	if t.Kind != catalog.External && !t.PathPartitioned() || t.Catalog != "" || s.closed || s.snap == nil {
 		return nil
 	}
 	managed := s.snap.Displaced(t.Location)
 	for i := 0; managed == nil && scan.Pruned != nil && i < len(scan.Pruned.Partitions); i++ {
-		if location := scan.Pruned.Partitions[i].Location; !strings.HasPrefix(location, t.Location) {
+		if location := scan.Pruned.Partitions[i].Location; !connectors.Below(location, t.Location) {
 			managed = s.snap.Displaced(location)
 		}
 	}

@@ -121,6 +121,9 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
 		{"drop table d.m; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may have old rows"},
 		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "are in s3://b/d/n"},
+		{"drop table d.m; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may have old rows"},
+		{"drop table d.m; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
+			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may have old rows"},
 		{"drop table d.m", reader, "the folder of a dropped table"},
 	} {
 		t.Run(c.before+"; "+c.sql, func(t *testing.T) {
@@ -185,8 +188,9 @@ func TestTemplateFollowsItsFolder(t *testing.T) {
 			"'projection.k.range' = '1,3', 'storage.location.template' = '" + shared + "/t/k=${k}')"
 		p.do("create database d location '" + shared + "'; use d;" + create + "; insert into t values (1, 1); drop table t; undrop table t")
 		p.has("t", "1")
-		p.do("alter table t rename to u; insert into u values (2, 2);" + create + "; insert into t values (3, 3)")
-		p.has("u", "1 2")
+		p.do("drop table t;" + create + "; insert overwrite directory '" + shared + "/t/k=1' select 3")
 		p.has("t", "3")
+		p.do("alter table t rename to u; insert into u values (4, 2)")
+		p.has("u", "3 4")
 	})
 }
