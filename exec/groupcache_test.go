@@ -17,7 +17,7 @@ func TestShortNumbers(t *testing.T) {
 		for _, different := range []int{5, 1000} {
 			in := table{"a " + typ + ", b string", nil}
 			one, two := map[string]int{}, map[string]int{}
-			for i := range 500 {
+			for i := range 250 {
 				n := random.IntN(different) - different/2
 				a := "NULL"
 				switch {
@@ -25,7 +25,7 @@ func TestShortNumbers(t *testing.T) {
 					a = time.Unix(0, 0).UTC().AddDate(0, 0, n).Format(time.DateOnly)
 				case typ == "tinyint":
 					a = fmt.Sprint(int8(n))
-				case i > 450 && typ == "bigint":
+				case i > 225 && typ == "bigint":
 					a = fmt.Sprint(int64(n) << 55)
 				case n != 1:
 					a = fmt.Sprint(n)

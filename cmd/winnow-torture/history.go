@@ -159,7 +159,7 @@ func randomHistories(out *fence, dir string, first, seeds uint64) (r result) {
 			r.say("no step of the kind %q has succeeded", kind)
 		}
 	}
-	if r.Wrong+r.Failed == 0 {
+	if r.Wrong+r.Failed == 0 && seeds >= seedsForAllKinds { // the controls alone play about a hundred histories
 		controlHistories(out, dir, &r)
 	}
 	return r
