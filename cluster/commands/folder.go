@@ -21,7 +21,10 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	case !s.limited() && table.Kind == catalog.Managed && templateInFolder(table): // in a folder with a number it would not find its files
 		err = t.useFolder(ctx, table, filled)
 	case st.Location == "", s.namesDefaultFolder(table):
-		err = t.chooseFolder(ctx, table, filled)
+		named := table.Location
+		if err = t.chooseFolder(ctx, table, filled); st.Location != "" && table.Location != named {
+			s.Warn(named + " is taken, so " + table.FullName() + " starts empty in " + table.Location + ": an external table can read the files that are there")
+		}
 	default:
 		err = t.useFolder(ctx, table, filled)
 	}
@@ -164,7 +167,7 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 }
 
 // inherit keeps the folder of a new table in its place if it is in that of a dropped table. A managed table begins without the rows that were
-// inserted into an earlier one at its location: a dropped one, or one of the original from which the warehouse was copied or restored. inherit
+// inserted into an earlier one at its location: a dropped one, also if a restore had moved it away. inherit
 // returns the names of their files. Files of other programs stay, and so do all files if another managed table reads them.
 // For external tables over the folder it is an overwrite.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
@@ -184,11 +187,10 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		}
 		return nil, nil
 	}
-	shared, err := s.Source.Shared(ctx)
+	original, err := s.madeAgain(ctx, table, folder)
 	if err != nil {
 		return nil, err
 	}
-	original := slices.Contains(shared.Folders, folder)
 	if !original && catalog.Vacant(above, folder) {
 		return nil, nil
 	}
@@ -212,4 +214,15 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 		names[f.Name] = true
 	}
 	return names, t.replace(ctx, table, old)
+}
+
+// madeAgain reports whether t has the name of a dropped table, and a resolved folder that is shared with the original of the warehouse. That is how
+// a job that drops and creates its table looks after a restore has moved the table away.
+func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
+	shared, err := s.Source.Shared(ctx)
+	if err != nil || !slices.Contains(shared.Folders, folder) {
+		return false, err
+	}
+	discarded, err := s.Source.Discarded(ctx)
+	return slices.ContainsFunc(discarded, func(d *catalog.Discarded) bool { return d.Table != nil && d.Name == t.FullName() }), err
 }

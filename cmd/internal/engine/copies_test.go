@@ -154,6 +154,18 @@ func TestRestoredWarehouseRunsTheOriginalsJobs(t *testing.T) {
 	})
 }
 
+func TestMovedWarehouseRedefinesATableOverItsFiles(t *testing.T) {
+	onEachStore(t, func(t *testing.T, shared string) {
+		original := sharingWarehouse(t, shared)
+		moved := original.copied()
+		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
+			t.Fatal(err)
+		}
+		moved.do("alter table d.m set tblproperties ('EXTERNAL' = 'TRUE'); drop table d.m; create table m (a bigint) location '" + shared + "/m'")
+		moved.has("m", "1")
+	})
+}
+
 func TestTableOverFilesOfAnotherWarehouse(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		sharingWarehouse(t, shared)

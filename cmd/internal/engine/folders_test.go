@@ -124,6 +124,7 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{"drop table d.m; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may have old rows"},
 		{"drop table d.m; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
 			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may have old rows"},
+		{"drop table d.m", "create table d.m (a int) location 's3://b/d/m'", "starts empty in s3://b/d/m-"},
 		{"drop table d.m", reader, "the folder of a dropped table"},
 	} {
 		t.Run(c.before+"; "+c.sql, func(t *testing.T) {
