@@ -114,8 +114,7 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 		return nil, err
 	}
 	snap.Files = &catalog.Files{Tag: now.tag, Writes: writes, Replaced: map[string]catalog.File{}, Older: s.older(tx, now)}
-	moves := tx.Bucket(movesBucket)
-	first, _ := moves.Cursor().First()
+	first, _ := tx.Bucket(movesBucket).Cursor().First()
 	s.untidy = first != nil
 	old, err := s.discarded(tx, replacedBucket)
 	hidden, more := s.discarded(tx, hiddenBucket)
@@ -130,13 +129,10 @@ func (s *Store) read(tx *bbolt.Tx, now state) (*catalog.Snapshot, error) {
 			}
 		}
 	}
-	return snap, moves.ForEach(func(k, _ []byte) error {
-		database, name, _ := strings.Cut(string(k), "\x00")
-		if entry := tx.Bucket(tablesBucket).Get(k); entry != nil {
-			snap.Databases[database] = moved(snap.Databases[database], s.decode(database, name, entry))
-		}
-		return nil
-	})
+	for _, t := range s.moving(tx) {
+		snap.Databases[t.Database] = moved(snap.Databases[t.Database], t)
+	}
+	return snap, nil
 }
 
 // moved returns db with the actual location of t. The folder of t may or may not have been moved before a process was killed.

@@ -238,14 +238,16 @@ func (s *Store) tidyMoves(ctx context.Context, k catalog.Keeper) error {
 			return errors.Join(err, errRead)
 		}
 		for _, t := range s.moving(c.tx) {
-			to, err := c.destination(t)
-			if err != nil {
-				return err
-			}
-			if may, asked := movable[t.Location]; !asked { // it was renamed just now, and waits for the next call
+			may, asked := movable[t.Location]
+			if !asked { // it was renamed just now, and waits for the next call
 				continue
-			} else if !may {
-				to = t.Location
+			}
+			to := t.Location
+			if may {
+				var err error
+				if to, err = c.destination(t); err != nil {
+					return err
+				}
 			}
 			t.Moved(moveFolder(t, to), "")
 			if err := c.putTable(t); err != nil {

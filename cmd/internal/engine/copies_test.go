@@ -29,6 +29,13 @@ func (p process) restored() process {
 	return processIn(p.t, dir)
 }
 
+// moveAway takes the warehouse from its path, so that its copies no longer find it.
+func (p process) moveAway() {
+	if err := os.Rename(p.Warehouse, p.Warehouse+".old"); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
 // vacuum empties the trash, and returns the number of dropped tables whose files it leaves.
 func (p process) vacuum() (left int) {
 	p.t.Helper()
@@ -145,9 +152,7 @@ func TestRestoredWarehouseRunsTheOriginalsJobs(t *testing.T) {
 			"alter table p add partition (k = 2) location '" + shared + "/two'; insert into p values (2, 2); alter table p set location '" + shared + "/p'")
 		restored := original.restored()
 		original.do(job)
-		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
-			t.Fatal(err)
-		}
+		original.moveAway()
 		restored.do(job + "; insert overwrite table p select a + 1, k from p")
 		restored.has("m", "1")
 		restored.has("p", "2 3")
@@ -158,9 +163,7 @@ func TestMovedWarehouseRedefinesATableOverItsFiles(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		original := sharingWarehouse(t, shared)
 		moved := original.copied()
-		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
-			t.Fatal(err)
-		}
+		original.moveAway()
 		moved.do("alter table d.m set tblproperties ('EXTERNAL' = 'TRUE'); drop table d.m; create table m (a bigint) location '" + shared + "/m'")
 		moved.has("m", "1")
 	})
@@ -183,9 +186,7 @@ func TestMovedWarehouseTakesOver(t *testing.T) {
 	onEachStore(t, func(t *testing.T, shared string) {
 		original := sharingWarehouse(t, shared)
 		moved := original.copied()
-		if err := os.Rename(original.Warehouse, original.Warehouse+".old"); err != nil {
-			t.Fatal(err)
-		}
+		original.moveAway()
 		if w := moved.warns("insert overwrite table d.m values (5)"); !strings.Contains(w, "--take-over") {
 			t.Errorf("before it takes over, the warnings are %q", w)
 		}

@@ -28,9 +28,7 @@ func TestLocationInWarehouseFollowsIt(t *testing.T) {
 	p := processIn(t, t.TempDir())
 	p.do("create table m (a int) location 'file:" + filepath.ToSlash(p.Warehouse) + "/m'; insert into m values (1)")
 	moved := p.copied()
-	if err := os.Rename(p.Warehouse, p.Warehouse+".old"); err != nil {
-		t.Fatal(err)
-	}
+	p.moveAway()
 	moved.has("m", "1")
 }
 
@@ -175,9 +173,7 @@ func TestTemplateIsAnchoredLikeALocation(t *testing.T) {
 	t.Chdir(t.TempDir())
 	p.has("e", "7")
 	copied, restored := p.copied(), p.restored()
-	if err := os.Rename(p.Warehouse, p.Warehouse+".old"); err != nil {
-		t.Fatal(err)
-	}
+	p.moveAway()
 	copied.has("e", "7")
 	restored.has("e", "7")
 }
