@@ -25,6 +25,7 @@ var textSearch = []Scalar{
 	strict("starts_with startswith", "starts_with(s, prefix): whether s begins with prefix; starts_with('abc', 'ab') is true", datatype.Bool, textTest(bytes.HasPrefix), anyText, anyText),
 	strict("ends_with endswith", "ends_with(s, suffix): whether s ends with suffix; ends_with('abc', 'bc') is true", datatype.Bool, textTest(bytes.HasSuffix), anyText, anyText),
 	{Name: "contains", Doc: "contains(s, sub): whether sub is in s; of an array, whether it has the element; contains('abc', 'b') is true", Bind: bindContains},
+	{Name: "search", Doc: "search(text, words): whether text has all the words, in any order and letter case; a word is a run of letters, digits and _; true if there are no words; search('GET /Shop/cart', 'cart shop') is true", Bind: bindSearch},
 	strict("find_in_set", "find_in_set(s, list): the place of s in a list separated by commas, else 0; find_in_set('b', 'a,b,c') is 2", datatype.Int, findInSet, anyText, anyText),
 	{Name: "field", Doc: "field(v, a, …): the place of v among the arguments after it, else 0; field('b', 'a', 'b') is 2", Bind: bindField},
 	{Name: "elt", Doc: "elt(n, a, …): argument n after n, NULL if there is none; elt(2, 'a', 'b') is 'b'", Bind: bindElt},

@@ -111,7 +111,7 @@ func FuzzText(f *testing.F) {
 	f.Add("http://u:p@h.com:80/p?k=v#r", "%05d %,.2f|%-5s")
 	f.Add(`a=1 b="x\"y"`, "#,##0.00;(#)")
 	names := []string{"get_json_object", "json_extract", "parse_url", "split_part", "str_to_map", "rlike", "split", "translate", "trim", "ip_in_cidr", "url_extract_parameter",
-		"levenshtein", "find_in_set", "instr", "concat_ws", "regexp_extract_all", "parse_logfmt", "parse_bytes", "json_parse", "unbase64", "soundex", "url_decode", "parse_clf", "initcap", "mask", "decode"}
+		"levenshtein", "search", "find_in_set", "instr", "concat_ws", "regexp_extract_all", "parse_logfmt", "parse_bytes", "json_parse", "unbase64", "soundex", "url_decode", "parse_clf", "initcap", "mask", "decode"}
 	f.Fuzz(func(t *testing.T, a, b string) {
 		if len(a) > 300 || len(b) > 100 {
 			return

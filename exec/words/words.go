@@ -1,0 +1,74 @@
+// Package words divides text into words, for the function search and for the filters that tell which files have a word. A word is a run of
+// Unicode letters, digits and _. All else separates words, also bytes that are not UTF-8. Words are compared in their folded form, which is the
+// same for every letter case. The package knows nothing of arrays or files.
+//
+// Read Of first.
+package words
+
+import (
+	"unicode"
+	"unicode/utf8"
+)
+
+// Of returns the folded words of text in their order, with repetitions.
+func Of(text string) []string {
+	var out []string
+	b := []byte(text)
+	for start, end := next(b, 0); start < end; start, end = next(b, end) {
+		var word []byte
+		for _, r := range text[start:end] {
+			word = utf8.AppendRune(word, fold(r))
+		}
+		out = append(out, string(word))
+	}
+	return out
+}
+
+// next returns the range of the first word of text[from:]. It is empty, at the end of text, if there is none.
+func next(text []byte, from int) (start, end int) {
+	start = skip(text, from, false)
+	return start, skip(text, start, true)
+}
+
+// skip returns the end of the run of characters from at on that belong to words, or that do not.
+func skip(text []byte, at int, word bool) int {
+	for at < len(text) {
+		if c := text[at]; c < utf8.RuneSelf {
+			if asciiInWord(c) != word {
+				break
+			}
+			at++
+			continue
+		}
+		r, size := utf8.DecodeRune(text[at:])
+		if inWord(r) != word {
+			break
+		}
+		at += size
+	}
+	return at
+}
+
+func asciiInWord(c byte) bool {
+	const low, high = 0x03ff000000000000, 0x07fffffe87fffffe // a bit for each character
+	return (uint64(low)>>c|uint64(high)>>(c-64))&1 != 0
+}
+
+func inWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+
+// fold returns the same character for all cases of a letter.
+func fold(r rune) rune {
+	if r < utf8.RuneSelf {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}
+	return unicode.ToLower(unicode.ToUpper(r))
+}
+
+// decode returns the first character of b, folded, and its size in b.
+func decode(b []byte) (rune, int) {
+	r, size := utf8.DecodeRune(b)
+	return fold(r), size
+}
