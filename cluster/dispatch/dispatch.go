@@ -20,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -61,6 +62,10 @@ type Config struct {
 	MaxScanBytes int64
 	// Read is called with the number of stored bytes that each task has read. Its error ends the query. It may be nil.
 	Read func(bytes int64) error
+	// Cache has the statistics of files and the outputs of earlier tasks. If it is nil, the query uses no cache, also on its workers.
+	Cache *cache.Cache
+	// Fragments: the outputs of tasks are cached.
+	Fragments bool
 	// Listed has, by ID, the scans that were listed before the query. The others are listed while they are read.
 	Listed map[uint32]*splits.Listing
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -45,6 +46,7 @@ type Env struct {
 	Mem      memory.Allocator
 	Machine  *sys.Machine
 	Set      *connectors.Set
+	Cache    *cache.Cache // for decoded columns; nil: none
 	Inputs   Inputs
 	Task     *winnowpb.Task
 	Funcs    *funcs.Ctx

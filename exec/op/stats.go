@@ -1,6 +1,7 @@
 package op
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -20,13 +21,14 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	MergeStats(c.stats, s)
+	c.stats.Summaries = append(c.stats.Summaries, s.Summaries...)
 }
 
 // Snapshot returns a copy of the statistics.
 func (c *Counters) Snapshot() *winnowpb.Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	out := &winnowpb.Stats{}
+	out := &winnowpb.Stats{Summaries: slices.Clone(c.stats.Summaries)}
 	MergeStats(out, c.stats)
 	return out
 }
@@ -34,9 +36,15 @@ func (c *Counters) Snapshot() *winnowpb.Stats {
 // maxBad is how many columns with bad values are listed. Beyond it only the total counts.
 const maxBad = 100
 
-// MergeStats adds src to dst.
+// MergeStats adds src to dst, except for its summaries of files.
 func MergeStats(dst, src *winnowpb.Stats) {
 	dst.Files += src.Files
+	dst.FilesSkipped += src.FilesSkipped
+	dst.BytesSkipped += src.BytesSkipped
+	dst.FilesCached += src.FilesCached
+	dst.BytesCached += src.BytesCached
+	dst.FilesReused += src.FilesReused
+	dst.BytesReused += src.BytesReused
 	dst.BytesRead += src.BytesRead
 	dst.BytesDecoded += src.BytesDecoded
 	dst.RowsRead += src.RowsRead

@@ -133,7 +133,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{19, 0}
+	return file_plan_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type Aggregate_Phase int32
@@ -185,7 +185,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25, 0}
+	return file_plan_proto_rawDescGZIP(), []int{28, 0}
 }
 
 type Join_Kind int32
@@ -261,7 +261,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28, 0}
+	return file_plan_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Window_Ranking int32
@@ -310,7 +310,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32, 0}
+	return file_plan_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Frame_Unit int32
@@ -359,7 +359,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0}
+	return file_plan_proto_rawDescGZIP(), []int{37, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -412,7 +412,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 1}
+	return file_plan_proto_rawDescGZIP(), []int{37, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -467,7 +467,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{37, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -1538,6 +1538,7 @@ type Split struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
 	Files         []*FileRange           `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
+	Caching       *Caching               `protobuf:"bytes,3,opt,name=caching,proto3" json:"caching,omitempty"` // unset: the scan uses no cache
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1586,6 +1587,205 @@ func (x *Split) GetFiles() []*FileRange {
 	return nil
 }
 
+func (x *Split) GetCaching() *Caching {
+	if x != nil {
+		return x.Caching
+	}
+	return nil
+}
+
+// Caching says how a scan uses the caches.
+type Caching struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Summaries []*WantedSummary       `protobuf:"bytes,1,rep,name=summaries,proto3" json:"summaries,omitempty"` // what the task returns about the ranges that are marked with summarize
+	// again is true if an earlier query has read these columns of the table. Plain local files are cheap to read, so they are cached only then.
+	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
+	Analyze       bool `protobuf:"varint,3,opt,name=analyze,proto3" json:"analyze,omitempty"` // the scan is for ANALYZE: it builds all summaries whatever they cost, and caches no columns
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Caching) Reset() {
+	*x = Caching{}
+	mi := &file_plan_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Caching) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Caching) ProtoMessage() {}
+
+func (x *Caching) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Caching.ProtoReflect.Descriptor instead.
+func (*Caching) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Caching) GetSummaries() []*WantedSummary {
+	if x != nil {
+		return x.Summaries
+	}
+	return nil
+}
+
+func (x *Caching) GetAgain() bool {
+	if x != nil {
+		return x.Again
+	}
+	return false
+}
+
+func (x *Caching) GetAnalyze() bool {
+	if x != nil {
+		return x.Analyze
+	}
+	return false
+}
+
+// WantedSummary asks for statistics of a column.
+type WantedSummary struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"` // index in Scan.columns
+	Need          uint32                 `protobuf:"varint,2,opt,name=need,proto3" json:"need,omitempty"`     // one bit of bounds.Need
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WantedSummary) Reset() {
+	*x = WantedSummary{}
+	mi := &file_plan_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WantedSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WantedSummary) ProtoMessage() {}
+
+func (x *WantedSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WantedSummary.ProtoReflect.Descriptor instead.
+func (*WantedSummary) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *WantedSummary) GetColumn() uint32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *WantedSummary) GetNeed() uint32 {
+	if x != nil {
+		return x.Need
+	}
+	return 0
+}
+
+// FileSummary is the statistics of one column in one range.
+type FileSummary struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ScanId        uint32                 `protobuf:"varint,1,opt,name=scan_id,json=scanId,proto3" json:"scan_id,omitempty"`
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Of            *WantedSummary         `protobuf:"bytes,4,opt,name=of,proto3" json:"of,omitempty"`
+	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FileSummary) Reset() {
+	*x = FileSummary{}
+	mi := &file_plan_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FileSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FileSummary) ProtoMessage() {}
+
+func (x *FileSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FileSummary.ProtoReflect.Descriptor instead.
+func (*FileSummary) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *FileSummary) GetScanId() uint32 {
+	if x != nil {
+		return x.ScanId
+	}
+	return 0
+}
+
+func (x *FileSummary) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *FileSummary) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *FileSummary) GetOf() *WantedSummary {
+	if x != nil {
+		return x.Of
+	}
+	return nil
+}
+
+func (x *FileSummary) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 type FileRange struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Path             string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -1596,13 +1796,17 @@ type FileRange struct {
 	Length           int64                  `protobuf:"varint,6,opt,name=length,proto3" json:"length,omitempty"`
 	Values           []*PartitionValue      `protobuf:"bytes,7,rep,name=values,proto3" json:"values,omitempty"`
 	Partition        string                 `protobuf:"bytes,8,opt,name=partition,proto3" json:"partition,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// pack is the same for neighbouring ranges that share their cache entries, and the same in later queries. 0: the range is not cached, because the
+	// file is so new that a later change could go unnoticed.
+	Pack          uint64 `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
+	Summarize     bool   `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_plan_proto_msgTypes[15]
+	mi := &file_plan_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1818,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[15]
+	mi := &file_plan_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1831,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{15}
+	return file_plan_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FileRange) GetPath() string {
@@ -1686,6 +1890,20 @@ func (x *FileRange) GetPartition() string {
 	return ""
 }
 
+func (x *FileRange) GetPack() uint64 {
+	if x != nil {
+		return x.Pack
+	}
+	return 0
+}
+
+func (x *FileRange) GetSummarize() bool {
+	if x != nil {
+		return x.Summarize
+	}
+	return false
+}
+
 // Task is one run of a stage.
 type Task struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1707,7 +1925,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[16]
+	mi := &file_plan_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1937,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[16]
+	mi := &file_plan_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1950,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{16}
+	return file_plan_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Task) GetQueryId() string {
@@ -1853,7 +2071,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[17]
+	mi := &file_plan_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1865,7 +2083,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[17]
+	mi := &file_plan_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1878,7 +2096,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{17}
+	return file_plan_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -2218,7 +2436,7 @@ type Scan struct {
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2448,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2461,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{18}
+	return file_plan_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -2330,7 +2548,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2560,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2573,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{19}
+	return file_plan_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -2391,7 +2609,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2403,7 +2621,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2416,7 +2634,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{20}
+	return file_plan_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -2450,7 +2668,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2680,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2693,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{21}
+	return file_plan_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -2494,7 +2712,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2724,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2737,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22}
+	return file_plan_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -2538,7 +2756,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2768,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2781,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -2582,7 +2800,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2812,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2825,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -2631,7 +2849,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2861,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2874,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -2709,7 +2927,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2939,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2952,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AggCall) GetName() string {
@@ -2799,7 +3017,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +3029,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +3042,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -2865,7 +3083,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +3095,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +3108,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -2967,7 +3185,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3197,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3210,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -3026,7 +3244,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3038,7 +3256,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3051,7 +3269,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -3078,7 +3296,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +3308,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +3321,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -3135,7 +3353,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3147,7 +3365,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3160,7 +3378,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -3213,7 +3431,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3225,7 +3443,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3456,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WindowCall) GetName() string {
@@ -3302,7 +3520,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3532,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3545,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -3367,7 +3585,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3379,7 +3597,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3392,7 +3610,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -3406,7 +3624,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3636,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3649,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -3458,7 +3676,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3688,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3701,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -3505,7 +3723,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3517,7 +3735,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3530,7 +3748,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Generate) GetFunction() string {
@@ -3568,7 +3786,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3798,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3811,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -3647,7 +3865,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +3877,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3890,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -3736,7 +3954,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3966,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3979,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -3808,7 +4026,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +4038,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +4051,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Write) GetFormat() string {
@@ -3939,7 +4157,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3951,7 +4169,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3964,7 +4182,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Run) GetId() string {
@@ -4009,13 +4227,20 @@ type Stats struct {
 	CpuNanos      int64                  `protobuf:"varint,16,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
 	BadTexts      map[string]int64       `protobuf:"bytes,17,rep,name=bad_texts,json=badTexts,proto3" json:"bad_texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // number of texts that are not UTF-8, by file; bad_utf8 is the total
 	PeakMemory    int64                  `protobuf:"varint,18,opt,name=peak_memory,json=peakMemory,proto3" json:"peak_memory,omitempty"`                                                                     // largest number of bytes that the operators of all tasks used in one process
+	FilesSkipped  int64                  `protobuf:"varint,19,opt,name=files_skipped,json=filesSkipped,proto3" json:"files_skipped,omitempty"`                                                               // not read, because of their statistics or a condition on $path, $file_size or $file_modified_time
+	BytesSkipped  int64                  `protobuf:"varint,20,opt,name=bytes_skipped,json=bytesSkipped,proto3" json:"bytes_skipped,omitempty"`                                                               // as stored
+	FilesCached   int64                  `protobuf:"varint,21,opt,name=files_cached,json=filesCached,proto3" json:"files_cached,omitempty"`                                                                  // read from the column cache; not counted in files
+	BytesCached   int64                  `protobuf:"varint,22,opt,name=bytes_cached,json=bytesCached,proto3" json:"bytes_cached,omitempty"`                                                                  // of these files, as stored
+	FilesReused   int64                  `protobuf:"varint,23,opt,name=files_reused,json=filesReused,proto3" json:"files_reused,omitempty"`                                                                  // read by tasks whose output came from the fragment cache; not counted in files
+	BytesReused   int64                  `protobuf:"varint,24,opt,name=bytes_reused,json=bytesReused,proto3" json:"bytes_reused,omitempty"`                                                                  // of these files, as stored
+	Summaries     []*FileSummary         `protobuf:"bytes,25,rep,name=summaries,proto3" json:"summaries,omitempty"`                                                                                          // of a single task; not added up over a query
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4027,7 +4252,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4040,7 +4265,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -4169,6 +4394,55 @@ func (x *Stats) GetPeakMemory() int64 {
 	return 0
 }
 
+func (x *Stats) GetFilesSkipped() int64 {
+	if x != nil {
+		return x.FilesSkipped
+	}
+	return 0
+}
+
+func (x *Stats) GetBytesSkipped() int64 {
+	if x != nil {
+		return x.BytesSkipped
+	}
+	return 0
+}
+
+func (x *Stats) GetFilesCached() int64 {
+	if x != nil {
+		return x.FilesCached
+	}
+	return 0
+}
+
+func (x *Stats) GetBytesCached() int64 {
+	if x != nil {
+		return x.BytesCached
+	}
+	return 0
+}
+
+func (x *Stats) GetFilesReused() int64 {
+	if x != nil {
+		return x.FilesReused
+	}
+	return 0
+}
+
+func (x *Stats) GetBytesReused() int64 {
+	if x != nil {
+		return x.BytesReused
+	}
+	return 0
+}
+
+func (x *Stats) GetSummaries() []*FileSummary {
+	if x != nil {
+		return x.Summaries
+	}
+	return nil
+}
+
 type BadValues struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
@@ -4181,7 +4455,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4193,7 +4467,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4206,7 +4480,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BadValues) GetTable() string {
@@ -4251,7 +4525,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4537,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4550,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -4331,7 +4605,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4617,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4630,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27, 0}
+	return file_plan_proto_rawDescGZIP(), []int{30, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -4383,7 +4657,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4395,7 +4669,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4408,7 +4682,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0}
+	return file_plan_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -4516,10 +4790,24 @@ const file_plan_proto_rawDesc = "" +
 	"\x05group\x18\x04 \x01(\rR\x05group\"8\n" +
 	"\x0ePartitionValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
-	"\x04null\x18\x02 \x01(\bR\x04null\"L\n" +
+	"\x04null\x18\x02 \x01(\bR\x04null\"z\n" +
 	"\x05Split\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12*\n" +
-	"\x05files\x18\x02 \x03(\v2\x14.winnow.v1.FileRangeR\x05files\"\xf7\x01\n" +
+	"\x05files\x18\x02 \x03(\v2\x14.winnow.v1.FileRangeR\x05files\x12,\n" +
+	"\acaching\x18\x03 \x01(\v2\x12.winnow.v1.CachingR\acaching\"q\n" +
+	"\aCaching\x126\n" +
+	"\tsummaries\x18\x01 \x03(\v2\x18.winnow.v1.WantedSummaryR\tsummaries\x12\x14\n" +
+	"\x05again\x18\x02 \x01(\bR\x05again\x12\x18\n" +
+	"\aanalyze\x18\x03 \x01(\bR\aanalyze\";\n" +
+	"\rWantedSummary\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
+	"\x04need\x18\x02 \x01(\rR\x04need\"\x90\x01\n" +
+	"\vFileSummary\x12\x17\n" +
+	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12(\n" +
+	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\xa9\x02\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -4528,7 +4816,10 @@ const file_plan_proto_rawDesc = "" +
 	"\x06offset\x18\x05 \x01(\x03R\x06offset\x12\x16\n" +
 	"\x06length\x18\x06 \x01(\x03R\x06length\x121\n" +
 	"\x06values\x18\a \x03(\v2\x19.winnow.v1.PartitionValueR\x06values\x12\x1c\n" +
-	"\tpartition\x18\b \x01(\tR\tpartition\"\x87\x04\n" +
+	"\tpartition\x18\b \x01(\tR\tpartition\x12\x12\n" +
+	"\x04pack\x18\t \x01(\x06R\x04pack\x12\x1c\n" +
+	"\tsummarize\x18\n" +
+	" \x01(\bR\tsummarize\"\x87\x04\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12&\n" +
 	"\x05stage\x18\x02 \x01(\v2\x10.winnow.v1.StageR\x05stage\x12\x14\n" +
@@ -4800,7 +5091,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\x95\x05\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\xa1\a\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -4824,7 +5115,14 @@ const file_plan_proto_rawDesc = "" +
 	"\tcpu_nanos\x18\x10 \x01(\x03R\bcpuNanos\x12;\n" +
 	"\tbad_texts\x18\x11 \x03(\v2\x1e.winnow.v1.Stats.BadTextsEntryR\bbadTexts\x12\x1f\n" +
 	"\vpeak_memory\x18\x12 \x01(\x03R\n" +
-	"peakMemory\x1a;\n" +
+	"peakMemory\x12#\n" +
+	"\rfiles_skipped\x18\x13 \x01(\x03R\ffilesSkipped\x12#\n" +
+	"\rbytes_skipped\x18\x14 \x01(\x03R\fbytesSkipped\x12!\n" +
+	"\ffiles_cached\x18\x15 \x01(\x03R\vfilesCached\x12!\n" +
+	"\fbytes_cached\x18\x16 \x01(\x03R\vbytesCached\x12!\n" +
+	"\ffiles_reused\x18\x17 \x01(\x03R\vfilesReused\x12!\n" +
+	"\fbytes_reused\x18\x18 \x01(\x03R\vbytesReused\x124\n" +
+	"\tsummaries\x18\x19 \x03(\v2\x16.winnow.v1.FileSummaryR\tsummaries\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +
@@ -4854,7 +5152,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(ScanColumn_Source)(0),   // 1: winnow.v1.ScanColumn.Source
@@ -4879,49 +5177,52 @@ var file_plan_proto_goTypes = []any{
 	(*PartitionDir)(nil),     // 20: winnow.v1.PartitionDir
 	(*PartitionValue)(nil),   // 21: winnow.v1.PartitionValue
 	(*Split)(nil),            // 22: winnow.v1.Split
-	(*FileRange)(nil),        // 23: winnow.v1.FileRange
-	(*Task)(nil),             // 24: winnow.v1.Task
-	(*Node)(nil),             // 25: winnow.v1.Node
-	(*Scan)(nil),             // 26: winnow.v1.Scan
-	(*ScanColumn)(nil),       // 27: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),      // 28: winnow.v1.HandlerScan
-	(*Values)(nil),           // 29: winnow.v1.Values
-	(*Row)(nil),              // 30: winnow.v1.Row
-	(*Filter)(nil),           // 31: winnow.v1.Filter
-	(*Project)(nil),          // 32: winnow.v1.Project
-	(*Aggregate)(nil),        // 33: winnow.v1.Aggregate
-	(*AggCall)(nil),          // 34: winnow.v1.AggCall
-	(*GroupingSets)(nil),     // 35: winnow.v1.GroupingSets
-	(*Join)(nil),             // 36: winnow.v1.Join
-	(*SortKey)(nil),          // 37: winnow.v1.SortKey
-	(*Sort)(nil),             // 38: winnow.v1.Sort
-	(*Limit)(nil),            // 39: winnow.v1.Limit
-	(*Window)(nil),           // 40: winnow.v1.Window
-	(*WindowCall)(nil),       // 41: winnow.v1.WindowCall
-	(*Frame)(nil),            // 42: winnow.v1.Frame
-	(*Union)(nil),            // 43: winnow.v1.Union
-	(*SetOp)(nil),            // 44: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil), // 45: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),         // 46: winnow.v1.Generate
-	(*Sample)(nil),           // 47: winnow.v1.Sample
-	(*Transform)(nil),        // 48: winnow.v1.Transform
-	(*Exchange)(nil),         // 49: winnow.v1.Exchange
-	(*Write)(nil),            // 50: winnow.v1.Write
-	(*Run)(nil),              // 51: winnow.v1.Run
-	(*Stats)(nil),            // 52: winnow.v1.Stats
-	(*BadValues)(nil),        // 53: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 54: winnow.v1.NodeStats
-	nil,                      // 55: winnow.v1.Session.SettingsEntry
-	nil,                      // 56: winnow.v1.Task.InputTasksEntry
-	nil,                      // 57: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 58: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 59: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 60: winnow.v1.Frame.Bound
-	nil,                      // 61: winnow.v1.Transform.InFormatEntry
-	nil,                      // 62: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 63: winnow.v1.Write.PropertiesEntry
-	nil,                      // 64: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 65: winnow.v1.Stats.BadTextsEntry
+	(*Caching)(nil),          // 23: winnow.v1.Caching
+	(*WantedSummary)(nil),    // 24: winnow.v1.WantedSummary
+	(*FileSummary)(nil),      // 25: winnow.v1.FileSummary
+	(*FileRange)(nil),        // 26: winnow.v1.FileRange
+	(*Task)(nil),             // 27: winnow.v1.Task
+	(*Node)(nil),             // 28: winnow.v1.Node
+	(*Scan)(nil),             // 29: winnow.v1.Scan
+	(*ScanColumn)(nil),       // 30: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),      // 31: winnow.v1.HandlerScan
+	(*Values)(nil),           // 32: winnow.v1.Values
+	(*Row)(nil),              // 33: winnow.v1.Row
+	(*Filter)(nil),           // 34: winnow.v1.Filter
+	(*Project)(nil),          // 35: winnow.v1.Project
+	(*Aggregate)(nil),        // 36: winnow.v1.Aggregate
+	(*AggCall)(nil),          // 37: winnow.v1.AggCall
+	(*GroupingSets)(nil),     // 38: winnow.v1.GroupingSets
+	(*Join)(nil),             // 39: winnow.v1.Join
+	(*SortKey)(nil),          // 40: winnow.v1.SortKey
+	(*Sort)(nil),             // 41: winnow.v1.Sort
+	(*Limit)(nil),            // 42: winnow.v1.Limit
+	(*Window)(nil),           // 43: winnow.v1.Window
+	(*WindowCall)(nil),       // 44: winnow.v1.WindowCall
+	(*Frame)(nil),            // 45: winnow.v1.Frame
+	(*Union)(nil),            // 46: winnow.v1.Union
+	(*SetOp)(nil),            // 47: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil), // 48: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),         // 49: winnow.v1.Generate
+	(*Sample)(nil),           // 50: winnow.v1.Sample
+	(*Transform)(nil),        // 51: winnow.v1.Transform
+	(*Exchange)(nil),         // 52: winnow.v1.Exchange
+	(*Write)(nil),            // 53: winnow.v1.Write
+	(*Run)(nil),              // 54: winnow.v1.Run
+	(*Stats)(nil),            // 55: winnow.v1.Stats
+	(*BadValues)(nil),        // 56: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 57: winnow.v1.NodeStats
+	nil,                      // 58: winnow.v1.Session.SettingsEntry
+	nil,                      // 59: winnow.v1.Task.InputTasksEntry
+	nil,                      // 60: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 61: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 62: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 63: winnow.v1.Frame.Bound
+	nil,                      // 64: winnow.v1.Transform.InFormatEntry
+	nil,                      // 65: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 66: winnow.v1.Write.PropertiesEntry
+	nil,                      // 67: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 68: winnow.v1.Stats.BadTextsEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	10,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -4935,10 +5236,10 @@ var file_plan_proto_depIdxs = []int32{
 	9,   // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	9,   // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	9,   // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	55,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	58,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	17,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	15,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	25,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	28,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	8,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	18,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	19,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -4946,90 +5247,94 @@ var file_plan_proto_depIdxs = []int32{
 	9,   // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
 	20,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
 	21,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
-	23,  // 22: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	21,  // 23: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	17,  // 24: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	22,  // 25: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	15,  // 26: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	56,  // 27: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
-	25,  // 28: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	8,   // 29: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	26,  // 30: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	29,  // 31: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	31,  // 32: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	32,  // 33: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	33,  // 34: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	36,  // 35: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	38,  // 36: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	39,  // 37: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	40,  // 38: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	43,  // 39: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	46,  // 40: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	48,  // 41: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	49,  // 42: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	50,  // 43: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	35,  // 44: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	28,  // 45: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	44,  // 46: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	45,  // 47: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	47,  // 48: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	57,  // 49: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	8,   // 50: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	8,   // 51: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	27,  // 52: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	9,   // 53: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	1,   // 54: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	58,  // 55: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	30,  // 56: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	9,   // 57: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	9,   // 58: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	9,   // 59: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	2,   // 60: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	9,   // 61: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	34,  // 62: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	9,   // 63: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	9,   // 64: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	9,   // 65: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	9,   // 66: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	59,  // 67: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	33,  // 68: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	3,   // 69: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	9,   // 70: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	9,   // 71: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	9,   // 72: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	9,   // 73: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	37,  // 74: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	9,   // 75: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	37,  // 76: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	41,  // 77: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	4,   // 78: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	9,   // 79: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	42,  // 80: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	9,   // 81: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	5,   // 82: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	60,  // 83: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	60,  // 84: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	6,   // 85: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	9,   // 86: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	9,   // 87: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	9,   // 88: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	61,  // 89: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	62,  // 90: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	37,  // 91: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	63,  // 92: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	8,   // 93: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	64,  // 94: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	51,  // 95: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	53,  // 96: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	54,  // 97: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	65,  // 98: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	7,   // 99: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	9,   // 100: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	101, // [101:101] is the sub-list for method output_type
-	101, // [101:101] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	26,  // 22: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	23,  // 23: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
+	24,  // 24: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
+	24,  // 25: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
+	21,  // 26: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	17,  // 27: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	22,  // 28: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	15,  // 29: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	59,  // 30: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
+	28,  // 31: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	8,   // 32: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	29,  // 33: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	32,  // 34: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	34,  // 35: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	35,  // 36: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	36,  // 37: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	39,  // 38: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	41,  // 39: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	42,  // 40: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	43,  // 41: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	46,  // 42: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	49,  // 43: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	51,  // 44: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	52,  // 45: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	53,  // 46: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	38,  // 47: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	31,  // 48: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	47,  // 49: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	48,  // 50: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	50,  // 51: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	60,  // 52: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	8,   // 53: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	8,   // 54: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	30,  // 55: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	9,   // 56: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	1,   // 57: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	61,  // 58: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	33,  // 59: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	9,   // 60: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	9,   // 61: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	9,   // 62: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	2,   // 63: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	9,   // 64: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	37,  // 65: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	9,   // 66: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	9,   // 67: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	9,   // 68: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	9,   // 69: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	62,  // 70: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	36,  // 71: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	3,   // 72: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	9,   // 73: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	9,   // 74: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	9,   // 75: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	9,   // 76: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	40,  // 77: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	9,   // 78: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	40,  // 79: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	44,  // 80: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	4,   // 81: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	9,   // 82: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	45,  // 83: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	9,   // 84: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	5,   // 85: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	63,  // 86: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	63,  // 87: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	6,   // 88: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	9,   // 89: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	9,   // 90: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	9,   // 91: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	64,  // 92: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	65,  // 93: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	40,  // 94: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	66,  // 95: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	8,   // 96: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	67,  // 97: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	54,  // 98: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	56,  // 99: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	57,  // 100: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	68,  // 101: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	25,  // 102: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	7,   // 103: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	9,   // 104: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	105, // [105:105] is the sub-list for method output_type
+	105, // [105:105] is the sub-list for method input_type
+	105, // [105:105] is the sub-list for extension type_name
+	105, // [105:105] is the sub-list for extension extendee
+	0,   // [0:105] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5051,7 +5356,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[17].OneofWrappers = []any{
+	file_plan_proto_msgTypes[20].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -5078,7 +5383,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   58,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
