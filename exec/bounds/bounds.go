@@ -1,0 +1,130 @@
+// Package bounds decides from summaries of zones, such as partitions and files, whether a condition can hold for their rows. It reads no rows and
+// stores no summaries. It is never wrong: what it cannot prove is not known.
+//
+// Read Test first, then Column.
+package bounds
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+)
+
+// Verdict says for which rows of a zone something is true.
+type Verdict uint8
+
+// The verdicts.
+const (
+	Some Verdict = iota // it is not known
+	None                // it is true for no row
+	All                 // it is true for every row
+)
+
+// Column is what is known about one column. Its arrays and slices have one entry for each zone.
+type Column struct {
+	// Value, if set, says that every row of zone i has Value[i], which may be NULL. The other fields are then not used.
+	Value arrow.Array
+	// Least and Largest are bounds of the values that are not NULL, in the column's type and in the order of vec.Compare, in which NaN is largest.
+	// A NULL entry or a nil array means that there is no such bound. No row needs to have these values.
+	Least, Largest arrow.Array
+	// Nulls says which rows are NULL; nil if that is not known.
+	Nulls []Verdict
+	// Has returns false if the zone has none of the values, which have the column's type and are not NULL. It may be nil.
+	Has func(zone int, values arrow.Array) bool
+	// HasWords returns false if no row of the zone has all of the words. It may be nil.
+	HasWords func(zone int, words []string) bool
+	// ISOTime promises that the values and the bounds are times in ISO 8601 of one layout: all have the same character between date and time, and
+	// either all or none have an offset. Both the clock that a value shows and the point in time that it means lie between those of the bounds.
+	// Functions that parse times then keep the order.
+	ISOTime bool
+}
+
+// Test returns for each of the zones for which rows cond is true. column returns nil for a column of which nothing is known. cond must not be
+// prepared (see expr.Prepare). A part of cond whose evaluation fails is not known.
+func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Column) []Verdict {
+	verdicts := make([]Verdict, zones)
+	if zones == 0 {
+		return verdicts
+	}
+	t := newTester(c, zones, column)
+	defer t.release()
+	for i, o := range t.outcomes(cond) {
+		switch {
+		case o&isTrue == 0:
+			verdicts[i] = None
+		case o == isTrue:
+			verdicts[i] = All
+		}
+	}
+	return verdicts
+}
+
+// Need is a set of kinds of summaries.
+type Need uint8
+
+// The kinds of summaries.
+const (
+	Range  Need = 1 << iota // Least, Largest and Nulls
+	Values                  // Has
+	Words                   // HasWords
+)
+
+// Needs calls each with the columns whose summaries could decide cond. It may name a column more than once.
+func Needs(cond expr.Expr, each func(*expr.Column, Need)) {
+	switch e := cond.(type) {
+	case *expr.Column:
+		each(e, Range)
+	case *expr.Case:
+		for _, part := range expr.Children(e) {
+			Needs(part, each)
+		}
+	case *expr.Call:
+		needsOfCall(e, each)
+	}
+}
+
+func needsOfCall(e *expr.Call, each func(*expr.Column, Need)) {
+	need := func(x expr.Expr, n Need) {
+		if col := plainColumn(x); col != nil && n != 0 {
+			each(col, n)
+		} else if col := orderedColumn(x); col != nil && n&Range != 0 {
+			each(col, Range)
+		}
+	}
+	switch name := nameOf(e); name {
+	case "and", "or", "not", "istrue", "isnottrue", "isfalse", "isnotfalse":
+		for _, a := range e.Args {
+			Needs(a, each)
+		}
+	case "isnull", "isnotnull":
+		need(e.Args[0], Range)
+	case "=", "<=>", "<>", "<", "<=", ">", ">=":
+		for i, a := range e.Args {
+			n := Range
+			if other := e.Args[1-i]; (name == "=" || name == "<=>") && isConstant(other) {
+				n |= Values | wordsNeed(wordsOfValue(other))
+			}
+			need(a, n)
+		}
+	case "in":
+		if allConstant(e.Args[1:]) {
+			need(e.Args[0], Range|Values)
+		}
+	case "like", "starts_with", "search":
+		if p, ok := patternOf(e); ok {
+			n := wordsNeed(p.words)
+			if p.prefix != "" {
+				n |= Range
+			}
+			need(e.Args[0], n)
+		}
+	}
+}
+
+func wordsNeed(words []string) Need {
+	if len(words) == 0 {
+		return 0
+	}
+	return Words
+}

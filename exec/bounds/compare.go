@@ -1,0 +1,140 @@
+package bounds
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// ordered reports whether the operators compare values of these types as vec.Compare does.
+func ordered(a, b arrow.DataType) bool {
+	return datatype.Equal(a, b) && !datatype.IsNested(a) && !isTZ(a)
+}
+
+// below reports whether all values of a in zone i are less than all of b. With orEqual, they may be equal too.
+func below(a, b *summary, i int, orEqual bool) bool {
+	if !has(a.largest, i) || !has(b.least, i) {
+		return false
+	}
+	order := vec.Compare(a.largest.Array, a.largest.At(i), b.least.Array, b.least.At(i))
+	return order < 0 || orEqual && order == 0
+}
+
+// compare returns the outcomes of x op y.
+func (t *tester) compare(op string, x, y expr.Expr) []outcome {
+	if !ordered(x.Type(), y.Type()) {
+		return t.unknown()
+	}
+	if op == ">" || op == "<=" || op != "<" && op != ">=" && isConstant(x) {
+		x, y = y, x
+	}
+	a, b := t.summarize(x), t.summarize(y)
+	values := func(i int) outcome { // of a < b
+		return when(!below(&b, &a, i, true), isTrue) | when(!below(&a, &b, i, false), isFalse)
+	}
+	if op == "=" || op == "<>" || op == "<=>" {
+		if a.iso && isNoTime(y) {
+			return t.unknown()
+		}
+		mayHave := func(int) bool { return true }
+		if b.exact && b.least.Const && has(b.least, 0) {
+			mayHave = t.lookup(x, b.least.Array, wordsOfValue(y))
+		}
+		values = func(i int) outcome {
+			apart := below(&a, &b, i, false) || below(&b, &a, i, false) || !mayHave(i)
+			return when(!apart, isTrue) | when(!below(&a, &b, i, true) || !below(&b, &a, i, true), isFalse)
+		}
+	}
+	return t.each(func(i int) outcome {
+		an, bn := a.null(i), b.null(i)
+		var o outcome
+		if an != All && bn != All {
+			o = values(i)
+		}
+		switch op {
+		case "<=>":
+			return o | when(an != None && bn != None, isTrue) | when(an != None && bn != All || an != All && bn != None, isFalse)
+		case "<>", "<=", ">=":
+			o = o.not()
+		}
+		return o | when(an != None || bn != None, isNull)
+	})
+}
+
+// isNoTime reports whether e is a text that cannot be a time, such as '-'. Who asks for it looks for the rows that break the promise of ISOTime.
+func isNoTime(e expr.Expr) bool {
+	s, ok := textOf(e)
+	return ok && (s == "" || s[0] < '1' || s[0] > '9')
+}
+
+// lookup returns a function that is false for the zones whose filters show that x has none of the values, or not all of the words. values may be nil.
+func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zone int) bool {
+	var c *Column
+	col := plainColumn(x)
+	if col != nil {
+		c = t.column(col)
+	}
+	if c == nil || c.Value != nil {
+		return func(int) bool { return true }
+	}
+	if values != nil && c.Has != nil {
+		values = t.narrowed(values, col.T)
+	}
+	return func(zone int) bool {
+		return (values == nil || c.Has == nil || c.Has(zone, values)) && (len(words) == 0 || c.HasWords == nil || c.HasWords(zone, words))
+	}
+}
+
+// narrowed returns values in the type of a column, or nil. A value that does not fit becomes another one, which does no harm: no row equals it.
+func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
+	cast, err := expr.NewCast(&expr.Column{T: values.DataType()}, to, diag.Span{})
+	if err != nil {
+		return nil
+	}
+	v, err := t.eval(cast, []arrow.Array{values}, values.Len())
+	if err != nil {
+		return nil
+	}
+	return v.Array
+}
+
+// in returns the outcomes of x IN (list).
+func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
+	s := t.summarize(x)
+	var found []arrow.Array
+	otherwise := isFalse
+	for _, e := range list {
+		v, ok := t.evaluate(e)
+		switch {
+		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.iso && isNoTime(e):
+			return t.unknown()
+		case has(v, 0):
+			found = append(found, v.Array)
+		default:
+			otherwise = isNull
+		}
+	}
+	if len(found) == 0 {
+		return t.each(func(int) outcome { return isNull })
+	}
+	slices.SortFunc(found, func(a, b arrow.Array) int { return vec.Compare(a, 0, b, 0) })
+	values := t.keep(vec.Concat(t.c.Mem, found))
+	mayHave := t.lookup(x, values, nil)
+	order := func(k int, bound funcs.Vec, i int) int { return vec.Compare(values, k, bound.Array, bound.At(i)) }
+	return t.each(func(i int) outcome {
+		first := 0 // the least value that is not below the zone
+		if has(s.least, i) {
+			first = sort.Search(len(found), func(k int) bool { return order(k, s.least, i) >= 0 })
+		}
+		inside := first < len(found) && (!has(s.largest, i) || order(first, s.largest, i) <= 0)
+		always := inside && below(&s, &s, i, true)
+		return (when(inside && s.null(i) != All && mayHave(i), isTrue) | when(!always, otherwise)).strict(s.null(i))
+	})
+}

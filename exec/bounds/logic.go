@@ -1,0 +1,147 @@
+package bounds
+
+import (
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/expr"
+)
+
+// outcome is the set of values that a condition may have in the rows of a zone.
+type outcome uint8
+
+const (
+	isTrue outcome = 1 << iota
+	isFalse
+	isNull
+	unknown = isTrue | isFalse | isNull
+)
+
+// when returns o if ok, and else the empty set.
+func when(ok bool, o outcome) outcome {
+	if ok {
+		return o
+	}
+	return 0
+}
+
+// mapped returns the outcome of a function that turns true, false and NULL into the given values.
+func (o outcome) mapped(ofTrue, ofFalse, ofNull outcome) outcome {
+	return when(o&isTrue != 0, ofTrue) | when(o&isFalse != 0, ofFalse) | when(o&isNull != 0, ofNull)
+}
+
+func (o outcome) not() outcome { return o.mapped(isFalse, isTrue, isNull) }
+
+func (o outcome) and(p outcome) outcome {
+	return o.mapped(p, isFalse, p.mapped(isNull, isFalse, isNull))
+}
+
+func (o outcome) or(p outcome) outcome { return o.not().and(p.not()).not() }
+
+// strict returns the outcome of a test that is NULL for NULL, given its outcome for the other rows.
+func (o outcome) strict(nulls Verdict) outcome {
+	return when(nulls != All, o) | when(nulls != None, isNull)
+}
+
+// each returns f for each zone.
+func (t *tester) each(f func(i int) outcome) []outcome {
+	out := make([]outcome, t.zones)
+	for i := range out {
+		out[i] = f(i)
+	}
+	return out
+}
+
+func (t *tester) unknown() []outcome { return t.each(func(int) outcome { return unknown }) }
+
+// outcomes returns the values that the condition e may have in each zone.
+func (t *tester) outcomes(e expr.Expr) []outcome {
+	if v, ok := t.evaluate(e); ok {
+		return t.truth(summary{least: v, largest: v, exact: true})
+	}
+	switch e := e.(type) {
+	case *expr.Column:
+		return t.truth(t.summarize(e))
+	case *expr.Case:
+		return t.branches(e)
+	case *expr.Call:
+		return t.call(e)
+	}
+	return t.unknown()
+}
+
+func (t *tester) call(e *expr.Call) []outcome {
+	switch name := nameOf(e); name {
+	case "and":
+		return t.connect(e.Args, outcome.and)
+	case "or":
+		return t.connect(e.Args, outcome.or)
+	case "not":
+		return t.mapped(e.Args[0], isFalse, isTrue, isNull)
+	case "istrue":
+		return t.mapped(e.Args[0], isTrue, isFalse, isFalse)
+	case "isnottrue":
+		return t.mapped(e.Args[0], isFalse, isTrue, isTrue)
+	case "isfalse":
+		return t.mapped(e.Args[0], isFalse, isTrue, isFalse)
+	case "isnotfalse":
+		return t.mapped(e.Args[0], isTrue, isFalse, isTrue)
+	case "isnull":
+		return t.nullTest(e.Args[0], isTrue)
+	case "isnotnull":
+		return t.nullTest(e.Args[0], isFalse)
+	case "=", "<=>", "<>", "<", "<=", ">", ">=":
+		return t.compare(name, e.Args[0], e.Args[1])
+	case "in":
+		return t.in(e.Args[0], e.Args[1:])
+	case "like", "starts_with", "search":
+		return t.match(e)
+	}
+	return t.unknown()
+}
+
+func (t *tester) connect(args []expr.Expr, op func(a, b outcome) outcome) []outcome {
+	out := t.outcomes(args[0])
+	for _, a := range args[1:] {
+		for i, o := range t.outcomes(a) {
+			out[i] = op(out[i], o)
+		}
+	}
+	return out
+}
+
+func (t *tester) mapped(e expr.Expr, ofTrue, ofFalse, ofNull outcome) []outcome {
+	out := t.outcomes(e)
+	for i, o := range out {
+		out[i] = o.mapped(ofTrue, ofFalse, ofNull)
+	}
+	return out
+}
+
+// nullTest returns the outcomes of a test that is ofNull where e is NULL, and the opposite elsewhere.
+func (t *tester) nullTest(e expr.Expr, ofNull outcome) []outcome {
+	s := t.summarize(e)
+	return t.each(func(i int) outcome { return when(s.null(i) != None, ofNull) | when(s.null(i) != All, ofNull.not()) })
+}
+
+// truth returns the outcomes of a boolean value.
+func (t *tester) truth(s summary) []outcome {
+	least, _ := s.least.Array.(*array.Boolean)
+	largest, _ := s.largest.Array.(*array.Boolean)
+	return t.each(func(i int) outcome {
+		allTrue := least != nil && has(s.least, i) && least.Value(s.least.At(i))
+		allFalse := largest != nil && has(s.largest, i) && !largest.Value(s.largest.At(i))
+		return (when(!allFalse, isTrue) | when(!allTrue, isFalse)).strict(s.null(i))
+	})
+}
+
+// branches returns the outcomes of the branches of a CASE that rows can reach.
+func (t *tester) branches(e *expr.Case) []outcome {
+	out := t.outcomes(e.Else)
+	for k := len(e.Whens) - 1; k >= 0; k-- {
+		then := t.outcomes(e.Whens[k].Then)
+		for i, cond := range t.outcomes(e.Whens[k].Cond) {
+			out[i] = cond.mapped(then[i], out[i], out[i])
+		}
+	}
+	return out
+}
