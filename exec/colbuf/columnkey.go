@@ -36,6 +36,17 @@ func (c *Column) startsWhole(row int) bool {
 // IsNull reports whether value i is NULL.
 func (c *Column) IsNull(i int) bool { return c.valid != nil && c.valid[i>>3]>>(i&7)&1 == 0 }
 
+// Narrow returns value i of a column of boolean, tinyint or smallint. True is 1.
+func (c *Column) Narrow(i int) int64 {
+	switch c.Kind {
+	case KindBool:
+		return int64(c.bits[i>>3] >> (i & 7) & 1)
+	case KindInt8:
+		return int64(c.i8[i])
+	}
+	return int64(c.i16[i])
+}
+
 // Equal compares two values of a primitive column.
 func (c *Column) Equal(i, j int) bool {
 	switch c.Kind {

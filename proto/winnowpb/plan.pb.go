@@ -1659,8 +1659,9 @@ func (x *Caching) GetAnalyze() bool {
 // WantedSummary asks for statistics of a column.
 type WantedSummary struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"` // index in Scan.columns
-	Need          uint32                 `protobuf:"varint,2,opt,name=need,proto3" json:"need,omitempty"`     // one bit of bounds.Need
+	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"`        // index in Scan.columns
+	Need          uint32                 `protobuf:"varint,2,opt,name=need,proto3" json:"need,omitempty"`            // one bit of bounds.Need
+	Fields        []uint32               `protobuf:"varint,3,rep,packed,name=fields,proto3" json:"fields,omitempty"` // if the column is a struct: the positions that lead to the field
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1707,6 +1708,13 @@ func (x *WantedSummary) GetNeed() uint32 {
 		return x.Need
 	}
 	return 0
+}
+
+func (x *WantedSummary) GetFields() []uint32 {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
 }
 
 // FileSummary is the statistics of one column in one range.
@@ -4798,10 +4806,11 @@ const file_plan_proto_rawDesc = "" +
 	"\aCaching\x126\n" +
 	"\tsummaries\x18\x01 \x03(\v2\x18.winnow.v1.WantedSummaryR\tsummaries\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x18\n" +
-	"\aanalyze\x18\x03 \x01(\bR\aanalyze\";\n" +
+	"\aanalyze\x18\x03 \x01(\bR\aanalyze\"S\n" +
 	"\rWantedSummary\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
-	"\x04need\x18\x02 \x01(\rR\x04need\"\x90\x01\n" +
+	"\x04need\x18\x02 \x01(\rR\x04need\x12\x16\n" +
+	"\x06fields\x18\x03 \x03(\rR\x06fields\"\x90\x01\n" +
 	"\vFileSummary\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +

@@ -1,0 +1,60 @@
+package summary
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+const (
+	blockBytes    = 32
+	bytesPerValue = 2 // a lookup of an absent value then succeeds about once in 800 times
+)
+
+// bloom is a Bloom filter of hashes. A hash has eight bits, all in one block, so a lookup reads one line of the processor's cache. A filter
+// without blocks knows nothing.
+type bloom []byte
+
+// newBloom returns an empty filter for n values.
+func newBloom(n int) bloom {
+	return make(bloom, max(1, (n*bytesPerValue+blockBytes-1)/blockBytes)*blockBytes)
+}
+
+// block returns the block of a hash. Larger hashes have later blocks, which halved relies on.
+func (f bloom) block(h uint64) *[blockBytes]byte {
+	i, _ := bits.Mul64(h, uint64(len(f)/blockBytes))
+	return (*[blockBytes]byte)(f[i*blockBytes:])
+}
+
+// masks returns the bits of a hash in the four words of its block.
+func masks(h uint64) (a, b, c, d uint64) {
+	return 1<<(h&31) | 1<<32<<(h>>5&31), 1<<(h>>10&31) | 1<<32<<(h>>15&31), 1<<(h>>20&31) | 1<<32<<(h>>25&31), 1<<(h>>30&31) | 1<<32<<(h>>35&31)
+}
+
+func (f bloom) add(h uint64) {
+	p, le := f.block(h), binary.LittleEndian
+	a, b, c, d := masks(h)
+	le.PutUint64(p[0:], le.Uint64(p[0:])|a)
+	le.PutUint64(p[8:], le.Uint64(p[8:])|b)
+	le.PutUint64(p[16:], le.Uint64(p[16:])|c)
+	le.PutUint64(p[24:], le.Uint64(p[24:])|d)
+}
+
+// mayHave returns false if h was not added.
+func (f bloom) mayHave(h uint64) bool {
+	if len(f) < blockBytes {
+		return true
+	}
+	p, le := f.block(h), binary.LittleEndian
+	a, b, c, d := masks(h)
+	return a&^le.Uint64(p[0:])|b&^le.Uint64(p[8:])|c&^le.Uint64(p[16:])|d&^le.Uint64(p[24:]) == 0
+}
+
+// halved returns the filter of the same hashes in half as many blocks. It overwrites f, which has an even number of blocks.
+func (f bloom) halved() bloom {
+	le := binary.LittleEndian
+	for to := 0; to < len(f)/2; to += 8 {
+		from := to + to/blockBytes*blockBytes
+		le.PutUint64(f[to:], le.Uint64(f[from:])|le.Uint64(f[from+blockBytes:]))
+	}
+	return f[:len(f)/2]
+}
