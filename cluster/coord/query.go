@@ -378,6 +378,9 @@ func (s *statement) cut() splits.Config {
 	cut := s.c.cfg.Splits
 	cut.TargetBytes = s.conn.number(settings.SplitBytes, cut.TargetBytes)
 	cut.Visible = &visibility.Filter{Snapshot: s.snap}
+	if s.run != nil {
+		cut.Begun = s.run.Started
+	}
 	return cut
 }
 

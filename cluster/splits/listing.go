@@ -34,25 +34,29 @@ func (l *Listing) Warnings() []string {
 	return slices.Sorted(slices.Values(l.warnings))
 }
 
-// settled is the age from which on the modification time of a file identifies its version. A younger file can be written again within the same tick
-// of the clock.
-const settled = 2 * time.Second
+// settledAge is the age from which on the modification time of a file identifies its version. A younger file can be written again within the same
+// tick of the clock.
+const settledAge = 2 * time.Second
+
+// settled reports whether o, if it was listed at that time or later, is another version to the next listing once it is written again.
+func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
+	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
+		return false
+	}
+	store, err := set.Store(o.Path)
+	if err != nil {
+		return false
+	}
+	s, ok := store.(connectors.Settler)
+	return !ok || s.Settled(o, at)
+}
 
 // Settled reports whether every file, if it was listed at that time or later, is another version to the next listing once it is written
 // again.
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {
-			modified := time.Unix(0, f.ModTimeUnixNanos)
-			if modified.Add(settled).After(at) {
-				return false
-			}
-			store, err := set.Store(f.Path)
-			if err != nil {
-				return false
-			}
-			o := connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: modified}
-			if s, ok := store.(connectors.Settler); ok && !s.Settled(o, at) {
+			if !settled(set, connectors.Object{Path: f.Path, Size: f.Size, ETag: f.Etag, ModTime: time.Unix(0, f.ModTimeUnixNanos)}, at) {
 				return false
 			}
 		}
@@ -77,6 +81,7 @@ func Collect(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource,
 
 // Found has the files of a listing. They are cut into splits when more is known about the plan.
 type Found struct {
+	set      *connectors.Set
 	objects  map[string][]connectors.Object // by location
 	warnings Listing
 }
@@ -86,7 +91,7 @@ func (f *Found) Files(location string) []connectors.Object { return f.objects[lo
 
 // Find lists the data files of every partition of src.
 func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config) (*Found, error) {
-	f := &Found{objects: map[string][]connectors.Object{}}
+	f := &Found{set: set, objects: map[string][]connectors.Object{}}
 	err := list(ctx, set, src, cfg, f.warnings.Warn, func(dir *winnowpb.PartitionDir, objects []connectors.Object) error {
 		f.objects[dir.Location] = objects
 		return nil
@@ -118,7 +123,7 @@ func (f *Found) Changed(location string) (newest time.Time) {
 // Pack is Collect without listing again: src has the partitions that were listed, in any order.
 func (f *Found) Pack(src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config) (*Listing, error) {
 	l := &Listing{warnings: f.warnings.Warnings()}
-	return l, pack(src, scan, cfg, l.Warn, func(each eachDir) error {
+	return l, pack(f.set, src, scan, cfg, l.Warn, func(each eachDir) error {
 		for _, dir := range src.Partitions {
 			if err := each(dir, f.objects[dir.Location]); err != nil {
 				return err

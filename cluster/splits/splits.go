@@ -1,6 +1,7 @@
 // Package splits turns the pruned partitions of a scan into splits: byte ranges of listed object versions. Their size makes a task neither too
 // small to be worth its start nor too large to run again. Small files share a split, and large plain files are cut; a compressed file is never cut.
-// The partitions of one group are in one split.
+// The partitions of one group are in one split. Queries that read the same files mostly get the same splits, whatever else they read, so that the
+// caches find them again.
 //
 // Read List first.
 package splits
@@ -10,12 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -28,19 +29,18 @@ type Config struct {
 	Listings    int   // LIST calls under way at once
 	// Visible decides which files are read; nil: those that count for a catalog without writes.
 	Visible *visibility.Filter
+	// Begun is a time before the listing. Only files that were settled by then belong to a pack; none does if it is zero.
+	Begun time.Time
 }
 
 // DefaultConfig is the configuration of a coordinator that has no other one.
 var DefaultConfig = Config{TargetBytes: 32 << 20, MaxFiles: 512, Listings: 16}
 
-// tailFactor: a rest of up to this part of the target joins the split before it.
-const tailFactor = 1.25
-
 // List lists src and sends splits to out as they are found, in the order of partitions and paths. It closes out when all are sent or ctx ends. It
 // calls warn for folders that do not exist.
 func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), out chan<- *winnowpb.Split) error {
 	defer close(out)
-	return pack(src, scan, cfg, warn, func(each eachDir) error {
+	return pack(set, src, scan, cfg, warn, func(each eachDir) error {
 		return list(ctx, set, src, cfg, warn, each)
 	}, func(s *winnowpb.Split) error {
 		select {
@@ -56,9 +56,9 @@ func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, sc
 type eachDir func(*winnowpb.PartitionDir, []connectors.Object) error
 
 // pack cuts the files that listed finds into splits and passes them to emit.
-func pack(src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachDir) error, emit func(*winnowpb.Split) error) error {
+func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachDir) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
-	p := &packer{src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
+	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
 		if src.SampleBytes > 0 && sent >= src.SampleBytes {
 			return errEnough
 		}
@@ -71,15 +71,7 @@ func pack(src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(s
 		if len(objects) == 0 && dir.Name != "" {
 			warn(fmt.Sprintf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location))
 		}
-		if err := p.begin(dir); err != nil {
-			return err
-		}
-		for _, o := range objects {
-			if err := p.add(dir, o); err != nil {
-				return err
-			}
-		}
-		return nil
+		return p.partition(dir, objects)
 	})
 	if err == nil {
 		err = p.flush()
@@ -188,84 +180,6 @@ func files(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, l
 		warn(fmt.Sprintf("%d files in folders below %s are not read: the table property 'recursive'='true' reads them", below, location))
 	}
 	return out, nil
-}
-
-// packer fills splits.
-type packer struct {
-	src   *winnowpb.ScanSource
-	scan  *winnowpb.Scan
-	cfg   Config
-	emit  func(*winnowpb.Split) error
-	cur   *winnowpb.Split
-	size  int64
-	group uint32 // of the partition at hand
-}
-
-// begin continues with dir.
-func (p *packer) begin(dir *winnowpb.PartitionDir) error {
-	last := p.group
-	p.group = dir.Group
-	if p.cur != nil && p.group != last && (p.group == 0 || last == 0 || p.full()) {
-		return p.flush()
-	}
-	return nil
-}
-
-func (p *packer) full() bool {
-	return p.size >= p.cfg.TargetBytes || len(p.cur.Files) >= p.cfg.MaxFiles
-}
-
-func (p *packer) add(dir *winnowpb.PartitionDir, o connectors.Object) error {
-	if p.group > 0 {
-		p.put(dir, o, 0, o.Size)
-		return nil
-	}
-	if o.Size > int64(float64(p.cfg.TargetBytes)*tailFactor) && serde.Splittable(p.scan.Format, p.scan.Properties, o.Path) {
-		return p.cut(dir, o)
-	}
-	if p.cur != nil && (p.size+o.Size > p.cfg.TargetBytes || len(p.cur.Files) >= p.cfg.MaxFiles) {
-		if err := p.flush(); err != nil {
-			return err
-		}
-	}
-	p.put(dir, o, 0, o.Size)
-	return nil
-}
-
-// cut divides one large file into splits of nearly equal size.
-func (p *packer) cut(dir *winnowpb.PartitionDir, o connectors.Object) error {
-	n := (o.Size + p.cfg.TargetBytes - 1) / p.cfg.TargetBytes
-	for i := range n {
-		if err := p.flush(); err != nil {
-			return err
-		}
-		start, end := o.Size/n*i, o.Size/n*(i+1)
-		if i == n-1 {
-			end = o.Size
-		}
-		p.put(dir, o, start, end-start)
-	}
-	return p.flush()
-}
-
-func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64) {
-	if p.cur == nil {
-		p.cur = &winnowpb.Split{ScanId: p.src.ScanId}
-	}
-	p.cur.Files = append(p.cur.Files, &winnowpb.FileRange{
-		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
-		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name,
-	})
-	p.size += length
-}
-
-func (p *packer) flush() error {
-	if p.cur == nil {
-		return nil
-	}
-	s := p.cur
-	p.cur, p.size = nil, 0
-	return p.emit(s)
 }
 
 // Missing returns a NOT_FOUND error if nothing is at location: no object and, on stores with real

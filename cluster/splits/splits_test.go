@@ -22,8 +22,9 @@ func TestPack(t *testing.T) {
 		dirs []dir
 		want []string
 	}{
-		{"small files share a split", []dir{{0, []int64{40, 40}}, {0, []int64{40}}}, []string{"0 0", "1"}},
-		{"but not too many", []dir{{0, []int64{1, 1}}, {0, []int64{1, 1}}}, []string{"0 0 1", "1"}},
+		{"small files share a split", []dir{{0, []int64{40, 40}}, {0, []int64{50}}}, []string{"0 0", "1"}},
+		{"a small rest joins it", []dir{{0, []int64{40, 40}}, {0, []int64{40}}}, []string{"0 0 1"}},
+		{"but not too many", []dir{{0, []int64{1, 1}}, {0, []int64{1, 1}}}, []string{"0 0", "1 1"}},
 		{"a large one is cut", []dir{{0, []int64{250}}}, []string{"0[0:83]", "0[83:83]", "0[166:84]"}},
 		{"a little more stays", []dir{{0, []int64{125}}}, []string{"0"}},
 		{"a group is whole", []dir{{1, []int64{250, 1}}, {1, []int64{90, 1}}, {2, []int64{1}}}, []string{"0 0 1 1", "2"}},

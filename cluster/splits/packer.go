@@ -1,0 +1,242 @@
+package splits
+
+import (
+	"math"
+	"strings"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+const (
+	// tailFactor: a split may be this much larger than the target if that avoids a tiny rest.
+	tailFactor = 1.25
+	// familyPart: a family that has this part of the target always ends its split.
+	familyPart = 32
+	// packBytes is the size from which on a range or a partition does not share its pack with its neighbours.
+	packBytes = 4 << 20
+)
+
+// packer fills splits. It chooses the places to cut by names, and not by the bytes that the query has listed before. Two queries that begin at
+// different partitions, or that see a file more or less, therefore soon cut at the same places.
+//
+// The best place is the end of a family: of the hours of a day, or the days of a month. The next best is the start of a partition, and the last is
+// the start of a file. Among places of one sort, the one with the least hash wins.
+type packer struct {
+	set  *connectors.Set
+	src  *winnowpb.ScanSource
+	scan *winnowpb.Scan
+	cfg  Config
+	emit func(*winnowpb.Split) error
+
+	files  []*winnowpb.FileRange // not yet in a split; Pack has the anchor
+	bytes  int64                 // of files
+	places []place               // where files may be cut, in ascending order
+
+	group       uint32 // of the last partition
+	family      string // of the last partition
+	familyBytes int64
+	anchors     map[uint64]bool // of the packs in earlier splits
+}
+
+// place is a position in packer.files at which a split may end.
+type place struct {
+	files     int   // before it
+	bytes     int64 // before it
+	partition bool  // a partition begins here
+	hash      uint64
+}
+
+// family returns what the name or the location of a partition has in common with its closest neighbours: all but the last one or two digits, or
+// the folder above if it does not end with a digit.
+func family(name string) string {
+	name = strings.TrimSuffix(name, "/")
+	digits := len(name) - len(strings.TrimRight(name, "0123456789"))
+	if digits == 0 {
+		return name[:strings.LastIndexByte(name, '/')+1]
+	}
+	return name[:len(name)-min(digits, 2)]
+}
+
+// endsSplit reports whether the family that has just ended is the last of its split. For a small family, the chance is in proportion to its size.
+func (p *packer) endsSplit() bool {
+	chance := float64(p.familyBytes) * familyPart / float64(p.cfg.TargetBytes)
+	return float64(xxh3.HashString(p.family))/math.MaxUint64 < chance
+}
+
+// partition adds the files of the next partition.
+func (p *packer) partition(dir *winnowpb.PartitionDir, objects []connectors.Object) error {
+	if len(objects) == 0 {
+		return nil
+	}
+	if err := p.begin(dir); err != nil {
+		return err
+	}
+	bytes := int64(0)
+	for _, o := range objects {
+		bytes += o.Size
+	}
+	p.familyBytes += bytes
+	anchor := xxh3.HashString(dir.Location)
+	if bytes < packBytes && dir.Name != "" {
+		anchor = xxh3.HashString(family(dir.Location))
+	}
+	for i, o := range objects {
+		if dir.Group == 0 && o.Size > p.mostBytes() && serde.Splittable(p.scan.Format, p.scan.Properties, o.Path) {
+			if err := p.divide(dir, o, anchor); err != nil {
+				return err
+			}
+			continue
+		}
+		if dir.Group == 0 && i > 0 {
+			p.mark(false, o.Path[strings.LastIndexByte(o.Path, '/')+1:])
+		}
+		p.put(dir, o, 0, o.Size, anchor)
+		if err := p.trim(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// begin ends the split before dir, or notes that it may end there.
+func (p *packer) begin(dir *winnowpb.PartitionDir) error {
+	inGroup := dir.Group != 0 && dir.Group == p.group
+	ends := (dir.Group == 0) != (p.group == 0)
+	p.group = dir.Group
+	if name := family(dir.Name); name != p.family {
+		ends = ends || p.endsSplit()
+		p.family, p.familyBytes = name, 0
+	}
+	switch {
+	case inGroup:
+	case ends:
+		return p.flush()
+	default:
+		p.mark(true, dir.Name)
+	}
+	return nil
+}
+
+// mark notes that a split may end before the next file.
+func (p *packer) mark(partition bool, name string) {
+	if len(p.files) > 0 {
+		p.places = append(p.places, place{len(p.files), p.bytes, partition, xxh3.HashString(name)})
+	}
+}
+
+func (p *packer) mostBytes() int64 { return int64(min(float64(p.cfg.TargetBytes)*tailFactor, 1<<62)) }
+
+// trim makes splits until the files that are left would fit into one.
+func (p *packer) trim() error {
+	for len(p.places) > 0 && (p.bytes > p.mostBytes() || len(p.files) > p.cfg.MaxFiles) {
+		if err := p.cut(p.best()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// best returns the place at which the next split ends.
+func (p *packer) best() place {
+	// rank is lower for a better place. A split is well filled if it has between half and all of the target.
+	rank := func(at place) (r int) {
+		if !at.partition {
+			r += 2
+		}
+		if at.bytes > p.cfg.TargetBytes || 2*at.bytes < p.cfg.TargetBytes && 2*at.files < p.cfg.MaxFiles {
+			r++
+		}
+		return r
+	}
+	best := p.places[0]
+	for _, at := range p.places[1:] {
+		r, least := rank(at), rank(best)
+		if wellFilled := r%2 == 0; r < least || r == least && (!wellFilled || at.hash < best.hash) {
+			best = at
+		}
+	}
+	return best
+}
+
+// divide cuts one large file into splits of nearly equal size.
+func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object, anchor uint64) error {
+	n := (o.Size + p.cfg.TargetBytes - 1) / p.cfg.TargetBytes
+	for i := range n {
+		if err := p.flush(); err != nil {
+			return err
+		}
+		start, end := o.Size/n*i, o.Size/n*(i+1)
+		if i == n-1 {
+			end = o.Size
+		}
+		p.put(dir, o, start, end-start, anchor)
+	}
+	return p.flush()
+}
+
+// put adds a range. anchor names the pack that it joins if it is small.
+func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64, anchor uint64) {
+	f := &winnowpb.FileRange{
+		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
+		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name,
+	}
+	if !p.cfg.Begun.IsZero() && settled(p.set, o, p.cfg.Begun) {
+		if f.Pack = anchor | 1; length >= packBytes {
+			f.Pack = anchorAt(f, 0)
+		}
+	}
+	p.files = append(p.files, f)
+	p.bytes += length
+}
+
+// anchorAt returns the name of a pack that begins with f. It is not 0.
+func anchorAt(f *winnowpb.FileRange, seed uint64) uint64 {
+	return xxh3.HashStringSeed(f.Path, seed+uint64(f.Offset)) | 1
+}
+
+// flush makes a split of all files that are left.
+func (p *packer) flush() error {
+	if len(p.files) == 0 {
+		return nil
+	}
+	return p.cut(place{files: len(p.files), bytes: p.bytes})
+}
+
+// cut makes a split of the files before end.
+func (p *packer) cut(end place) error {
+	s := &winnowpb.Split{ScanId: p.src.ScanId, Files: p.files[:end.files:end.files]}
+	p.files, p.bytes = p.files[end.files:], p.bytes-end.bytes
+	left := p.places[:0]
+	for _, at := range p.places {
+		if at.files > end.files {
+			at.files, at.bytes = at.files-end.files, at.bytes-end.bytes
+			left = append(left, at)
+		}
+	}
+	p.places = left
+	p.namePacks(s)
+	return p.emit(s)
+}
+
+// namePacks turns the anchors of the ranges of s into packs. A pack that an earlier split has begun continues under another name, so that no two
+// tasks write the same cache entry.
+func (p *packer) namePacks(s *winnowpb.Split) {
+	if p.anchors == nil {
+		p.anchors = map[uint64]bool{}
+	}
+	packs := map[uint64]uint64{0: 0}
+	for _, f := range s.Files {
+		pack, ok := packs[f.Pack]
+		if !ok {
+			if pack = f.Pack; p.anchors[f.Pack] {
+				pack = anchorAt(f, f.Pack)
+			}
+			packs[f.Pack], p.anchors[f.Pack] = pack, true
+		}
+		f.Pack = pack
+	}
+}
