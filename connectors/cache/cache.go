@@ -1,225 +1,181 @@
-// Package cache stores ranges of remote objects on the local disk, for later runs and other processes of this machine.
+// Package cache keeps what queries have read and computed on the local disk, for later queries and other processes of this machine: copies of
+// remote objects, statistics of files, outputs of tasks, and decoded columns. It does not know what their bytes mean.
 //
-// A file of the cache is a range of one version of an object. Its name is a hash of both. It appears by a rename and ends with a checksum, so a
-// partial file is never used, not even after a crash. If the cache is full, the least recently used files are deleted. Objects without a version
-// (ETag) are not cached.
+// The cache is one folder with a bound on its size, and each entry is a file whose name is a hash of its key. An entry appears by a rename and
+// has checksums, so a partial or damaged one is never used. Nothing is invalidated: if the folder is full, the least recently used entries are
+// deleted. Whatever goes wrong with the folder means a miss, never an error.
 //
-// Read Cache first.
+// Read Cache first, then Entry and Writer. The bound is kept by ledger.
 package cache
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"hash/crc32"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/winnowdb/winnow/connectors"
 )
 
+// Kind says what an entry holds. It is the extension of the entry's file.
+type Kind string
+
+// The kinds of entries.
 const (
-	suffix = ".part"
-	// Unfinished files that are older than this are of processes that were killed.
-	abandoned = time.Hour
-	sumBytes  = 4
+	Objects    Kind = "part" // copies of ranges of remote objects; see Cache.Keep
+	Statistics Kind = "statistics"
+	Fragments  Kind = "fragments"
+	Columns    Kind = "columns"
 )
 
-var table = crc32.MakeTable(crc32.Castagnoli)
-
-// Cache is a folder with a size limit. Several processes may use it at the same time.
-type Cache struct {
-	dir  string
-	most int64
-	now  func() time.Time
-
-	mu   sync.Mutex
-	size int64 // of the folder, as far as this process knows; below 0 before it has looked
+// Key names an entry. Entries of other builds of winnow are not found.
+type Key struct {
+	Table string   // as it is shown to users
+	Kind  Kind     // not Objects
+	Sum   [32]byte // a digest of all that decides the contents, apart from the files
+	Pack  uint64   // the group of files
 }
 
-// New returns a cache in dir, and creates the folder if necessary.
+// Member names the part of an entry that is about one range of a file.
+type Member struct {
+	Name    uint64 // a hash of the path and the offset
+	Version uint64 // a hash of the ETag, size, time and length
+}
+
+const (
+	hashBytes      = 20 // of the name of an entry
+	tableHashBytes = 6  // the first of these, which are the same for all entries of a table
+	// A use is noted only if the last one is older than this.
+	useInterval = 10 * time.Second
+	// The free space of the disk is measured again after this time.
+	limitInterval = 5 * time.Second
+	bufferBytes   = 128 << 10
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Cache is a folder with a bound on its size. Several processes and goroutines may use it at the same time. A nil *Cache has no entries and
+// stores none.
+type Cache struct {
+	dir   string
+	most  int64
+	own   bool // the folder is winnow's own choice; see NewDefault
+	now   func() time.Time
+	free  func(dir string) (int64, error)
+	build [32]byte
+
+	trusted    atomic.Bool  // the folder was seen to be private
+	pausedTill atomic.Int64 // nothing is written before this time, in nanoseconds
+	limit      atomic.Int64
+	limitTill  atomic.Int64 // limit is valid before this time, in nanoseconds
+	buffers    sync.Pool    // of *[]byte
+
+	mu    sync.Mutex // held with the ledger
+	swept time.Time  // when this process last looked for drafts of killed processes
+}
+
+// New returns a cache of at most most bytes in a folder that the user chose, and creates the folder if necessary.
 func New(dir string, most int64, now func() time.Time) (*Cache, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	return &Cache{dir: dir, most: most, now: now, size: -1}, nil
+	return &Cache{dir: dir, most: most, now: now, build: buildID()}, nil
 }
 
-func (c *Cache) file(o connectors.Object, off, n int64) string {
-	h := sha256.Sum256(fmt.Appendf(nil, "%d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
-	return filepath.Join(c.dir, hex.EncodeToString(h[:20])+suffix)
+// NewDefault returns a cache in a folder that the user did not ask for. The folder is created by the first write, and is marked so that backups
+// leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
+func NewDefault(dir string, most int64, now func() time.Time) *Cache {
+	return &Cache{dir: dir, most: most, own: true, now: now, free: freeBytes, build: buildID()}
 }
 
-// Open returns a reader of n bytes of o from off, or nil if the cache does not have them. If the disk has changed the bytes, the error of the
-// reader is connectors.ErrChanged, and the cache forgets them.
-func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
-	if o.ETag == "" {
-		return nil
+// Dir returns the folder.
+func (c *Cache) Dir() string {
+	if c == nil {
+		return ""
 	}
-	name := c.file(o, off, n)
-	f, err := os.Open(name)
-	if err != nil {
-		return nil
-	}
-	if info, err := f.Stat(); err != nil || info.Size() != n+sumBytes {
-		f.Close()
-		os.Remove(name)
-		return nil
-	}
-	now := c.now()
-	os.Chtimes(name, now, now) // it was used; where that cannot be noted it goes earlier
-	return &reader{f: f, path: o.Path, left: n}
+	return c.dir
 }
 
-type reader struct {
-	f    *os.File
-	path string
-	left int64
-	sum  uint32
-}
-
-// Read returns the last byte only after it has compared the checksum.
-func (r *reader) Read(p []byte) (int, error) {
-	if r.left == 0 {
-		return 0, io.EOF
-	}
-	n, err := r.f.Read(p[:min(int64(len(p)), r.left)])
-	r.sum = crc32.Update(r.sum, table, p[:n])
-	if r.left -= int64(n); err == nil && r.left == 0 {
-		var want [sumBytes]byte
-		if _, err = io.ReadFull(r.f, want[:]); err == nil && binary.LittleEndian.Uint32(want[:]) != r.sum {
-			err = io.ErrUnexpectedEOF
-		}
-	}
-	if err != nil {
-		os.Remove(r.f.Name())
-		return 0, fmt.Errorf("%s: its copy %s is damaged: %w", r.path, r.f.Name(), connectors.ErrChanged)
-	}
-	return n, nil
-}
-
-// Close implements io.Closer.
-func (r *reader) Close() error { return r.f.Close() }
-
-// Keep returns a reader of src, n bytes of o from off, which also stores them in the cache once all have been read. If they cannot be written, they
-// are not stored, and there is no error.
-func (c *Cache) Keep(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
-	if o.ETag == "" || n+sumBytes > c.most {
-		return src
-	}
-	f, err := os.CreateTemp(c.dir, "new-*")
-	if err != nil {
-		return src
-	}
-	return &keeper{ReadCloser: src, c: c, f: f, name: c.file(o, off, n), left: n}
-}
-
-type keeper struct {
-	io.ReadCloser
-	c    *Cache
-	f    *os.File // nil once it was kept or given up
-	name string
-	left int64
-	sum  uint32
-}
-
-// Read implements io.Reader.
-func (k *keeper) Read(p []byte) (int, error) {
-	n, err := k.ReadCloser.Read(p)
-	if n == 0 || k.f == nil {
-		return n, err
-	}
-	k.sum = crc32.Update(k.sum, table, p[:n])
-	k.left -= int64(n)
-	if _, werr := k.f.Write(p[:n]); werr != nil || k.left < 0 {
-		k.giveUp()
-	} else if k.left == 0 {
-		k.keep()
-	}
-	return n, err
-}
-
-func (k *keeper) keep() {
-	_, err := k.f.Write(binary.LittleEndian.AppendUint32(nil, k.sum))
-	var info os.FileInfo
-	if err == nil {
-		info, err = k.f.Stat()
-	}
-	now := k.c.now()
-	os.Chtimes(k.f.Name(), now, now) // by the same clock as uses
-	if cerr := k.f.Close(); err != nil || cerr != nil || os.Rename(k.f.Name(), k.name) != nil {
-		os.Remove(k.f.Name())
-	} else {
-		k.c.grew(info.Size())
-	}
-	k.f = nil
-}
-
-func (k *keeper) giveUp() {
-	k.f.Close()
-	os.Remove(k.f.Name())
-	k.f = nil
-}
-
-// Close implements io.Closer.
-func (k *keeper) Close() error {
-	if k.f != nil {
-		k.giveUp()
-	}
-	return k.ReadCloser.Close()
-}
-
-// grew counts n more bytes, and deletes files if there are too many.
-func (c *Cache) grew(n int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.size += n; c.size >= n && c.size <= c.most {
-		return
-	}
-	c.size = c.tidy()
-}
-
-// tidy deletes the least recently used files until a tenth of the space is free, and returns the remaining bytes. Other processes may do the same
-// at the same time, so missing files are not an error.
-func (c *Cache) tidy() int64 {
-	entries, err := os.ReadDir(c.dir)
-	if err != nil {
+// Limit returns the bound on the size of the folder.
+func (c *Cache) Limit() int64 {
+	if c == nil {
 		return 0
 	}
-	var files []os.FileInfo
-	size := int64(0)
-	for _, e := range entries {
-		info, err := e.Info()
-		if err != nil {
-			continue
-		}
-		if !strings.HasSuffix(e.Name(), suffix) {
-			if strings.HasPrefix(e.Name(), "new-") && c.now().Sub(info.ModTime()) > abandoned {
-				os.Remove(filepath.Join(c.dir, e.Name()))
-			}
-			continue
-		}
-		files = append(files, info)
-		size += info.Size()
+	if !c.own {
+		return c.most
 	}
-	if size <= c.most {
-		return size
+	if now := c.now(); now.UnixNano() >= c.limitTill.Load() {
+		c.limit.Store(c.measureLimit())
+		c.limitTill.Store(now.Add(limitInterval).UnixNano())
 	}
-	slices.SortFunc(files, func(a, b os.FileInfo) int { return cmp.Compare(a.ModTime().UnixNano(), b.ModTime().UnixNano()) })
-	for _, f := range files {
-		if size <= c.most/10*9 {
-			break
+	return c.limit.Load()
+}
+
+// measureLimit counts the cache's own size as free space. Otherwise the bound would fall as the cache grows.
+func (c *Cache) measureLimit() int64 {
+	for dir := c.dir; ; dir = filepath.Dir(dir) {
+		if free, err := c.free(dir); err == nil {
+			return min(c.most, (free+c.Size())/10)
 		}
-		if os.Remove(filepath.Join(c.dir, f.Name())) == nil {
-			size -= f.Size()
+		if dir == filepath.Dir(dir) {
+			return c.most
 		}
 	}
-	return size
+}
+
+// name returns the name of the file of an entry.
+func (c *Cache) name(k Key) string {
+	table := sha256.Sum256([]byte(k.Table))
+	b := make([]byte, 0, 128)
+	b = append(append(append(b, c.build[:]...), table[:]...), k.Sum[:]...)
+	h := sha256.Sum256(binary.LittleEndian.AppendUint64(b, k.Pack))
+	copy(h[:], table[:tableHashBytes])
+	return hex.EncodeToString(h[:hashBytes]) + "." + string(k.Kind)
+}
+
+func (c *Cache) path(name string) string { return c.dir + string(filepath.Separator) + name }
+
+// open opens the file of an entry. It returns nil if there is none that this user has written.
+func (c *Cache) open(name string) (*os.File, os.FileInfo) {
+	if c.own && !c.trusted.Load() {
+		if _, err := c.statFolder(); err != nil {
+			return nil, nil
+		}
+	}
+	f, err := os.OpenFile(c.path(name), os.O_RDONLY|openFlags, 0)
+	if err != nil {
+		return nil, nil
+	}
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || c.own && !mine(info) {
+		f.Close()
+		return nil, nil
+	}
+	return f, info
+}
+
+// used notes the use of an entry in the time of its file. If that fails, the entry is only evicted earlier.
+func (c *Cache) used(name string, info os.FileInfo) {
+	if now := c.now(); now.Sub(info.ModTime()).Abs() > useInterval {
+		os.Chtimes(c.path(name), now, now)
+	}
+}
+
+// writable reports whether a write is worth trying.
+func (c *Cache) writable() bool { return c != nil && c.now().UnixNano() >= c.pausedTill.Load() }
+
+// pause stops writes for a while after one has failed, so that callers do not prepare entries that cannot be stored.
+func (c *Cache) pause(d time.Duration) { c.pausedTill.Store(c.now().Add(d).UnixNano()) }
+
+// buffer returns an empty buffer with room for at least bufferBytes. It is given back to c.buffers.
+func (c *Cache) buffer() *[]byte {
+	if b, ok := c.buffers.Get().(*[]byte); ok {
+		*b = (*b)[:0]
+		return b
+	}
+	b := make([]byte, 0, bufferBytes)
+	return &b
 }

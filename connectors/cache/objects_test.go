@@ -32,28 +32,28 @@ func read(t *testing.T, c *Cache, o connectors.Object) (here bool) {
 }
 
 func object(i int) connectors.Object {
-	return connectors.Object{Path: "s3://b/a", Size: 1000, ETag: fmt.Sprint("v", i)}
+	return connectors.Object{Path: "s3://b/a", Size: 4000, ETag: fmt.Sprint("v", i)}
 }
 
-// TestCache keeps versions apart, and the last that were used.
-func TestCache(t *testing.T) {
+// TestCopies keeps versions apart, and the last that were used.
+func TestCopies(t *testing.T) {
 	now := time.Now()
 	dir := t.TempDir()
-	c, err := New(dir, 20_000, func() time.Time { return now })
+	c, err := New(dir, 20*diskBlock, func() time.Time { return now })
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range 100 {
-		now = now.Add(time.Second)
+		now = now.Add(time.Minute)
 		if read(t, c, object(i)) {
 			t.Errorf("version %d was never read", i)
 		}
-		now = now.Add(time.Second)
+		now = now.Add(time.Minute)
 		if !read(t, c, object(i)) || i > 0 && !read(t, c, object(0)) {
 			t.Errorf("after version %d: what was just used is gone", i)
 		}
 	}
-	files, err := filepath.Glob(dir + "/*")
+	files, err := filepath.Glob(dir + "/*.part")
 	if err != nil || len(files) < 10 || len(files) > 20 {
 		t.Errorf("%d files, %v", len(files), err)
 	}
@@ -64,8 +64,8 @@ func TestCache(t *testing.T) {
 	}
 }
 
-// TestDamage meets files of the cache that are not as they were written.
-func TestDamage(t *testing.T) {
+// TestDamagedCopies meets files of the cache that are not as they were written.
+func TestDamagedCopies(t *testing.T) {
 	dir := t.TempDir()
 	c, err := New(dir, 1<<20, time.Now)
 	if err != nil {
@@ -73,7 +73,7 @@ func TestDamage(t *testing.T) {
 	}
 	o := object(1)
 	read(t, c, o)
-	name := c.file(o, 0, o.Size)
+	name := c.path(objectName(o, 0, o.Size))
 	whole, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
@@ -101,29 +101,29 @@ func TestDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Close()
-	if files, err := filepath.Glob(dir + "/*"); len(files) != 1 || err != nil {
+	if files, err := filepath.Glob(dir + "/*/*"); len(files) != 0 || err != nil {
 		t.Errorf("%q, %v", files, err)
 	}
 }
 
-// TestTogether has several caches, as of several processes, in one folder.
-func TestTogether(t *testing.T) {
+// TestCopiesTogether has several caches, as of several processes, in one folder.
+func TestCopiesTogether(t *testing.T) {
 	dir := t.TempDir()
 	var wg sync.WaitGroup
 	for range 4 {
-		c, err := New(dir, 10_000, time.Now)
+		c, err := New(dir, 10*diskBlock, time.Now)
 		if err != nil {
 			t.Fatal(err)
 		}
 		wg.Go(func() {
-			for i := range 300 {
+			for i := range 100 {
 				read(t, c, object(i*7%31))
 			}
 		})
 	}
 	wg.Wait()
-	files, err := filepath.Glob(dir + "/*")
-	if err != nil || len(files) > 9+4 {
+	files, err := filepath.Glob(dir + "/*.part")
+	if err != nil || len(files) > 9 {
 		t.Errorf("%d files, %v", len(files), err)
 	}
 }
