@@ -74,6 +74,9 @@ type Column struct {
 	Precision   int                // of decimal
 	Scale       int
 	IsUnion     bool // a uniontype: the first child is the tag
+
+	keptItems []uint32    // of a list or map: memory for Compact
+	history   textHistory // of text: what an Encoder has tried in vain
 }
 
 // NewColumn returns an empty column of type t. mem allocates the memory of its batches.
@@ -458,50 +461,6 @@ func (c *Column) Truncate(n int) {
 		for _, k := range c.Children {
 			k.Truncate(n)
 		}
-	}
-}
-
-// Compact removes values from a column that is not nested. Of the values from start on, only those at the indexes in keep stay. The indexes are
-// relative to start and ascending.
-func (c *Column) Compact(start int, keep []uint32) {
-	if c.valid != nil {
-		for i, k := range keep {
-			bitutil.SetBitTo(c.valid, start+i, !c.IsNull(start+int(k)))
-		}
-	}
-	switch c.Kind {
-	case KindBool:
-		for i, k := range keep {
-			bitutil.SetBitTo(c.bits, start+i, bitutil.BitIsSet(c.bits, start+int(k)))
-		}
-	case KindInt8:
-		compactSlice(c.i8[start:], keep)
-	case KindInt16:
-		compactSlice(c.i16[start:], keep)
-	case KindInt32, KindDate, KindYearMonth:
-		compactSlice(c.Int32s[start:], keep)
-	case KindInt64:
-		compactSlice(c.Int64s[start:], keep)
-	case KindFloat32:
-		compactSlice(c.Float32s[start:], keep)
-	case KindFloat64:
-		compactSlice(c.Float64s[start:], keep)
-	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
-		compactSlice(c.Decimals[start:], keep)
-	case KindString, KindVarchar, KindChar, KindBinary:
-		end := c.Offsets[start]
-		for i, k := range keep {
-			at := start + int(k)
-			end += int32(copy(c.Data[end:], c.Data[c.Offsets[at]:c.Offsets[at+1]]))
-			c.Offsets[start+i+1] = end
-		}
-	}
-	c.Truncate(start + len(keep))
-}
-
-func compactSlice[T any](v []T, keep []uint32) {
-	for i, k := range keep {
-		v[i] = v[k]
 	}
 }
 

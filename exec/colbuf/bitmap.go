@@ -1,0 +1,71 @@
+package colbuf
+
+import (
+	"math/bits"
+
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
+)
+
+// bit returns bit i of b, as 0 or 1.
+func bit(b []byte, i int) byte { return b[i>>3] >> (i & 7) & 1 }
+
+// putBit sets bit i of b to v, which is 0 or 1.
+func putBit(b []byte, i int, v byte) { b[i>>3] = b[i>>3]&^(1<<(i&7)) | v<<(i&7) }
+
+// copyBits copies n bits of src, from bit from on, to the bits of dst from at on. Unlike Arrow's function it does not allocate.
+func copyBits(dst []byte, at int, src []byte, from, n int) {
+	for ; n > 0 && at&7 != 0; at, from, n = at+1, from+1, n-1 {
+		putBit(dst, at, bit(src, from))
+	}
+	whole, rest := dst[at>>3:][:n>>3], src[from>>3:]
+	if shift := from & 7; shift == 0 {
+		copy(whole, rest)
+	} else {
+		for i := range whole {
+			whole[i] = byte((uint(rest[i]) | uint(rest[i+1])<<8) >> shift)
+		}
+	}
+	for i := n &^ 7; i < n; i++ {
+		putBit(dst, at+i, bit(src, from+i))
+	}
+}
+
+// gatherBits copies the bits of src at rows, which are relative to from, to the bits of dst from at on. dst may be src if at is from.
+func gatherBits(dst []byte, at int, src []byte, from int, rows []uint32) {
+	for ; len(rows) > 0 && at&7 != 0; at, rows = at+1, rows[1:] {
+		putBit(dst, at, bit(src, from+int(rows[0])))
+	}
+	for ; len(rows) >= 8; at, rows = at+8, rows[8:] {
+		var b byte
+		for i, r := range rows[:8] {
+			b |= bit(src, from+int(r)) << (i & 7)
+		}
+		dst[at>>3] = b
+	}
+	for i, r := range rows {
+		putBit(dst, at+i, bit(src, from+int(r)))
+	}
+}
+
+// appendBits appends the bits [from, to) of src to dst, filled up to whole bytes with zeros.
+func appendBits(dst, src []byte, from, to int) []byte {
+	at := len(dst)
+	dst = extend(dst, (to-from+7)/8)
+	clear(dst[at:])
+	copyBits(dst[at:], 0, src, from, to-from)
+	return dst
+}
+
+// countBits returns how many of the n bits of b from from on are set.
+func countBits(b []byte, from, n int) int { return bitutil.CountSetBits(b, from, n) }
+
+// fillNulls sets those values of v to x whose bit in valid is not set. The bit of v[0] is bit from.
+func fillNulls[T any](v []T, x T, valid []byte, from int) {
+	for i := -(from & 7); i < len(v); i += 8 {
+		for nulls := ^valid[(from+i)>>3]; nulls != 0; nulls &= nulls - 1 {
+			if j := i + bits.TrailingZeros8(nulls); uint(j) < uint(len(v)) {
+				v[j] = x
+			}
+		}
+	}
+}

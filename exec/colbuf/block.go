@@ -1,0 +1,331 @@
+package colbuf
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
+)
+
+// A block is some values of a column as bytes, for the column cache. Only the build that wrote a block reads it, on the same machine, so
+// the format has no version and numbers have the byte order of the processor.
+//
+// A block is the number of values and a part. A part is the kind of its column, a byte that says whether a bitmap of the values that are not
+// NULL follows, that bitmap, and then:
+//
+//	boolean            a bitmap
+//	numbers and times  see numbers
+//	text and binary    see texts
+//	list and map       the numbers of items, and a part for each child
+//	struct             a part for each child
+//
+// The part of an absent field is only its kind.
+
+// Encoder writes blocks. It keeps memory from block to block and is used by one goroutine, for any columns. The zero value is ready.
+type Encoder struct {
+	wide       []int64
+	lengths    []int32
+	dictionary dictionary
+}
+
+// Append appends the values [from, to) of c to dst as one block.
+func (e *Encoder) Append(dst []byte, c *Column, from, to int) []byte {
+	return e.appendPart(binary.AppendUvarint(dst, uint64(to-from)), c, from, to)
+}
+
+func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
+	if dst = append(dst, byte(c.Kind)); c.Kind == kindAbsent {
+		return dst
+	}
+	var valid []byte
+	if c.nulls > 0 && countBits(c.valid, from, to-from) < to-from {
+		valid = c.valid
+		dst = appendBits(append(dst, 1), valid, from, to)
+	} else {
+		dst = append(dst, 0)
+	}
+	switch c.Kind {
+	case KindBool:
+		return appendBits(dst, c.bits, from, to)
+	case KindInt8:
+		return appendIntegers(e, dst, c.i8[from:to], valid, from)
+	case KindInt16:
+		return appendIntegers(e, dst, c.i16[from:to], valid, from)
+	case KindInt32, KindDate, KindYearMonth:
+		return appendIntegers(e, dst, c.Int32s[from:to], valid, from)
+	case KindInt64:
+		return appendIntegers(e, dst, c.Int64s[from:to], valid, from)
+	case KindFloat32:
+		return append(dst, bytesOf(c.Float32s[from:to])...)
+	case KindFloat64:
+		return append(dst, bytesOf(c.Float64s[from:to])...)
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
+		return e.appendDecimals(dst, c.Decimals[from:to], valid, from)
+	case KindString, KindVarchar, KindChar, KindBinary:
+		return e.appendTexts(dst, c.Data, c.Offsets[from:to+1], &c.history)
+	case KindList, KindMap:
+		dst = e.appendLengths(dst, c.Offsets[from:to+1])
+		from, to = int(c.Offsets[from]), int(c.Offsets[to])
+	}
+	for _, k := range c.Children {
+		dst = e.appendPart(dst, k, from, to)
+	}
+	return dst
+}
+
+// Block reads a block. It keeps memory from block to block and is used by one goroutine. The zero value is ready for Open.
+type Block struct {
+	kind     Kind
+	n        int
+	valid    []byte // nil if no value is NULL
+	raw      []byte // of booleans, floats, and decimals that need more than 64 bits
+	numbers  numbers
+	texts    texts
+	offsets  []int32 // of a list or map
+	children []Block
+	items    []uint32 // memory for AppendRows
+}
+
+var errMalformed = errors.New("malformed block of column values")
+
+// Open makes b read data, a block of a column with the same type and the same absent fields as like. b uses data until the next Open.
+func (b *Block) Open(data []byte, like *Column) error {
+	in := input{rest: data}
+	b.open(&in, like, in.count())
+	if in.failed || len(in.rest) > 0 {
+		b.n = 0
+		return errMalformed
+	}
+	return nil
+}
+
+func (b *Block) open(in *input, like *Column, n int) {
+	b.kind, b.n, b.valid, b.raw = like.Kind, n, nil, nil
+	if !in.check(in.byte() == byte(like.Kind)) || b.kind == kindAbsent {
+		return
+	}
+	if in.byte() != 0 {
+		b.valid = in.bytes((n + 7) / 8)
+	}
+	switch b.kind {
+	case KindBool:
+		b.raw = in.bytes((n + 7) / 8)
+	case KindInt8, KindInt16, KindInt32, KindDate, KindYearMonth, KindInt64:
+		b.numbers.open(in, n)
+	case KindFloat32:
+		b.raw = in.bytes(4 * n)
+	case KindFloat64:
+		b.raw = in.bytes(8 * n)
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
+		if in.byte() == narrowDecimals {
+			b.numbers.open(in, n)
+		} else {
+			b.raw = in.bytes(16 * n)
+		}
+	case KindString, KindVarchar, KindChar, KindBinary:
+		b.texts.open(in, n)
+	case KindList, KindMap:
+		if b.offsets, _ = readOffsets(in, b.offsets, n); in.failed {
+			return
+		}
+		n = int(b.offsets[n])
+	}
+	b.children = resize(b.children, len(like.Children))
+	for i, k := range like.Children {
+		b.children[i].open(in, k, n)
+	}
+}
+
+// Len returns the number of values.
+func (b *Block) Len() int { return b.n }
+
+// AppendRange appends n values, from index from on, to c.
+func (b *Block) AppendRange(c *Column, from, n int) { b.appendTo(c, selection{from: from, n: n}) }
+
+// AppendRows appends the values at rows to c. rows are ascending and relative to from.
+func (b *Block) AppendRows(c *Column, from int, rows []uint32) {
+	s := selection{from: from, n: len(rows), rows: rows}
+	if s.n > 0 && int(rows[s.n-1]-rows[0]) == s.n-1 {
+		s.from, s.rows = from+int(rows[0]), nil
+	}
+	b.appendTo(c, s)
+}
+
+// selection is n values of a block: those at rows, which are relative to from, or if rows is nil those from from on.
+type selection struct {
+	from, n int
+	rows    []uint32
+}
+
+// copyBits copies the selected bits of src to the bits of dst from at on.
+func (s selection) copyBits(dst []byte, at int, src []byte) {
+	if s.rows == nil {
+		copyBits(dst, at, src, s.from, s.n)
+	} else {
+		gatherBits(dst, at, src, s.from, s.rows)
+	}
+}
+
+func (b *Block) appendTo(c *Column, s selection) {
+	if s.n == 0 || b.kind == kindAbsent {
+		return
+	}
+	first := c.N
+	valid := b.appendValid(c, s)
+	switch b.kind {
+	case KindBool:
+		if more := (c.N+7)/8 - len(c.bits); more > 0 {
+			c.bits = lengthen(c, c.bits, more)
+			clear(c.bits[len(c.bits)-more:])
+		}
+		s.copyBits(c.bits, first, b.raw)
+	case KindInt8:
+		c.i8 = appendUnpacked(c, c.i8, &b.numbers, s, valid)
+	case KindInt16:
+		c.i16 = appendUnpacked(c, c.i16, &b.numbers, s, valid)
+	case KindInt32, KindDate, KindYearMonth:
+		c.Int32s = appendUnpacked(c, c.Int32s, &b.numbers, s, valid)
+	case KindInt64:
+		c.Int64s = appendUnpacked(c, c.Int64s, &b.numbers, s, valid)
+	case KindFloat32:
+		c.Float32s = appendRaw(c, c.Float32s, b.raw, s)
+	case KindFloat64:
+		c.Float64s = appendRaw(c, c.Float64s, b.raw, s)
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
+		if b.raw != nil {
+			c.Decimals = appendRaw(c, c.Decimals, b.raw, s)
+		} else {
+			b.numbers.appendDecimals(c, s, valid)
+		}
+	case KindString, KindVarchar, KindChar, KindBinary:
+		b.texts.appendTo(c, s)
+	case KindList, KindMap:
+		s = b.appendOffsets(c, s)
+	}
+	for i, k := range c.Children {
+		b.children[i].appendTo(k, s)
+	}
+}
+
+// appendValid counts the selected values as values of c and notes which are NULL. It returns the bitmap of c, or nil if none of them is NULL.
+func (b *Block) appendValid(c *Column, s selection) []byte {
+	if b.valid == nil {
+		c.AddedMany(s.n)
+		return nil
+	}
+	if c.valid == nil {
+		c.valid = make([]byte, (c.N+7)/8, (max(2*(c.N+s.n), 1024)+7)/8)
+		bitutil.SetBitsTo(c.valid, 0, int64(c.N), true)
+	}
+	if more := (c.N+s.n+7)/8 - len(c.valid); more > 0 {
+		c.valid = extend(c.valid, more)
+	}
+	s.copyBits(c.valid, c.N, b.valid)
+	nulls := s.n - countBits(c.valid, c.N, s.n)
+	if c.N, c.nulls = c.N+s.n, c.nulls+nulls; nulls == 0 {
+		return nil
+	}
+	return c.valid
+}
+
+// appendOffsets appends the offsets of the selected lists or maps to c, and returns their items.
+func (b *Block) appendOffsets(c *Column, s selection) selection {
+	offsets := b.offsets[s.from:]
+	ends, end := c.moreOffsets(s.n)
+	if s.rows == nil {
+		shiftOffsets(ends, offsets[1:], end-offsets[0])
+		return selection{from: int(offsets[0]), n: int(offsets[s.n] - offsets[0])}
+	}
+	b.items = itemsOf(b.items[:0], offsets, s.rows, ends, end)
+	return selection{from: int(offsets[0]), n: len(b.items), rows: b.items}
+}
+
+// moreOffsets adds n offsets to c. It returns them, for the caller to set, and the offset before them.
+func (c *Column) moreOffsets(n int) (ends []int32, end int32) {
+	at := len(c.Offsets)
+	c.Offsets = lengthen(c, c.Offsets, n)
+	return c.Offsets[at:], c.Offsets[at-1]
+}
+
+func shiftOffsets(dst, src []int32, by int32) {
+	for i, o := range src[:len(dst)] {
+		dst[i] = o + by
+	}
+}
+
+// appendRaw appends the selected values of raw, which has them as they are in memory, to dst, a slice of c.
+func appendRaw[T any](c *Column, dst []T, raw []byte, s selection) []T {
+	src := inBytes[T](raw)[s.from:]
+	if dst = Grow(c, dst, s.n); s.rows == nil {
+		return append(dst, src[:s.n]...)
+	}
+	for _, r := range s.rows {
+		dst = append(dst, src[r])
+	}
+	return dst
+}
+
+// input is the unread bytes of a block. Once a read or a check has failed, reads return zero or nil.
+type input struct {
+	rest   []byte
+	failed bool
+}
+
+// check fails unless ok, and reports whether nothing has failed so far.
+func (in *input) check(ok bool) bool {
+	if !ok {
+		in.rest, in.failed = nil, true
+	}
+	return !in.failed
+}
+
+func (in *input) bytes(n int) []byte {
+	if !in.check(n <= len(in.rest)) {
+		return nil
+	}
+	b := in.rest[:n:n]
+	in.rest = in.rest[n:]
+	return b
+}
+
+func (in *input) byte() byte {
+	if b := in.bytes(1); len(b) > 0 {
+		return b[0]
+	}
+	return 0
+}
+
+func (in *input) uvarint() uint64 {
+	v, size := binary.Uvarint(in.rest)
+	if !in.check(size > 0) {
+		return 0
+	}
+	in.rest = in.rest[size:]
+	return v
+}
+
+// count reads a number of values or bytes.
+func (in *input) count() int {
+	v := in.uvarint()
+	if !in.check(v <= math.MaxInt32) {
+		return 0
+	}
+	return int(v)
+}
+
+// extend returns s with n more values, which the caller sets.
+func extend[T any](s []T, n int) []T { return slices.Grow(s, n)[:len(s)+n] }
+
+// resize returns n values in the memory of s if they fit, which the caller sets.
+func resize[T any](s []T, n int) []T { return extend(s[:0], n) }
+
+// lengthen is extend for a slice of c.
+func lengthen[T any](c *Column, s []T, n int) []T { return Grow(c, s, n)[:len(s)+n] }
+
+// bytesOf returns the memory of v.
+func bytesOf[T any](v []T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(v))), len(v)*int(unsafe.Sizeof(*new(T))))
+}

@@ -1,0 +1,280 @@
+package colbuf
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+)
+
+type (
+	signed   interface{ int8 | int16 | int32 | int64 }
+	unsigned interface {
+		uint8 | uint16 | uint32 | uint64
+	}
+)
+
+// numbers is whole numbers in a block. Each is base + factor × step, and the steps have 0, 1, 2, 4 or 8 bytes. The block has the width, the
+// base, the factor and the steps. A NULL has the step of some other value, so that it does not widen the range.
+type numbers struct {
+	width        int
+	base, factor uint64
+	steps        []byte
+}
+
+// mostConstant is the largest number of steps of no bytes. With it, a few malformed bytes cannot make Open allocate much memory.
+const mostConstant = 1 << 16
+
+// Decimals and times begin with one of these bytes.
+const (
+	narrowDecimals = iota // all fit in 64 bits: numbers follow
+	wideDecimals          // 16 bytes follow for each
+)
+
+// appendIntegers appends v as numbers. valid is nil, or a bitmap in which the bit of v[0] is bit from.
+func appendIntegers[T signed](e *Encoder, dst []byte, v []T, valid []byte, from int) []byte {
+	if valid == nil {
+		return appendNumbers(dst, v)
+	}
+	e.wide = resize(e.wide, len(v))
+	filled := inBytes[T](bytesOf(e.wide))[:len(v)]
+	copy(filled, v)
+	hideNulls(filled, valid, from)
+	return appendNumbers(dst, filled)
+}
+
+// hideNulls replaces the placeholders of NULLs by the first value that is not NULL.
+func hideNulls[T signed](v []T, valid []byte, from int) {
+	for i, x := range v {
+		if bit(valid, from+i) != 0 {
+			fillNulls(v, x, valid, from)
+			return
+		}
+	}
+}
+
+// appendLengths appends the differences of offsets as numbers.
+func (e *Encoder) appendLengths(dst []byte, offsets []int32) []byte {
+	e.lengths = resize(e.lengths, len(offsets)-1)
+	lengths, at := e.lengths, offsets[0]
+	for i, end := range offsets[1:][:len(lengths)] {
+		lengths[i], at = end-at, end
+	}
+	return appendNumbers(dst, lengths)
+}
+
+func (e *Encoder) appendDecimals(dst []byte, v []decimal128.Num, valid []byte, from int) []byte {
+	e.wide = resize(e.wide, len(v))
+	low, high := e.wide[:len(v)], int64(0)
+	for i, x := range v {
+		low[i] = int64(x.LowBits())
+		high |= x.HighBits() ^ int64(x.LowBits())>>63
+	}
+	if high != 0 {
+		return append(append(dst, wideDecimals), bytesOf(v)...)
+	}
+	if valid != nil {
+		hideNulls(low, valid, from)
+	}
+	dst = append(dst, narrowDecimals)
+	lo, span := rangeOf(low)
+	for factor := likelyFactor(low, lo); factor > 1; factor /= 1000 {
+		if out, ok := appendMultiples(dst, low, lo, span, factor); ok {
+			return out
+		}
+	}
+	return appendSteps(dst, low, lo, span)
+}
+
+// likelyFactor returns the largest of 1, 10³, 10⁶ and 10⁹ that divides the distances of the first values from lo. Times are nanoseconds, and
+// logs mostly have seconds or milliseconds.
+func likelyFactor(v []int64, lo uint64) uint64 {
+	factor := uint64(1e9)
+	for _, x := range v[:min(len(v), 4)] {
+		for (uint64(x)-lo)%factor != 0 {
+			factor /= 1000
+		}
+	}
+	return factor
+}
+
+// rangeOf returns the least value of v, and the distance from it to the largest.
+func rangeOf[T signed](v []T) (lo, span uint64) {
+	if len(v) == 0 {
+		return 0, 0
+	}
+	least, most := int64(v[0]), int64(v[0])
+	for _, x := range v {
+		least, most = min(least, int64(x)), max(most, int64(x))
+	}
+	return uint64(least), uint64(most) - uint64(least)
+}
+
+func appendNumbers[T signed](dst []byte, v []T) []byte {
+	lo, span := rangeOf(v)
+	return appendSteps(dst, v, lo, span)
+}
+
+// beginNumbers appends the header of n numbers whose largest step is most, and room for their steps.
+func beginNumbers(dst []byte, n int, base, factor, most uint64) (out, steps []byte, width int) {
+	switch {
+	case most == 0 && n <= mostConstant:
+	case most <= math.MaxUint8:
+		width = 1
+	case most <= math.MaxUint16:
+		width = 2
+	case most <= math.MaxUint32:
+		width = 4
+	default:
+		width = 8
+	}
+	dst = binary.AppendUvarint(binary.AppendUvarint(append(dst, byte(width)), base), factor)
+	out = extend(dst, n*width)
+	return out, out[len(dst):], width
+}
+
+// appendSteps appends v, whose range is given, as numbers with the factor 1.
+func appendSteps[T signed](dst []byte, v []T, lo, span uint64) []byte {
+	dst, steps, width := beginNumbers(dst, len(v), lo, 1, span)
+	switch width {
+	case 1:
+		subtract(steps, v, lo)
+	case 2:
+		subtract(inBytes[uint16](steps), v, lo)
+	case 4:
+		subtract(inBytes[uint32](steps), v, lo)
+	case 8:
+		subtract(inBytes[uint64](steps), v, lo)
+	}
+	return dst
+}
+
+func subtract[U unsigned, T signed](steps []U, v []T, lo uint64) {
+	steps = steps[:len(v)]
+	for i, x := range v {
+		steps[i] = U(uint64(x) - lo)
+	}
+}
+
+// appendMultiples is appendSteps with a factor. ok is false if the distance of some value from lo is not a multiple of it.
+func appendMultiples(dst []byte, v []int64, lo, span, factor uint64) (out []byte, ok bool) {
+	dst, steps, width := beginNumbers(dst, len(v), lo, factor, span/factor)
+	switch width {
+	case 0:
+		ok = span == 0
+	case 1:
+		ok = divide(steps, v, lo, factor)
+	case 2:
+		ok = divide(inBytes[uint16](steps), v, lo, factor)
+	case 4:
+		ok = divide(inBytes[uint32](steps), v, lo, factor)
+	case 8:
+		ok = divide(inBytes[uint64](steps), v, lo, factor)
+	}
+	return dst, ok
+}
+
+// divide sets steps to (v - lo) / factor, and reports whether no division has a remainder. It multiplies by the inverse of the odd part of
+// factor and rotates. That gives the quotient for a multiple, and more than any quotient for other numbers (Hacker's Delight, 10-17).
+func divide[U unsigned](steps []U, v []int64, lo, factor uint64) bool {
+	twos := bits.TrailingZeros64(factor)
+	odd := factor >> twos
+	inverse := odd
+	for range 5 { // Newton's method doubles the correct bits, which are 3 at first.
+		inverse *= 2 - odd*inverse
+	}
+	most := math.MaxUint64 / factor
+	steps = steps[:len(v)]
+	for i, x := range v {
+		q := bits.RotateLeft64((uint64(x)-lo)*inverse, -twos)
+		if q > most {
+			return false
+		}
+		steps[i] = U(q)
+	}
+	return true
+}
+
+func (p *numbers) open(in *input, n int) {
+	p.width, p.base, p.factor = int(in.byte()), in.uvarint(), in.uvarint()
+	in.check(p.width <= 8 && p.width&(p.width-1) == 0 && (p.width > 0 || n <= mostConstant))
+	p.steps = in.bytes(n * p.width)
+}
+
+// unpack writes the selected numbers to dst.
+func unpack[T signed](dst []T, p *numbers, s selection) {
+	switch p.width {
+	case 0:
+		for i := range dst {
+			dst[i] = T(p.base)
+		}
+	case 1:
+		scale(dst, p.steps[s.from:], s.rows, p.base, p.factor)
+	case 2:
+		scale(dst, inBytes[uint16](p.steps)[s.from:], s.rows, p.base, p.factor)
+	case 4:
+		scale(dst, inBytes[uint32](p.steps)[s.from:], s.rows, p.base, p.factor)
+	case 8:
+		scale(dst, inBytes[uint64](p.steps)[s.from:], s.rows, p.base, p.factor)
+	}
+}
+
+func scale[T signed, U unsigned](dst []T, steps []U, rows []uint32, base, factor uint64) {
+	if rows == nil {
+		for i, x := range steps[:len(dst)] {
+			dst[i] = T(base + factor*uint64(x))
+		}
+		return
+	}
+	for i, r := range rows[:len(dst)] {
+		dst[i] = T(base + factor*uint64(steps[r]))
+	}
+}
+
+// appendUnpacked appends the selected numbers to dst, a slice of c. valid is nil, or the bitmap of c; a NULL gets the placeholder 0.
+func appendUnpacked[T signed](c *Column, dst []T, p *numbers, s selection, valid []byte) []T {
+	first := len(dst)
+	dst = lengthen(c, dst, s.n)
+	unpack(dst[first:], p, s)
+	if valid != nil {
+		fillNulls(dst[first:], 0, valid, first)
+	}
+	return dst
+}
+
+// appendDecimals is appendUnpacked for decimals and times.
+func (p *numbers) appendDecimals(c *Column, s selection, valid []byte) {
+	first := len(c.Decimals)
+	c.Decimals = lengthen(c, c.Decimals, s.n)
+	dst := c.Decimals[first:]
+	// The numbers are unpacked into the second half of dst and widened from the front, which overwrites only those that were read.
+	low := inBytes[int64](bytesOf(dst))[s.n:]
+	unpack(low, p, s)
+	for i, x := range low[:len(dst)] {
+		dst[i] = decimal128.New(x>>63, uint64(x))
+	}
+	if valid != nil {
+		fillNulls(dst, decimal128.Num{}, valid, first)
+	}
+}
+
+// readOffsets reads n lengths. It returns their n+1 offsets, in the memory of buf, and a length that none of them exceeds.
+func readOffsets(in *input, buf []int32, n int) (offsets []int32, longest int) {
+	var p numbers
+	if p.open(in, n); in.failed {
+		return buf, 0
+	}
+	offsets = resize(buf, n+1)
+	offsets[0] = 0
+	ends := offsets[1:]
+	unpack(ends, &p, selection{n: n})
+	var end uint64
+	var most uint32
+	for i, length := range ends {
+		end, most = end+uint64(uint32(length)), max(most, uint32(length))
+		ends[i] = int32(end)
+	}
+	in.check(end <= math.MaxInt32)
+	return offsets, int(most)
+}

@@ -1,0 +1,69 @@
+package colbuf
+
+// Compact removes values, and their items. Of the values from start on, only those at the indexes in keep stay. The indexes are relative to
+// start and ascending.
+func (c *Column) Compact(start int, keep []uint32) {
+	if c.Kind == kindAbsent || len(keep) == c.N-start {
+		return
+	}
+	if c.valid != nil {
+		gatherBits(c.valid, start, c.valid, start, keep)
+	}
+	switch c.Kind {
+	case KindBool:
+		gatherBits(c.bits, start, c.bits, start, keep)
+	case KindInt8:
+		compactSlice(c.i8[start:], keep)
+	case KindInt16:
+		compactSlice(c.i16[start:], keep)
+	case KindInt32, KindDate, KindYearMonth:
+		compactSlice(c.Int32s[start:], keep)
+	case KindInt64:
+		compactSlice(c.Int64s[start:], keep)
+	case KindFloat32:
+		compactSlice(c.Float32s[start:], keep)
+	case KindFloat64:
+		compactSlice(c.Float64s[start:], keep)
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
+		compactSlice(c.Decimals[start:], keep)
+	case KindString, KindVarchar, KindChar, KindBinary:
+		end := c.Offsets[start]
+		for i, k := range keep {
+			at := start + int(k)
+			end += int32(copy(c.Data[end:], c.Data[c.Offsets[at]:c.Offsets[at+1]]))
+			c.Offsets[start+i+1] = end
+		}
+	case KindList, KindMap:
+		offsets := c.Offsets[start:]
+		c.keptItems = itemsOf(c.keptItems[:0], offsets, keep, offsets[1:], offsets[0])
+		for _, k := range c.Children {
+			k.Compact(int(offsets[0]), c.keptItems)
+		}
+	case KindStruct:
+		for _, k := range c.Children {
+			k.Compact(start, keep)
+		}
+	}
+	c.Truncate(start + len(keep))
+}
+
+func compactSlice[T any](v []T, keep []uint32) {
+	for i, k := range keep {
+		v[i] = v[k]
+	}
+}
+
+// itemsOf appends to items the indexes of the items of the lists in rows, relative to offsets[0]. It writes to ends where each of these lists
+// ends if the first begins at end.
+func itemsOf(items []uint32, offsets []int32, rows []uint32, ends []int32, end int32) []uint32 {
+	first := offsets[0]
+	for i, r := range rows {
+		from, to := offsets[r], offsets[r+1]
+		for j := from; j < to; j++ {
+			items = append(items, uint32(j-first))
+		}
+		end += to - from
+		ends[i] = end
+	}
+	return items
+}
