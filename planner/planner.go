@@ -8,6 +8,7 @@ import (
 	"context"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/fragment"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -26,13 +27,26 @@ type Config struct {
 	Workers        int                                                             // that run the plan
 	BroadcastBytes int64
 	RulesOff       []string
-	EachRule       func(optimize.Step) // for EXPLAIN RULES; may be nil
+	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
+	EachRule       func(optimize.Step)                                                  // for EXPLAIN RULES; may be nil
 }
 
 // Planned is a plan at its last two stations.
 type Planned struct {
 	Logical logical.Node
 	Plan    *winnowpb.Plan
+	// Before has the plans that Config.Row has run to make this one, and Read what they have counted. The caller of Plan sets them.
+	Before []logical.Node
+	Read   *winnowpb.Stats
+}
+
+// Scans returns the scans of the plans that ran before p, and then those of p.
+func (p *Planned) Scans() []*logical.Scan {
+	var scans []*logical.Scan
+	for _, n := range p.Before {
+		scans = append(scans, optimize.Partitions(n)...)
+	}
+	return append(scans, optimize.Partitions(p.Logical)...)
 }
 
 // Plan optimizes n and cuts it into stages.
@@ -40,8 +54,8 @@ func Plan(ctx context.Context, n logical.Node, session *funcs.Session, cfg Confi
 	last := maxID(n)
 	env := &optimize.Env{
 		Source: cfg.Source, Session: session, Size: cfg.Size, Sizes: cfg.Sizes, Slots: cfg.Slots, BroadcastBytes: cfg.BroadcastBytes, Workers: cfg.Workers,
-		Statistics: cfg.Statistics,
-		NewID:      func() uint32 { last++; return last },
+		Statistics: cfg.Statistics, Row: cfg.Row,
+		NewID: func() uint32 { last++; return last },
 	}
 	n, err := optimize.Run(ctx, env, n, cfg.RulesOff, cfg.EachRule)
 	if err != nil {

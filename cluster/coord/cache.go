@@ -35,7 +35,7 @@ func (s *statement) answer(ctx context.Context, p *planner.Planned) (*Result, er
 	if all := s.list(ctx, plan, p.Plan, listed); all != nil {
 		listed = all
 		if a := s.c.kept.Get(plan, resultcache.FilesDigest(all)); a != nil {
-			r := s.c.recordsResult(schemaOf(p.Logical), a.Rows, proto.CloneOf(a.Stats))
+			r := s.c.recordsResult(schemaOf(p.Logical), a.Rows, withParts(p, dispatch.Progress{Stats: proto.CloneOf(a.Stats)}).Stats)
 			r.summary.started, r.summary.Kept = s.run.Started, true
 			r.summary.count(p)
 			return r, nil

@@ -264,7 +264,7 @@ func (c *Coordinator) observe(r *Running, p *planner.Planned, q *dispatch.Query,
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.planned, r.query, r.asked = p, q, asked
-	r.Progress = func() dispatch.Progress { return asked.Count(q.Progress()) }
+	r.Progress = func() dispatch.Progress { return withParts(p, asked.Count(q.Progress())) }
 }
 
 // MembersChanged returns a channel that is closed when the list of workers next changes.

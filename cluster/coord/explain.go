@@ -47,11 +47,16 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 	if st.Mode == ast.ExplainRules {
 		steps = append([]string{"as bound:"}, lines(logical.Print(n))...)
 	}
-	p, err := s.plan(ctx, n, func(step optimize.Step) {
-		if st.Mode == ast.ExplainRules {
-			steps = append(append(steps, "after "+step.Rule+":"), lines(logical.Print(step.Plan))...)
-		}
-	})
+	var p *planner.Planned
+	if st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML {
+		p, err = s.admitted(ctx, n)
+	} else {
+		p, err = s.plan(ctx, n, func(step optimize.Step) {
+			if st.Mode == ast.ExplainRules {
+				steps = append(append(steps, "after "+step.Rule+":"), lines(logical.Print(step.Plan))...)
+			}
+		})
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +128,11 @@ func (s *statement) explainedPlan(ctx context.Context, st *ast.Explain, n logica
 		if err != nil {
 			return nil, err
 		}
-		return append(append(lines(logical.Print(p.Logical)), lines(profile.Stages(p.Plan, sum.Stats))...), Describe(sum)), nil
+		out := lines(logical.Print(p.Logical))
+		for _, part := range p.Before {
+			out = append(append(out, "computed first:"), lines(logical.Print(part))...)
+		}
+		return append(append(out, lines(profile.Stages(p.Plan, sum.Stats))...), Describe(sum)), nil
 	}
 	out := lines(logical.Print(p.Logical))
 	reads, err := s.reads(ctx, p)
@@ -140,6 +149,9 @@ func (s *statement) explainedPlan(ctx context.Context, st *ast.Explain, n logica
 			line += fmt.Sprintf(", requests %d", r.Requests)
 		}
 		out = append(out, line)
+	}
+	if slices.ContainsFunc(p.Scans(), func(scan *logical.Scan) bool { return scan.Narrowed }) {
+		out = append(out, "note: values that are computed at run time decide which of these partitions are read")
 	}
 	if st.Mode == ast.ExplainFragments || st.Mode == ast.ExplainExtended {
 		out = append(out, lines(profile.Stages(p.Plan, nil))...)
@@ -206,11 +218,8 @@ func dependencies(p *planner.Planned) []string {
 	return out
 }
 
-// analyze runs p, drops its rows and returns the figures of the run.
+// analyze runs p, which is admitted, drops its rows and returns the figures of the run.
 func (s *statement) analyze(ctx context.Context, p *planner.Planned) (sum Summary, err error) {
-	if err := s.admit(ctx, p); err != nil {
-		return sum, err
-	}
 	listed, err := s.packed(p.Plan)
 	if err != nil {
 		return sum, err

@@ -67,6 +67,8 @@ type statement struct {
 	closed, planned bool
 	// more: the statement continues after its plan has run.
 	more bool
+	// part: this is a copy of the statement that runs a part of its plan first, with the same listings.
+	part bool
 }
 
 // bindEnv returns the environment in which names of the statement are resolved.
@@ -181,7 +183,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 			return nil, err
 		}
 	}
-	if p == nil {
+	if p == nil || slices.ContainsFunc(p.Scans(), func(scan *logical.Scan) bool { return scan.Narrowed }) {
 		p, err = s.admitted(ctx, n)
 	} else {
 		err = s.admit(ctx, p)
@@ -224,19 +226,26 @@ func (s *statement) route(ctx context.Context, n logical.Node) (r *handover.Rout
 	return r, p, err
 }
 
-// plan optimizes n and cuts it into stages. each is called after every rule; it may be nil.
+// plan optimizes n and cuts it into stages, and reads no data for that. each is called after every rule; it may be nil.
 func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize.Step)) (*planner.Planned, error) {
+	return s.planWith(ctx, n, each, nil)
+}
+
+// planWith is plan with optimize.Env.Row.
+func (s *statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), row rowFunc) (*planner.Planned, error) {
 	if s.foreign != nil && s.asked == nil {
 		return nil, s.foreign
 	}
 	s.planned = true
-	s.stores, s.found = listing.Once(ctx, s.c.cfg.Set), map[uint32]*splits.Found{}
+	if s.found = map[uint32]*splits.Found{}; !s.part {
+		s.stores = listing.Once(ctx, s.c.cfg.Set)
+	}
 	slots, sizes := s.slots(), s.scanSizes()
 	p, err := planner.Plan(ctx, n, s.session, planner.Config{
 		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.conn.source), Set: s.stores, Now: s.c.cfg.Machine.Now},
 		Size:   sizes.bytes, Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.c.cfg.Members.Workers()), BroadcastBytes: s.c.cfg.BroadcastBytes, Statistics: sizes.statistics,
-		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each,
+		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each, Row: row,
 	})
 	if err != nil {
 		return nil, err
@@ -273,13 +282,21 @@ func (s *statement) execute(ctx context.Context, n logical.Node) (*Result, error
 	return s.start(ctx, p, listed), nil
 }
 
-// admitted plans n and waits for a slot.
+// admitted plans n, which can run parts of it, and waits for a slot.
 func (s *statement) admitted(ctx context.Context, n logical.Node) (*planner.Planned, error) {
-	p, err := s.plan(ctx, n, nil)
-	if err != nil {
-		return nil, err
+	if s.pinned == nil && scansTwice(n) {
+		defer s.pinPartitions()()
 	}
-	return p, s.admit(ctx, p)
+	parts := &firstParts{s: s, read: &winnowpb.Stats{}}
+	p, err := s.planWith(ctx, n, nil, parts.row)
+	if err == nil {
+		p.Before, p.Read = parts.plans, parts.read
+		err = s.admit(ctx, p)
+	}
+	if kind := diag.KindOf(err); err != nil && parts.failed != nil && (kind == diag.Denied || kind == diag.Limit) {
+		return nil, parts.failed // it is the reason why too many partitions would be read
+	}
+	return p, err
 }
 
 // admit makes all checks that need no data, and then waits for a slot.
@@ -359,7 +376,7 @@ func hasTransform(n logical.Node) bool {
 
 // count adds the partitions that p reads.
 func (s *Summary) count(p *planner.Planned) {
-	for _, scan := range optimize.Partitions(p.Logical) {
+	for _, scan := range p.Scans() {
 		s.Scans++
 		if scan.Pruned == nil {
 			continue
@@ -391,7 +408,8 @@ func (s *statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 		ExchangeAddress: s.c.cfg.ExchangeAddress, BatchRows: s.c.cfg.BatchRows, Splits: s.cut(), Listed: listed,
 		Set: set, Machine: s.c.cfg.Machine, Members: s.c.cfg.Members, Runner: s.c.cfg.Runner,
 		NoWorkers: s.c.cfg.NoWorkers, MaxAttempts: uint32(min(s.conn.number(settings.Attempts, settings.DefaultAttempts), math.MaxUint32)),
-		MaxScanBytes: s.conn.number(scan.MaxScanBytes, 0), Read: func(n int64) error { return s.c.read(s.run, n) },
+		MaxScanBytes: s.conn.number(scan.MaxScanBytes, 0), ScannedBefore: p.Read.GetBytesDecoded(),
+		Read: func(n int64) error { return s.c.read(s.run, n) },
 	})
 	s.c.observe(s.run, p, q, s.asked)
 	return q

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,11 +11,17 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // maxRowsFirst is the largest number of rows of a part of a query that runs before the rest is planned. These rows become part of the plan.
@@ -85,4 +92,85 @@ func arrayOfRows(schema *arrow.Schema, columns [][]arrow.Array, rows int) (*expr
 	a := array.MakeFromData(one)
 	defer a.Release()
 	return expr.NewLiteral(a, list, diag.Span{})
+}
+
+type rowFunc = func(context.Context, logical.Node) ([]expr.Expr, bool, error)
+
+// firstParts runs the parts of a plan whose values the optimiser asks for.
+type firstParts struct {
+	s      *statement
+	plans  []logical.Node  // of the parts whose values are in the plan
+	read   *winnowpb.Stats // what they have counted
+	failed error           // of the first part that has failed
+}
+
+// row implements optimize.Env.Row. A part that stays in the plan runs again there, so its counts and warnings are dropped.
+func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error) {
+	part := *f.s
+	part.part, part.more, part.warned, part.stats = true, true, nil, &winnowpb.Stats{}
+	defer f.s.run.rows.Store(f.s.run.rows.Load()) // the client does not get these rows
+	var r *Result
+	p, err := part.admitted(ctx, n)
+	if err == nil {
+		r, err = part.answer(ctx, p)
+	}
+	if err == nil {
+		row, ok, err = onlyRow(ctx, r)
+	}
+	if err != nil {
+		if kind := diag.KindOf(err); ctx.Err() != nil || errors.Is(err, catalog.ErrStale) ||
+			kind == diag.Cancelled || kind == diag.Timeout || kind == diag.Limit || kind == diag.Denied {
+			return nil, false, err
+		}
+		f.failed = cmp.Or(f.failed, err)
+		return nil, false, nil
+	}
+	if ok {
+		stats := part.withWarnings(r.Progress().Stats)
+		stats.Nodes, stats.RowsOut, stats.BadTexts = nil, 0, nil // the last are among the warnings
+		op.MergeStats(f.read, stats)
+		f.plans = append(append(f.plans, p.Before...), p.Logical)
+	}
+	return row, ok, nil
+}
+
+// onlyRow reads and closes r. It returns its row, or nil if it has none. ok is false if it has several.
+func onlyRow(ctx context.Context, r *Result) (row []expr.Expr, ok bool, err error) {
+	defer r.Close()
+	for rows := int64(0); ; {
+		rec, err := r.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return row, rows <= 1, r.Close()
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		if rows += rec.NumRows(); rows == 1 {
+			for _, c := range rec.Columns() {
+				// The copy does not belong to the memory of the plan.
+				row = append(row, &expr.Literal{Value: vec.Interleave(memory.DefaultAllocator, c.DataType(), []arrow.Array{c}, []vec.Ref{{}})})
+			}
+		}
+		rec.Release()
+	}
+}
+
+// withParts adds what the parts of p that ran first have counted to the progress of p.
+func withParts(p *planner.Planned, progress dispatch.Progress) dispatch.Progress {
+	if len(p.Before) > 0 {
+		op.MergeStats(progress.Stats, p.Read)
+	}
+	return progress
+}
+
+// scansTwice reports whether n has several scans of a table with partitions. If one of them runs first, the others must find the same partitions.
+func scansTwice(n logical.Node) bool {
+	seen := map[string]bool{}
+	for _, scan := range optimize.Partitions(n) {
+		if scan.Table.IsPartitioned() && seen[scan.Table.FullName()] {
+			return true
+		}
+		seen[scan.Table.FullName()] = true
+	}
+	return false
 }

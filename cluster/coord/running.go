@@ -146,7 +146,7 @@ func (r *runningResult) wait() error {
 
 // Progress implements rowSource. The planner's warnings come before those of the run.
 func (r *runningResult) Progress() dispatch.Progress {
-	p := r.s.asked.Count(r.query.Load().Progress())
+	p := withParts(r.plan, r.s.asked.Count(r.query.Load().Progress()))
 	if len(r.s.warned)+len(p.Stats.Warnings) > 0 {
 		p.Stats.Warnings = r.s.run.hideAll(append(append([]string{}, r.s.warned...), p.Stats.Warnings...)...)
 	}

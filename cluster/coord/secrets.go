@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/planner"
-	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/redact"
 )
@@ -29,7 +28,7 @@ func (r *Running) knownIn(p *planner.Planned) redact.Known {
 	k = k.WithSettings(r.conn.settings).WithSettings(r.conn.vars)
 	r.conn.mu.Unlock()
 	if p != nil {
-		for _, scan := range optimize.Partitions(p.Logical) {
+		for _, scan := range p.Scans() {
 			k = k.WithProperties(scan.Table.Props).WithProperties(scan.Table.Format.Props)
 		}
 	}

@@ -60,6 +60,8 @@ type Config struct {
 	MaxAttempts uint32
 	// MaxScanBytes is how many bytes of text all tasks may read; 0 for any number.
 	MaxScanBytes int64
+	// ScannedBefore is how many of those bytes earlier plans of the statement have read.
+	ScannedBefore int64
 	// Read is called with the number of stored bytes that each task has read. Its error ends the query. It may be nil.
 	Read func(bytes int64) error
 	// Cache has the statistics of files and the outputs of earlier tasks. If it is nil, the query uses no cache, also on its workers.

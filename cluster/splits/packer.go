@@ -91,6 +91,11 @@ func (p *packer) partition(dir *winnowpb.PartitionDir, objects []connectors.Obje
 			}
 			continue
 		}
+		if dir.Group != 0 && p.scan.Limit > 0 && len(p.files) >= p.cfg.MaxFiles { // such a group need not stay together
+			if err := p.flush(); err != nil {
+				return err
+			}
+		}
 		if dir.Group == 0 && i > 0 {
 			p.mark(false, o.Path[strings.LastIndexByte(o.Path, '/')+1:])
 		}
@@ -105,7 +110,8 @@ func (p *packer) partition(dir *winnowpb.PartitionDir, objects []connectors.Obje
 // begin ends the split before dir, or notes that it may end there.
 func (p *packer) begin(dir *winnowpb.PartitionDir) error {
 	inGroup := dir.Group != 0 && dir.Group == p.group
-	ends := (dir.Group == 0) != (p.group == 0)
+	// A task of a scan with a limit could stop before its second group.
+	ends := (dir.Group == 0) != (p.group == 0) || dir.Group != 0 && p.scan.Limit > 0
 	p.group = dir.Group
 	if name := family(dir.Name); name != p.family {
 		ends = ends || p.endsSplit()

@@ -103,7 +103,10 @@ type Scan struct {
 	Filters []expr.Expr
 	// Pruned has the partitions to read; nil: they have not been pruned yet.
 	Pruned *Pruned
-	Limit  int64 // a task may stop after this many rows; 0: it reads all
+	// Narrowed: the plan was made without reading data. One that runs computes some values first, and reads only the partitions that they leave.
+	Narrowed bool
+	// Limit is the number of rows after which a task may stop; 0: it reads all. If the partitions have groups, no task reads two of them.
+	Limit  int64
 	Sample *Sample
 	// Recursive: files in subfolders are read too.
 	Recursive bool
@@ -129,7 +132,7 @@ type Partition struct {
 	Location string
 	Values   []catalog.Value
 	Own      catalog.Own // definition of its own, or ""
-	Group    int         // see Scan.ColocateBy
+	Group    int         // see Scan.ColocateBy and Scan.Limit
 }
 
 // Sample is TABLESAMPLE.

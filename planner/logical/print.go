@@ -109,6 +109,9 @@ func describeScan(n *Scan) string {
 			b.WriteString("/" + strconv.Itoa(n.Pruned.Total))
 		}
 	}
+	if n.Narrowed {
+		b.WriteString(" narrowed at run time")
+	}
 	if len(n.ColocateBy) > 0 {
 		var by []Field
 		for _, c := range n.Columns {
@@ -122,6 +125,9 @@ func describeScan(n *Scan) string {
 		b.WriteString(" sample " + describeSample(n.Sample))
 	}
 	b.WriteString(number(" limit ", n.Limit))
+	if n.Limit > 0 && n.Pruned != nil && len(n.Pruned.Partitions) > 0 && n.Pruned.Partitions[0].Group > 0 {
+		b.WriteString(" for each value")
+	}
 	return b.String()
 }
 

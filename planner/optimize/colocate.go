@@ -25,7 +25,7 @@ func colocatePartitions(ctx context.Context, env *Env, n logical.Node) (logical.
 	wantColocated(n, wanted)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		s, ok := n.(*logical.Scan)
-		if !ok || s.ColocateBy != nil || len(wanted[s.ID]) == 0 {
+		if !ok || s.ColocateBy != nil || s.Limit > 0 || len(wanted[s.ID]) == 0 {
 			return n, nil
 		}
 		groups := groupPartitions(s, wanted[s.ID])

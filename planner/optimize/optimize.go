@@ -25,6 +25,9 @@ type Env struct {
 	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. nil:
 	// sizes are not known.
 	Sizes func(ctx context.Context, s *logical.Scan) (bytes []int64, ok bool)
+	// Row runs n, a part of the plan, and returns its only row as literals; nil if it has none. ok is false if n has more rows or fails: it must
+	// stay in the plan then. An error ends the statement. Row is nil if no data may be read.
+	Row func(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error)
 	// Slots is the number of tasks that can run at the same time; 0: not known.
 	Slots int
 	// BroadcastBytes is the size of the largest right side of a join that is broadcast.
@@ -49,6 +52,7 @@ func Rules() []Rule {
 	return []Rule{
 		{Name: "zip", Doc: "unnest several arrays side by side instead of looking up each element", Apply: zipArrays},
 		{Name: "fold", Doc: "compute constant expressions once", Apply: fold},
+		{Name: "bounds", Doc: "compute a subquery or another input with one row first if it decides which partitions are read", Apply: computeBounds},
 		{Name: "factor", Doc: "move conditions that all branches of an OR have out of it", Apply: factor},
 		{Name: "innerjoin", Doc: "make an outer join an inner one if a condition drops the rows that it adds", Apply: makeInner},
 		{Name: "pushdown", Doc: "filter as near to the files as possible", Apply: pushDown},
@@ -68,6 +72,7 @@ func Rules() []Rule {
 		{Name: "joinside", Doc: "build the hash table of a join from its smaller side", Apply: chooseSides},
 		{Name: "reduce", Doc: "skip rows during the scan if a join has no match for them", Apply: filterDynamically},
 		{Name: "joinsearch", Doc: "find the matches of ranges, ORs, NOT IN and patterns without testing all pairs", Apply: searchCandidates, Off: testAllPairs},
+		{Name: "firstrow", Doc: "read one row of the partitions that decide min, max or distinct of partition columns", Apply: readFirstRows},
 		{Name: "together", Doc: "read a partition in one task if rows are grouped by partition columns", Apply: colocatePartitions},
 		{Name: "rollup", Doc: "compute each grouping set from the groups of a set with more keys", Apply: mergeGroupingSets},
 		{Name: "patterns", Doc: "search a value once for several patterns, or for several groups of one", Apply: mergePatterns},

@@ -54,7 +54,7 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 				c.Filters = append(c.Filters, f)
 			}
 		}
-		if !filtered && wantsFilter(env.Session, s.Table) {
+		if !filtered && !s.Narrowed && wantsFilter(env.Session, s.Table) {
 			return nil, diag.At(s.At, diag.Denied, "%s is read without a condition on its partition columns", s.Table.FullName()).
 				WithHint("write one, such as %s = …, or set %s=false", s.Table.Partition[0].Name, requireFilter)
 		}

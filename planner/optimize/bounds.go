@@ -1,0 +1,385 @@
+package optimize
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// computeBounds replaces an input of a join that has at most one row by its values, if a condition with them can decide which partitions are read,
+// as in day > (select max(day) from done). The later rules see constants. An input that cannot be computed stays in the plan, so that it fails
+// where it would have without this rule. Without Env.Row only constant inputs are replaced, and the scans that depend on others become Narrowed.
+func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	if !slices.ContainsFunc(Partitions(n), func(s *logical.Scan) bool { return s.Pruned == nil && s.Table.IsPartitioned() }) {
+		return n, nil
+	}
+	for _, guess := range []bool{false, true} {
+		b := &bounder{env: env, guess: guess, tried: set{}}
+		for inputs := b.inputs(n); len(inputs) > 0; inputs = b.inputs(n) {
+			var err error
+			if n, err = b.step(ctx, n, inputs); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return n, nil
+}
+
+// bounder finds and computes the inputs that give bounds.
+type bounder struct {
+	env *Env
+	// guess: the inputs are small tables, which may turn out to have one row. Otherwise the plan tells that they have no more.
+	guess bool
+	tried set // the inputs that stay in the plan, by their first column
+}
+
+// mostGuessed is the size in bytes of the largest table that is read to see whether it has one row.
+const mostGuessed = 64 << 10
+
+// inputs returns the outermost inputs of joins that have not been tried.
+func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
+	eachNode(n, func(n logical.Node) bool {
+		if slices.Contains(out, n) {
+			return false
+		}
+		if j, ok := n.(*logical.Join); ok {
+			for _, in := range j.Inputs() {
+				if fields := in.Fields(); len(fields) > 0 && !b.tried[fields[0].ID] && (b.guess && plainTable(in) != nil || !b.guess && atMostOneRow(in)) {
+					out = append(out, in)
+				}
+			}
+		}
+		return true
+	})
+	return out
+}
+
+// step replaces the first of inputs that gives a bound and can be computed, and notes those that stay.
+func (b *bounder) step(ctx context.Context, n logical.Node, inputs []logical.Node) (logical.Node, error) {
+	reached, err := b.reached(ctx, n, inputs)
+	if err != nil {
+		return nil, err
+	}
+	narrowed := set{}
+	for _, in := range inputs {
+		b.tried[in.Fields()[0].ID] = true
+		if len(reached[in]) == 0 || b.guess && !b.small(ctx, in) {
+			continue
+		}
+		if s := sharedRow(in); s != nil { // all its uses must see the same row, so it is computed before in
+			values, err := b.compute(ctx, n, s.Input)
+			if err != nil {
+				return nil, err
+			}
+			if values != nil {
+				delete(b.tried, in.Fields()[0].ID)
+				shared := findShared(n)
+				shared.inputs[s.ID] = values
+				return markNarrowed(shared.put(n), narrowed)
+			}
+		} else if values, err := b.compute(ctx, n, in); err != nil {
+			return nil, err
+		} else if values != nil {
+			p := &propagator{rows: map[logical.Node]*logical.Values{in: values}, settle: func(e expr.Expr) expr.Expr { return expr.Fold(e, b.env.Session) }}
+			if n, err = fold(ctx, b.env, p.plan(n)); err != nil {
+				return nil, err
+			}
+			return markNarrowed(n, narrowed)
+		}
+		if b.env.Row == nil {
+			maps.Copy(narrowed, reached[in])
+		}
+	}
+	return markNarrowed(n, narrowed)
+}
+
+func markNarrowed(n logical.Node, scans set) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		if s, ok := n.(*logical.Scan); ok && scans[s.ID] {
+			c := *s
+			c.Narrowed = true
+			return &c, nil
+		}
+		return n, nil
+	})
+}
+
+// reached returns, for each of inputs, the IDs of the scans whose partitions its values could choose. It puts marks in place of the values, and
+// looks where the rules for conditions move them.
+func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.Node) (map[logical.Node]set, error) {
+	marks := map[expr.Expr][]logical.Node{} // the inputs that a mark is computed from
+	sources := func(e expr.Expr) (from []logical.Node) {
+		expr.Walk(e, func(x expr.Expr) bool {
+			for _, in := range marks[x] {
+				if !slices.Contains(from, in) {
+					from = append(from, in)
+				}
+			}
+			return true
+		})
+		return from
+	}
+	mark := func(of expr.Expr, from []logical.Node) expr.Expr {
+		m := &expr.Literal{Value: expr.Null(of.Type()).Value}
+		marks[m] = from
+		return m
+	}
+	p := &propagator{rows: map[logical.Node]*logical.Values{}, settle: func(e expr.Expr) expr.Expr {
+		return expr.Rewrite(e, func(x expr.Expr) expr.Expr {
+			if from := sources(x); len(from) > 0 && len(expr.Columns(x)) == 0 && !expr.IsVolatile(x) {
+				return mark(x, from)
+			}
+			return x
+		})
+	}}
+	for _, in := range inputs {
+		var row []expr.Expr
+		for _, e := range columnsOf(in.Fields()) {
+			row = append(row, mark(e, []logical.Node{in}))
+		}
+		p.rows[in] = &logical.Values{Out: in.Fields(), Rows: [][]expr.Expr{row}}
+	}
+	n = p.plan(n)
+	for _, rule := range []func(context.Context, *Env, logical.Node) (logical.Node, error){makeInner, pushDown, inferPredicates, pushDown} {
+		var err error
+		if n, err = rule(ctx, b.env, n); err != nil {
+			return nil, err
+		}
+	}
+	out := map[logical.Node]set{}
+	for _, s := range Partitions(n) {
+		for _, test := range b.partitionTests(s, s.Filters) {
+			for _, in := range sources(test) {
+				if out[in] == nil {
+					out[in] = set{}
+				}
+				out[in][s.ID] = true
+			}
+		}
+	}
+	return out, nil
+}
+
+// partitionTests returns the terms of conds that read only the partition columns and the time column of s.
+func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []expr.Expr) {
+	if s.Pruned != nil || !s.Table.IsPartitioned() {
+		return nil
+	}
+	var deciding []logical.Field
+	for _, c := range s.Columns {
+		if c.Source == logical.PartitionKey || c.Source == logical.Data && strings.EqualFold(c.Field.Name, s.Table.Props["winnow.time.column"]) {
+			deciding = append(deciding, c.Field)
+		}
+	}
+	for _, e := range conds {
+		call, isCall := e.(*expr.Call)
+		switch {
+		case isCall && (call.Name == "and" || call.Name == "or" || call.Name == "not"):
+			tests = append(tests, b.partitionTests(s, call.Args)...)
+		case isCall && call.Name == "=" && b.guess: // the dynamic filter of the join serves any number of rows
+		case len(expr.Columns(e)) > 0 && covers(deciding, e):
+			tests = append(tests, e)
+		}
+	}
+	return tests
+}
+
+func (b *bounder) small(ctx context.Context, in logical.Node) bool {
+	if b.env.Size == nil {
+		return false
+	}
+	bytes, ok := b.env.Size(ctx, plainTable(in))
+	return ok && bytes <= mostGuessed
+}
+
+// compute returns the rows of in, a part of plan, or nil if it must stay. Columns that the plan does not use are not computed and become NULL.
+func (b *bounder) compute(ctx context.Context, plan, in logical.Node) (*logical.Values, error) {
+	if values := b.constant(in); values != nil {
+		return values, nil
+	}
+	if b.env.Row == nil || !mayRunApart(plan, in) {
+		return nil, nil
+	}
+	used := set{}
+	eachNode((&pruner{}).plan(plan), func(n logical.Node) bool {
+		for _, f := range n.Fields() {
+			used[f.ID] = true
+		}
+		return true
+	})
+	p := &logical.Project{Input: in, Out: used.keep(in.Fields())}
+	if len(p.Out) == 0 || slices.ContainsFunc(p.Out, func(f logical.Field) bool { return datatype.IsNested(f.T) }) { // it could be of any size
+		return nil, nil
+	}
+	p.Exprs = columnsOf(p.Out)
+	var query logical.Node = p
+	if b.guess {
+		query = &logical.Limit{Input: p, Count: 2}
+	}
+	row, ok, err := b.env.Row(ctx, query)
+	if !ok || err != nil {
+		return nil, err
+	}
+	values := &logical.Values{Out: in.Fields()}
+	if row != nil {
+		values.Rows = [][]expr.Expr{nulls(values.Out)}
+		for i, f := range values.Out {
+			if used[f.ID] {
+				values.Rows[0][i], row = row[0], row[1:]
+			}
+		}
+	}
+	return values, nil
+}
+
+// constant returns the rows of n if they are known without running it, else nil.
+func (b *bounder) constant(n logical.Node) *logical.Values {
+	var rows [][]expr.Expr
+	switch n := n.(type) {
+	case *logical.Values:
+		rows = n.Rows
+	case *logical.Project, *logical.Shared, *logical.EnforceSingleRow:
+		in := b.constant(n.Inputs()[0])
+		if in == nil {
+			return nil
+		}
+		rows = in.Rows
+		if p, ok := n.(*logical.Project); ok && len(rows) == 1 {
+			rows = [][]expr.Expr{mapList(p.Exprs, func(e expr.Expr) expr.Expr { return expr.Fold(substitute(e, in.Out, in.Rows[0]), b.env.Session) })}
+		} else if _, ok := n.(*logical.EnforceSingleRow); ok && len(rows) == 0 {
+			rows = [][]expr.Expr{nulls(in.Out)}
+		}
+	default:
+		return nil
+	}
+	if len(rows) > 1 || len(rows) == 1 && !allOf(rows[0], isLiteral) {
+		return nil
+	}
+	return &logical.Values{Out: n.Fields(), Rows: rows}
+}
+
+// atMostOneRow reports whether n cannot return several rows.
+func atMostOneRow(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.EnforceSingleRow:
+		return true
+	case *logical.Aggregate:
+		return len(n.Keys) == 0
+	case *logical.Values:
+		return len(n.Rows) <= 1
+	case *logical.Limit:
+		return n.Count == 1 || atMostOneRow(n.Input)
+	case *logical.Project, *logical.Filter, *logical.Sort, *logical.Shared:
+		return atMostOneRow(n.Inputs()[0])
+	case *logical.Join:
+		return n.Kind == logical.Inner && atMostOneRow(n.Left) && atMostOneRow(n.Right)
+	}
+	return false
+}
+
+// plainTable returns the scan of files without partitions that n only filters and projects, or nil.
+func plainTable(n logical.Node) *logical.Scan {
+	switch n := n.(type) {
+	case *logical.Scan:
+		if !n.Table.IsPartitioned() && n.Table.Handler == "" {
+			return n
+		}
+	case *logical.Project, *logical.Filter, *logical.Shared:
+		if repeatable(n) {
+			return plainTable(n.Inputs()[0])
+		}
+	}
+	return nil
+}
+
+// sharedRow returns an outermost shared subtree of n that has at most one row and is not computed yet, or nil.
+func sharedRow(n logical.Node) (found *logical.Shared) {
+	eachNode(n, func(n logical.Node) bool {
+		if s, ok := n.(*logical.Shared); ok && found == nil && atMostOneRow(s) {
+			if v, ok := s.Input.(*logical.Values); !ok || len(v.Rows) == 1 && !allOf(v.Rows[0], isLiteral) {
+				found = s
+			}
+		}
+		return found == nil
+	})
+	return found
+}
+
+// mayRunApart reports whether part can run before the rest of plan. A shared subtree that both use runs twice then, and must give the same rows.
+// Commands must not run twice either, which they would after a failure.
+func mayRunApart(plan, part logical.Node) bool {
+	outside := set{}
+	eachNode(plan, func(n logical.Node) bool {
+		if n == part {
+			return false
+		}
+		if s, ok := n.(*logical.Shared); ok {
+			outside[s.ID] = true
+		}
+		return true
+	})
+	may := true
+	eachNode(part, func(n logical.Node) bool {
+		switch n := n.(type) {
+		case *logical.Transform:
+			may = false
+		case *logical.Shared:
+			may = may && (!outside[n.ID] || repeatable(n))
+		}
+		return may
+	})
+	return may
+}
+
+// repeatable reports whether n is sure to return the same rows from the same files.
+func repeatable(n logical.Node) bool {
+	same := true
+	eachNode(n, func(n logical.Node) bool {
+		switch n := n.(type) {
+		case *logical.Scan:
+			same = same && n.Sample == nil && n.Table.Handler == ""
+		case *logical.Aggregate:
+			same = same && !slices.ContainsFunc(n.Calls, func(c logical.AggCall) bool { return !slices.Contains([]string{"min", "max", "count", "sum"}, c.Name) })
+		case *logical.Limit, *logical.Window, *logical.SampleRows, *logical.Transform:
+			same = false
+		}
+		same = same && !volatileIn(n)
+		return same
+	})
+	return same
+}
+
+// volatileIn reports whether an expression of n itself is volatile.
+func volatileIn(n logical.Node) (found bool) {
+	mapExprs(n, func(e expr.Expr) expr.Expr {
+		found = found || expr.IsVolatile(e)
+		return e
+	})
+	return found
+}
+
+// eachNode calls f for n, and for its inputs if f returns true. It visits the input of a shared subtree once.
+func eachNode(n logical.Node, f func(logical.Node) bool) {
+	seen := set{}
+	var walk func(logical.Node)
+	walk = func(n logical.Node) {
+		if !f(n) {
+			return
+		}
+		if s, ok := n.(*logical.Shared); ok {
+			if seen[s.ID] {
+				return
+			}
+			seen[s.ID] = true
+		}
+		for _, in := range n.Inputs() {
+			walk(in)
+		}
+	}
+	walk(n)
+}

@@ -1,0 +1,181 @@
+package optimize
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// readFirstRows shortens the scans below an aggregate that depends only on which values of partition columns occur, not on how often. Of all
+// partitions with equal values one row is read, which shows that they are not empty. For only min and max, Env.Row tries the partitions from the
+// end that decides, and the results take the place of the aggregate.
+func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
+	return rewrite(n, func(n logical.Node) (logical.Node, error) {
+		agg, ok := n.(*logical.Aggregate)
+		if !ok || slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return !c.Distinct && !isExtreme(c) }) || !onlyPartitionValues(agg.Input) || volatileIn(agg) {
+			return n, nil
+		}
+		s, calls := extremesOf(agg)
+		if s != nil && env.Row != nil {
+			if values, err := findExtremes(ctx, env, s, calls); values != nil || err != nil {
+				return values, err
+			}
+		}
+		return rewrite(agg, func(n logical.Node) (logical.Node, error) {
+			scan, ok := n.(*logical.Scan)
+			if !ok {
+				return n, nil
+			}
+			var ids []uint32
+			for _, c := range scan.Columns {
+				ids = append(ids, c.Field.ID)
+			}
+			parts := slices.Clone(scan.Pruned.Partitions)
+			for i, group := range groupPartitions(scan, ids) {
+				parts[i].Group = group
+			}
+			slices.SortStableFunc(parts, func(a, b logical.Partition) int { return cmp.Compare(a.Group, b.Group) })
+			out := firstRowsOf(scan, parts)
+			out.Narrowed = out.Narrowed || s != nil && env.Row == nil
+			return out, nil
+		})
+	})
+}
+
+func isExtreme(c logical.AggCall) bool {
+	return (c.Name == "min" || c.Name == "max") && len(c.Args) == 1
+}
+
+// onlyPartitionValues reports whether each row of n is computed from the partition columns of one row of a scan.
+func onlyPartitionValues(n logical.Node) bool {
+	switch n := n.(type) {
+	case *logical.Scan:
+		return n.Pruned != nil && n.Limit == 0 && n.Sample == nil && n.ColocateBy == nil && len(n.Filters) == 0 && len(n.Columns) > 0 &&
+			!slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source != logical.PartitionKey })
+	case *logical.Project, *logical.Filter, *logical.GroupingSets, *logical.Union:
+		return !volatileIn(n) && !slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return !onlyPartitionValues(in) })
+	}
+	return false
+}
+
+// firstRowsOf returns a scan of one row of each group of parts, which are sorted by group.
+func firstRowsOf(s *logical.Scan, parts []logical.Partition) *logical.Scan {
+	out, pruned := *s, *s.Pruned
+	pruned.Partitions = parts
+	out.Pruned, out.Limit = &pruned, 1
+	return &out
+}
+
+// extremesOf returns the scan of agg, and its calls over the columns of that scan, if it computes only min and max of all rows. Else it returns nil.
+func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
+	if len(agg.Keys) > 0 || len(agg.Calls) == 0 ||
+		slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return !isExtreme(c) || c.Filter != nil || !exact(c.Args[0].Type()) }) {
+		return nil, nil
+	}
+	calls := slices.Clone(agg.Calls)
+	for in := agg.Input; ; {
+		switch n := in.(type) {
+		case *logical.Scan:
+			return n, calls
+		case *logical.Project:
+			for i, c := range calls {
+				calls[i].Args, calls[i].Distinct = []expr.Expr{substitute(c.Args[0], n.Out, n.Exprs)}, false
+			}
+			in = n.Input
+		default:
+			return nil, nil
+		}
+	}
+}
+
+// findExtremes returns a row with the results of calls, or nil if they must be left to the plan.
+func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logical.AggCall) (logical.Node, error) {
+	// The result depends on partitions that are not read too, so the scans do not say that conditions have chosen theirs.
+	scan := *s
+	scan.Pruned = &logical.Pruned{Partitions: s.Pruned.Partitions, Total: s.Pruned.Total}
+	values := &logical.Values{Rows: [][]expr.Expr{nil}}
+	for _, call := range calls {
+		parts, ok := byValue(ctx, env, &scan, call)
+		if !ok {
+			return nil, nil
+		}
+		var result expr.Expr = expr.Null(call.Out.T)
+		// The first try has one value, and each further one four times as many.
+		for tried, groups := 0, 1; len(parts) > 0 && expr.IsNull(result); tried, groups = tried+groups, 4*groups {
+			end, _ := slices.BinarySearchFunc(parts, tried+groups+1, func(p logical.Partition, group int) int { return cmp.Compare(p.Group, group) })
+			row, ok, err := env.Row(ctx, &logical.Aggregate{Input: firstRowsOf(&scan, parts[:end]), Calls: []logical.AggCall{call}})
+			if !ok || err != nil {
+				return nil, err
+			}
+			result, parts = row[0], parts[end:]
+			scan.Pruned.Total = 0 // the summary counts the partitions of the table once
+		}
+		values.Out, values.Rows[0] = append(values.Out, call.Out), append(values.Rows[0], result)
+	}
+	return values, nil
+}
+
+// byValue returns the partitions of s in groups with equal arguments of call, the best first, and without those for which it is NULL. ok is false if
+// the argument fails or warns for a partition, which matters only if that has rows.
+func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCall) (parts []logical.Partition, ok bool) {
+	all := s.Pruned.Partitions
+	fields, keys := make([]arrow.Field, len(s.Columns)), make([]arrow.Array, len(s.Columns))
+	for i, c := range s.Columns {
+		texts := make([]*string, len(all))
+		for k := range all {
+			if v := &all[k].Values[c.Index]; !v.Null {
+				texts[k] = &v.Text
+			}
+		}
+		keys[i] = textvalue.Values(c.Field.T, texts) // parsed as in the scan
+		fields[i] = arrow.Field{Name: c.Field.Name, Type: keys[i].DataType(), Nullable: true}
+	}
+	defer vec.ReleaseAll(keys)
+	rec := array.NewRecord(arrow.NewSchema(fields, nil), keys, int64(len(all)))
+	defer rec.Release()
+	placed := expr.Rewrite(call.Args[0], func(e expr.Expr) expr.Expr {
+		col, ok := e.(*expr.Column)
+		if !ok {
+			return e
+		}
+		moved := *col
+		moved.Index = slices.IndexFunc(s.Columns, func(c logical.ScanColumn) bool { return c.Field.ID == col.ID })
+		return &moved
+	})
+	warned := false
+	values, err := expr.EvalArray(&funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: env.Session, Warn: func(string) { warned = true }}, placed, rec)
+	if err != nil {
+		return nil, false
+	}
+	defer values.Release()
+	var order []int
+	for i := range all {
+		if !values.IsNull(i) {
+			order = append(order, i)
+		}
+	}
+	compare := vec.Comparator(values, values)
+	slices.SortStableFunc(order, compare)
+	if call.Name == "max" {
+		slices.Reverse(order)
+	}
+	group := 0
+	for k, i := range order {
+		if k == 0 || compare(order[k-1], i) != 0 {
+			group++
+		}
+		parts = append(parts, all[i])
+		parts[k].Group = group
+	}
+	return parts, !warned
+}
