@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -14,9 +13,23 @@ import (
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/settings"
 	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
+
+// cache returns the cache on the disk, or nil if the statement uses none.
+func (s *statement) cache() *cache.Cache {
+	if s.conn.turnedOff(settings.Cache) {
+		return nil
+	}
+	return s.c.cfg.Cache
+}
+
+// reusesResults reports whether the statement may use and keep results of queries, and outputs of their tasks.
+func (s *statement) reusesResults() bool {
+	return !s.conn.turnedOff(settings.Cache) && !s.conn.turnedOff(settings.ResultCache)
+}
 
 // answer runs p, or returns the rows from the result cache if the same plan ran over the same files. The files are listed each time, so a cached
 // result is never stale.
@@ -25,7 +38,7 @@ func (s *statement) answer(ctx context.Context, p *planner.Planned) (*Result, er
 	if err != nil {
 		return nil, err
 	}
-	if s.c.kept.MaxBytes <= 0 || strings.EqualFold(s.conn.setting(settings.ResultCache, "true"), "false") || !resultcache.Cacheable(p.Plan) {
+	if s.c.kept.MaxBytes <= 0 || !s.reusesResults() || !resultcache.Cacheable(p.Plan) {
 		return s.start(ctx, p, listed), nil
 	}
 	plan, err := resultcache.PlanDigest(p.Plan)

@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
@@ -57,6 +58,7 @@ type Config struct {
 	Running         int                      // the most statements that read or write rows at the same time; 0: 64
 	Queued          int                      // the most statements that wait for a slot; 0: 1000
 	AnswerBytes     int64                    // size of the result cache; 0: 64 MiB, negative: nothing is cached
+	Cache           *cache.Cache             // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
 	History         *history.Log             // of statements; nil: it is kept in memory only
 	Ended           func(*history.Statement) // called soon after each statement has ended; may be nil
 	// Rights returns the rights of all users. It is called for each statement. nil: nobody logs in, and everybody may do everything.

@@ -23,6 +23,9 @@ func (n *Conn) number(key string, def int64) int64 {
 	return v
 }
 
+// turnedOff reports whether a setting that is true by default is false.
+func (n *Conn) turnedOff(key string) bool { return strings.EqualFold(n.setting(key, "true"), "false") }
+
 // engine returns where the session's queries run.
 func (n *Conn) engine() string { return strings.ToLower(n.setting(settings.Engine, handover.Local)) }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ddl"
 )
@@ -53,6 +54,9 @@ func AdoptAthena(t *catalog.Table) error {
 func Check(t *catalog.Table) ([]arrow.DataType, error) {
 	f, err := serde.Lookup(t.Format.Reader())
 	if err != nil {
+		return nil, err
+	}
+	if err := scan.CheckCacheProperty(t.Properties()); err != nil {
 		return nil, err
 	}
 	spec := Spec(t)

@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -191,7 +192,7 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 }
 
 // Cacheable reports whether plan returns the same rows as long as its files are unchanged: it reads only files, and its functions are
-// deterministic.
+// deterministic. Its tables must also allow it.
 func Cacheable(plan *winnowpb.Plan) bool {
 	if !slices.ContainsFunc(plan.Stages, func(s *winnowpb.Stage) bool { return len(s.Scans) > 0 }) {
 		return false
@@ -209,6 +210,8 @@ func repeatable(n *winnowpb.Node) bool {
 		switch m := m.(type) {
 		case *winnowpb.Transform, *winnowpb.HandlerScan, *winnowpb.Sample, *winnowpb.Write:
 			same = false
+		case *winnowpb.Scan:
+			same = same && scan.Cached(m)
 		case *winnowpb.Call:
 			f := funcs.FindScalar(m.Name)
 			same = same && len(m.Args) > 0 && (f == nil || !f.Volatile && !f.Outside)

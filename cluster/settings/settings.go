@@ -48,7 +48,7 @@ var All = []Setting{
 	{Key: "hive.lazysimple.extended_boolean_literal", Default: "false", Doc: "read T, F, 1 and 0 as booleans"},
 	{Key: "hive.local.time.zone", Default: "LOCAL", Doc: "the zone in which times are read and shown, as SET TIME ZONE"},
 	{Key: "hive.orderby.position.alias", Default: "true", Doc: "numbers in ORDER BY are positions of columns"},
-	{Key: ResultCache, Default: "true", Doc: "keep results, and return them for the same query while its files are unchanged"},
+	{Key: ResultCache, Default: "true", Doc: "keep results and the outputs of tasks, and use them again while their files are unchanged"},
 	{Key: "hive.strict.checks.no.partition.filter", Default: "false", Doc: "as winnow.require.partition.filter"},
 	{Key: "hive.strict.timestamp.conversion", Default: "true", Doc: "refuse casts between numbers and timestamps"},
 	{Key: "hive.support.quoted.identifiers", Default: "column", Doc: "standard: names may be in double quotes; none: backquotes contain patterns of column names"},
@@ -57,6 +57,7 @@ var All = []Setting{
 	{Key: "mapreduce.input.fileinputformat.input.dir.recursive", Default: "false", Doc: "read the folders below a table's folder"},
 	{Key: "mapreduce.output.fileoutputformat.compress.codec", Default: "org.apache.hadoop.io.compress.DefaultCodec", Doc: "how files are compressed with hive.exec.compress.output"},
 	{Key: SplitBytes, Default: strconv.FormatInt(splits.DefaultConfig.TargetBytes, 10), Number: true, least: 1, Doc: "bytes of files that a task reads"},
+	{Key: Cache, Default: "true", Names: []string{"true", "false"}, Doc: "use and fill the caches of file statistics, columns, outputs of tasks and results; also a table property"},
 	{Key: Engine, Default: "local", Names: []string{"local", "cluster", "trino", "spark", "hive", "athena", "auto"}, Doc: "where queries run: in winnow (local and cluster), in another engine, or (auto) in one if they read much"},
 	{Key: AutoBytes, Default: strconv.FormatInt(DefaultAutoBytes, 10), Number: true, Doc: "how many bytes of files winnow reads itself with winnow.engine=auto"},
 	{Key: AutoBilled, Default: "false", Names: []string{"true", "false"}, Doc: "let winnow.engine=auto choose an engine that charges for the bytes that it reads"},
@@ -100,7 +101,9 @@ const (
 	SplitBytes = "winnow.split.bytes"
 	// DynamicPartitions: the most dynamic partitions that an INSERT may create.
 	DynamicPartitions = "hive.exec.max.dynamic.partitions"
-	// ResultCache: whether statements use the result cache.
+	// Cache: whether statements use any cache.
+	Cache = scan.CacheProperty
+	// ResultCache: whether statements use the result cache and the fragment cache.
 	ResultCache = "hive.query.results.cache.nontransactional.tables.enabled"
 	// ReadPartitions: the most partitions that a query may read of one table; 0: no limit.
 	ReadPartitions = "winnow.max.partitions"

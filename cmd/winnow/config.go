@@ -299,6 +299,8 @@ func (f *serveFlags) check(s *settings) {
 	bad("warehouse", err)
 	_, err = f.engine.QueryBytes()
 	bad("memory", err)
+	_, err = f.engine.Cache.Limit()
+	bad("cache-bytes", err)
 	if f.engine.SpillDir != "" {
 		if st, err := os.Stat(f.engine.SpillDir); err != nil || !st.IsDir() {
 			bad("spill-dir", fmt.Errorf("%q is not a folder", f.engine.SpillDir))

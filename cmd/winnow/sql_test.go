@@ -2,9 +2,11 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -15,7 +17,21 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
-	os.Exit(m.Run())
+	os.Exit(withOwnCache(m))
+}
+
+// withOwnCache runs the tests with a temporary folder as the user's cache folder, also in the processes that they start.
+func withOwnCache(m *testing.M) int {
+	dir, err := os.MkdirTemp("", "winnow-test-cache-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	for _, name := range []string{"WINNOW_CACHE", "WINNOW_CACHE_DIR", "WINNOW_CACHE_BYTES"} {
+		os.Unsetenv(name)
+	}
+	os.Setenv(cmp.Or(map[string]string{"darwin": "HOME", "windows": "LocalAppData"}[runtime.GOOS], "XDG_CACHE_HOME"), dir)
+	return m.Run()
 }
 
 // TestStdioJSONSettings: --set and --database hold in the machine mode too, and leave no line of their own.

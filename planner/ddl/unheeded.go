@@ -37,7 +37,7 @@ const ofSerDe = "with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSer
 var textProperties = []string{
 	"skip.header.line.count", "skip.footer.line.count", "serialization.null.format", "serialization.encoding", "textinputformat.record.delimiter",
 	"timestamp.formats", "decimal.separator", "comment.prefix", "skip.blank.lines", "record.start", "on_bad_file", "strict", "bad.rows", "compression",
-	"storage.location.template", "projection.enabled", "winnow.partitions", "winnow.require.partition.filter",
+	"storage.location.template", "projection.enabled", "winnow.partitions", "winnow.require.partition.filter", "winnow.cache",
 }
 
 // among reports whether a property is one of list.

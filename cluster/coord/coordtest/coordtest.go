@@ -2,7 +2,9 @@
 package coordtest
 
 import (
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
@@ -27,10 +30,11 @@ func New(t testing.TB, change ...func(*coord.Config)) (c *coord.Coordinator, m *
 	}
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}}
-	base := op.Env{Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, CPUSlots: &op.CPUSlots{}}
+	kept := cache.NewDefault(filepath.Join(t.TempDir(), "cache"), 64<<20, time.Now)
+	base := op.Env{Cache: kept, Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, CPUSlots: &op.CPUSlots{}}
 	cfg := coord.Config{
 		Set: set, Source: source, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: 64 << 20, Version: "test",
-		Runner: dispatch.InProcess{Base: base}, Members: member.Fixed{{Name: "here", Slots: 2}},
+		Runner: dispatch.InProcess{Base: base}, Members: member.Fixed{{Name: "here", Slots: 2}}, Cache: kept,
 	}
 	for _, f := range change {
 		f(&cfg)

@@ -44,11 +44,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// connectorSet returns all stores and handlers of winnow. kept and guard may be nil. roots are those of local.Store.
-func connectorSet(m *sys.Machine, kept *cache.Cache, guard *endpoint.Guard, roots []string, login *kerberos.Login) *connectors.Set {
+// connectorSet returns all stores and handlers of winnow. copies and guard may be nil. roots are those of local.Store.
+func connectorSet(m *sys.Machine, copies *cache.Cache, guard *endpoint.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)
 	files.Roots = roots
-	objects := s3.New(s3.Config{Cache: kept}, m)
+	objects := s3.New(s3.Config{Cache: copies}, m)
 	sheets := gsheets.New(gsheets.Config{}, m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{
 		"": files, "file": files,
@@ -73,8 +73,7 @@ type Flags struct {
 	Dialect        string
 	AllowTransform []string // commands that SELECT TRANSFORM may run; "*": any
 	Slots          int      // tasks that run at once
-	CacheDir       string
-	CacheBytes     string
+	Cache          CacheFlags
 	Metastore      string // addresses of a metastore, or a hive-site.xml with them; "": none
 	MetastoreOnly  bool   // its databases are all that there are
 	Kerberos       kerberos.Config
@@ -87,8 +86,7 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 	f.RegisterWarehouse(fs)
 	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory of a query in one process before it spills (default: half of what there is beyond 256MiB, at most 4GiB)")
 	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for spilled rows (default: the system's)")
-	fs.StringVar(&f.CacheDir, "cache-dir", os.Getenv("WINNOW_CACHE_DIR"), "folder for copies of files read from S3 (default: none)")
-	fs.StringVar(&f.CacheBytes, "cache-bytes", Env("WINNOW_CACHE_BYTES", "10GiB"), "largest size of --cache-dir")
+	f.Cache.register(fs)
 	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
 		"metastore whose tables are hive.db.table: thrift://HOST:PORT of Hive, several separated by commas, a hive-site.xml with them, or glue://REGION of AWS")
 	fs.BoolVar(&f.MetastoreOnly, "metastore-only", false, "the databases of --metastore are all that there are, under their own names")
@@ -138,27 +136,11 @@ func (f *Flags) Host() (*sys.Machine, error) {
 	return sys.Host(f.SpillDir), nil
 }
 
-// cache opens the folder of --cache-dir; nil if the flag is not set.
-func (f *Flags) cache(m *sys.Machine) (*cache.Cache, error) {
-	if f.CacheDir == "" {
-		return nil, nil
-	}
-	most, err := ParseSize(f.CacheBytes)
-	if err != nil {
-		return nil, diag.Errorf(diag.Config, "--cache-bytes: %w", err)
-	}
-	c, err := cache.New(f.CacheDir, most, m.Now)
-	if err != nil {
-		return nil, diag.Errorf(diag.Config, "--cache-dir: %w", err)
-	}
-	return c, nil
-}
-
 // base returns the parts that all tasks of this process share.
-func (f *Flags) base(m *sys.Machine, set *connectors.Set) op.Env {
+func (f *Flags) base(m *sys.Machine, set *connectors.Set, kept *cache.Cache) op.Env {
 	return op.Env{
 		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: f.AllowTransform,
-		CPUSlots: &op.CPUSlots{}, Memory: op.NewBudget(QueriesMemory()),
+		CPUSlots: &op.CPUSlots{}, Memory: op.NewBudget(QueriesMemory()), Cache: kept,
 	}
 }
 
@@ -213,9 +195,13 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	kept, err := f.cache(m)
+	kept, err := f.Cache.Open(m.Now)
 	if err != nil {
 		return nil, err
+	}
+	var copies *cache.Cache
+	if f.Cache.Dir != "" {
+		copies = kept
 	}
 	source, err := store.Open(warehouse, m)
 	if err != nil {
@@ -236,8 +222,8 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	if cl.Paths != nil {
 		roots = append([]string{warehouse}, cl.Paths...)
 	}
-	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, kept, cl.Locations, roots, login)}
-	e.Base = f.base(m, e.Set)
+	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, copies, cl.Locations, roots, login)}
+	e.Base = f.base(m, e.Set, kept)
 	engines, err := f.elsewhere.open(m, version)
 	if err != nil {
 		return nil, err
@@ -248,10 +234,13 @@ func (f *Flags) Open(version string, cl Cluster) (*Engine, error) {
 	here := dispatch.InProcess{Base: e.Base}
 	cfg := coord.Config{
 		Set: e.Set, Source: tables, Catalog: attached, Warehouse: warehouse, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Version: version, Zone: zone, Dialect: f.Dialect,
-		Engine: f.Engine, Engines: engines,
+		Engine: f.Engine, Engines: engines, Cache: kept,
 		AllowTransform: len(f.AllowTransform) > 0, Runner: here,
 		Rights: cl.Rights, Paths: cl.Paths, Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, History: cl.History, Ended: cl.Ended,
 		Members: member.Fixed{{Name: "here", Slots: max(1, f.Slots)}},
+	}
+	if on, _ := f.Cache.enabled(); !on { // Cache.Open has checked the flag
+		cfg.AnswerBytes = -1
 	}
 	if cl.Members != nil {
 		cfg.Members, cfg.Runner, cfg.ExchangeAddress = cl.Members, cl.Runner(here), cl.Exchange

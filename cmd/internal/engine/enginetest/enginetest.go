@@ -25,9 +25,13 @@ func Flags(dir string) engine.Flags {
 	return engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2}
 }
 
-// Open returns an engine. Its clock is a little ahead, because results over files that were written just now are not cached.
+// Open returns an engine. Its clock is a little ahead, because results over files that were written just now are not cached. Its cache is
+// in a temporary folder, unless the flags name one.
 func Open(t testing.TB, f engine.Flags, cl engine.Cluster) *engine.Engine {
 	t.Helper()
+	if f.Cache.DefaultDir == "" {
+		f.Cache.DefaultDir = filepath.Join(t.TempDir(), "cache")
+	}
 	e, err := f.Open("test", cl)
 	if err != nil {
 		t.Fatal(err)
