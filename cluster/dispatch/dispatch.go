@@ -17,6 +17,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
@@ -68,6 +69,8 @@ type Config struct {
 	Cache *cache.Cache
 	// Fragments: the outputs of tasks are cached.
 	Fragments bool
+	// Analyze: the query runs only to build the statistics of the columns that it reads.
+	Analyze bool
 	// Listed has, by ID, the scans that were listed before the query. The others are listed while they are read.
 	Listed map[uint32]*splits.Listing
 }
@@ -280,6 +283,10 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 	for _, src := range s.Scans {
 		q.note(func(p *Progress) { p.Listing = true })
 		pending.ahead = q.readsAll(s, scans[src.ScanId])
+		var err error
+		if pending.skip, err = q.skipper(ctx, s, src); err != nil {
+			return err
+		}
 		out := make(chan *winnowpb.Split, 64)
 		l := &splits.Listing{}
 		g, gctx := errgroup.WithContext(ctx)
@@ -287,8 +294,10 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 		g.Go(func() error { // ends with the listing
 			var task []*winnowpb.Split
 			bytes := int64(0)
-			add := func() {
-				pending.add(q, ctx, s, index, task)
+			add := func() { // a task with nothing left to read still uses up its index, which seeds rand()
+				if task != nil {
+					pending.add(q, ctx, s, index, task)
+				}
 				index, task, bytes = index+1, nil, 0
 			}
 			for split := range out {
@@ -296,15 +305,19 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 					return err
 				}
 				l.Splits = append(l.Splits, split)
-				q.note(func(p *Progress) { p.SplitsTotal++ })
 				for _, f := range split.Files {
 					bytes += f.Length
 				}
-				if task = append(task, split); bytes >= least {
+				if split, err := q.toRead(pending.skip, split); err != nil {
+					return err
+				} else if split != nil {
+					task = append(task, split)
+				}
+				if bytes >= least {
 					add()
 				}
 			}
-			if task != nil {
+			if bytes > 0 || task != nil {
 				add()
 			}
 			return nil
@@ -424,10 +437,11 @@ type pending struct {
 	items  []*taskState
 	inputs map[uint32]uint32 // the stages that the tasks read, with their numbers of tasks
 	ahead  bool              // what the tasks read is announced before they begin
+	skip   *skipping.Scan    // of the scan whose tasks are being made
 }
 
 func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index uint32, splits []*winnowpb.Split) {
-	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: readsOf(splits)}
+	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: readsOf(splits), skip: p.skip}
 	it.ctx, it.cancel = context.WithCancel(ctx)
 	p.items = append(p.items, it)
 	if p.ahead {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -15,6 +16,7 @@ import (
 type taskState struct {
 	stage    *winnowpb.Stage
 	index    uint32
+	skip     *skipping.Scan // has made the splits; nil if there are none
 	splits   []*winnowpb.Split
 	reads    uint64            // hash of what it reads; 0: no files
 	inputs   map[uint32]uint32 // see Task.InputTasks

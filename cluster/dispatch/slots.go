@@ -128,6 +128,7 @@ func (q *Query) attempt(ctx context.Context, w member.Worker, a *attempt) (lost 
 			return false, nil
 		}
 		it.cancel()
+		it.keepSummaries(stats)
 		tooMany := false
 		q.note(func(p *Progress) {
 			p.SplitsDone += len(it.splits)

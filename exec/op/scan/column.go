@@ -110,6 +110,18 @@ func repeatTexts(values *array.String, runs []fileRun) *array.String {
 	return array.NewStringData(d)
 }
 
+// FileValues returns the values that a column with one value per file has in each of the files.
+func FileValues(c *winnowpb.ScanColumn, files []*winnowpb.FileRange, t arrow.DataType) (arrow.Array, error) {
+	texts := make([]*string, len(files))
+	for i, f := range files {
+		var err error
+		if texts[i], err = fileValue(c, f, t); err != nil {
+			return nil, err
+		}
+	}
+	return textvalue.Values(t, texts), nil
+}
+
 // fileValue returns the value of a column that has one value per file, as text. nil means NULL.
 func fileValue(c *winnowpb.ScanColumn, f *winnowpb.FileRange, t arrow.DataType) (*string, error) {
 	var text string

@@ -1,0 +1,212 @@
+// Package skipping removes from splits the ranges in which no row can pass the filters of the scan. It knows that from the listing, for conditions
+// on $path and the like, and from the statistics that tasks of earlier queries have returned. It also asks tasks for the statistics that are
+// missing, and stores them. It reads no data files.
+//
+// Read Scan first.
+package skipping
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow/memory"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Config is what the scans of one query have in common.
+type Config struct {
+	Cache   *cache.Cache // nil: only the listing decides, and tasks use no cache
+	Session *winnowpb.Session
+	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
+	Analyze bool
+}
+
+// Scan decides which ranges one scan of a query reads. Several goroutines may use it.
+type Scan struct {
+	cache   *cache.Cache // nil: the scan uses none
+	analyze bool
+	spec    *winnowpb.Scan
+	funcs   *funcs.Ctx
+	columns []*column // the output columns, and then the fields of structs
+	filters []filter  // those that may be decided, the cheapest first
+
+	mu          sync.Mutex // kernels are not made for several goroutines
+	again       *bool      // Caching.again; nil until a split needs it
+	filterBytes int64      // of the Bloom filters that were read
+}
+
+// filter is a condition of the scan.
+type filter struct {
+	index int       // in the scan's filters
+	cond  expr.Expr // the Index of its columns is that in Scan.columns
+	needs bounds.Need
+}
+
+// New returns the Scan for the files of src, which the scan node n reads.
+func New(ctx context.Context, cfg Config, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
+	s := &Scan{analyze: cfg.Analyze, spec: n.GetScan()}
+	if scan.Cached(s.spec) && !serde.IsParquet(s.spec.Format) {
+		s.cache = cfg.Cache
+	}
+	if len(s.spec.Filters) == 0 && !cfg.Analyze {
+		return s, nil
+	}
+	session, err := worker.Session(cfg.Session)
+	if err != nil {
+		return nil, err
+	}
+	s.funcs = &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: session}
+	if s.columns, err = outputColumns(n); err != nil {
+		return nil, err
+	}
+	conds, err := expr.AllFromProto(s.spec.Filters)
+	if err != nil {
+		return nil, err
+	}
+	statistics := cfg.Cache != nil && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
+	for i, cond := range conds {
+		s.addFilter(i, cond, statistics)
+	}
+	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
+	if cfg.Analyze && statistics {
+		s.wantAll()
+	}
+	for _, c := range s.columns {
+		c.identify(s.spec)
+	}
+	return s, nil
+}
+
+// WhyNoStatistics says why the files of a scan can have no statistics; "" if they can.
+func WhyNoStatistics(spec *winnowpb.Scan) string {
+	switch {
+	case serde.IsParquet(spec.Format):
+		return "Parquet files have their own"
+	case spec.Strict:
+		return "a strict table is read completely, so that its errors are found"
+	case !scan.Cached(spec):
+		return "its property winnow.cache is false"
+	}
+	return ""
+}
+
+// addFilter notes a condition, and the summaries that it needs, unless nothing could decide it.
+func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
+	f := filter{index: index, cond: expr.Rewrite(cond, s.fieldAsColumn)}
+	if statistics {
+		bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) { f.needs |= s.columns[col.Index].use(need) })
+	}
+	listed := false
+	expr.Walk(f.cond, func(e expr.Expr) bool {
+		if col, ok := e.(*expr.Column); ok && s.columns[col.Index].ofFile() {
+			listed = true
+		}
+		return true
+	})
+	if listed || f.needs != 0 {
+		s.filters = append(s.filters, f)
+	}
+}
+
+// Skipped counts the ranges that are not read. A file that is cut into ranges counts with its first one.
+type Skipped struct{ Files, Bytes int64 }
+
+func (k *Skipped) add(f *winnowpb.FileRange) {
+	if k.Bytes += f.Length; f.Offset == 0 {
+		k.Files++
+	}
+}
+
+// Apply returns the part of split that a task must read, with what the task needs to know about the caches; nil if no range is left. It does not
+// change split.
+func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
+	if s.cache == nil && len(s.filters) == 0 && !s.analyze {
+		return split, Skipped{}, nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := s.zones(split.Files)
+	defer z.close()
+	if err := z.exclude(); err != nil {
+		return nil, Skipped{}, err
+	}
+	var skipped Skipped
+	out, caching := &winnowpb.Split{ScanId: split.ScanId}, &winnowpb.Caching{Analyze: s.analyze}
+	for i, f := range split.Files {
+		switch {
+		case z.excluded[i]:
+			skipped.add(f)
+		case z.request(i, caching):
+			out.Files = append(out.Files, marked(f))
+		case s.analyze:
+			skipped.add(f)
+		default:
+			out.Files = append(out.Files, f)
+		}
+	}
+	if len(out.Files) == 0 {
+		return nil, skipped, nil
+	}
+	if s.cache != nil {
+		out.Caching, caching.Again = caching, !s.analyze && s.readBefore(out.Files)
+	}
+	return out, skipped, nil
+}
+
+// marked returns a copy of f that asks for summaries.
+func marked(f *winnowpb.FileRange) *winnowpb.FileRange {
+	f = proto.CloneOf(f)
+	f.Summarize = true
+	return f
+}
+
+// Decides reports whether the scan has a filter that can exclude ranges.
+func (s *Scan) Decides() bool { return len(s.filters) > 0 }
+
+// mostEstimateBytes bounds the Bloom filters that the estimates of one scan read.
+const mostEstimateBytes = 64 << 20
+
+// Estimate returns what Apply would skip, and changes nothing in the cache. To stay quick on a large table it stops reading Bloom filters at some
+// point, so Apply may skip more.
+func (s *Scan) Estimate(split *winnowpb.Split) (skipped Skipped, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := s.zones(split.Files)
+	defer z.close()
+	z.onlyRanges = s.filterBytes > mostEstimateBytes
+	err = z.exclude()
+	for i, f := range split.Files {
+		if z.excluded[i] {
+			skipped.add(f)
+		}
+	}
+	return skipped, err
+}
+
+// Holds returns for each filter of the scan whether it is known to be true for all rows of split. After Store, it knows what the task has returned.
+func (s *Scan) Holds(split *winnowpb.Split) ([]bool, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := s.zones(split.Files)
+	defer z.close()
+	z.onlyRanges = true // a Bloom filter is rarely what proves a condition
+	holds := make([]bool, len(s.spec.Filters))
+	for _, f := range s.filters {
+		verdicts, err := z.test(f.cond)
+		if err != nil {
+			return nil, err
+		}
+		holds[f.index] = !slices.ContainsFunc(verdicts, func(v bounds.Verdict) bool { return v != bounds.All })
+	}
+	return holds, nil
+}

@@ -1,0 +1,84 @@
+package skipping
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Store keeps those of a committed task's summaries that are about split, which Apply has returned.
+func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
+	type place struct {
+		path   string
+		offset int64
+	}
+	asked := map[place]*winnowpb.FileRange{}
+	for _, f := range split.Files {
+		if f.Summarize {
+			asked[place{f.Path, f.Offset}] = f
+		}
+	}
+	entries := map[entryKey][]*winnowpb.FileSummary{}
+	for _, sum := range summaries {
+		f := asked[place{sum.Path, sum.Offset}]
+		i := slices.IndexFunc(s.columns, func(c *column) bool { return c.is(sum.Of) })
+		if need := bounds.Need(sum.Of.GetNeed()); sum.ScanId == split.ScanId && f != nil && i >= 0 && s.columns[i].wanted&need != 0 {
+			k := entryKey{s.columns[i], need, f.Pack}
+			entries[k] = append(entries[k], sum)
+		}
+	}
+	for k, members := range entries {
+		w := s.cache.Update(s.cacheKey(k))
+		for _, sum := range members {
+			w.Begin(scan.Member(asked[place{sum.Path, sum.Offset}]))
+			w.Block(sum.Data)
+			w.End()
+		}
+		w.Commit()
+	}
+}
+
+// readBefore reports whether earlier queries have read all data columns of the scan, and leaves a marker for each that is new. That matters only
+// for plain local files, so it returns false until it is given one.
+func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
+	if s.again == nil && slices.ContainsFunc(files, isPlainLocal) {
+		records := scan.Identity(s.spec, -1)
+		again, columns := true, false
+		for _, c := range s.spec.Columns {
+			if c.Source == winnowpb.ScanColumn_DATA {
+				again, columns = s.mark(fmt.Append(records[:], "read ", c.Index)) && again, true
+			}
+		}
+		if !columns {
+			again = s.mark(fmt.Append(records[:], "counted"))
+		}
+		s.again = &again
+	}
+	return s.again != nil && *s.again
+}
+
+func isPlainLocal(f *winnowpb.FileRange) bool {
+	scheme := connectors.Scheme(f.Path)
+	return f.Pack != 0 && (scheme == "" || scheme == "file") && !textfile.HasCompressedName(f.Path)
+}
+
+// mark makes sure that the cache has an empty entry about what, and reports whether it had one.
+func (s *Scan) mark(what []byte) bool {
+	key := cache.Key{Table: s.spec.Table, Kind: cache.Statistics, Sum: sha256.Sum256(what)}
+	if e := s.cache.Entry(key); e != nil {
+		e.Close()
+		return true
+	}
+	w := s.cache.Update(key)
+	w.Begin(cache.Member{})
+	w.End()
+	w.Commit()
+	return false
+}

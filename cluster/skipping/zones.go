@@ -1,0 +1,140 @@
+package skipping
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/summary"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// zones is what is known about the ranges of one split. Entries are opened, and summaries read, only when a range that is not yet excluded needs them.
+type zones struct {
+	s          *Scan
+	files      []*winnowpb.FileRange
+	excluded   []bool
+	onlyRanges bool // Bloom filters are not read
+
+	entries map[entryKey]*cache.Entry // nil: the cache has none
+	known   map[*column]*bounds.Column
+}
+
+// entryKey names the entry with one kind of summary of one column for the ranges of a pack.
+type entryKey struct {
+	column *column
+	need   bounds.Need
+	pack   uint64
+}
+
+func (s *Scan) cacheKey(k entryKey) cache.Key {
+	return cache.Key{Table: s.spec.Table, Kind: cache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
+}
+
+func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
+	return &zones{s: s, files: files, excluded: make([]bool, len(files)), entries: map[entryKey]*cache.Entry{}, known: map[*column]*bounds.Column{}}
+}
+
+func (z *zones) close() {
+	for _, e := range z.entries {
+		e.Close()
+	}
+	for _, c := range z.known {
+		if c != nil && c.Value != nil {
+			c.Value.Release()
+		}
+	}
+}
+
+// exclude finds the ranges in which a filter is true for no row.
+func (z *zones) exclude() error {
+	for _, f := range z.s.filters {
+		if !slices.Contains(z.excluded, false) {
+			break
+		}
+		verdicts, err := z.test(f.cond)
+		if err != nil {
+			return err
+		}
+		for i, v := range verdicts {
+			z.excluded[i] = z.excluded[i] || v == bounds.None
+		}
+	}
+	return nil
+}
+
+// test returns the verdict on cond for each range.
+func (z *zones) test(cond expr.Expr) (verdicts []bounds.Verdict, err error) {
+	verdicts = bounds.Test(z.s.funcs, cond, len(z.files), func(col *expr.Column) *bounds.Column {
+		c := z.s.columns[col.Index]
+		if _, ok := z.known[c]; !ok && err == nil {
+			z.known[c], err = z.describe(c)
+		}
+		return z.known[c]
+	})
+	return verdicts, err
+}
+
+// describe returns what is known about c; nil if that is nothing.
+func (z *zones) describe(c *column) (*bounds.Column, error) {
+	switch {
+	case c.ofFile():
+		values, err := scan.FileValues(c.source, z.files, c.t)
+		return &bounds.Column{Value: values}, err
+	case c.used == 0:
+		return nil, nil
+	}
+	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) }), nil
+}
+
+// entry returns the entry that would have a summary of range i, or nil.
+func (z *zones) entry(c *column, need bounds.Need, i int) *cache.Entry {
+	k := entryKey{c, need, z.files[i].Pack}
+	e, ok := z.entries[k]
+	if !ok && k.pack != 0 && c.used&need != 0 {
+		e = z.s.cache.Entry(z.s.cacheKey(k))
+		z.entries[k] = e
+	}
+	return e
+}
+
+// load returns a summary of range i, or nil. It is valid until the next call.
+func (z *zones) load(c *column, need bounds.Need, i int) []byte {
+	if z.excluded[i] || z.onlyRanges && need != bounds.Range {
+		return nil
+	}
+	blocks := z.entry(c, need, i).Blocks(scan.Member(z.files[i]))
+	if blocks == nil {
+		return nil
+	}
+	data, err := blocks.Next()
+	if err != nil {
+		return nil // a damaged entry is a miss, and request asks for its summaries again
+	}
+	if need != bounds.Range {
+		z.s.filterBytes += int64(len(data))
+	}
+	return data
+}
+
+// request adds to caching the summaries that range i lacks, and reports whether there are any.
+func (z *zones) request(i int, caching *winnowpb.Caching) (lacks bool) {
+	if z.files[i].Pack == 0 {
+		return false
+	}
+	member := scan.Member(z.files[i])
+	for _, c := range z.s.columns {
+		for _, need := range kinds {
+			if c.wanted&need == 0 || z.entry(c, need, i).Has(member) {
+				continue
+			}
+			lacks = true
+			if !slices.ContainsFunc(caching.Summaries, func(w *winnowpb.WantedSummary) bool { return c.is(w) && w.Need == uint32(need) }) {
+				caching.Summaries = append(caching.Summaries, &winnowpb.WantedSummary{Column: uint32(c.output), Fields: c.fields, Need: uint32(need)})
+			}
+		}
+	}
+	return lacks
+}
