@@ -149,6 +149,9 @@ func (s *statement) explainedPlan(ctx context.Context, st *ast.Explain, n logica
 			line += fmt.Sprintf(", requests %d", r.Requests)
 		}
 		out = append(out, line)
+		if r.SkippedBytes > 0 {
+			out = append(out, fmt.Sprintf("skip %s: files %d, bytes %d", r.Table, r.SkippedFiles, r.SkippedBytes))
+		}
 	}
 	if slices.ContainsFunc(p.Scans(), func(scan *logical.Scan) bool { return scan.Narrowed }) {
 		out = append(out, "note: values that are computed at run time decide which of these partitions are read")

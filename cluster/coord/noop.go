@@ -9,17 +9,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maintain runs the statements of Hive that need no work here, such as ANALYZE TABLE.
+// maintain runs the statements of Hive that need little or no work here, such as RELOAD FUNCTIONS.
 func (s *statement) maintain(ctx context.Context, st ast.Statement) (*Result, error) {
 	switch st := st.(type) {
-	case *ast.Analyze:
-		env, err := s.ddlEnv(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := env.DataTable(st.Name); err != nil {
-			return nil, err
-		}
 	case *ast.Refresh:
 		if err := s.refresh(ctx, st.Name); err != nil {
 			return nil, err

@@ -6,6 +6,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -22,6 +24,9 @@ type Read struct {
 	Files      int    `json:"files"`
 	Bytes      int64  `json:"bytes"`              // as stored
 	Requests   int64  `json:"requests,omitempty"` // estimated number of requests that S3 charges; 0 for other stores
+	// SkippedFiles and SkippedBytes are what statistics and conditions on files exclude. Files and Bytes do not count it.
+	SkippedFiles int   `json:"skippedFiles,omitempty"`
+	SkippedBytes int64 `json:"skippedBytes,omitempty"`
 }
 
 // Price checks a statement and returns which files it would read. It is called while a user types, so it only lists files and leaves no entry in
@@ -80,6 +85,12 @@ func (s *statement) reads(ctx context.Context, p *planner.Planned) ([]Read, erro
 			}
 			r := Read{Table: src.Table, Partitions: len(src.Partitions), Total: int(src.PartitionsTotal)}
 			r.Files, r.Bytes = stored(f, src)
+			skipped, err := s.skipped(ctx, p, dispatch.ScanNode(stage, src), src, f)
+			if err != nil {
+				return nil, err
+			}
+			r.SkippedFiles, r.SkippedBytes = int(skipped.Files), skipped.Bytes
+			r.Files, r.Bytes = r.Files-r.SkippedFiles, r.Bytes-r.SkippedBytes
 			if src.PartitionsTotal == 0 && len(src.Partitions) > 0 {
 				r.Total = -1
 			}
@@ -91,6 +102,21 @@ func (s *statement) reads(ctx context.Context, p *planner.Planned) ([]Read, erro
 		}
 	}
 	return out, nil
+}
+
+// skipped returns what the scan n of p would skip of the files in f.
+func (s *statement) skipped(ctx context.Context, p *planner.Planned, n *winnowpb.Node, src *winnowpb.ScanSource, f *splits.Found) (skipping.Skipped, error) {
+	scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session}, src, n)
+	if err != nil || !scan.Decides() {
+		return skipping.Skipped{}, err
+	}
+	cut := s.cut()
+	cut.Begun = s.c.cfg.Machine.Now() // nothing is stored, so the time need not precede the listing
+	l, err := f.Pack(src, n.GetScan(), cut)
+	if err != nil {
+		return skipping.Skipped{}, err
+	}
+	return scan.Estimate(ctx, l.Splits)
 }
 
 // SetQuiet hides the statements of the connection from the history and from the list of running statements. Front ends use it for their own

@@ -67,6 +67,8 @@ type statement struct {
 	closed, planned bool
 	// more: the statement continues after its plan has run.
 	more bool
+	// analyzing: the plan runs only to build statistics.
+	analyzing bool
 	// part: this is a copy of the statement that runs a part of its plan first, with the same listings.
 	part bool
 }
@@ -410,7 +412,7 @@ func (s *statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 		NoWorkers: s.c.cfg.NoWorkers, MaxAttempts: uint32(min(s.conn.number(settings.Attempts, settings.DefaultAttempts), math.MaxUint32)),
 		MaxScanBytes: s.conn.number(scan.MaxScanBytes, 0), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read: func(n int64) error { return s.c.read(s.run, n) },
-		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults(),
+		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing,
 	})
 	s.c.observe(s.run, p, q, s.asked)
 	return q

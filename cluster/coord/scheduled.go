@@ -92,14 +92,8 @@ func (n *Conn) Files(ctx context.Context, sql string) (files Files, err error) {
 			return files, err
 		}
 	}
-	for _, stage := range p.Plan.Stages {
-		for _, src := range stage.Scans {
-			if s.found[src.ScanId] == nil {
-				if s.found[src.ScanId], err = s.find(ctx, src); err != nil {
-					return files, err
-				}
-			}
-		}
+	if err := s.findAll(ctx, p); err != nil {
+		return files, err
 	}
 	listed, err := s.packed(p.Plan)
 	d := resultcache.FilesDigest(listed)

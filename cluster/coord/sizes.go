@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -152,6 +153,20 @@ func (s *statement) sizes(ctx context.Context, scan *logical.Scan) ([]int64, boo
 // find lists the files of src.
 func (s *statement) find(ctx context.Context, src *winnowpb.ScanSource) (*splits.Found, error) {
 	return splits.Find(ctx, s.stores, src, s.cut())
+}
+
+// findAll lists the scans of p that planning has not listed.
+func (s *statement) findAll(ctx context.Context, p *planner.Planned) (err error) {
+	for _, stage := range p.Plan.Stages {
+		for _, src := range stage.Scans {
+			if s.found[src.ScanId] == nil {
+				if s.found[src.ScanId], err = s.find(ctx, src); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // stored returns the number and the bytes of the files that f found in the partitions of src.

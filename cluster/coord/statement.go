@@ -145,7 +145,9 @@ func (s *statement) carryOut(ctx context.Context, text string, st ast.Statement)
 		return scheduleRunner{s}.run(ctx, st)
 	case *ast.Source:
 		return nil, diag.At(st.Span(), diag.Unsupported, "source is a command of the shell")
-	case *ast.Dfs, *ast.ReloadFunctions, *ast.Analyze, *ast.Refresh:
+	case *ast.Analyze:
+		return s.analyzeTable(ctx, st)
+	case *ast.Dfs, *ast.ReloadFunctions, *ast.Refresh:
 		return s.maintain(ctx, st)
 	}
 	s.warnLeftOut(text)

@@ -6,6 +6,7 @@
 package skipping
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -176,21 +177,26 @@ func (s *Scan) Decides() bool { return len(s.filters) > 0 }
 // mostEstimateBytes bounds the Bloom filters that the estimates of one scan read.
 const mostEstimateBytes = 64 << 20
 
-// Estimate returns what Apply would skip, and changes nothing in the cache. To stay quick on a large table it stops reading Bloom filters at some
+// Estimate returns what Apply would skip of the splits, and stores nothing. To stay quick on a large table it stops reading Bloom filters at some
 // point, so Apply may skip more.
-func (s *Scan) Estimate(split *winnowpb.Split) (skipped Skipped, err error) {
+func (s *Scan) Estimate(ctx context.Context, splits []*winnowpb.Split) (skipped Skipped, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	z := s.zones(split.Files)
-	defer z.close()
-	z.onlyRanges = s.filterBytes > mostEstimateBytes
-	err = z.exclude()
-	for i, f := range split.Files {
-		if z.excluded[i] {
-			skipped.add(f)
+	for _, split := range splits {
+		z := s.zones(split.Files)
+		z.onlyRanges = s.filterBytes > mostEstimateBytes
+		err := cmp.Or(z.exclude(), ctx.Err())
+		z.close()
+		if err != nil {
+			return Skipped{}, err
+		}
+		for i, f := range split.Files {
+			if z.excluded[i] {
+				skipped.add(f)
+			}
 		}
 	}
-	return skipped, err
+	return skipped, nil
 }
 
 // Holds returns for each filter of the scan whether it is known to be true for all rows of split. After Store, it knows what the task has returned.
