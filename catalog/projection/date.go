@@ -2,13 +2,14 @@ package projection
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// layout is a parsed date pattern of Java, such as yyyy/MM/dd.
-type layout []part
+// Layout is a parsed date pattern of Java, such as yyyy/MM/dd.
+type Layout []part
 
 // part is a run of equal letters, or text.
 type part struct {
@@ -20,9 +21,9 @@ type part struct {
 // letters are the pattern letters of times, from the largest unit to the smallest.
 const letters = "yMdHmsS"
 
-// parseLayout parses a pattern. ok is false if it has a letter that is not supported.
-func parseLayout(pattern string) (layout, bool) {
-	var out layout
+// ParseLayout parses a pattern. ok is false if it has a letter that is not supported.
+func ParseLayout(pattern string) (Layout, bool) {
+	var out Layout
 	text := func(s string) {
 		if n := len(out); n > 0 && out[n-1].letter == 0 {
 			out[n-1].text += s
@@ -63,7 +64,7 @@ func parseLayout(pattern string) (layout, bool) {
 }
 
 // smallest returns the letter of the smallest unit in l.
-func (l layout) smallest() byte {
+func (l Layout) smallest() byte {
 	at := 0
 	for _, p := range l {
 		if p.letter != 0 {
@@ -73,8 +74,13 @@ func (l layout) smallest() byte {
 	return letters[at]
 }
 
+// Has reports whether l has a part with this letter.
+func (l Layout) Has(letter byte) bool {
+	return slices.ContainsFunc(l, func(p part) bool { return p.letter == letter })
+}
+
 // format returns t in the layout.
-func (l layout) format(t time.Time) string {
+func (l Layout) format(t time.Time) string {
 	var b strings.Builder
 	for _, p := range l {
 		switch {
@@ -113,8 +119,8 @@ func (p part) of(t time.Time) int {
 	return t.Second()
 }
 
-// parse parses a text in the layout.
-func (l layout) parse(text string) (time.Time, bool) {
+// Parse parses a text in the layout. Parts that the layout lacks are those of 1970-01-01 00:00:00.
+func (l Layout) Parse(text string) (time.Time, bool) {
 	year, rest := 1970, map[byte]int{'M': 1, 'd': 1}
 	for i, p := range l {
 		if p.letter == 0 {
@@ -207,7 +213,7 @@ func unitOf(name string) byte {
 }
 
 func (c column) dates() (values, error) {
-	l, ok := parseLayout(c.prop("format"))
+	l, ok := ParseLayout(c.prop("format"))
 	if !ok {
 		return nil, c.wrong("format", "a pattern such as yyyy/MM/dd")
 	}
@@ -217,7 +223,7 @@ func (c column) dates() (values, error) {
 	end := func(text string, at time.Time) (time.Time, bool) {
 		m := now.FindStringSubmatch(text)
 		if m == nil {
-			return l.parse(text)
+			return l.Parse(text)
 		}
 		for _, s := range shift.FindAllStringSubmatch(m[1], -1) {
 			n, err := strconv.Atoi(s[1] + s[2])
@@ -228,7 +234,7 @@ func (c column) dates() (values, error) {
 			at = later(at, n, unit)
 		}
 		// The start of the smallest unit that the pattern has.
-		return l.parse(l.format(at))
+		return l.Parse(l.format(at))
 	}
 	want := "FROM,TO, both NOW or a date in the format " + c.prop("format") + ", such as NOW-3YEARS,NOW"
 	from, to, err := c.ends(want)

@@ -19,6 +19,7 @@ type Projection struct {
 	table    *catalog.Table
 	template string // of the locations, with ${column}; "": key=value folders in that of the table
 	columns  []values
+	props    map[string]string // keys in lower case
 }
 
 // values returns the values of a partition column, in order. The error is of kind LIMIT if there are too many.
@@ -37,7 +38,7 @@ func Of(t *catalog.Table) (*Projection, error) {
 	if !t.IsPartitioned() || !strings.EqualFold(strings.TrimSpace(props["projection.enabled"]), "true") {
 		return nil, nil
 	}
-	p := &Projection{table: t, template: strings.TrimSuffix(props["storage.location.template"], "/")}
+	p := &Projection{table: t, props: props, template: strings.TrimSuffix(props["storage.location.template"], "/")}
 	described := !p.Writable()
 	for _, c := range t.Partition {
 		described = described || props["projection."+c.Name+".type"] != ""
@@ -60,6 +61,18 @@ func Of(t *catalog.Table) (*Projection, error) {
 
 // Values returns the possible values of partition column i.
 func (p *Projection) Values(i int, now time.Time) ([]string, error) { return p.columns[i](now.UTC()) }
+
+// Steps returns how the values of partition column i follow each other: every n units. For dates it also returns their layout, and the unit as a
+// letter of patterns or 'w' for weeks.
+func (p *Projection) Steps(i int) (l Layout, n int64, unit byte) {
+	c := column{name: p.table.Partition[i].Name, props: p.props}
+	n, _ = c.count("interval") // Of has checked what the column's type uses
+	if strings.EqualFold(strings.TrimSpace(c.prop("type")), "date") {
+		l, _ = ParseLayout(c.prop("format"))
+		unit = cmp.Or(unitOf(c.prop("interval.unit")), l.smallest())
+	}
+	return l, max(n, 1), unit
+}
 
 // Location returns the location of a partition, without a slash at the end. It is an error of kind DENIED if that leaves the folder of the template.
 func (p *Projection) Location(of []catalog.Value) (string, error) {

@@ -3,6 +3,7 @@ package bounds
 import (
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -36,13 +37,13 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 		x, y = y, x
 	}
 	a, b := t.summarize(x), t.summarize(y)
+	if a.promised && isNoTime(y) || b.promised && isNoTime(x) {
+		return t.unknown()
+	}
 	values := func(i int) outcome { // of a < b
 		return when(!below(&b, &a, i, true), isTrue) | when(!below(&a, &b, i, false), isFalse)
 	}
 	if op == "=" || op == "<>" || op == "<=>" {
-		if a.iso && isNoTime(y) {
-			return t.unknown()
-		}
 		mayHave := func(int) bool { return true }
 		if b.exact && b.least.Const && has(b.least, 0) {
 			mayHave = t.lookup(x, b.least.Array, wordsOfValue(y))
@@ -71,7 +72,9 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 // isNoTime reports whether e is a text that cannot be a time, such as '-'. Who asks for it looks for the rows that break the promise of ISOTime.
 func isNoTime(e expr.Expr) bool {
 	s, ok := textOf(e)
-	return ok && (s == "" || s[0] < '1' || s[0] > '9')
+	rest := strings.TrimLeft(s, "0123456789")
+	year := len(s) - len(rest)
+	return ok && (year != len("2006") || rest != "" && rest[0] != '-' && rest[0] != '%')
 }
 
 // lookup returns a function that is false for the zones whose filters show that x has none of the values, or not all of the words. values may be nil.
@@ -113,7 +116,7 @@ func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	for _, e := range list {
 		v, ok := t.evaluate(e)
 		switch {
-		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.iso && isNoTime(e):
+		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.promised && isNoTime(e):
 			return t.unknown()
 		case has(v, 0):
 			found = append(found, v.Array)

@@ -1,19 +1,193 @@
 package bounds
 
 import (
+	"math"
+	"slices"
+	"time"
+	"unicode/utf8"
+
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/exec/vec"
 )
 
-func isTZ(t arrow.DataType) bool { return datatype.Equal(t, datatype.TimestampTZ) }
+// This file computes the bounds of a call from those of its argument. order.go says for which calls that is right.
 
-func orderedColumn(e expr.Expr) *expr.Column { return plainColumn(e) }
-
-func (t *tester) through(e *expr.Call) summary {
-	if col := plainColumn(e); col != nil {
-		return summary{nulls: t.summarize(col).nulls}
+// varying returns the index of the only argument that is not constant, or -1.
+func varying(e *expr.Call) int {
+	at := slices.IndexFunc(e.Args, func(a expr.Expr) bool { return !isConstant(a) })
+	if at < 0 || e.Volatile || len(e.Lambdas) > 0 || !allConstant(e.Args[at+1:]) {
+		return -1
 	}
-	return summary{}
+	return at
+}
+
+// orderedColumn returns the column whose bounds give bounds of e, or nil.
+func orderedColumn(e expr.Expr) *expr.Column {
+	for {
+		call, ok := e.(*expr.Call)
+		if !ok {
+			col, _ := e.(*expr.Column)
+			return col
+		}
+		at := varying(call)
+		if at < 0 {
+			return nil
+		}
+		if _, ok := orderOf(call, at); !ok {
+			return nil
+		}
+		e = call.Args[at]
+	}
+}
+
+// through returns what is known about a call, if it keeps the order of its argument.
+func (t *tester) through(e *expr.Call) summary {
+	at := varying(e)
+	if at < 0 {
+		return summary{}
+	}
+	o, ok := orderOf(e, at)
+	if !ok {
+		return summary{}
+	}
+	in := t.summarize(e.Args[at])
+	if in.least.Array == nil || in.largest.Array == nil || in.exact || o.parses && !in.iso {
+		return summary{}
+	}
+	out := summary{iso: o.writesISO || o.keepsISO && in.iso, promised: in.promised && datatype.IsText(e.T), nulls: make([]Verdict, t.zones)}
+	clocks, ok := t.clocksOf(e, o, in, &out)
+	if !ok {
+		return summary{}
+	}
+	call := &expr.Call{Name: e.Name, Args: slices.Clone(e.Args), T: e.T, Kernel: e.Kernel}
+	call.Args[at] = &expr.Column{T: e.Args[at].Type()}
+	side := func(bound arrow.Array, sign int64) (given, result arrow.Array) {
+		given = t.moved(bound, o.takesSeconds, sign, clocks, 0)
+		return given, t.moved(t.apply(call, given), o.givesSeconds, sign, clocks, o.margin)
+	}
+	from, least := side(in.least.Array, -1)
+	to, largest := side(in.largest.Array, +1)
+	rows := make([]int32, t.zones)
+	for i := range rows {
+		rows[i] = -1
+		switch {
+		case in.null(i) == All:
+			out.nulls[i] = All
+		case from.IsNull(i) || to.IsNull(i):
+		case o.parses && least.IsNull(i) && largest.IsNull(i) && isOrdinary(from, i): // the function does not take this layout
+			out.nulls[i] = All
+		case least.IsNull(i) || largest.IsNull(i) || o.within != nil && !(o.within(from, i) && o.within(to, i)):
+		default: // a function that has a value at both bounds has one between them
+			rows[i], out.nulls[i] = int32(i), in.null(i)
+		}
+	}
+	out.least = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, least, rows))}
+	out.largest = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, largest, rows))}
+	return out
+}
+
+// isOrdinary reports whether an ISO time is far from the ends of the calendar. Only its layout can then be the reason why it is not parsed.
+func isOrdinary(bound arrow.Array, i int) bool {
+	day, ok := datatype.ParseDate([]byte(bound.(*array.String).Value(i)))
+	return ok && day > datatype.MinDay+1 && day < datatype.MaxDay-1
+}
+
+// apply computes a call of one column for each bound. The result is NULL where that fails.
+func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
+	out, err := funcs.Guarded(call.T, func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
+		rec := recordOf([]arrow.Array{args[0].Array}, n)
+		defer rec.Release()
+		return expr.EvalArray(c, call, rec)
+	})(t.c, []funcs.Vec{{Array: bounds}}, t.zones)
+	if err != nil {
+		out = datatype.Nulls(t.c.Mem, call.T, t.zones)
+	}
+	return t.keep(out)
+}
+
+// clocksOf returns the clocks whose changes can disturb the order in a call, and sets the zone of its result.
+func (t *tester) clocksOf(e *expr.Call, o order, in summary, out *summary) (c clocks, ok bool) {
+	out.zone = in.zone
+	if o.session {
+		c.zones = append(c.zones, t.c.Session.Zone)
+		if !o.parses {
+			out.zone = t.c.Session.Zone
+		}
+	}
+	if o.ownClock {
+		if c.any = in.zone == nil; !c.any {
+			c.zones = append(c.zones, in.zone)
+		}
+	}
+	if o.zoneArg != nil {
+		name, _ := textOf(o.zoneArg)
+		zone, err := javatime.LoadZone(name)
+		if err != nil {
+			return c, false
+		}
+		c.zones, out.zone = append(c.zones, zone), zone
+	}
+	if !isTZ(e.T) {
+		out.zone = nil
+	}
+	c.zones = slices.DeleteFunc(c.zones, func(z *time.Location) bool { return z == time.UTC })
+	return c, true
+}
+
+// numberAt returns a number as a double, which may round it.
+func numberAt(a arrow.Array, i int) float64 {
+	switch a := a.(type) {
+	case *array.Int8:
+		return float64(a.Value(i))
+	case *array.Int16:
+		return float64(a.Value(i))
+	case *array.Int32:
+		return float64(a.Value(i))
+	case *array.Int64:
+		return float64(a.Value(i))
+	case *array.Float32:
+		return float64(a.Value(i))
+	case *array.Float64:
+		return a.Value(i)
+	case *array.Decimal128:
+		if t, ok := a.DataType().(*arrow.Decimal128Type); ok {
+			return a.Value(i).ToFloat64(t.Scale)
+		}
+	}
+	return math.NaN()
+}
+
+// fitting returns a test that a bound is finite, and that f of it is safely inside the range of the type to.
+func fitting(to arrow.DataType, f func(float64) float64) func(arrow.Array, int) bool {
+	limit := float64(math.MaxFloat32)
+	if datatype.IsInteger(to) {
+		limit = math.Ldexp(1-1e-9, bitsOf(to)-1) - 1
+	}
+	return func(a arrow.Array, i int) bool { return math.Abs(f(numberAt(a, i))) < limit }
+}
+
+// asciiHead returns a test that a text begins with more than n characters of ASCII, or has no others. Cutting it after n characters then cuts
+// no character, also if the bound itself was cut.
+func asciiHead(n int) func(arrow.Array, int) bool {
+	return func(a arrow.Array, i int) bool {
+		text := a.(*array.String).Value(i)
+		for k := 0; k < len(text) && k <= n; k++ {
+			if text[k] >= utf8.RuneSelf {
+				return false
+			}
+		}
+		return true
+	}
+}
+
+// fourDigitYear reports whether a time, or a number of seconds since 1970, has a year of four digits in every zone.
+func fourDigitYear(a arrow.Array, i int) bool {
+	sec, ok := secondsAt(a, i, true)
+	return ok && sec > datatype.MinSecond+2*day && sec < datatype.MaxSecond-2*day
 }

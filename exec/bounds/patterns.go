@@ -80,7 +80,7 @@ func (t *tester) match(e *expr.Call) []outcome {
 		return t.unknown()
 	}
 	s, mayHave := t.summarize(e.Args[0]), t.lookup(e.Args[0], nil, p.words)
-	if s.iso && isNoTime(e.Args[1]) {
+	if s.promised && isNoTime(e.Args[1]) {
 		return t.unknown()
 	}
 	least, _ := s.least.Array.(*array.String)

@@ -43,6 +43,7 @@ type summary struct {
 	exact          bool // every row has the value in least, which may be NULL
 	nulls          []Verdict
 	iso            bool           // as Column.ISOTime
+	promised       bool           // the values are the texts of a column with ISOTime, or their beginnings
 	zone           *time.Location // the zone of all values, if they are timestamps with time zone; nil if it may differ
 }
 
@@ -69,8 +70,8 @@ func (t *tester) summarize(e expr.Expr) summary {
 	}
 	switch e := e.(type) {
 	case *expr.Column:
-		if c := t.column(e); c != nil {
-			return summary{least: funcs.Vec{Array: c.Least}, largest: funcs.Vec{Array: c.Largest}, nulls: c.Nulls, iso: c.ISOTime}
+		if c := t.column(e); c != nil && c.Value == nil {
+			return summary{least: funcs.Vec{Array: c.Least}, largest: funcs.Vec{Array: c.Largest}, nulls: c.Nulls, iso: c.ISOTime, promised: c.ISOTime}
 		}
 	case *expr.Call:
 		return t.through(e)
@@ -110,13 +111,18 @@ func (t *tester) evaluate(e expr.Expr) (v funcs.Vec, ok bool) {
 	return v, err == nil
 }
 
-// eval computes e for n rows of the columns.
-func (t *tester) eval(e expr.Expr, columns []arrow.Array, n int) (funcs.Vec, error) {
+// recordOf returns a record of columns with n rows.
+func recordOf(columns []arrow.Array, n int) arrow.Record {
 	fields := make([]arrow.Field, len(columns))
 	for i, a := range columns {
 		fields[i] = arrow.Field{Type: a.DataType(), Nullable: true}
 	}
-	rec := array.NewRecord(arrow.NewSchema(fields, nil), columns, int64(n))
+	return array.NewRecord(arrow.NewSchema(fields, nil), columns, int64(n))
+}
+
+// eval computes e for n rows of the columns.
+func (t *tester) eval(e expr.Expr, columns []arrow.Array, n int) (funcs.Vec, error) {
+	rec := recordOf(columns, n)
 	defer rec.Release()
 	v, err := expr.Eval(t.c, e, rec)
 	if err == nil {

@@ -206,11 +206,11 @@ func bindTry(args []Arg) (Bound, error) {
 	if args[0].Lambda == nil {
 		return Bound{Type: args[0].Type, Kernel: sameKernel}, nil
 	}
-	return Bound{Type: args[0].Type, Kernel: guarded(args[0].Type, args[0].Lambda.Body)}, nil
+	return Bound{Type: args[0].Type, Kernel: Guarded(args[0].Type, args[0].Lambda.Body)}, nil
 }
 
-// guarded returns NULL for the rows on whose values k fails. It finds them by bisection.
-func guarded(t arrow.DataType, k Kernel) Kernel {
+// Guarded returns NULL for the rows on whose values k fails. It finds them by bisection.
+func Guarded(t arrow.DataType, k Kernel) Kernel {
 	var part func(c *Ctx, args []Vec, from, to int) (arrow.Array, error)
 	part = func(c *Ctx, args []Vec, from, to int) (arrow.Array, error) {
 		some := make([]Vec, len(args))

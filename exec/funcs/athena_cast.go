@@ -36,7 +36,7 @@ func bindAthenaCast(args []Arg, try bool) (Bound, error) {
 		}
 	}
 	if try {
-		k = guarded(to, k)
+		k = Guarded(to, k)
 	}
 	return Bound{Type: to, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) { return k(c, args[:1], n) }}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -222,6 +223,7 @@ func changeColumn(t *catalog.Table, a *ast.ChangeColumn) error {
 	if err != nil {
 		return err
 	}
+	timecolumn.Renamed(t, t.Columns[i].Name, c.Name)
 	if !a.HasNote {
 		c.Comment = t.Columns[i].Comment
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -157,7 +158,7 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 		}
 	}
 	if t.Handler != "" || t.Kind == catalog.View {
-		return nil
+		return checkTime(t, at)
 	}
 	types, err := e.Check(t)
 	if err == nil {
@@ -177,6 +178,14 @@ func (e *Env) check(t *catalog.Table, at diag.Span) error {
 		}
 		t.Columns[i].Type = types[i]
 		e.Warn("column " + c.Name + " is " + datatype.Name(types[i]) + ", the only type that the SerDe reads: 'typed'='true' in its properties keeps the declared type")
+	}
+	return checkTime(t, at)
+}
+
+// checkTime returns an error if the properties of the time column do not fit the table.
+func checkTime(t *catalog.Table, at diag.Span) error {
+	if _, err := timecolumn.Of(t); err != nil {
+		return diag.Place(err, at)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -37,6 +38,7 @@ const ofSerDe = "with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSer
 var textProperties = []string{
 	"skip.header.line.count", "skip.footer.line.count", "serialization.null.format", "serialization.encoding", "textinputformat.record.delimiter",
 	"timestamp.formats", "decimal.separator", "comment.prefix", "skip.blank.lines", "record.start", "on_bad_file", "strict", "bad.rows", "compression",
+	timecolumn.ColumnProperty,
 	"storage.location.template", "projection.enabled", "winnow.partitions", "winnow.require.partition.filter", "winnow.cache",
 }
 
@@ -61,6 +63,10 @@ func (e *Env) warnUnheeded(t *catalog.Table, set func(key string) bool) {
 	for _, text := range serde.Unheeded(t.Format.SerDe, own) {
 		e.Warn(text)
 	}
+	if c, _ := timecolumn.Of(t); c != nil && c.Vague() && set(timecolumn.ColumnProperty) { // check has returned the error
+		e.Warn(fmt.Sprintf("the type of %s does not say how it writes times: some conditions skip more folders if the property %q has one of its values",
+			c.Name, timecolumn.ExampleProperty))
+	}
 	for _, key := range slices.Sorted(maps.Keys(t.Props)) {
 		if text := unheeded(t, strings.ToLower(key), t.Props[key]); set(key) && text != "" {
 			e.Warn(fmt.Sprintf("the table property %q has no effect: %s", key, text))
@@ -77,6 +83,12 @@ func unheeded(t *catalog.Table, key, value string) string {
 		if key == p.key || strings.HasSuffix(p.key, ".") && strings.HasPrefix(key, p.key) {
 			return p.instead
 		}
+	}
+	if strings.HasPrefix(key, timecolumn.Prefix) { // their package checks these
+		if c, err := timecolumn.Of(t); c == nil && err == nil {
+			return timecolumn.ColumnProperty + " is not set"
+		}
+		return ""
 	}
 	if strings.HasPrefix(key, "projection.") && strings.Count(key, ".") > 1 { // of a column; the projection checks these
 		return ""

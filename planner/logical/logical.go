@@ -124,6 +124,7 @@ type Pruned struct {
 	Total      int         // number of partitions without pruning; -1: not known
 	Conditions []expr.Expr // the conditions of the pruning, over Columns
 	Columns    []ScanColumn
+	Time       string // the time column of the table, if conditions on it took part
 }
 
 // Partition is one folder to read.

@@ -108,6 +108,9 @@ func describeScan(n *Scan) string {
 		if n.Pruned.Total >= 0 {
 			b.WriteString("/" + strconv.Itoa(n.Pruned.Total))
 		}
+		if n.Pruned.Time != "" {
+			b.WriteString(" by the time in " + n.Pruned.Time)
+		}
 	}
 	if n.Narrowed {
 		b.WriteString(" narrowed at run time")

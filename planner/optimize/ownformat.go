@@ -26,7 +26,7 @@ func byDefinition(env *Env, s *logical.Scan) (logical.Node, error) {
 	for _, own := range order {
 		c := *s
 		c.ID = env.NewID()
-		c.Pruned = &logical.Pruned{Partitions: groups[own], Total: s.Pruned.Total}
+		c.Pruned = &logical.Pruned{Partitions: groups[own], Total: s.Pruned.Total, Time: s.Pruned.Time}
 		n, err := defined(env, &c, own)
 		if err != nil {
 			return nil, err

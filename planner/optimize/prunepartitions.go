@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/projection"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -21,7 +22,7 @@ import (
 )
 
 // prunePartitions evaluates the filters that use only partition columns on the list of partitions, by the evaluator for rows. The scan
-// keeps the other filters.
+// keeps the other filters, which remove partitions too where their values or their time rule out every row.
 func prunePartitions(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return listPartitions(ctx, env, n, true)
 }
@@ -32,6 +33,7 @@ func keepPartitions(ctx context.Context, env *Env, n logical.Node) (logical.Node
 }
 
 func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (logical.Node, error) {
+	outer := outerConditions(n)
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		s, ok := n.(*logical.Scan)
 		if !ok || s.Pruned != nil || s.Table.Handler != "" {
@@ -42,17 +44,28 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 			c.Pruned = &logical.Pruned{Partitions: []logical.Partition{{Location: s.Table.Location}}, Total: 1}
 			return &c, nil
 		}
+		time, err := timecolumn.Of(s.Table)
+		if err != nil {
+			return nil, diag.Place(err, s.At)
+		}
 		keys := &keyFilter{env: env, scan: s}
+		rows := &rowFilter{keys: keys, time: time}
 		c.Filters = nil
 		filtered := false
 		for _, f := range s.Filters {
 			takes := keys.takes(f)
-			filtered = filtered || takes
+			filtered = takes || rows.add(f) || filtered
 			if prune && takes {
 				keys.conds = append(keys.conds, f)
 			} else {
 				c.Filters = append(c.Filters, f)
 			}
+		}
+		for _, f := range outer[s.ID] {
+			filtered = rows.addOuter(f) || filtered
+		}
+		if prune {
+			keys.rows = rows
 		}
 		if !filtered && !s.Narrowed && wantsFilter(env.Session, s.Table) {
 			return nil, diag.At(s.At, diag.Denied, "%s is read without a condition on its partition columns", s.Table.FullName()).
@@ -62,7 +75,9 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 		if err != nil {
 			return nil, err
 		}
-		c.Pruned = pruned
+		if c.Pruned = pruned; prune && rows.timeID != 0 {
+			pruned.Time = time.Name
+		}
 		return byDefinition(env, &c)
 	})
 }
@@ -84,6 +99,7 @@ type keyFilter struct {
 	env   *Env
 	scan  *logical.Scan
 	conds []expr.Expr
+	rows  *rowFilter // the other conditions; nil: they remove no partitions
 }
 
 // takes reports whether e uses only partition columns, and at least one.
@@ -174,7 +190,10 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 			}
 		}
 	}
-	return keep, nil
+	if k.rows != nil {
+		err = k.rows.narrow(ctx, keys, typed, keep)
+	}
+	return keep, err
 }
 
 // injected returns the table of the scan with the values that conditions name for partition columns without values of their own.

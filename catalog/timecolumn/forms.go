@@ -1,0 +1,191 @@
+package timecolumn
+
+import (
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// form is one way in which the values of a column may write a time. The type of the column leaves several, and each row may have another.
+type form struct {
+	perSecond int64          // of a number: its units in a second
+	clock     *time.Location // of a value without an offset: the zone whose clock it shows; nil for a value with one
+	between   byte           // of a text: the character between date and time; 0: it is a date
+	anyOffset bool           // of a text with an offset: that may be another than 0
+}
+
+// formsOf returns the forms that values of the column may have. example is one of the values, or empty.
+func (c *Column) formsOf(example string) ([]form, error) {
+	clocks := func(between byte) []form {
+		forms := []form{{clock: time.UTC, between: between}}
+		if c.Zone.String() != "UTC" {
+			forms = append(forms, form{clock: c.Zone, between: between})
+		}
+		return forms
+	}
+	_, padded := c.Type.(*datatype.Char)
+	switch t := c.Type; {
+	case t.ID() == arrow.INT32, t.ID() == arrow.INT64, t.ID() == arrow.FLOAT64, datatype.IsDecimal(t):
+		return c.units(example)
+	case datatype.IsText(t) && !padded && example == "":
+		forms := append(clocks(0), form{between: 'T', anyOffset: true}, form{between: ' ', anyOffset: true})
+		return append(append(forms, clocks('T')...), clocks(' ')...), nil
+	case datatype.IsText(t) && !padded:
+		const date = len(time.DateOnly)
+		clock, zone, _ := datatype.ParseZoned([]byte(example))
+		instant, _, fixed, ok := datatype.ParseInstant([]byte(example))
+		switch {
+		case ok && len(example) == date && example[date-3] == '-':
+			return clocks(0), nil
+		case !ok || len(example) < len(time.DateTime) || example[date] != 'T' && example[date] != ' ' || len(zone) > 0 && !fixed:
+			return nil, wrong(ExampleProperty, example, "a time of ISO 8601 such as 2024-03-17T10:05:00Z")
+		case fixed:
+			return []form{{between: example[date], anyOffset: clock != instant}}, nil
+		}
+		return clocks(example[date]), nil
+	case t.ID() != arrow.DATE32 && !datatype.Equal(t, datatype.Timestamp) && !datatype.Equal(t, datatype.TimestampLTZ) && !datatype.Equal(t, datatype.TimestampTZ):
+		return nil, diag.Errorf(diag.Config, "property %q: %s is %s, which cannot hold a time", ColumnProperty, c.Name, datatype.Name(t)).
+			WithHint("the column must be a timestamp, a date, a string in ISO 8601, or a number that counts from 1970")
+	case example != "":
+		return nil, diag.Errorf(diag.Config, "property %q is for numbers and strings, and %s is %s", ExampleProperty, c.Name, datatype.Name(t)).WithHint("unset it")
+	case t.ID() == arrow.DATE32 || datatype.Equal(t, datatype.Timestamp):
+		return clocks(0), nil
+	}
+	return []form{{}}, nil
+}
+
+// units is formsOf for numbers.
+func (c *Column) units(example string) ([]form, error) {
+	forms := []form{{perSecond: 1}, {perSecond: 1e3}, {perSecond: 1e6}, {perSecond: 1e9}}
+	if c.Type.ID() == arrow.INT32 {
+		forms = forms[:1]
+	}
+	if example == "" {
+		return forms, nil
+	}
+	v, err := strconv.ParseFloat(example, 64)
+	for _, f := range forms {
+		if seconds := v / float64(f.perSecond); err == nil && seconds >= 1e8 && seconds < 1e10 {
+			return []form{f}, nil
+		}
+	}
+	return nil, wrong(ExampleProperty, example, "a number of seconds, milliseconds, microseconds or nanoseconds since 1970 that fits the column")
+}
+
+// Vague reports whether an example of its values would let more folders be skipped.
+func (c *Column) Vague() bool {
+	return len(c.forms) > 2
+}
+
+// Bounds calls each once for every form that the values may have, with their bounds in partitions whose rows have these times. A condition is true
+// for no row of a partition if that is so for all forms. The bounds are valid during the call.
+func (c *Column) Bounds(rows []Range, each func(*bounds.Column)) {
+	for _, f := range c.forms {
+		least, largest := c.side(f, rows, false), c.side(f, rows, true)
+		each(&bounds.Column{Least: least, Largest: largest, ISOTime: datatype.IsText(c.Type)})
+		least.Release()
+		largest.Release()
+	}
+}
+
+// side returns the lower or upper bounds of the values that have the form f.
+func (c *Column) side(f form, rows []Range, upper bool) arrow.Array {
+	b := datatype.NewBuilder(memory.DefaultAllocator, c.Type)
+	defer b.Release()
+	for _, r := range rows {
+		if !r.Known() {
+			b.AppendNull()
+			continue
+		}
+		t := f.shown(r, upper)
+		switch b := b.(type) {
+		case *array.StringBuilder:
+			b.Append(f.text(t, upper))
+		case *array.Date32Builder:
+			days, _ := datatype.SplitSecond(t.Unix())
+			b.Append(arrow.Date32(days))
+		case *array.BinaryBuilder:
+			b.Append(datatype.AppendZoned(nil, nanos(t), time.UTC))
+		default:
+			f.appendNumber(b, c.Type, t, upper)
+		}
+	}
+	return datatype.Finish(b, c.Type)
+}
+
+func nanos(t time.Time) decimal128.Num { return datatype.TimestampOf(t.Unix(), int32(t.Nanosecond())) }
+
+// shown returns the first or last time in r as a value of the form shows it, as a time in UTC.
+func (f form) shown(r Range, upper bool) time.Time {
+	const change = 3 * time.Hour // after clocks are put back, they show earlier times than before
+	t := r.From
+	if upper {
+		t = r.To.Add(-time.Nanosecond)
+	}
+	switch {
+	case f.clock == nil || f.clock == time.UTC:
+		return t
+	case upper:
+		return t.Add(max(offsetAt(t, f.clock), offsetAt(t.Add(-change), f.clock)))
+	}
+	return t.Add(min(offsetAt(t, f.clock), offsetAt(t.Add(change), f.clock)))
+}
+
+// text returns a bound of texts. With any offset, the clocks of the zones furthest west and east show the least and the largest text of a time.
+func (f form) text(t time.Time, upper bool) string {
+	if f.between == 0 {
+		return t.Format(time.DateOnly)
+	}
+	layout := time.DateOnly + string(f.between) + time.TimeOnly
+	if upper { // Z sorts after a fraction, so the bound is the next second
+		t = t.Add(time.Second)
+	}
+	switch {
+	case f.clock != nil:
+		return t.Format(layout)
+	case !f.anyOffset:
+		return t.Format(layout) + "+00"
+	case upper:
+		return t.Add(14*time.Hour).Format(layout) + "+14"
+	}
+	return t.Add(-12*time.Hour).Format(layout) + "-12"
+}
+
+// appendNumber appends t as a timestamp, or as a number in the unit of f. A number that the type cannot hold becomes the largest that it can.
+func (f form) appendNumber(b array.Builder, typ arrow.DataType, t time.Time, upper bool) {
+	units := t.Unix()*f.perSecond + int64(t.Nanosecond())*f.perSecond/1e9
+	switch b := b.(type) {
+	case *array.Int32Builder:
+		b.Append(int32(max(min(units, math.MaxInt32), math.MinInt32)))
+	case *array.Int64Builder:
+		b.Append(units)
+	case *array.Float64Builder:
+		if upper {
+			units++ // for the fraction
+		}
+		b.Append(float64(units))
+	case *array.Decimal128Builder:
+		d, ok := typ.(*arrow.Decimal128Type)
+		if !ok {
+			b.Append(nanos(t))
+			return
+		}
+		if upper {
+			units++
+		}
+		v, ok := datatype.RescaleDecimal(decimal128.FromI64(units), 0, int(d.Precision), int(d.Scale))
+		if !ok {
+			v = datatype.Pow10(int(d.Precision)).Sub(decimal128.FromI64(1))
+		}
+		b.Append(v)
+	}
+}

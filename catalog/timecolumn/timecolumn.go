@@ -1,0 +1,206 @@
+// Package timecolumn reads the promise of a table's owner that the rows of a partition have a time near the one that its folder is named after:
+// 'winnow.time.column'='ts'. It gives the time of a partition, and the bounds of the column that follow from it. It reads no files.
+//
+// Read Of first.
+package timecolumn
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// The table properties.
+const (
+	ColumnProperty  = "winnow.time.column"  // the column, or column.field
+	PatternProperty = "winnow.time.pattern" // how partition values write the time
+	ZoneProperty    = "winnow.time.zone"    // the zone of the folders
+	SlackProperty   = "winnow.time.slack"   // how far the time of a row may lie outside its folder
+	ExampleProperty = "winnow.time.example" // a value of the column, which shows the unit of numbers or the layout of texts
+
+	Prefix = "winnow.time." // begins all of them
+)
+
+// Column is the time column of a table.
+type Column struct {
+	Name  string         // in lower case, with its fields
+	Index int            // in Table.Columns
+	Path  []string       // the fields that lead from a struct to the time; nil: the column is the time
+	Type  arrow.DataType // of the time
+	Zone  *time.Location // of the folders
+	Slack time.Duration
+
+	folders folders
+	forms   []form
+}
+
+// Of returns the time column of t, or nil if it has none. Errors are of kind CONFIG and name the property.
+func Of(t *catalog.Table) (*Column, error) {
+	props, err := propertiesOf(t)
+	if err != nil || props[ColumnProperty] == "" {
+		return nil, err
+	}
+	c := &Column{Name: strings.ToLower(props[ColumnProperty]), Zone: time.UTC, Slack: time.Hour}
+	if err := c.find(t); err != nil {
+		return nil, err
+	}
+	if name := props[ZoneProperty]; name != "" {
+		if c.Zone, err = javatime.LoadZone(name); err != nil {
+			return nil, wrong(ZoneProperty, name, "a time zone such as Europe/Berlin or +01:00")
+		}
+	}
+	if text := props[SlackProperty]; text != "" {
+		var ok bool
+		if c.Slack, ok = parseSlack(text); !ok {
+			return nil, wrong(SlackProperty, text, "a length of time such as 0, 10m, 2h or 3d, of at most ten years")
+		}
+	}
+	if c.forms, err = c.formsOf(props[ExampleProperty]); err != nil {
+		return nil, err
+	}
+	if c.folders, err = foldersOf(t, props[PatternProperty]); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// propertiesOf returns the properties of this package that t has, by their keys in lower case.
+func propertiesOf(t *catalog.Table) (map[string]string, error) {
+	var props map[string]string
+	for k, v := range t.Props {
+		if len(k) > len(Prefix) && strings.EqualFold(k[:len(Prefix)], Prefix) {
+			if props == nil {
+				props = map[string]string{}
+			}
+			props[strings.ToLower(k)] = strings.TrimSpace(v)
+		}
+	}
+	known := []string{ColumnProperty, PatternProperty, ZoneProperty, SlackProperty, ExampleProperty}
+	for _, k := range slices.Sorted(maps.Keys(props)) {
+		if !slices.Contains(known, k) {
+			return nil, diag.Errorf(diag.Config, "there is no property %q", k).WithHint("there are %s", strings.Join(known, ", "))
+		}
+	}
+	return props, nil
+}
+
+func wrong(key, value, want string) *diag.Error {
+	return diag.Errorf(diag.Config, "property %q is %q, not %s", key, value, want)
+}
+
+// find sets Index, Path and Type by Name.
+func (c *Column) find(t *catalog.Table) error {
+	named := func(name string) func(catalog.Column) bool {
+		return func(col catalog.Column) bool { return col.Name == name }
+	}
+	path := []string{c.Name}
+	if !slices.ContainsFunc(t.Columns, named(c.Name)) {
+		path = strings.Split(c.Name, ".")
+	}
+	if c.Index = slices.IndexFunc(t.Columns, named(path[0])); c.Index < 0 {
+		if slices.ContainsFunc(t.Partition, named(c.Name)) {
+			return wrong(ColumnProperty, c.Name, "a column of the files").WithHint("conditions on a partition column skip folders without it")
+		}
+		return wrong(ColumnProperty, c.Name, "a column of "+t.FullName()).WithHint("name the column with the time of the rows, or unset the property")
+	}
+	c.Type = t.Columns[c.Index].Type
+	for _, name := range path[1:] {
+		var fields []arrow.Field
+		if s, ok := c.Type.(*arrow.StructType); ok {
+			fields = s.Fields()
+		}
+		at := slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) })
+		if at < 0 {
+			return wrong(ColumnProperty, c.Name, "a field of "+datatype.Name(c.Type))
+		}
+		c.Type, c.Path = fields[at].Type, append(c.Path, name)
+	}
+	return nil
+}
+
+// Renamed lets the property of t follow a column that gets another name.
+func Renamed(t *catalog.Table, from, to string) {
+	for k, v := range t.Props {
+		rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(v)), from)
+		if ok && strings.EqualFold(k, ColumnProperty) && from != to && (rest == "" || rest[0] == '.') {
+			t.Props[k] = to + rest
+		}
+	}
+}
+
+// parseSlack reads lengths such as 0, 90s, 1h30m, 2d and 15 minutes.
+func parseSlack(text string) (time.Duration, bool) {
+	const most = 3660 * 24 * time.Hour
+	text = strings.ToLower(text)
+	if d, err := time.ParseDuration(text); err == nil {
+		return d, d >= 0 && d <= most
+	}
+	word := strings.TrimLeft(text, "0123456789")
+	n, err := strconv.ParseInt(text[:len(text)-len(word)], 10, 64)
+	var unit time.Duration
+	switch strings.TrimSpace(word) {
+	case "s", "sec", "second", "seconds":
+		unit = time.Second
+	case "m", "min", "minute", "minutes":
+		unit = time.Minute
+	case "h", "hour", "hours":
+		unit = time.Hour
+	case "d", "day", "days":
+		unit = 24 * time.Hour
+	}
+	return time.Duration(n) * unit, err == nil && unit > 0 && n <= int64(most/unit)
+}
+
+// Range is the times from From up to, but without, To. The zero value stands for a partition whose time is not known.
+type Range struct{ From, To time.Time }
+
+// Known reports whether r is a range of times.
+func (r Range) Known() bool { return !r.To.IsZero() }
+
+// Folder returns the time that a partition is named after. values may be those of the first partition columns only. Values that are NULL or no
+// part of a time count as missing: year=2011/month=x is all of 2011.
+func (c *Column) Folder(values []catalog.Value) Range {
+	from, to, ok := c.folders.clocks(values)
+	if !ok {
+		return Range{}
+	}
+	first, _ := instants(from, c.Zone)
+	_, last := instants(to.Add(-time.Second), c.Zone)
+	return Range{From: first, To: last.Add(time.Second)}
+}
+
+// Rows returns the times that the rows of a partition may have: those of Folder, and the slack before and after them.
+func (c *Column) Rows(values []catalog.Value) Range {
+	r := c.Folder(values)
+	if !r.Known() {
+		return r
+	}
+	return Range{From: r.From.Add(-c.Slack), To: r.To.Add(c.Slack)}
+}
+
+// instants returns the first and the last time at which the clocks of zone show clock. They differ if the clocks show it twice, or skip it.
+func instants(clock time.Time, zone *time.Location) (first, last time.Time) {
+	before, after := offsetAt(clock.Add(-24*time.Hour), zone), offsetAt(clock.Add(24*time.Hour), zone)
+	shows := func(offset time.Duration) bool { return offsetAt(clock.Add(-offset), zone) == offset }
+	switch {
+	case shows(before) && !shows(after):
+		after = before
+	case shows(after) && !shows(before):
+		before = after
+	}
+	return clock.Add(-max(before, after)), clock.Add(-min(before, after))
+}
+
+func offsetAt(t time.Time, zone *time.Location) time.Duration {
+	_, seconds := t.In(zone).Zone()
+	return time.Duration(seconds) * time.Second
+}

@@ -1,0 +1,223 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// This file is the part of prunePartitions for conditions that also read columns of the files. They stay in the plan, and remove the partitions in
+// which they are true for no row: by the partition values, and by the time of the folder if the table has a time column.
+
+// rowFilter has those conditions of one scan.
+type rowFilter struct {
+	keys *keyFilter
+	time *timecolumn.Column // nil: the table has none
+	// timeID is the column of conds that stands for the time. It is 0 until a condition uses it.
+	timeID uint32
+	conds  []expr.Expr
+}
+
+// add takes a condition of the scan if it can remove partitions. It reports whether the condition counts for requireFilter.
+func (r *rowFilter) add(e expr.Expr) bool {
+	e = r.withTime(e)
+	if slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return r.isTime(id) || r.keys.key(id) >= 0 }) {
+		r.conds = append(r.conds, e)
+	}
+	return r.restricts(e, false)
+}
+
+// addOuter is add for a condition that could not be moved into the scan. It is only tested against the times of folders, never against partition
+// values, which may be hidden from its author.
+func (r *rowFilter) addOuter(e expr.Expr) bool {
+	if r.time == nil {
+		return false
+	}
+	return r.add(expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+		if col, ok := e.(*expr.Column); ok && r.keys.key(col.ID) >= 0 {
+			return &expr.Column{ID: r.keys.env.NewID(), Name: col.Name, T: col.T}
+		}
+		return e
+	}))
+}
+
+func (r *rowFilter) isTime(id uint32) bool { return r.timeID != 0 && id == r.timeID }
+
+// withTime returns e with a column of its own for the time, which may be a field of a struct.
+func (r *rowFilter) withTime(e expr.Expr) expr.Expr {
+	if r.time == nil {
+		return e
+	}
+	return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
+		if !r.readsTime(e, r.time.Path) {
+			return e
+		}
+		if r.timeID == 0 {
+			r.timeID = r.keys.env.NewID()
+		}
+		return &expr.Column{ID: r.timeID, Name: r.time.Name, T: e.Type()}
+	})
+}
+
+// readsTime reports whether e reads these fields of the table's column with the time.
+func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
+	switch e := e.(type) {
+	case *expr.Column:
+		return len(path) == 0 && slices.ContainsFunc(r.keys.scan.Columns, func(c logical.ScanColumn) bool {
+			return c.Field.ID == e.ID && c.Source == logical.Data && c.Index == r.time.Index
+		})
+	case *expr.Call:
+		name, ok := fieldName(e)
+		return ok && len(path) > 0 && strings.EqualFold(name, path[len(path)-1]) && r.readsTime(e.Args[0], path[:len(path)-1])
+	}
+	return false
+}
+
+// restricts reports whether every way for e to be true, or with negated to be false, has a condition on partition columns or on the time.
+func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
+	if r.keys.takes(e) {
+		return true
+	}
+	call, ok := e.(*expr.Call)
+	if !ok {
+		return false
+	}
+	part := func(a expr.Expr) bool { return r.restricts(a, negated) }
+	switch name := call.Name[strings.IndexByte(call.Name, ':')+1:]; name {
+	case "and", "or":
+		if (name == "and") != negated {
+			return slices.ContainsFunc(call.Args, part)
+		}
+		return allOf(call.Args, part)
+	case "not":
+		return r.restricts(call.Args[0], !negated)
+	case "=", "<=>", "in", "like", "starts_with", "<>":
+		if negated != (name == "<>") {
+			return false
+		}
+	case "<", "<=", ">", ">=":
+	default:
+		return false
+	}
+	found := false
+	bounds.Needs(e, func(c *expr.Column, need bounds.Need) { found = found || r.isTime(c.ID) && need&bounds.Range != 0 })
+	return found && len(expr.Columns(e)) == 1
+}
+
+// narrow clears keep for the partitions in which the conditions are true for no row. keys is the record of a catalog.Pruner, and typed has its
+// partition columns in their types.
+func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
+	if len(r.conds) == 0 {
+		return nil
+	}
+	var b expr.Builder
+	cond := b.All(r.conds)
+	if b.Err != nil {
+		return b.Err
+	}
+	values := make([]*bounds.Column, len(r.keys.scan.Table.Partition))
+	for i, a := range typed.Columns() {
+		if a.DataType().ID() != arrow.NULL {
+			values[i] = &bounds.Column{Value: a}
+		}
+	}
+	possible := make([]bool, len(keep))
+	test := func(time *bounds.Column) {
+		verdicts := bounds.Test(r.keys.context(ctx), cond, len(keep), func(c *expr.Column) *bounds.Column {
+			if i := r.keys.key(c.ID); i >= 0 {
+				return values[i]
+			} else if r.isTime(c.ID) {
+				return time
+			}
+			return nil
+		})
+		for i, v := range verdicts {
+			possible[i] = possible[i] || v != bounds.None
+		}
+	}
+	if r.timeID == 0 {
+		test(nil)
+	} else {
+		r.time.Bounds(r.times(keys, int(typed.NumCols())), test)
+	}
+	for i := range keep {
+		keep[i] = keep[i] && possible[i]
+	}
+	return context.Cause(ctx)
+}
+
+// times returns the times that the rows of each partition may have. The first columns of keys have its values.
+func (r *rowFilter) times(keys arrow.Record, columns int) []timecolumn.Range {
+	out, values := make([]timecolumn.Range, keys.NumRows()), make([]catalog.Value, columns)
+	for i := range out {
+		for j := range values {
+			values[j] = catalog.Value{Null: true}
+			if texts, ok := keys.Column(j).(*array.String); ok && texts.IsValid(i) {
+				values[j] = catalog.Value{Text: texts.Value(i)}
+			}
+		}
+		out[i] = r.time.Rows(values)
+	}
+	return out
+}
+
+// outerConditions returns, by the ID of each scan, the conditions above it that its rows must fulfil, over its columns. These
+// are the conditions that were not moved through a barrier (logical.Project.Barrier).
+func outerConditions(n logical.Node) map[uint32][]expr.Expr {
+	found, seen := map[uint32][]expr.Expr{}, map[uint32]bool{}
+	var walk func(n logical.Node, conds []expr.Expr)
+	walk = func(n logical.Node, conds []expr.Expr) {
+		switch n := n.(type) {
+		case *logical.Scan:
+			if _, twice := found[n.ID]; twice || n.Sample != nil {
+				conds = nil
+			}
+			found[n.ID] = conds
+			return
+		case *logical.Filter:
+			walk(n.Input, slices.Concat(conds, n.Conds))
+			return
+		case *logical.Project:
+			walk(n.Input, belowProject(n, conds))
+			return
+		case *logical.Join: // a row filter with a subquery
+			if n.Kind == logical.Semi || n.Kind == logical.Anti || n.Kind == logical.Mark {
+				walk(n.Left, conds)
+				walk(n.Right, nil)
+				return
+			}
+		case *logical.Shared:
+			if seen[n.ID] {
+				return
+			}
+			seen[n.ID] = true
+		}
+		for _, in := range n.Inputs() {
+			walk(in, nil)
+		}
+	}
+	walk(n, nil)
+	return found
+}
+
+// belowProject returns the conditions over the input of p. It leaves out those that would be volatile, or grow beyond any time filter.
+func belowProject(p *logical.Project, conds []expr.Expr) (out []expr.Expr) {
+	const mostParts = 1000
+	for _, e := range conds {
+		e, parts := substitute(e, p.Out, p.Exprs), 0
+		expr.Walk(e, func(expr.Expr) bool { parts++; return parts <= mostParts })
+		if parts <= mostParts && !expr.IsVolatile(e) {
+			out = append(out, e)
+		}
+	}
+	return out
+}
