@@ -446,7 +446,11 @@ func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index ui
 	p.items = append(p.items, it)
 	if p.ahead {
 		for _, split := range splits {
-			scan.Expect(it.ctx, q.cfg.Set, split.Files, false)
+			eachNode(s.Root, func(n *winnowpb.Node) {
+				if n.GetScan() != nil && n.GetScan().ScanId == split.ScanId {
+					scan.Expect(it.ctx, q.cfg.Set, q.cfg.Cache, n, split)
+				}
+			})
 		}
 	}
 	q.q.add(it)

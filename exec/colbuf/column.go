@@ -1,8 +1,6 @@
 package colbuf
 
 import (
-	"math"
-	"slices"
 	"unicode/utf8"
 	"unsafe"
 
@@ -54,7 +52,8 @@ type Column struct {
 	valid []byte // bitmap; nil while no value is NULL
 	nulls int
 	valueCounts
-	unread []string // some of these texts, for messages
+	unread []string // some of the texts that did not parse, for messages
+	log    *oddLog  // nil: odd values are only counted
 
 	bits        []byte // boolean
 	i8          []int8
@@ -156,81 +155,6 @@ func (c *Column) bytes() int {
 	return n
 }
 
-func (c *Column) badValues() int64 {
-	n := c.bad
-	for _, k := range c.Children {
-		n += k.badValues()
-	}
-	return n
-}
-
-// valueCounts counts the values of a vector that are not what their texts say.
-type valueCounts struct {
-	bad       int64 // texts that did not parse and became NULL
-	fractions int64 // numbers that have lost their fraction
-}
-
-// NoteFraction counts b, a number for a column of whole numbers, if it has a fraction. Hive cuts that off.
-func (c *Column) NoteFraction(b []byte) {
-	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
-		c.fractions++
-	}
-}
-
-// LostFractions reports whether NoteFraction has counted a value of c, or of a vector below it, since the counts were reset.
-func (c *Column) LostFractions() bool {
-	return c.fractions > 0 || slices.ContainsFunc(c.Children, (*Column).LostFractions)
-}
-
-// mostUnread is the number of unparsed texts of a column that are kept for messages.
-const mostUnread = 8
-
-// noteBad counts b, a text that did not parse, and keeps it for messages.
-func (c *Column) noteBad(b []byte) {
-	c.bad++
-	if len(c.unread) < mostUnread && len(b) > 0 && b[0] != 0 && !slices.Contains(c.unread, String(b)) {
-		c.unread = append(c.unread, string(b[:min(len(b), maxShown)]))
-	}
-}
-
-// firstUnread returns the kept texts of c, or else of the first vector below it that has some, with their type.
-func (c *Column) firstUnread() (arrow.DataType, []string) {
-	if len(c.unread) > 0 {
-		return c.typ, c.unread
-	}
-	for _, k := range c.Children {
-		if t, texts := k.firstUnread(); len(texts) > 0 {
-			return t, texts
-		}
-	}
-	return nil, nil
-}
-
-func (c *Column) resetBad() {
-	c.valueCounts, c.unread = valueCounts{}, nil
-	for _, k := range c.Children {
-		k.resetBad()
-	}
-}
-
-// saveBad appends the counts of bad values of c and of the vectors below it to dst.
-func (c *Column) saveBad(dst []valueCounts) []valueCounts {
-	dst = append(dst, c.valueCounts)
-	for _, k := range c.Children {
-		dst = k.saveBad(dst)
-	}
-	return dst
-}
-
-// restoreBad sets the counts that saveBad appended, and returns the rest of saved.
-func (c *Column) restoreBad(saved []valueCounts) []valueCounts {
-	c.valueCounts, saved = saved[0], saved[1:]
-	for _, k := range c.Children {
-		saved = k.restoreBad(saved)
-	}
-	return saved
-}
-
 // Added counts a value that was appended and is not NULL.
 func (c *Column) Added() {
 	if c.valid != nil {
@@ -305,7 +229,7 @@ func (c *Column) AppendNull() {
 // AppendBad appends NULL for a value that does not fit the column's type, and counts it.
 func (c *Column) AppendBad() {
 	c.AppendNull()
-	c.bad++
+	c.noteBad(nil)
 }
 
 // AppendBadText appends NULL for a text that does not parse, and counts it.

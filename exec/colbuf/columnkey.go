@@ -17,6 +17,7 @@ func (c *Column) badUTF8(row int) (n int64) {
 	for i := row; i < c.N; i++ {
 		if !utf8.Valid(c.Data[c.Offsets[i]:c.Offsets[i+1]]) {
 			n++
+			c.note(oddBytes, i, nil)
 		}
 	}
 	return n

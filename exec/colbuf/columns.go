@@ -26,12 +26,13 @@ type Counts struct {
 	ExtraFields  int64 // records with more fields than the table has columns
 	LongLines    int64 // records longer than the limit; BadRows counts them too
 	BadUTF8      int64 // text values that are not UTF-8; their bytes are kept
-	Zoned        int64 // timestamps with a time zone, converted to UTC
 	TrailingText int64 // JSON records with text after the value
 	NoDelimiter  int64 // delimited records with one field, in a table of several columns
 	FewFields    int64 // records with several fields, but fewer than the table has columns
 	Unclosed     int64 // CSV records that end within quotes, delimited records that end with the escape character
 	LeftOut      int64 // records that the filters reject
+	// InValues is the part of BadUTF8 and Unclosed that depends on which values were decoded, and that no column logs.
+	InValues int64
 
 	// Unread is the start of the first record that BadRows counts, if the format keeps it. UnreadAt is the number of records before it
 	// since the last Finish or ResetCounts.

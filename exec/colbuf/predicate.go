@@ -117,13 +117,13 @@ func (cond *Condition) Keep(c *Column, start int, sel []uint32) []uint32 {
 
 // SavedCounts holds the counts from before a record, to restore them if the record is no row.
 type SavedCounts struct {
-	bad            []valueCounts
-	badUTF8, zoned int64
+	bad     []valueCounts
+	badUTF8 int64
 }
 
 // Save stores the counts of out.
 func (s *SavedCounts) Save(out *Columns) {
-	s.bad, s.badUTF8, s.zoned = s.bad[:0], out.Counts.BadUTF8, out.Counts.Zoned
+	s.bad, s.badUTF8 = s.bad[:0], out.Counts.BadUTF8
 	for _, c := range out.Cols {
 		s.bad = c.saveBad(s.bad)
 	}
@@ -140,7 +140,7 @@ func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 		saved = c.restoreBad(saved)
 	}
 	if looked != nil {
-		out.Counts.BadUTF8, out.Counts.Zoned = s.badUTF8, s.zoned
+		out.Counts.BadUTF8 = s.badUTF8
 	}
 }
 

@@ -172,6 +172,7 @@ func goldenRun(t *testing.T, f *Format, spec Spec, input string) string {
 	rows, counts, bad := readAll(t, table, []byte(unhex(t, input)))
 	out := strings.Join(append(rows, ""), "\n")
 	counts.Unread, counts.UnreadAt = "", 0 // of the data, which is above
+	counts.InValues = 0                    // a part of other counts
 	if text := strings.TrimPrefix(fmt.Sprintf("%+v", counts), "{"); counts != (colbuf.Counts{}) || sum(bad) > 0 {
 		var set []string
 		for field := range strings.FieldsSeq(strings.TrimSuffix(text, "}")) {

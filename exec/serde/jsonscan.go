@@ -210,6 +210,7 @@ func (s *jsonScanner) unicode(b []byte) (rune, int) {
 		}
 	}
 	s.counts.BadUTF8++
+	s.counts.InValues++
 	return utf8.RuneError, 6
 }
 

@@ -243,7 +243,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 
 // NewDecoder returns a decoder of the table's records. It is a ChunkDecoder if the format has one and the table's properties allow it.
 func (t *Table) NewDecoder(need Need) (Decoder, error) {
-	if len(need.Columns) == 0 && !csvSpark(t.spec.props) { // there not every record is a row
+	if CountsOnly(t.spec.props, need) {
 		return rowCounter{t.Framing}, nil
 	}
 	d, err := t.Format.decoder(t.spec, need)
@@ -274,10 +274,9 @@ func (t *Table) NewEncoder() (Encoder, error) {
 // rowCounter decodes no columns, as for count(*): it only looks at the ends of records.
 type rowCounter struct{ framing textfile.Framing }
 
-// OnlyCounts reports whether d does nothing but count records.
-func OnlyCounts(d Decoder) bool {
-	_, ok := d.(rowCounter)
-	return ok
+// CountsOnly reports whether a decoder for need does nothing but count records. The keys of the table's properties are in lower case.
+func CountsOnly(properties map[string]string, need Need) bool {
+	return len(need.Columns) == 0 && !csvSpark(properties) // there not every record is a row
 }
 
 func (r rowCounter) Decode(_ []byte, out *colbuf.Columns) error {

@@ -188,7 +188,7 @@ func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
 		return false
 	}
 	if zoned && c.Kind == colbuf.KindTimestamp && !inUTC(b) {
-		t.Counts.Zoned++
+		c.NoteZoned()
 	}
 	c.AppendDecimal(v)
 	return true
@@ -233,6 +233,7 @@ func (t *Parser) Unescape(b []byte) []byte {
 		if x == t.Escape {
 			if i+1 == len(b) {
 				t.Counts.Unclosed++
+				t.Counts.InValues++
 			} else {
 				i++
 				switch x = b[i]; x {

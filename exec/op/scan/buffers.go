@@ -16,12 +16,14 @@ import (
 // buffers are the decoder and memory of a scan. A task leaves them for the next one of the query, since creating them takes as long as reading a
 // small file.
 type buffers struct {
-	spec    *winnowpb.Scan
-	schema  *arrow.Schema
-	table   *serde.Table
-	decoder serde.Decoder
-	cols    *colbuf.Columns
-	reader  *textfile.Reader
+	spec       *winnowpb.Scan
+	schema     *arrow.Schema
+	table      *serde.Table
+	decoder    serde.Decoder
+	learning   learning
+	unfiltered unfiltered
+	cols       *colbuf.Columns
+	reader     *textfile.Reader
 }
 
 // buffersKey is the key of a scan's free list in Env.Shared.
@@ -36,7 +38,8 @@ func (s *scan) acquireBuffers() bool {
 	if !ok || !r.schema.Equal(s.schema) || !proto.Equal(r.spec, s.spec) {
 		return false
 	}
-	s.table, s.decoder, s.cols, s.reader = r.table, r.decoder, r.cols, r.reader
+	s.table, s.filtering, s.decoder, s.cols, s.reader = r.table, r.decoder, r.decoder, r.cols, r.reader
+	s.learning, s.unfiltered = r.learning, r.unfiltered
 	s.findChunks()
 	return true
 }
@@ -47,6 +50,6 @@ func (s *scan) releaseBuffers() {
 	if joined || s.file != nil || s.cols == nil || s.cols.Rows() > 0 {
 		return
 	}
-	s.idleBuffers().Put(&buffers{s.spec, s.schema, s.table, s.decoder, s.cols, s.reader})
+	s.idleBuffers().Put(&buffers{s.spec, s.schema, s.table, s.filtering, s.learning, s.unfiltered, s.cols, s.reader})
 	s.cols = nil
 }

@@ -22,9 +22,9 @@ func (s *scan) column(i int, c *winnowpb.ScanColumn, data []arrow.Array, rows in
 	case winnowpb.ScanColumn_DATA:
 		return s.columns.array(i, data, t), nil
 	case winnowpb.ScanColumn_BLOCK_OFFSET:
-		return s.recordColumns.offsetArray(t)
+		return s.records.offsetArray(t)
 	case winnowpb.ScanColumn_LINE:
-		return s.recordColumns.lineArray(t)
+		return s.records.lineArray(t)
 	}
 	// values has one value per file. Each row takes the value of its file.
 	texts := make([]*string, len(s.runs))
@@ -148,58 +148,4 @@ func fileValue(c *winnowpb.ScanColumn, f *winnowpb.FileRange, t arrow.DataType) 
 		return nil, diag.Errorf(diag.Internal, "plan: scan column of source %s", c.Source)
 	}
 	return &text, nil
-}
-
-// recordColumns holds the offset and the text of each record in a batch.
-type recordColumns struct {
-	offsets *array.Int64Builder
-	lines   *array.StringBuilder
-	made    [2]arrow.Array
-}
-
-func newRecordColumns(mem memory.Allocator) *recordColumns {
-	return &recordColumns{offsets: array.NewInt64Builder(mem), lines: array.NewStringBuilder(mem)}
-}
-
-func (r *recordColumns) add(off int64, rec []byte) {
-	r.offsets.Append(off)
-	r.lines.BinaryBuilder.Append(rec)
-}
-
-// finish builds the arrays of a batch. Several columns can use them.
-func (r *recordColumns) finish() {
-	if r.made[0] == nil {
-		r.made[0], r.made[1] = r.offsets.NewArray(), r.lines.NewArray()
-	}
-}
-
-func (r *recordColumns) offsetArray(t arrow.DataType) (arrow.Array, error) {
-	r.finish()
-	if t.ID() != arrow.INT64 {
-		return nil, diag.Errorf(diag.Internal, "plan: an offset is bigint, not %s", datatype.Name(t))
-	}
-	r.made[0].Retain()
-	return r.made[0], nil
-}
-
-func (r *recordColumns) lineArray(t arrow.DataType) (arrow.Array, error) {
-	r.finish()
-	if t.ID() != arrow.STRING {
-		return nil, diag.Errorf(diag.Internal, "plan: a record is string, not %s", datatype.Name(t))
-	}
-	r.made[1].Retain()
-	return r.made[1], nil
-}
-
-func (r *recordColumns) reset() {
-	r.finish()
-	vec.ReleaseAll(r.made[:])
-	r.made = [2]arrow.Array{}
-}
-
-func (r *recordColumns) release() {
-	r.reset()
-	r.offsets.Release()
-	r.lines.Release()
-	r.offsets, r.lines = nil, nil
 }

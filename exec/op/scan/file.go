@@ -1,17 +1,14 @@
 package scan
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"sync"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -22,27 +19,33 @@ import (
 
 // openFile is a file range that is being read.
 type openFile struct {
-	rng      *winnowpb.FileRange
-	raw      *rangeReader
-	input    *serde.Input // nil if the range does not start the file
-	mapped   *mappedRange // nil if all bytes come from raw
-	ahead    *readAhead   // decompresses input ahead on an idle core; nil: none
-	stop     context.CancelFunc
-	stats    *winnowpb.Stats
-	warnings sync.Mutex // guards stats.Warnings, which the reader ahead also changes
-	nuls     bool
-	whole    int64 // records without any delimiter
-	few      int64 // other records with fewer fields than the table has columns
-	blank    bool  // there was an empty line
+	rng    *winnowpb.FileRange
+	cached *cachedFile // if it is not nil, the rows come from the cache, and the file has no readers
+	raw    *rangeReader
+	input  *serde.Input // nil if the range does not start the file
+	mapped *mappedRange // nil if all bytes come from raw
+	ahead  *readAhead   // decompresses input ahead on an idle core; nil: none
+	stop   context.CancelFunc
 
-	unread   string             // start of the first record without the table's format
-	unreadAt int64              // number of records before it in the range
-	bad      []textvalue.Unread // examples of values that became NULL
+	found    *winnowpb.Findings
+	warnings sync.Mutex // guards found.Warnings, which the reader ahead also changes
+	nuls     bool
+
+	// These depend on the columns and the predicates of the scan.
+	stats     *winnowpb.Stats
+	matches   int64              // rows that have met the predicates
+	bad       []textvalue.Unread // examples of values that became NULL
+	fractions []bool             // by decoded column: numbers have lost their fractions; nil: none
+	zoned     bool               // timestamps were converted to UTC
+
+	summarize bool  // the summaries get its rows
+	complete  bool  // all its columns were written to the cache
+	skip      int64 // number of next rows that the cache has already provided
 }
 
 // openNext opens the next range in which records begin. It returns false if there is none.
 func (s *scan) openNext(ctx context.Context) (bool, error) {
-	if err := s.files.prefetch(ctx, s.env.Set, s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited()); err != nil {
+	if err := s.files.prefetch(ctx, s.env.Set, &s.cache, s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited()); err != nil {
 		return false, err
 	}
 	for {
@@ -64,6 +67,16 @@ func (s *scan) openNext(ctx context.Context) (bool, error) {
 
 // open opens rng. It leaves s.file nil if the range has no records to read, because the file can only be read as a whole.
 func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
+	f := &openFile{rng: rng, stats: &winnowpb.Stats{}, found: &winnowpb.Findings{}}
+	if s.openCached(f) {
+		return nil
+	}
+	return s.openStored(ctx, f)
+}
+
+// openStored is open for a range that is read from its store.
+func (s *scan) openStored(ctx context.Context, f *openFile) error {
+	rng := f.rng
 	if err := s.env.Machine.Fault("scan.open"); err != nil {
 		return fmt.Errorf("%s: %w", rng.Path, err)
 	}
@@ -71,7 +84,6 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	if err != nil {
 		return err
 	}
-	f := &openFile{rng: rng, stats: &winnowpb.Stats{}}
 	ctx, f.stop = context.WithCancel(ctx)
 	f.raw = &rangeReader{ctx: ctx, env: s.env, store: store, object: object(rng)}
 	end := rng.Offset + rng.Length
@@ -90,7 +102,7 @@ func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 		f.close(s.env.CPUSlots)
 		return f.located(err)
 	}
-	f.stats.Files = 1
+	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
 	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
 		end = math.MaxInt64
 	}
@@ -137,7 +149,7 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.env.CPUSlots.Add()
 	s.file = f
 	s.reader.Reset(src, rng)
-	return nil
+	return s.beginLearning()
 }
 
 // closeFile closes the open file and adds its statistics and warnings.
@@ -147,68 +159,34 @@ func (s *scan) closeFile() {
 	}
 	s.flushCounts()
 	f := s.file
+	if f.cached != nil {
+		f.stats.BytesCached = f.rng.Length
+		if f.cached.found.StartsFile {
+			f.stats.FilesCached = 1
+		}
+	} else {
+		s.closeStored(f)
+	}
+	s.endLearning()
 	s.file = nil
+	s.reportFile(f)
+}
+
+// closeStored closes a range that was read from its store, and completes its findings.
+func (s *scan) closeStored(f *openFile) {
 	if f.mapped != nil {
 		f.raw.total += int64(f.mapped.used(s.reader))
 	}
 	f.close(s.env.CPUSlots)
 	s.env.CPUSlots.Release()
 	f.stats.BytesRead = f.raw.total
-	if f.whole > 0 && f.whole == f.stats.RowsRead {
-		f.warn(fmt.Sprintf("no delimiter found in %d records of %s", f.whole, f.rng.Path))
+	if f.found.StartsFile {
+		f.stats.Files = 1
 	}
-	if f.few > 0 && f.few < f.stats.RowsRead { // where all have fewer, the table got a column later
-		f.warn(fmt.Sprintf("%d of %d records of %s have fewer fields than the table has columns", f.few, f.stats.RowsRead, f.rng.Path))
+	f.found.Misplaced = []byte(s.header.misplaced(s.table, s.reader.HeaderLine()))
+	if f.complete {
+		s.storeFindings(f)
 	}
-	if f.unread != "" {
-		f.warn(s.unreadRecords(f))
-	}
-	if f.blank {
-		f.warn(serde.BlankLines(f.rng.Path))
-	}
-	if f.stats.BadUtf8 > 0 {
-		f.stats.BadTexts = map[string]int64{f.rng.Path: f.stats.BadUtf8}
-	}
-	misplaced := s.header.misplaced(s.table, s.reader.HeaderLine())
-	if misplaced != "" {
-		f.warn(fmt.Sprintf("the header of %s has %s: fields are taken by their place, so declare the columns in the file's order", f.rng.Path, misplaced))
-	}
-	if misplaced == "" && (f.input == nil || !f.input.Odd) {
-		for _, w := range s.table.Advise(f.rng.Path, f.bad) {
-			f.warn(w)
-		}
-	}
-	s.env.Counters.Add(f.stats)
-}
-
-// headerCheck remembers the last header, since most files have the same one.
-type headerCheck struct{ line, result string }
-
-// misplaced describes a column whose place in the header differs from its place in the table, or returns "".
-func (h *headerCheck) misplaced(t *serde.Table, line []byte) string {
-	if string(line) != h.line {
-		h.line, h.result = string(line), t.Misplaced(line)
-	}
-	return h.result
-}
-
-// unreadRecords returns the warning about records without the table's format. It shows the first one.
-func (s *scan) unreadRecords(f *openFile) string {
-	place := fmt.Sprintf("line %d", f.unreadAt+1+int64(s.table.Header))
-	if f.rng.Offset > 0 || !s.table.Lines() || f.input.Undivided {
-		place = fmt.Sprintf("record %d", f.unreadAt+1)
-	}
-	if f.rng.Offset > 0 {
-		place += fmt.Sprintf(" behind byte %d", f.rng.Offset)
-	}
-	what, hint := "are not JSON", ""
-	if !s.format.JSON {
-		what = "do not match the table's pattern"
-		if f.stats.BadRows == f.stats.RowsRead {
-			hint = ": in a statement, write each backslash of the pattern twice"
-		}
-	}
-	return fmt.Sprintf("%d of %d records of %s %s, such as %s, %q%s", f.stats.BadRows, f.stats.RowsRead, f.rng.Path, what, place, f.unread, hint)
 }
 
 // close closes the readers of the file.
@@ -225,90 +203,6 @@ func (f *openFile) close(cores *op.CPUSlots) {
 		f.mapped.Close() // nothing was written
 	}
 	f.raw.Close()
-}
-
-func (f *openFile) warn(text string) {
-	f.warnings.Lock()
-	defer f.warnings.Unlock()
-	f.stats.Warnings = append(f.stats.Warnings, text)
-}
-
-// nulRun is the number of NUL bytes in a row that mark a block which was never written.
-const nulRun = 512
-
-// noteChunk warns once about a block of NUL bytes.
-func (f *openFile) noteChunk(c textfile.Chunk) {
-	if f.nuls {
-		return
-	}
-	// Each such block covers at least one of these positions.
-	for i := nulRun - 1; i < len(c.Data); i += nulRun {
-		if c.Data[i] != 0 {
-			continue
-		}
-		around := c.Data[i+1-nulRun : min(len(c.Data), i+nulRun)]
-		if at := bytes.Index(around, make([]byte, nulRun)); at >= 0 {
-			f.nuls = true
-			f.warn(fmt.Sprintf("%s has a block of NUL bytes near byte %d", f.rng.Path, c.Offset+int64(i+1-nulRun+at)))
-			return
-		}
-	}
-}
-
-// flushCounts moves the decoder's counts to the statistics of the open file.
-func (s *scan) flushCounts() {
-	if s.file == nil {
-		return
-	}
-	c, st := &s.cols.Counts, s.file.stats
-	st.BadRows += c.BadRows
-	st.ExtraFields += c.ExtraFields
-	st.LongLines += c.LongLines
-	st.BadUtf8 += c.BadUTF8
-	s.file.whole += c.NoDelimiter
-	s.file.few += c.FewFields
-	if c.BadRows > 0 {
-		st.Bad = append(st.Bad, &winnowpb.BadValues{Table: s.spec.Table, File: s.file.rng.Path, Count: c.BadRows})
-	}
-	for i, name := range s.columns.names {
-		if s.cols.Cols[i].LostFractions() {
-			s.file.warn(fmt.Sprintf("numbers of %s in %s lose their fractions: declare the column as double or decimal", name, s.file.rng.Path))
-		}
-		if n := s.cols.BadValues(i); n > 0 {
-			s.file.noteBad(name, i, s.cols)
-			st.BadValues += n
-			st.Bad = append(st.Bad, &winnowpb.BadValues{Table: s.spec.Table, Column: name, File: s.file.rng.Path, Count: n})
-		}
-	}
-	for _, w := range []struct {
-		n    int64
-		text string
-	}{
-		{c.Zoned, "timestamps with a zone in %s are converted to UTC"},
-		{c.TrailingText, "text after the JSON value in records of %s is ignored"},
-		{c.Unclosed, s.table.Unclosed()},
-	} {
-		if w.n > 0 {
-			s.file.warn(fmt.Sprintf(w.text, s.file.rng.Path))
-		}
-	}
-	s.cols.ResetCounts()
-}
-
-// noteBad stores examples of texts in column i that became NULL.
-func (f *openFile) noteBad(name string, i int, cols *colbuf.Columns) {
-	typ, some := cols.Unread(i)
-	if len(some) == 0 {
-		return
-	}
-	at := slices.IndexFunc(f.bad, func(b textvalue.Unread) bool { return b.Column == name })
-	if at < 0 {
-		at = len(f.bad)
-		f.bad = append(f.bad, textvalue.Unread{Column: name, Type: typ})
-	}
-	if f.bad[at].Count += cols.BadValues(i); len(f.bad[at].Texts) < len(some) {
-		f.bad[at].Texts = some
-	}
 }
 
 // alsoDamaged adds all other damaged files of the task to err if err is about one. The user then sees them all at once.

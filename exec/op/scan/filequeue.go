@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -85,7 +86,7 @@ func (q *fileQueue) matches(f *winnowpb.FileRange) (bool, error) {
 }
 
 // prefetch announces to the store, once, which files will be read. mayStop: the scan may stop early.
-func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, mayStop bool) error {
+func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, cached *columnCache, mayStop bool) error {
 	if q.stopPrefetch != nil {
 		return nil
 	}
@@ -103,7 +104,7 @@ func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, mayStop b
 			}
 		}
 	}
-	Expect(ctx, set, files, mayStop)
+	expect(ctx, set, cached, files, mayStop)
 	return nil
 }
 
@@ -119,9 +120,22 @@ func (q *fileQueue) close() {
 // much earlier, so that each byte is announced once.
 const rangeOverlap = 16
 
-// Expect announces to the store which files will be read soon, in this order. few: the reader may stop early. A store that supports it reads ahead
-// until ctx ends.
-func Expect(ctx context.Context, set *connectors.Set, files []*winnowpb.FileRange, few bool) {
+// Expect announces to the store which files of a split a task in this process will read soon. n is the node of its scan. A store that supports it
+// reads ahead until ctx ends.
+func Expect(ctx context.Context, set *connectors.Set, store *cache.Cache, n *winnowpb.Node, split *winnowpb.Split) {
+	schema, err := op.SchemaOf(n.Schema)
+	if err != nil {
+		return // the scan returns this error
+	}
+	var cached columnCache
+	if columns, err := newColumnMap(n.GetScan(), schema); err == nil && split.Caching != nil {
+		cached = newColumnCache(store, n.GetScan(), columns.need)
+	}
+	expect(ctx, set, &cached, split.Files, false)
+}
+
+// expect announces the files that are not cached, in their order. few: the reader may stop early.
+func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files []*winnowpb.FileRange, few bool) {
 	if len(files) == 0 {
 		return
 	}
@@ -135,7 +149,7 @@ func Expect(ctx context.Context, set *connectors.Set, files []*winnowpb.FileRang
 	}
 	scheme := connectors.Scheme(files[0].Path)
 	ranges := make([]connectors.Range, 0, len(files))
-	for _, f := range files {
+	for _, f := range cached.missing(files) {
 		if connectors.Scheme(f.Path) == scheme {
 			off, end := max(0, f.Offset-rangeOverlap), f.Offset+f.Length
 			if end < f.Size {

@@ -55,7 +55,7 @@ func newParquetScan(s *scan) (op.Operator, error) {
 		props[strings.ToLower(k)] = v
 	}
 	s.bad = newBadData(false, props)
-	if s.recordColumns != nil {
+	if s.records != nil {
 		return nil, diag.Errorf(diag.Unsupported, "the files of %s are Parquet, which has no lines and no places of rows", s.spec.Table)
 	}
 	for i, c := range s.columns.need.Columns {

@@ -7,10 +7,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -35,19 +38,28 @@ type scan struct {
 	filters []expr.Expr // conditions that the decoder does not check
 	done    bool
 
-	format        *serde.Format
-	table         *serde.Table
-	reader        *textfile.Reader
-	decoder       serde.Decoder
-	chunks        serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
-	cols          *colbuf.Columns    // the batch being filled
-	recordColumns *recordColumns     // offsets and texts of its records; nil if no column asks for them
-	runs          []fileRun          // the files of its rows
-	constants     []arrow.Array      // per output column: repeated text from the previous batch, for reuse
+	format    *serde.Format
+	table     *serde.Table
+	reader    *textfile.Reader
+	filtering serde.Decoder      // checks the predicates
+	decoder   serde.Decoder      // in use: filtering, or that of learning
+	chunks    serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
+	cols      *colbuf.Columns    // the batch being filled
+	records   *recordColumns     // offsets and texts of its records; nil if no column asks for them
+	runs      []fileRun          // the files of its rows
+	constants []arrow.Array      // per output column: repeated text from the previous batch, for reuse
 
 	file      *openFile // nil between files
 	undivided undividedCache
 	header    headerCheck
+
+	caching    *winnowpb.Caching // nil: the scan neither uses nor fills a cache
+	started    bool              // Next was called, so the predicates are final
+	cache      columnCache
+	learning   learning
+	summaries  summaries
+	unfiltered unfiltered
+	missed     *atomic.Bool // see missedKey
 }
 
 // fileRun is a number of consecutive rows from one file.
@@ -82,10 +94,8 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if s.columns, err = newColumnMap(s.spec, schema); err != nil {
 		return nil, err
 	}
-	for _, c := range s.spec.Columns {
-		if s.recordColumns == nil && (c.Source == winnowpb.ScanColumn_BLOCK_OFFSET || c.Source == winnowpb.ScanColumn_LINE) {
-			s.recordColumns = newRecordColumns(env.Mem)
-		}
+	if slices.ContainsFunc(s.spec.Columns, isRecordColumn) {
+		s.records = newRecordColumns(s.allocator())
 	}
 	stats := &winnowpb.Stats{}
 	for _, split := range env.Task.GetSplits() {
@@ -98,6 +108,7 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if serde.IsParquet(s.spec.Format) {
 		return newParquetScan(s)
 	}
+	s.caching = cachingOf(env.Task, s.spec.ScanId)
 	if err := s.openTable(); err != nil {
 		return nil, err
 	}
@@ -142,19 +153,23 @@ func (s *scan) openTable() error {
 
 // openDecoder creates a decoder for the needed columns and filters. No row may have been read yet.
 func (s *scan) openDecoder() (err error) {
-	if s.decoder, err = s.table.NewDecoder(s.columns.need); err != nil {
+	if s.filtering, err = s.table.NewDecoder(s.columns.need); err != nil {
 		return err
 	}
-	// This is the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not count.
-	s.columns.need.Mem = s.env.Shared.Allocator(vec.UninitializedAllocator{})
-	s.cols = s.table.NewColumns(s.columns.need)
+	s.columns.need.Mem = s.allocator()
+	s.decoder, s.cols = s.filtering, s.table.NewColumns(s.columns.need)
 	s.findChunks()
 	return nil
 }
 
+// allocator returns the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not count.
+func (s *scan) allocator() memory.Allocator {
+	return s.env.Shared.Allocator(vec.UninitializedAllocator{})
+}
+
 // findChunks sets chunks if the decoder can decode whole chunks and no column needs single records.
 func (s *scan) findChunks() {
-	if s.recordColumns == nil {
+	if s.records == nil {
 		s.chunks, _ = s.decoder.(serde.ChunkDecoder)
 	}
 }
@@ -182,16 +197,19 @@ func (s *scan) Close() error {
 	}
 	s.closeFile()
 	s.files.close()
-	if s.recordColumns != nil {
-		s.recordColumns.release()
-		s.recordColumns = nil
-	}
+	s.cache.close()
 	s.done = true
 	return nil
 }
 
 // Next implements Operator.
 func (s *scan) Next(ctx context.Context) (arrow.Record, error) {
+	if !s.started {
+		s.started = true
+		if err := s.openCaches(); err != nil {
+			return nil, err
+		}
+	}
 	for !s.done {
 		if err := s.fill(ctx); err != nil {
 			return nil, s.alsoDamaged(ctx, err)
@@ -233,7 +251,7 @@ func (s *scan) batchRows() int {
 // fill reads rows until the batch is full or the files end.
 func (s *scan) fill(ctx context.Context) error {
 	full := s.full()
-	for s.cols.Rows() < full && s.cols.Bytes() < batchBytes {
+	for s.learning.pending > 0 || s.cols.Rows() < full && s.cols.Bytes()+s.records.bytes() < batchBytes {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -245,7 +263,7 @@ func (s *scan) fill(ctx context.Context) error {
 				return nil
 			}
 		}
-		if err := s.step(); err != nil {
+		if err := s.step(ctx); err != nil {
 			return err
 		}
 	}
@@ -256,7 +274,10 @@ func (s *scan) fill(ctx context.Context) error {
 func (s *scan) DecodedBytes() int64 { return s.limits.bytes }
 
 // step decodes the next chunk of the open file, or closes the file at its end.
-func (s *scan) step() error {
+func (s *scan) step(ctx context.Context) error {
+	if s.file.cached != nil {
+		return s.stepCached(ctx)
+	}
 	var ended, err error
 	if m := s.file.mapped; m == nil {
 		ended, err = s.decodeNext()
@@ -280,30 +301,47 @@ func (s *scan) decodeNext() (ended, err error) {
 
 // addChunk decodes a chunk and counts its rows.
 func (s *scan) addChunk(chunk textfile.Chunk) error {
-	before, leftOut := s.cols.Rows(), s.cols.Counts.LeftOut
+	f, before, counts := s.file, s.cols.Rows(), s.cols.Counts
+	s.beforeChunk()
 	if err := s.decode(chunk); err != nil {
-		return s.file.located(err)
+		return f.located(err)
 	}
-	if c := &s.cols.Counts; c.Unread != "" && s.file.unread == "" {
-		s.file.unread, s.file.unreadAt = c.Unread, s.file.stats.RowsRead+c.UnreadAt-int64(before)-leftOut
+	c := &s.cols.Counts
+	if c.InValues > counts.InValues && s.takeBack(before, counts) {
+		return s.addChunk(chunk)
+	}
+	if c.Unread != "" && f.found.Unread == nil {
+		f.found.Unread, f.found.UnreadAt = []byte(c.Unread), f.found.Rows+c.UnreadAt-int64(before)-counts.LeftOut
 	}
 	rows := s.cols.Rows() - before
-	s.file.stats.RowsRead += int64(rows) + s.cols.Counts.LeftOut - leftOut
-	s.file.stats.BytesDecoded += int64(len(chunk.Data))
+	f.found.Rows += int64(rows) + c.LeftOut - counts.LeftOut
+	f.found.TextBytes += int64(len(chunk.Data))
 	if err := s.limits.addBytes(len(chunk.Data)); err != nil {
 		return err
 	}
-	s.file.noteChunk(chunk)
-	s.file.blank = s.file.blank || s.table.EndsBlank(chunk.Data)
+	f.noteChunk(chunk)
+	f.found.Blank = f.found.Blank || s.table.EndsBlank(chunk.Data)
+	if s.bad.isError() {
+		if err := s.checkStrict(chunk); err != nil {
+			return err
+		}
+	}
+	if s.learning.on {
+		s.addPending(rows)
+	} else {
+		s.addRun(rows)
+	}
+	return nil
+}
+
+// addRun notes that the last rows of the batch are from the open file.
+func (s *scan) addRun(rows int) {
+	s.file.matches += int64(rows)
 	if last := len(s.runs) - 1; last >= 0 && s.runs[last].file == s.file.rng {
 		s.runs[last].rows += rows
 	} else {
 		s.runs = append(s.runs, fileRun{s.file.rng, rows})
 	}
-	if s.bad.isError() {
-		return s.checkStrict(chunk)
-	}
-	return nil
 }
 
 // decode decodes a chunk.
@@ -345,8 +383,8 @@ func (s *scan) eachRecord(c textfile.Chunk, f func(off int64, rec []byte) error)
 
 // noteRecord stores the offset and text of a record if it has become a row. before is the number of rows before it.
 func (s *scan) noteRecord(before int, off int64, rec []byte) {
-	if s.recordColumns != nil && s.cols.Rows() > before {
-		s.recordColumns.add(off, rec)
+	if s.records != nil && s.cols.Rows() > before {
+		s.records.add(off, rec)
 	}
 }
 
@@ -365,9 +403,7 @@ func (s *scan) batch() (arrow.Record, error) {
 		}
 		cols = append(cols, a)
 	}
-	if s.recordColumns != nil {
-		s.recordColumns.reset()
-	}
+	s.records.reset()
 	s.runs = s.runs[:0]
 	return array.NewRecord(s.schema, cols, int64(rows)), nil
 }
@@ -381,6 +417,7 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 			return nil, err
 		}
 		if len(rows) == 0 {
+			s.noteMiss()
 			rec.Release()
 			return nil, nil
 		}
@@ -399,9 +436,12 @@ func (s *scan) filterAndLimit(rec arrow.Record) (arrow.Record, error) {
 // endFile closes the open file after err, which is io.EOF at its end.
 func (s *scan) endFile(err error) error {
 	f := s.file
-	s.closeFile()
+	s.settle()
 	if errors.Is(err, io.EOF) {
+		s.learned()
+		s.closeFile()
 		return nil
 	}
+	s.closeFile()
 	return s.bad.damaged(f.located(err), "the records before it are kept", s.env.Counters)
 }

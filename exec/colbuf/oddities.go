@@ -1,0 +1,315 @@
+package colbuf
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+)
+
+// This file counts the values that are not what their texts say. Which of them a scan reports depends on its predicates, so a scan that
+// decodes for later queries also logs them with their rows.
+
+// valueCounts counts the odd values of a vector.
+type valueCounts struct {
+	bad       uint32 // texts that did not parse and became NULL
+	fractions uint32 // numbers that have lost their fraction
+	zoned     uint32 // timestamps with a time zone, converted to UTC
+	examples  uint32 // length of Column.unread
+}
+
+// Oddity is a logged value.
+type Oddity struct {
+	Row    int32
+	vector uint32 // the column is 0; the vectors below it follow, each before its own children
+	kind   oddKind
+	text   string // of a bad value; "": none is shown
+}
+
+type oddKind uint8
+
+const (
+	oddBad oddKind = iota
+	oddFraction
+	oddZoned
+	oddBytes // a text that is not UTF-8
+)
+
+// oddLog is the log of one vector.
+type oddLog struct {
+	list    *Column  // the outermost list or map above the vector, whose next value is the current row; nil: the vector has one value per row
+	values  []Oddity // one for each count in valueCounts
+	notUTF8 []Oddity
+}
+
+// note logs an oddity of value i, if the column has a log.
+func (c *Column) note(kind oddKind, i int, text []byte) {
+	if c.log == nil {
+		return
+	}
+	if c.log.list != nil {
+		i = c.log.list.N
+	}
+	to := &c.log.values
+	if kind == oddBytes {
+		to = &c.log.notUTF8
+	}
+	*to = append(*to, Oddity{Row: int32(i), kind: kind, text: string(text[:min(len(text), maxShown)])})
+}
+
+// NoteFraction counts b, the text of the next value of a column of whole numbers, if it has a fraction. Hive cuts that off.
+func (c *Column) NoteFraction(b []byte) {
+	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
+		c.fractions++
+		c.note(oddFraction, c.N, nil)
+	}
+}
+
+// NoteZoned counts the next value of a timestamp column, whose text has a time zone.
+func (c *Column) NoteZoned() {
+	c.zoned++
+	c.note(oddZoned, c.N, nil)
+}
+
+// noteBad counts the last value, whose text b did not parse, and keeps b for messages.
+func (c *Column) noteBad(b []byte) {
+	c.countBad(String(b[:min(len(b), maxShown)]))
+	c.note(oddBad, c.N-1, b)
+}
+
+// MostUnread is the number of unparsed texts of a column that are kept for messages.
+const MostUnread = 8
+
+func (c *Column) countBad(text string) {
+	c.bad++
+	if len(c.unread) < MostUnread && text != "" && text[0] != 0 && !slices.Contains(c.unread, text) {
+		c.unread = append(c.unread, strings.Clone(text))
+		c.examples++
+	}
+}
+
+func (c *Column) badValues() int64 {
+	n := int64(c.bad)
+	for _, k := range c.Children {
+		n += k.badValues()
+	}
+	return n
+}
+
+// LostFractions reports whether NoteFraction has counted a value of c, or of a vector below it, since the counts were reset.
+func (c *Column) LostFractions() bool {
+	return c.fractions > 0 || slices.ContainsFunc(c.Children, (*Column).LostFractions)
+}
+
+// Zoned is LostFractions for NoteZoned.
+func (c *Column) Zoned() bool {
+	return c.zoned > 0 || slices.ContainsFunc(c.Children, (*Column).Zoned)
+}
+
+// firstUnread returns the kept texts of c, or else of the first vector below it that has some, with their type.
+func (c *Column) firstUnread() (arrow.DataType, []string) {
+	if len(c.unread) > 0 {
+		return c.typ, c.unread
+	}
+	for _, k := range c.Children {
+		if t, texts := k.firstUnread(); len(texts) > 0 {
+			return t, texts
+		}
+	}
+	return nil, nil
+}
+
+func (c *Column) resetBad() {
+	c.valueCounts, c.unread = valueCounts{}, nil
+	if c.log != nil {
+		c.log.values, c.log.notUTF8 = c.log.values[:0], c.log.notUTF8[:0]
+	}
+	for _, k := range c.Children {
+		k.resetBad()
+	}
+}
+
+// saveBad appends the counts of c and of the vectors below it to dst.
+func (c *Column) saveBad(dst []valueCounts) []valueCounts {
+	dst = append(dst, c.valueCounts)
+	for _, k := range c.Children {
+		dst = k.saveBad(dst)
+	}
+	return dst
+}
+
+// restoreBad sets the counts that saveBad appended, and returns the rest of saved.
+func (c *Column) restoreBad(saved []valueCounts) []valueCounts {
+	if c.valueCounts != saved[0] {
+		c.valueCounts = saved[0]
+		c.unread = c.unread[:c.examples]
+		if c.log != nil {
+			c.log.values = c.log.values[:c.bad+c.fractions+c.zoned]
+		}
+	}
+	saved = saved[1:]
+	for _, k := range c.Children {
+		saved = k.restoreBad(saved)
+	}
+	return saved
+}
+
+// Undo removes the rows from index n on, which were added since Save, with their counts of values and their logs.
+func (s *SavedCounts) Undo(out *Columns, n int) {
+	s.Restore(out, nil)
+	out.Truncate(n)
+	for _, c := range out.Cols {
+		c.log.notUTF8 = slices.DeleteFunc(c.log.notUTF8, func(o Oddity) bool { return int(o.Row) >= n })
+	}
+}
+
+// LogOddities turns the logs of all columns on or off. Their counts must be zero whenever a decoder begins to fill them with a log.
+func (c *Columns) LogOddities(on bool) {
+	for _, col := range c.Cols {
+		col.logOddities(on, nil)
+	}
+}
+
+func (c *Column) logOddities(on bool, list *Column) {
+	if c.log = nil; on {
+		c.log = &oddLog{list: list}
+	}
+	if list == nil && (c.Kind == KindList || c.Kind == KindMap) {
+		list = c
+	}
+	for _, k := range c.Children {
+		k.logOddities(on, list)
+	}
+}
+
+// TakeOddities appends the log of column i to dst, ordered by rows, which are counted from start. It takes back all that the log has counted.
+func (c *Columns) TakeOddities(dst []Oddity, i, start int) []Oddity {
+	col, first := c.Cols[i], len(dst)
+	c.Counts.BadUTF8 -= int64(len(col.log.notUTF8))
+	dst, _ = col.appendLog(dst, 0, int32(start))
+	col.resetBad()
+	slices.SortStableFunc(dst[first:], func(a, b Oddity) int { return cmp.Compare(a.Row, b.Row) })
+	return dst
+}
+
+// appendLog appends the logs of c, which has the number vector, and of the vectors below it. It returns the next number.
+func (c *Column) appendLog(dst []Oddity, vector uint32, start int32) ([]Oddity, uint32) {
+	for _, log := range [][]Oddity{c.log.values, c.log.notUTF8} {
+		for _, o := range log {
+			o.Row, o.vector = o.Row-start, vector
+			dst = append(dst, o)
+		}
+	}
+	vector++
+	for _, k := range c.Children {
+		dst, vector = k.appendLog(dst, vector, start)
+	}
+	return dst, vector
+}
+
+// vector returns the vector with the number n, or nil and the rest of n.
+func (c *Column) vector(n uint32) (*Column, uint32) {
+	if n == 0 {
+		return c, 0
+	}
+	n--
+	for _, k := range c.Children {
+		var found *Column
+		if found, n = k.vector(n); found != nil {
+			return found, 0
+		}
+	}
+	return nil, n
+}
+
+// CountValues counts the oddities of column i that a decoder meets when it parses the given rows. They are ascending and counted from start.
+func (c *Columns) CountValues(i int, oddities []Oddity, start int, rows []uint32) {
+	eachAmong(oddities, start, rows, func(o *Oddity) {
+		switch v, _ := c.Cols[i].vector(o.vector); {
+		case v == nil:
+		case o.kind == oddBad:
+			v.countBad(o.text)
+		case o.kind == oddFraction:
+			v.fractions++
+		case o.kind == oddZoned:
+			v.zoned++
+		}
+	})
+}
+
+// CountTexts is CountValues for the texts that are not UTF-8, which a decoder only meets in the rows that it adds.
+func (c *Columns) CountTexts(oddities []Oddity, start int, rows []uint32) {
+	eachAmong(oddities, start, rows, func(o *Oddity) {
+		if o.kind == oddBytes {
+			c.Counts.BadUTF8++
+		}
+	})
+}
+
+func eachAmong(oddities []Oddity, start int, rows []uint32, f func(*Oddity)) {
+	for i := range oddities {
+		row := int(oddities[i].Row) - start
+		if row < 0 {
+			continue
+		}
+		for len(rows) > 0 && int(rows[0]) < row {
+			rows = rows[1:]
+		}
+		if len(rows) == 0 {
+			return
+		}
+		if int(rows[0]) == row {
+			f(&oddities[i])
+		}
+	}
+}
+
+// AppendOddities appends the stored form of a result of TakeOddities.
+func AppendOddities(dst []byte, oddities []Oddity) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(oddities)))
+	row := int32(0)
+	for _, o := range oddities {
+		dst = binary.AppendUvarint(dst, uint64(o.Row-row))
+		dst = binary.AppendUvarint(dst, uint64(o.vector)<<2|uint64(o.kind))
+		if o.kind == oddBad {
+			dst = append(append(dst, byte(len(o.text))), o.text...)
+		}
+		row = o.Row
+	}
+	return dst
+}
+
+var errOddities = errors.New("malformed list of odd values")
+
+// ReadOddities appends the oddities at the start of b to dst, and returns the rest of b. Their texts point into b.
+func ReadOddities(dst []Oddity, b []byte) ([]Oddity, []byte, error) {
+	ok := true
+	number := func() uint64 {
+		v, n := binary.Uvarint(b)
+		ok, b = ok && n > 0, b[max(n, 0):]
+		return v
+	}
+	var o Oddity
+	for n := number(); n > 0 && ok; n-- {
+		o.Row += int32(number())
+		what := number()
+		o.vector, o.kind, o.text = uint32(what>>2), oddKind(what&3), ""
+		if o.kind == oddBad {
+			size := number()
+			if ok = ok && size <= uint64(len(b)); ok {
+				o.text, b = String(b[:size]), b[size:]
+			}
+		}
+		dst = append(dst, o)
+	}
+	if !ok {
+		return dst, nil, errOddities
+	}
+	return dst, b, nil
+}

@@ -1,0 +1,142 @@
+package scan
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// columnCache finds the decoded columns of a scan in the cache, and stores them there.
+//
+// A pack of ranges has one entry for each decoded column, and one for what was found about the records. Each range is a member of these entries. A
+// block of a column has the oddities of some rows and then their values.
+type columnCache struct {
+	store *cache.Cache // nil: the scan uses none
+	table string
+	sums  [][sha256.Size]byte // of the entries: the decoded columns, and last the records
+	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
+	// onlyCounts: the scan does not look into records, so it finds out less about them than one that decodes them.
+	onlyCounts bool
+
+	pack    uint64 // whose entries are open
+	entries []*cache.Entry
+	writers []*cache.Writer // nil until the entry gets a member
+}
+
+// usedKey is the key of columnCache.used in Env.Shared.
+type usedKey struct{}
+
+// newColumnCache returns the cache of a scan. It has no store if the scan cannot use one.
+func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) columnCache {
+	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
+		return columnCache{}
+	}
+	c := columnCache{store: store, table: spec.Table, onlyCounts: serde.CountsOnly(spec.Properties, need)}
+	records := Identity(spec, -1)
+	for i, column := range need.Columns {
+		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
+	}
+	c.sums = append(c.sums, records)
+	c.entries, c.writers = make([]*cache.Entry, len(c.sums)), make([]*cache.Writer, len(c.sums))
+	return c
+}
+
+// share makes c count what it reads and writes together with the other tasks of the query.
+func (c *columnCache) share(shared *op.Shared) error {
+	used, err := shared.Do(usedKey{}, func() (any, error) { return new(atomic.Int64), nil })
+	if err == nil {
+		c.used = used.(*atomic.Int64)
+	}
+	return err
+}
+
+// covers reports whether the columns of f can be cached.
+func (c *columnCache) covers(f *winnowpb.FileRange) bool { return c.store != nil && f.Pack != 0 }
+
+// records returns the index of the entry about records.
+func (c *columnCache) records() int { return len(c.sums) - 1 }
+
+func (c *columnCache) key(i int) cache.Key {
+	return cache.Key{Table: c.table, Kind: cache.Columns, Sum: c.sums[i], Pack: c.pack}
+}
+
+// has opens the entries of f's pack, and reports whether all of them have f.
+func (c *columnCache) has(f *winnowpb.FileRange) bool {
+	if !c.covers(f) {
+		return false
+	}
+	if f.Pack != c.pack {
+		c.close()
+		c.pack = f.Pack
+		for i := range c.entries {
+			c.entries[i] = c.store.Entry(c.key(i))
+		}
+	}
+	for i, e := range c.entries {
+		if !e.Has(c.member(i, f)) {
+			return false
+		}
+	}
+	return true
+}
+
+// member returns the member of entry i for f. The findings of a scan that only counts are a version of their own, which only such scans accept.
+func (c *columnCache) member(i int, f *winnowpb.FileRange) cache.Member {
+	m := Member(f)
+	if c.onlyCounts && !c.entries[i].Has(m) {
+		m.Version++
+	}
+	return m
+}
+
+// lost closes entry i, which is damaged, so that the following files are stored again.
+func (c *columnCache) lost(i int) {
+	c.entries[i].Close()
+	c.entries[i] = nil
+}
+
+// missing returns the ranges among files that are not in the cache.
+func (c *columnCache) missing(files []*winnowpb.FileRange) []*winnowpb.FileRange {
+	if c.store == nil {
+		return files
+	}
+	defer c.close()
+	return slices.DeleteFunc(slices.Clone(files), c.has)
+}
+
+// hasRoom reports whether the query may store more. It uses at most half of the cache, so that one large scan does not evict everything, and so that
+// the same scan finds that half again.
+func (c *columnCache) hasRoom() bool { return c.used.Load() < c.store.Limit()/2 }
+
+// begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others. has(f) was called last.
+func (c *columnCache) begin(f *winnowpb.FileRange, into []*cache.Writer) []*cache.Writer {
+	for i, e := range c.entries {
+		m := c.member(i, f)
+		if e.Has(m) {
+			into = append(into, nil)
+			continue
+		}
+		if c.writers[i] == nil {
+			c.writers[i] = c.store.Update(c.key(i))
+		}
+		c.writers[i].Begin(m)
+		into = append(into, c.writers[i])
+	}
+	return into
+}
+
+// close commits what was stored, and closes the entries.
+func (c *columnCache) close() {
+	for i := range c.entries {
+		c.entries[i].Close()
+		c.writers[i].Commit()
+		c.entries[i], c.writers[i] = nil, nil
+	}
+	c.pack = 0
+}

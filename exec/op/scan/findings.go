@@ -1,0 +1,178 @@
+package scan
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// This file turns what a scan notices in a file into statistics and warnings.
+
+// reportFile adds the statistics and warnings of a file that was read, or whose columns came from the cache.
+func (s *scan) reportFile(f *openFile) {
+	found, st, path := f.found, f.stats, f.rng.Path
+	st.RowsRead, st.BytesDecoded = found.Rows, found.TextBytes
+	st.BadRows, st.ExtraFields, st.LongLines = found.BadRows, found.ExtraFields, found.LongLines
+	st.Warnings = slices.Concat(found.Warnings, st.Warnings)
+	warn := func(format string, args ...any) { st.Warnings = append(st.Warnings, fmt.Sprintf(format, args...)) }
+	if found.BadRows > 0 {
+		st.Bad = slices.Insert(st.Bad, 0, &winnowpb.BadValues{Table: s.spec.Table, File: path, Count: found.BadRows})
+	}
+	for i, name := range s.columns.names {
+		if f.fractions != nil && f.fractions[i] {
+			warn("numbers of %s in %s lose their fractions: declare the column as double or decimal", name, path)
+		}
+	}
+	if f.zoned {
+		warn("timestamps with a zone in %s are converted to UTC", path)
+	}
+	if found.TrailingText {
+		warn("text after the JSON value in records of %s is ignored", path)
+	}
+	if found.Unclosed {
+		warn(s.table.Unclosed(), path)
+	}
+	if found.NoDelimiter > 0 && found.NoDelimiter == found.Rows {
+		warn("no delimiter found in %d records of %s", found.NoDelimiter, path)
+	}
+	if found.FewFields > 0 && found.FewFields < found.Rows { // where all have fewer, the table got a column later
+		warn("%d of %d records of %s have fewer fields than the table has columns", found.FewFields, found.Rows, path)
+	}
+	if len(found.Unread) > 0 {
+		warn("%s", s.unreadRecords(f))
+	}
+	if found.Blank {
+		warn("%s", serde.BlankLines(path))
+	}
+	if st.BadUtf8 > 0 {
+		st.BadTexts = map[string]int64{path: st.BadUtf8}
+	}
+	if len(found.Misplaced) > 0 {
+		warn("the header of %s has %s: fields are taken by their place, so declare the columns in the file's order", path, found.Misplaced)
+	} else if !found.Odd {
+		f.bad = slices.DeleteFunc(f.bad, func(b textvalue.Unread) bool { return len(b.Texts) == 0 })
+		slices.SortFunc(f.bad, func(a, b textvalue.Unread) int {
+			return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
+		})
+		st.Warnings = append(st.Warnings, s.table.Advise(path, f.bad)...)
+	}
+	s.env.Counters.Add(st)
+}
+
+// headerCheck remembers the last header, since most files have the same one.
+type headerCheck struct{ line, result string }
+
+// misplaced describes a column whose place in the header differs from its place in the table, or returns "".
+func (h *headerCheck) misplaced(t *serde.Table, line []byte) string {
+	if string(line) != h.line {
+		h.line, h.result = string(line), t.Misplaced(line)
+	}
+	return h.result
+}
+
+// unreadRecords returns the warning about records without the table's format. It shows the first one.
+func (s *scan) unreadRecords(f *openFile) string {
+	found := f.found
+	place := fmt.Sprintf("line %d", found.UnreadAt+1+int64(s.table.Header))
+	if f.rng.Offset > 0 || !s.table.Lines() || found.Undivided {
+		place = fmt.Sprintf("record %d", found.UnreadAt+1)
+	}
+	if f.rng.Offset > 0 {
+		place += fmt.Sprintf(" behind byte %d", f.rng.Offset)
+	}
+	what, hint := "are not JSON", ""
+	if !s.format.JSON {
+		what = "do not match the table's pattern"
+		if found.BadRows == found.Rows {
+			hint = ": in a statement, write each backslash of the pattern twice"
+		}
+	}
+	return fmt.Sprintf("%d of %d records of %s %s, such as %s, %q%s", found.BadRows, found.Rows, f.rng.Path, what, place, found.Unread, hint)
+}
+
+// warn adds a warning about the file as a whole.
+func (f *openFile) warn(text string) {
+	f.warnings.Lock()
+	defer f.warnings.Unlock()
+	f.found.Warnings = append(f.found.Warnings, text)
+}
+
+// nulRun is the number of NUL bytes in a row that mark a block which was never written.
+const nulRun = 512
+
+// noteChunk warns once about a block of NUL bytes.
+func (f *openFile) noteChunk(c textfile.Chunk) {
+	if f.nuls {
+		return
+	}
+	// Each such block covers at least one of these positions.
+	for i := nulRun - 1; i < len(c.Data); i += nulRun {
+		if c.Data[i] != 0 {
+			continue
+		}
+		around := c.Data[i+1-nulRun : min(len(c.Data), i+nulRun)]
+		if at := bytes.Index(around, make([]byte, nulRun)); at >= 0 {
+			f.nuls = true
+			f.warn(fmt.Sprintf("%s has a block of NUL bytes near byte %d", f.rng.Path, c.Offset+int64(i+1-nulRun+at)))
+			return
+		}
+	}
+}
+
+// flushCounts moves the decoder's counts to the open file.
+func (s *scan) flushCounts() {
+	f := s.file
+	if f == nil {
+		return
+	}
+	c, found := &s.cols.Counts, f.found
+	found.BadRows += c.BadRows
+	found.ExtraFields += c.ExtraFields
+	found.LongLines += c.LongLines
+	found.NoDelimiter += c.NoDelimiter
+	found.FewFields += c.FewFields
+	found.TrailingText = found.TrailingText || c.TrailingText > 0
+	found.Unclosed = found.Unclosed || c.Unclosed > 0
+	f.stats.BadUtf8 += c.BadUTF8
+	for i, name := range s.columns.names {
+		if s.cols.Cols[i].LostFractions() {
+			if f.fractions == nil {
+				f.fractions = make([]bool, len(s.columns.names))
+			}
+			f.fractions[i] = true
+		}
+		f.zoned = f.zoned || s.cols.Cols[i].Zoned()
+		if n := s.cols.BadValues(i); n > 0 {
+			f.noteBad(name, i, s.cols)
+			f.stats.BadValues += n
+			f.stats.Bad = append(f.stats.Bad, &winnowpb.BadValues{Table: s.spec.Table, Column: name, File: f.rng.Path, Count: n})
+		}
+	}
+	s.cols.ResetCounts()
+}
+
+// noteBad counts the texts in column i that became NULL, and stores the first few as examples.
+func (f *openFile) noteBad(name string, i int, cols *colbuf.Columns) {
+	at := slices.IndexFunc(f.bad, func(b textvalue.Unread) bool { return b.Column == name })
+	if at < 0 {
+		at = len(f.bad)
+		f.bad = append(f.bad, textvalue.Unread{Column: name})
+	}
+	bad := &f.bad[at]
+	bad.Count += cols.BadValues(i)
+	typ, texts := cols.Unread(i)
+	if bad.Type == nil {
+		bad.Type = typ
+	}
+	for _, text := range texts {
+		if typ == bad.Type && len(bad.Texts) < colbuf.MostUnread && !slices.Contains(bad.Texts, text) {
+			bad.Texts = append(bad.Texts, text)
+		}
+	}
+}

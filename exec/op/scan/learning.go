@@ -1,0 +1,246 @@
+package scan
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// learning is the state of a scan that reads a file for later queries too. It decodes without predicates until the batch has a block of pending
+// rows. Then it stores their columns, adds them to the summaries, and applies the predicates.
+type learning struct {
+	on      bool
+	pending int             // rows at the end of the batch
+	before  int             // bytes of the batch without them
+	writers []*cache.Writer // of the open file, by entry of the column cache; empty if it is not stored
+	decoder serde.Decoder   // without predicates; nil until it is needed
+	encoder colbuf.Encoder
+	buf     []byte
+	saved   colbuf.SavedCounts
+}
+
+const (
+	// A block ends with this many rows, or bytes in all columns.
+	blockRows, blockBytes = 16384, 2 << 20
+	// The statistics of a smaller file cost too little to think about.
+	tinyFile = 64 << 10
+)
+
+// missedKey is the key in Env.Shared of a flag: the scan has read a file in which no row matched.
+type missedKey struct{ scanID uint32 }
+
+// openCaches prepares the use of the column cache and the building of summaries.
+func (s *scan) openCaches() error {
+	if s.caching == nil {
+		return nil
+	}
+	missed, err := s.env.Shared.Do(missedKey{s.spec.ScanId}, func() (any, error) { return new(atomic.Bool), nil })
+	if err != nil {
+		return err
+	}
+	s.missed = missed.(*atomic.Bool)
+	s.cache = newColumnCache(s.env.Cache, s.spec, s.columns.need)
+	s.unfiltered.reset(s)
+	if err := s.summaries.open(s); err != nil {
+		return err
+	}
+	return s.cache.share(s.env.Shared)
+}
+
+// noteMiss is called for a file or a batch without a matching row.
+func (s *scan) noteMiss() {
+	if s.missed != nil {
+		s.missed.Store(true)
+	}
+}
+
+// beginLearning decides what to keep of the file that was just opened.
+//
+// Little of the time for a compressed or remote file goes to decoding, so its columns and statistics are kept at once. For a plain local file
+// decoding is most of the work, and its predicates save much of it. Its statistics are built once the query has met a file that they would have
+// excluded, and otherwise when the columns are read again. Its columns are stored when they are read again, and only if that saves enough.
+func (s *scan) beginLearning() error {
+	f, l := s.file, &s.learning
+	if s.caching == nil {
+		return nil
+	}
+	scheme := connectors.Scheme(f.rng.Path)
+	costly := scheme != "" && scheme != "file" || f.input != nil && f.input.Compression != ""
+	missed := s.missed.Load()
+	// A scan with a limit usually ends before the file does, and must not read on for the sake of a cache.
+	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {
+		return nil
+	}
+	f.summarize = f.skip == 0 && f.rng.Summarize && (costly || missed || s.caching.Again || s.caching.Analyze || f.rng.Length < tinyFile)
+	store := f.skip == 0 && (costly || s.caching.Again && s.worthStoring()) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
+	if store {
+		l.writers = s.cache.begin(f.rng, l.writers[:0])
+		if store = slices.ContainsFunc(l.writers, (*cache.Writer).Active); !store {
+			s.dropColumns()
+		}
+	}
+	if !store && !f.summarize && f.skip == 0 {
+		return nil
+	}
+	if need := s.columns.need; l.decoder == nil && len(need.Where) > 0 {
+		var err error
+		need.Where = nil
+		if l.decoder, err = s.table.NewDecoder(need); err != nil {
+			return err
+		}
+	}
+	l.on = true
+	s.useDecoder()
+	return nil
+}
+
+// worthStoring reports whether the columns of a plain local file are much cheaper to read from the cache, and much smaller than the file.
+func (s *scan) worthStoring() bool {
+	return s.format.Name != "delimited" || 2*len(s.columns.need.Columns) <= len(s.spec.DataColumns)
+}
+
+// useDecoder makes the scan decode without predicates while it learns, and otherwise with them.
+func (s *scan) useDecoder() {
+	where := s.columns.need.Where
+	s.decoder = s.filtering
+	if s.learning.on && len(where) > 0 {
+		s.decoder, where = s.learning.decoder, nil
+	}
+	s.cols.RejectNulls = !colbuf.NullPasses(where)
+	s.cols.LogOddities(s.learning.on)
+	s.findChunks()
+}
+
+// beforeChunk remembers the state of the batch, if the scan learns.
+func (s *scan) beforeChunk() {
+	l := &s.learning
+	if !l.on {
+		return
+	}
+	if l.pending == 0 {
+		l.before = s.cols.Bytes() + s.records.bytes()
+	}
+	l.saved.Save(s.cols)
+}
+
+// takeBack is called if a chunk has raised counts that belong to no column and no row. A query of fewer columns or rows would not see them all, so
+// the file is not stored. If there are predicates, takeBack also restores the batch to the given rows and counts, and returns true: the chunk must
+// be decoded with them.
+func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
+	s.dropColumns()
+	if !s.learning.on || len(s.columns.need.Where) == 0 || s.file.skip > 0 {
+		return false
+	}
+	s.learning.saved.Undo(s.cols, rows)
+	s.cols.Counts = counts
+	s.records.truncate(rows)
+	s.settle()
+	s.endLearning()
+	return true
+}
+
+// addPending notes that n more rows are pending, and settles them if they are enough for a block.
+func (s *scan) addPending(n int) {
+	l := &s.learning
+	if l.pending += n; l.pending >= min(blockRows, s.batchRows()) || s.cols.Bytes()+s.records.bytes()-l.before >= blockBytes {
+		s.settle()
+	}
+}
+
+// settle learns from the pending rows, and then removes those that the predicates reject.
+func (s *scan) settle() {
+	f, l, n := s.file, &s.learning, s.learning.pending
+	if !l.on || n == 0 {
+		return
+	}
+	start := s.cols.Rows() - n
+	for i, c := range s.cols.Cols {
+		p := &s.unfiltered.parts[i]
+		p.at, p.oddities = 0, s.cols.TakeOddities(p.oddities[:0], i, start)
+		if len(l.writers) > 0 && l.writers[i].Active() {
+			l.buf = l.encoder.Append(colbuf.AppendOddities(l.buf[:0], p.oddities), c, start, start+n)
+			l.writers[i].Block(l.buf)
+			s.cache.used.Add(int64(len(l.buf)))
+		}
+	}
+	f.found.BadBytes += s.cols.Counts.BadUTF8
+	if f.summarize {
+		s.summaries.add(s, start, start+n)
+	}
+	skip := int(min(f.skip, int64(n)))
+	s.cols.AddRows(-n)
+	kept := s.unfiltered.add(s.cols, n, skip)
+	if kept < n {
+		s.records.compact(start, s.unfiltered.rows[:kept])
+	}
+	f.skip, l.pending = f.skip-int64(skip), 0
+	s.addRun(kept)
+	s.flushCounts()
+	if len(l.writers) > 0 && !s.cache.hasRoom() {
+		s.dropColumns()
+	}
+}
+
+// learned keeps what the scan has learned from the open file, which was read to its end without an error.
+func (s *scan) learned() {
+	f, l := s.file, &s.learning
+	if f.summarize {
+		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)
+	}
+	if f.matches == 0 {
+		s.noteMiss()
+	}
+	f.complete = len(l.writers) > 0
+}
+
+// storeFindings ends the members of f, whose findings are complete.
+func (s *scan) storeFindings(f *openFile) {
+	l := &s.learning
+	var err error
+	if l.buf, err = (proto.MarshalOptions{}).MarshalAppend(l.buf[:0], f.found); err != nil {
+		return // a warning is not UTF-8: the file is not stored
+	}
+	l.writers[s.cache.records()].Block(l.buf)
+	for _, w := range l.writers {
+		w.End()
+	}
+	l.writers = l.writers[:0]
+}
+
+// dropColumns gives up storing the open file.
+func (s *scan) dropColumns() {
+	for _, w := range s.learning.writers {
+		w.Drop()
+	}
+	s.learning.writers = s.learning.writers[:0]
+}
+
+// endLearning drops what was not kept, and returns to the decoder with predicates.
+func (s *scan) endLearning() {
+	s.dropColumns()
+	if s.file.summarize {
+		s.summaries.reset()
+		s.file.summarize = false
+	}
+	if l := &s.learning; l.on {
+		l.on, l.pending = false, 0
+		s.useDecoder()
+	}
+}
+
+// cachingOf returns how the scan with this ID uses the caches; nil: not at all. Its splits agree in that.
+func cachingOf(task *winnowpb.Task, scanID uint32) *winnowpb.Caching {
+	for _, split := range task.GetSplits() {
+		if split.ScanId == scanID && split.Caching != nil {
+			return split.Caching
+		}
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package scan
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/summary"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// summaries builds the statistics that the coordinator wants of the open file.
+type summaries struct {
+	wanted   []*winnowpb.WantedSummary
+	builders []*summary.Builder
+	decoded  []int // the decoded columns that they read
+}
+
+// open creates the builders.
+func (m *summaries) open(s *scan) error {
+	m.wanted = s.caching.Summaries
+	for _, w := range m.wanted {
+		var b *summary.Builder
+		if i := int(w.Column); i < len(s.spec.Columns) && (s.columns.from[i].decoded >= 0 || s.spec.Columns[i].Source == winnowpb.ScanColumn_LINE) {
+			b = summary.NewBuilder(bounds.Need(w.Need), s.schema.Field(i).Type, w.Fields...)
+		}
+		if b == nil {
+			return diag.Errorf(diag.Internal, "plan: column %d of the scan of %s has no summary of kind %d", w.Column, s.spec.Table, w.Need)
+		}
+		m.builders = append(m.builders, b)
+		if d := s.columns.from[w.Column].decoded; d >= 0 && !slices.Contains(m.decoded, d) {
+			m.decoded = append(m.decoded, d)
+		}
+	}
+	return nil
+}
+
+// add adds rows of the batch.
+func (m *summaries) add(s *scan, from, to int) {
+	for i, w := range m.wanted {
+		m.builders[i].Add(s.buffered(int(w.Column)), from, to)
+	}
+}
+
+// buffered returns the values in the batch of an output column that is decoded, or is the text of the record.
+func (s *scan) buffered(column int) *colbuf.Column {
+	from := s.columns.from[column]
+	switch {
+	case from.decoded < 0:
+		return s.records.lines
+	case from.mapKey >= 0:
+		return s.cols.Cols[from.decoded].Children[from.mapKey]
+	}
+	return s.cols.Cols[from.decoded]
+}
+
+// finish returns the summaries of f, all of whose rows were added.
+func (m *summaries) finish(scanID uint32, f *winnowpb.FileRange) (out []*winnowpb.FileSummary) {
+	for i, w := range m.wanted {
+		out = append(out, &winnowpb.FileSummary{ScanId: scanID, Path: f.Path, Offset: f.Offset, Of: w, Data: m.builders[i].Finish()})
+	}
+	return out
+}
+
+// reset forgets the rows that were added.
+func (m *summaries) reset() {
+	for _, b := range m.builders {
+		b.Reset()
+	}
+}
