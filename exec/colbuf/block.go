@@ -29,6 +29,7 @@ type Encoder struct {
 	wide       []int64
 	lengths    []int32
 	dictionary dictionary
+	compressed []byte
 }
 
 // Append appends the values [from, to) of c to dst as one block.
@@ -128,7 +129,7 @@ func (b *Block) open(in *input, like *Column, n int) {
 	case KindString, KindVarchar, KindChar, KindBinary:
 		b.texts.open(in, n)
 	case KindList, KindMap:
-		if b.offsets, _ = readOffsets(in, b.offsets, n); in.failed {
+		if b.offsets = readOffsets(in, b.offsets, n); in.failed {
 			return
 		}
 		n = int(b.offsets[n])

@@ -3,8 +3,51 @@ package colbuf
 // Keep is Condition.Keep for the values of the block: sel is relative to from, and is overwritten. If ok is false, nothing was tested, and
 // the caller appends the values to a column and tests them there.
 func (b *Block) Keep(cond *Condition, from int, sel []uint32) (kept []uint32, ok bool) {
-	if b.kind != KindString {
+	t := &b.texts
+	if b.kind != KindString || t.coded && len(sel) < len(t.offsets)-1 {
 		return sel, false
 	}
-	return cond.Keep(&Column{Kind: KindString, valid: b.valid, Offsets: b.texts.offsets, Data: b.texts.data}, from, sel), true
+	if !t.coded {
+		return cond.Keep(&Column{Kind: KindString, valid: b.valid, Offsets: t.offsets, Data: t.data}, from, sel), true
+	}
+	nulls := Column{Kind: KindString, valid: b.valid}
+	for i := range cond.Tests {
+		test := &cond.Tests[i]
+		if test.Idle {
+			continue
+		}
+		n := len(sel)
+		if sel = nulls.keepNull(test.Op == IsNull, from, sel); test.Op != IsNull && test.Op != IsNotNull {
+			sel = t.keepCoded(test, from, sel)
+		}
+		test.Note(n, len(sel))
+	}
+	return sel, true
+}
+
+// keepCoded returns the entries of sel whose values meet a test. It tests each entry of the dictionary once.
+func (t *texts) keepCoded(test *Test, from int, sel []uint32) []uint32 {
+	entries := len(t.offsets) - 1
+	t.chosen = resize(t.chosen, entries)
+	for i := range t.chosen {
+		t.chosen[i] = uint32(i)
+	}
+	matches := test.keepTexts(t.data, t.offsets, t.chosen)
+	switch len(matches) {
+	case 0:
+		return sel[:0]
+	case entries:
+		return sel
+	}
+	t.meets = resize(t.meets, entries)
+	meets, codes, n := t.meets, t.codes[from:], 0
+	clear(meets)
+	for _, code := range matches {
+		meets[code] = 1
+	}
+	for _, i := range sel {
+		sel[n] = i
+		n += int(meets[codes[i]])
+	}
+	return sel[:n]
 }

@@ -203,7 +203,7 @@ func (p *numbers) open(in *input, n int) {
 }
 
 // unpack writes the selected numbers to dst.
-func unpack[T signed](dst []T, p *numbers, s selection) {
+func unpack[T signed | uint32](dst []T, p *numbers, s selection) {
 	switch p.width {
 	case 0:
 		for i := range dst {
@@ -220,7 +220,7 @@ func unpack[T signed](dst []T, p *numbers, s selection) {
 	}
 }
 
-func scale[T signed, U unsigned](dst []T, steps []U, rows []uint32, base, factor uint64) {
+func scale[T signed | uint32, U unsigned](dst []T, steps []U, rows []uint32, base, factor uint64) {
 	if rows == nil {
 		for i, x := range steps[:len(dst)] {
 			dst[i] = T(base + factor*uint64(x))
@@ -259,22 +259,21 @@ func (p *numbers) appendDecimals(c *Column, s selection, valid []byte) {
 	}
 }
 
-// readOffsets reads n lengths. It returns their n+1 offsets, in the memory of buf, and a length that none of them exceeds.
-func readOffsets(in *input, buf []int32, n int) (offsets []int32, longest int) {
+// readOffsets reads n lengths. It returns their n+1 offsets, in the memory of buf.
+func readOffsets(in *input, buf []int32, n int) []int32 {
 	var p numbers
 	if p.open(in, n); in.failed {
-		return buf, 0
+		return buf
 	}
-	offsets = resize(buf, n+1)
+	offsets := resize(buf, n+1)
 	offsets[0] = 0
 	ends := offsets[1:]
 	unpack(ends, &p, selection{n: n})
 	var end uint64
-	var most uint32
 	for i, length := range ends {
-		end, most = end+uint64(uint32(length)), max(most, uint32(length))
+		end += uint64(uint32(length))
 		ends[i] = int32(end)
 	}
 	in.check(end <= math.MaxInt32)
-	return offsets, int(most)
+	return offsets
 }

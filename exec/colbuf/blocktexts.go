@@ -1,38 +1,224 @@
 package colbuf
 
-// texts is texts or binary values in a block: their lengths and their bytes.
-type texts struct {
-	offsets []int32
-	data    []byte
-}
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"unsafe"
 
-type (
-	dictionary  struct{}
-	textHistory struct{}
+	"github.com/klauspost/compress/s2"
 )
 
-func (e *Encoder) appendTexts(dst, data []byte, offsets []int32, _ *textHistory) []byte {
-	return append(e.appendLengths(dst, offsets), data[offsets[0]:offsets[len(offsets)-1]]...)
+// texts is texts or binary values in a block. The block has the size of the dictionary, which is 0 if there is none; the lengths of the
+// entries; the number of their bytes if these are compressed, else 0; the bytes; and with a dictionary the index of an entry for each value.
+// Without a dictionary the entries are the values. A NULL is an empty text.
+type texts struct {
+	offsets []int32 // of the entries
+	data    []byte
+	coded   bool     // there is a dictionary
+	codes   []uint32 // if coded: the entry of each value
+
+	buffer []byte   // memory for data
+	chosen []uint32 // memory for indexes of entries
+	meets  []byte   // memory for keepCoded
+}
+
+// textHistory has the encodings that did not suit the last blocks of a column.
+type textHistory struct{ dictionary, compression backoff }
+
+// backoff makes attempts rarer as long as they fail.
+type backoff struct{ pause, left uint8 }
+
+// longestPause is the largest number of blocks between two attempts.
+const longestPause = 31
+
+// due reports whether to make an attempt for this block.
+func (b *backoff) due() bool {
+	if b.left == 0 {
+		return true
+	}
+	b.left--
+	return false
+}
+
+// note records the outcome of an attempt, and returns it.
+func (b *backoff) note(ok bool) bool {
+	if b.pause = min(2*b.pause+1, longestPause); ok {
+		b.pause = 0
+	}
+	b.left = b.pause
+	return ok
+}
+
+// Compressing a byte costs more than storing it, so it is only for long texts that shrink very much.
+const (
+	leastCompressed = 24       // bytes for each value of the block
+	mostCompressed  = 64 << 20 // bytes in all; Open allocates no more for them
+	sampleBytes     = 4 << 10
+	leastRatio      = 4 // of the sample
+)
+
+func (e *Encoder) appendTexts(dst, data []byte, offsets []int32, h *textHistory) []byte {
+	n, d := len(offsets)-1, &e.dictionary
+	if n < leastCoded || offsets[0] == offsets[n] || !h.dictionary.due() || !h.dictionary.note(d.build(data, offsets)) {
+		return e.appendEntries(append(dst, 0), data, offsets, n, h)
+	}
+	entries := len(d.offsets) - 1
+	dst = e.appendEntries(binary.AppendUvarint(dst, uint64(entries)), d.data, d.offsets, n, h)
+	return appendSteps(dst, d.codes, 0, uint64(entries-1))
+}
+
+// appendEntries appends the lengths and the bytes of the entries for n values.
+func (e *Encoder) appendEntries(dst, data []byte, offsets []int32, n int, h *textHistory) []byte {
+	dst, data = e.appendLengths(dst, offsets), data[offsets[0]:offsets[len(offsets)-1]]
+	if len(data) > leastCompressed*n && len(data) <= mostCompressed && h.compression.due() && h.compression.note(e.compress(data)) {
+		return append(binary.AppendUvarint(dst, uint64(len(e.compressed))), e.compressed...)
+	}
+	return append(append(dst, 0), data...)
+}
+
+// compress sets e.compressed to data as S2, unless its beginning does not shrink enough.
+func (e *Encoder) compress(data []byte) bool {
+	sample := data[:min(len(data), sampleBytes)]
+	e.compressed = s2.Encode(resize(e.compressed, s2.MaxEncodedLen(len(sample))), sample)
+	if len(e.compressed)*leastRatio > len(sample) {
+		return false
+	}
+	if len(sample) < len(data) {
+		e.compressed = s2.Encode(resize(e.compressed, s2.MaxEncodedLen(len(data))), data)
+	}
+	return len(e.compressed) < len(data)
 }
 
 func (t *texts) open(in *input, n int) {
-	if t.offsets, _ = readOffsets(in, t.offsets, n); !in.failed {
-		t.data = in.bytes(int(t.offsets[n]))
+	entries := in.count()
+	if t.coded = entries > 0; !t.coded {
+		entries = n
+	}
+	if t.offsets = readOffsets(in, t.offsets, entries); in.failed {
+		return
+	}
+	if t.readData(in, int(t.offsets[entries])); t.coded {
+		t.readCodes(in, n)
+	}
+}
+
+// readData reads the size bytes of the entries.
+func (t *texts) readData(in *input, size int) {
+	if compressed := in.count(); compressed > 0 {
+		src := in.bytes(compressed)
+		if said, err := s2.DecodedLen(src); !in.check(err == nil && said == size && size <= mostCompressed) {
+			return
+		}
+		var err error
+		t.buffer = resize(t.buffer, size+textSlack)
+		t.data, err = s2.Decode(t.buffer, src)
+		in.check(err == nil)
+	} else if t.data = in.bytes(size); t.coded {
+		// With room after the entries, gatherTexts takes its fast path for all of them.
+		t.buffer = resize(t.buffer, len(t.data)+textSlack)
+		t.data = t.buffer[:copy(t.buffer, t.data)]
+	}
+}
+
+func (t *texts) readCodes(in *input, n int) {
+	var p numbers
+	if p.open(in, n); in.failed {
+		return
+	}
+	t.codes = resize(t.codes, n)
+	unpack(t.codes, &p, selection{n: n})
+	entries := uint32(len(t.offsets) - 1)
+	for _, code := range t.codes {
+		if code >= entries {
+			in.check(false)
+			return
+		}
+	}
+	if n*len(t.data) > math.MaxInt32 {
+		size := 0
+		for _, code := range t.codes {
+			size += int(t.offsets[code+1] - t.offsets[code])
+		}
+		in.check(size <= math.MaxInt32)
 	}
 }
 
 func (t *texts) appendTo(c *Column, s selection) {
-	offsets := t.offsets[s.from:]
-	ends, end := c.moreOffsets(s.n)
-	if s.rows == nil {
+	switch {
+	case t.coded && s.rows == nil:
+		t.gatherTexts(c, t.offsets, t.codes[s.from:][:s.n])
+	case t.coded:
+		t.chosen = resize(t.chosen, s.n)
+		for i, r := range s.rows {
+			t.chosen[i] = t.codes[s.from+int(r)]
+		}
+		t.gatherTexts(c, t.offsets, t.chosen)
+	case s.rows == nil:
+		offsets := t.offsets[s.from:]
+		ends, end := c.moreOffsets(s.n)
 		shiftOffsets(ends, offsets[1:], end-offsets[0])
 		b := t.data[offsets[0]:offsets[s.n]]
 		c.Data = append(Grow(c, c.Data, len(b)), b...)
-		return
+	default:
+		t.gatherTexts(c, t.offsets[s.from:], s.rows)
 	}
-	for i, r := range s.rows {
-		b := t.data[offsets[r]:offsets[r+1]]
-		c.Data = append(Grow(c, c.Data, len(b)), b...)
-		ends[i] = int32(len(c.Data))
+}
+
+// gatherTexts appends the bytes and offsets of some entries to c. which has their indexes in offsets, a part of t.offsets.
+func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
+	ends, _ := c.moreOffsets(len(which))
+	data, mean := t.data[:cap(t.data)], len(t.data)/(len(t.offsets)-1)
+	// Most texts fit in a piece. Copying a whole one is faster than a branch on the length, which would be mispredicted.
+	piece := 32 << bits.Len(uint(mean/25))
+	for i := 0; i < len(which); i++ {
+		if dst := c.Data[:cap(c.Data)]; mean < 14 {
+			i += copyShort(dst, len(c.Data), ends[i:], data, offsets, which[i:])
+		} else if piece <= textSlack {
+			i += copyPieces(dst, len(c.Data), ends[i:], data, offsets, which[i:], piece)
+		}
+		if i > 0 {
+			c.Data = c.Data[:ends[i-1]]
+		}
+		if i < len(which) {
+			text := data[offsets[which[i]]:offsets[which[i]+1]]
+			c.Data = append(Grow(c, c.Data, len(text)+textSlack), text...)
+			ends[i] = int32(len(c.Data))
+		}
 	}
+}
+
+// textSlack is the size of the largest piece.
+const textSlack = 256
+
+// copyPieces copies texts of src to dst, from index at on, and sets their ends. It stops at a text that is longer than a piece or too close
+// to the end of dst or src, and returns how many it has copied.
+func copyPieces(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32, piece int) int {
+	for i, k := range which[:len(ends)] {
+		from := int(offsets[k])
+		size := int(offsets[k+1]) - from
+		if size > piece || from+piece > len(src) || at+piece > len(dst) {
+			return i
+		}
+		copy(dst[at:at+piece], src[from:from+piece])
+		at += size
+		ends[i] = int32(at)
+	}
+	return len(ends)
+}
+
+// copyShort is copyPieces for pieces of 16 bytes. Its loop has no calls.
+func copyShort(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32) int {
+	to, lastAt, base, lastFrom := unsafe.Pointer(unsafe.SliceData(dst)), len(dst)-16, unsafe.Pointer(unsafe.SliceData(src)), len(src)-16
+	for i, k := range which[:len(ends)] {
+		end := int(offsets[int(k)+1])
+		from := int(offsets[k])
+		if end-from > 16 || from > lastFrom || at > lastAt {
+			return i
+		}
+		*(*[16]byte)(unsafe.Add(to, at)) = *(*[16]byte)(unsafe.Add(base, from))
+		at += end - from
+		ends[i] = int32(at)
+	}
+	return len(ends)
 }

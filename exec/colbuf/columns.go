@@ -3,6 +3,8 @@
 // A decoder adds a row in one of two ways. It appends one value to each column of Columns.Cols and then calls AddRows(1). Or it calls AddNullRow or
 // AddBadRow for a record without values. A decoder with predicates checks them with Condition.Holds, and calls LeaveOut for a row that they reject.
 //
+// Encoder and Block turn the values of a column into bytes and back, for the column cache.
+//
 // Read Columns first, then Column.
 package colbuf
 

@@ -146,18 +146,72 @@ func (t *Test) keep(c *Column, start int, sel []uint32) []uint32 {
 		return keepInts(t, c.Int32s[start:], sel)
 	case KindInt64:
 		return keepInts(t, c.Int64s[start:], sel)
+	case KindString:
+		return t.keepTexts(c.Data, c.Offsets[start:], sel)
+	case KindDecimal, KindTimestamp, KindZoned, KindDayTime:
+		if t.Op != In {
+			return t.keepDecimals(c.Decimals[start:], sel)
+		}
 	}
 	out := sel[:0]
 	for _, i := range sel {
-		if at := start + int(i); c.Kind == KindString {
-			if t.MatchText(c.Data[c.Offsets[at]:c.Offsets[at+1]]) {
-				out = append(out, i)
-			}
-		} else if t.key(c.keyAt(at)) {
+		if t.key(c.keyAt(start + int(i))) {
 			out = append(out, i)
 		}
 	}
 	return out
+}
+
+// keepDecimals is keepInts for a comparison of decimals or times.
+func (t *Test) keepDecimals(v []decimal128.Num, sel []uint32) []uint32 {
+	n, lo, width, not := 0, uint64(t.lo), t.width, t.not
+	for _, i := range sel {
+		sel[n] = i
+		in := 0
+		if uint64(keyOfNum(v[i]))-lo <= width != not {
+			in = 1
+		}
+		n += in
+	}
+	return sel[:n]
+}
+
+// sparseRows is how many values there may be for each selected one if a search is to run over all of them.
+const sparseRows = 8
+
+// keepTexts returns the entries of sel, indexes in offsets, whose texts meet the test.
+func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
+	if n := len(sel); t.Op == Contains && n > 1 && int(sel[n-1]-sel[0]) < sparseRows*n {
+		return t.keepContaining(data[:offsets[sel[n-1]+1]], offsets, sel)
+	}
+	out := sel[:0]
+	for _, i := range sel {
+		if t.MatchText(data[offsets[i]:offsets[i+1]]) {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+// keepContaining is keepTexts for Contains. It searches all texts at once, since most have no hit.
+func (t *Test) keepContaining(data []byte, offsets []int32, sel []uint32) []uint32 {
+	n, size := 0, len(t.Texts[0])
+	for at := 0; at < len(sel); {
+		hit := t.Pattern.Index(data, int(offsets[sel[at]]))
+		if hit < 0 {
+			break
+		}
+		// The last text ends with data, so this stops. A hit that begins before the text lies across texts, or in one that is not selected.
+		for int(offsets[sel[at]+1]) < hit+size {
+			at++
+		}
+		if i := sel[at]; int(offsets[i]) <= hit {
+			sel[n] = i
+			n++
+			at++
+		}
+	}
+	return sel[:n]
 }
 
 // keyAt returns the key of value i of a column that is neither of integers nor of text.
