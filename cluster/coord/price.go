@@ -85,7 +85,7 @@ func (s *statement) reads(ctx context.Context, p *planner.Planned) ([]Read, erro
 			}
 			r := Read{Table: src.Table, Partitions: len(src.Partitions), Total: int(src.PartitionsTotal)}
 			r.Files, r.Bytes = stored(f, src)
-			skipped, err := s.skipped(ctx, p, dispatch.ScanNode(stage, src), src, f)
+			skipped, err := s.skipped(ctx, p, stage, src, f)
 			if err != nil {
 				return nil, err
 			}
@@ -104,9 +104,10 @@ func (s *statement) reads(ctx context.Context, p *planner.Planned) ([]Read, erro
 	return out, nil
 }
 
-// skipped returns what the scan n of p would skip of the files in f.
-func (s *statement) skipped(ctx context.Context, p *planner.Planned, n *winnowpb.Node, src *winnowpb.ScanSource, f *splits.Found) (skipping.Skipped, error) {
-	scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session}, src, n)
+// skipped returns what the scan of src would skip of the files in f.
+func (s *statement) skipped(ctx context.Context, p *planner.Planned, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found) (skipping.Skipped, error) {
+	n := dispatch.ScanNode(stage, src)
+	scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session}, stage, src, n)
 	if err != nil || !scan.Decides() {
 		return skipping.Skipped{}, err
 	}

@@ -411,7 +411,7 @@ func (s *statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 		Set: set, Machine: s.c.cfg.Machine, Members: s.c.cfg.Members, Runner: s.c.cfg.Runner,
 		NoWorkers: s.c.cfg.NoWorkers, MaxAttempts: uint32(min(s.conn.number(settings.Attempts, settings.DefaultAttempts), math.MaxUint32)),
 		MaxScanBytes: s.conn.number(scan.MaxScanBytes, 0), ScannedBefore: p.Read.GetBytesDecoded(),
-		Read: func(n int64) error { return s.c.read(s.run, n) },
+		Read:  func(n int64) error { return s.c.read(s.run, n) },
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing,
 	})
 	s.c.observe(s.run, p, q, s.asked)

@@ -300,7 +300,7 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 				}
 				index, task, bytes = index+1, nil, 0
 			}
-			for split := range out {
+			for split := range foreseen(pending.skip, out) {
 				if err := q.pinned.pin(src.Table, split); err != nil {
 					return err
 				}

@@ -2,6 +2,8 @@ package dispatch
 
 import (
 	"context"
+	"iter"
+	"slices"
 
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -19,7 +21,24 @@ func ScanNode(s *winnowpb.Stage, src *winnowpb.ScanSource) (found *winnowpb.Node
 
 // skipper returns what decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
-	return skipping.New(ctx, skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, Analyze: q.cfg.Analyze}, src, ScanNode(s, src))
+	return skipping.New(ctx, skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, Analyze: q.cfg.Analyze}, s, src, ScanNode(s, src))
+}
+
+// foreseen returns the splits of a listing as they come, or after the last one if skip needs to see all of them first.
+func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*winnowpb.Split] {
+	each := func(yield func(*winnowpb.Split) bool) {
+		for split := range listing {
+			if !yield(split) {
+				return
+			}
+		}
+	}
+	if !skip.NeedsAll() {
+		return each
+	}
+	all := slices.Collect(each)
+	skip.Foresee(all)
+	return slices.Values(all)
 }
 
 // toRead returns the part of a listed split that a task must read, or nil, and counts both parts.

@@ -38,8 +38,9 @@ type Scan struct {
 	analyze bool
 	spec    *winnowpb.Scan
 	funcs   *funcs.Ctx
-	columns []*column // the output columns, and then the fields of structs
-	filters []filter  // those that may be decided, the cheapest first
+	columns []*column  // the output columns, and then the fields of structs
+	filters []filter   // those that may be decided, the cheapest first
+	first   *firstRows // nil: all rows that pass the filters are needed
 
 	mu          sync.Mutex // kernels are not made for several goroutines
 	again       *bool      // Caching.again; nil until a split needs it
@@ -53,13 +54,14 @@ type filter struct {
 	needs bounds.Need
 }
 
-// New returns the Scan for the files of src, which the scan node n reads.
-func New(ctx context.Context, cfg Config, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
+// New returns the Scan for the files of src, which the node n of a stage reads.
+func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
 	s := &Scan{analyze: cfg.Analyze, spec: n.GetScan()}
 	if scan.Cached(s.spec) && !serde.IsParquet(s.spec.Format) {
 		s.cache = cfg.Cache
 	}
-	if len(s.spec.Filters) == 0 && !cfg.Analyze {
+	statistics := cfg.Cache != nil && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
+	if len(s.spec.Filters) == 0 && !statistics {
 		return s, nil
 	}
 	session, err := worker.Session(cfg.Session)
@@ -74,13 +76,16 @@ func New(ctx context.Context, cfg Config, src *winnowpb.ScanSource, n *winnowpb.
 	if err != nil {
 		return nil, err
 	}
-	statistics := cfg.Cache != nil && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
 	for i, cond := range conds {
 		s.addFilter(i, cond, statistics)
 	}
 	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
 	if cfg.Analyze && statistics {
 		s.wantAll()
+	} else if statistics && len(conds) == 0 {
+		if err := s.findFirstRows(stage.Root); err != nil {
+			return nil, err
+		}
 	}
 	for _, c := range s.columns {
 		c.identify(s.spec)
@@ -171,8 +176,8 @@ func marked(f *winnowpb.FileRange) *winnowpb.FileRange {
 	return f
 }
 
-// Decides reports whether the scan has a filter that can exclude ranges.
-func (s *Scan) Decides() bool { return len(s.filters) > 0 }
+// Decides reports whether the scan has a filter or a limit that can exclude ranges.
+func (s *Scan) Decides() bool { return len(s.filters) > 0 || s.first != nil }
 
 // mostEstimateBytes bounds the Bloom filters that the estimates of one scan read.
 const mostEstimateBytes = 64 << 20
@@ -180,6 +185,7 @@ const mostEstimateBytes = 64 << 20
 // Estimate returns what Apply would skip of the splits, and stores nothing. To stay quick on a large table it stops reading Bloom filters at some
 // point, so Apply may skip more.
 func (s *Scan) Estimate(ctx context.Context, splits []*winnowpb.Split) (skipped Skipped, err error) {
+	s.Foresee(splits)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, split := range splits {

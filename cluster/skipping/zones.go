@@ -48,8 +48,14 @@ func (z *zones) close() {
 	}
 }
 
-// exclude finds the ranges in which a filter is true for no row.
+// exclude finds the ranges in which a filter is true for no row, or whose rows come too late for a limit.
 func (z *zones) exclude() error {
+	if f := z.s.first; f != nil && f.last.known() {
+		c := z.summarized(f.column)
+		for i := range z.files {
+			z.excluded[i] = f.excludes(c, i)
+		}
+	}
 	for _, f := range z.s.filters {
 		if !slices.Contains(z.excluded, false) {
 			break
@@ -86,7 +92,12 @@ func (z *zones) describe(c *column) (*bounds.Column, error) {
 	case c.used == 0:
 		return nil, nil
 	}
-	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) }), nil
+	return z.summarized(c), nil
+}
+
+// summarized returns what the statistics say about c.
+func (z *zones) summarized(c *column) *bounds.Column {
+	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) })
 }
 
 // entry returns the entry that would have a summary of range i, or nil.

@@ -53,10 +53,10 @@ func Column(t arrow.DataType, ranges int, load func(need bounds.Need, i int) []b
 	return c
 }
 
-// Rows returns the numbers of rows and of NULLs in a summary for bounds.Range; false if it is none.
-func Rows(summary []byte) (rows, nulls int64, ok bool) {
-	e, ok := decodeExtent(summary)
-	return int64(e.rows), int64(e.rows - e.values), ok
+// CountValues returns how many rows are not NULL according to a summary for bounds.Range; 0 if there is no summary.
+func CountValues(summary []byte) int64 {
+	e, _ := decodeExtent(summary)
+	return int64(e.values)
 }
 
 func appendBound(c *colbuf.Column, bound []byte, known bool) {
