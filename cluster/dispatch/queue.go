@@ -6,8 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/zeebo/xxh3"
-
+	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -18,7 +17,9 @@ type taskState struct {
 	index    uint32
 	skip     *skipping.Scan // has made the splits; nil if there are none
 	splits   []*winnowpb.Split
-	reads    uint64            // hash of what it reads; 0: no files
+	reads    uint64 // see readsOf
+	owner    *taker // nil: any worker takes it
+	queued   time.Time
 	inputs   map[uint32]uint32 // see Task.InputTasks
 	attempts uint32
 	running  []*attempt
@@ -32,16 +33,14 @@ type attempt struct {
 	task   *taskState
 	number uint32
 	worker string
+	taker  *taker // nil if the worker accepts no tasks
 	since  time.Time
 }
 
-// queue assigns tasks to free slots. Tasks of earlier stages come first. If there are several workers, each one takes the waiting task with the
-// highest rank for it. The rank is a hash of the worker's name and the task's files. All workers go down their ranking at about the same speed. A
-// task therefore usually goes to the worker for which it ranks highest, which is the same in each query and may have the files in a cache. A slow
-// worker still gets fewer tasks.
+// queue assigns tasks to free slots. Tasks of earlier stages come first, and affinity chooses among those of one stage.
 type queue struct {
 	mu      sync.Mutex
-	spread  bool           // there are several workers
+	workers affinity
 	waiting [][]*taskState // by stage
 	running []*taskState
 	took    []time.Duration // of finished attempts, for the median
@@ -69,6 +68,7 @@ func (q *queue) wake() {
 func (q *queue) add(it *taskState) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	it.owner, it.queued = q.workers.owner(it), q.now()
 	q.waiting[it.stage.Id] = append(q.waiting[it.stage.Id], it)
 	q.wake()
 }
@@ -79,22 +79,23 @@ const speculateAfter = time.Second
 // next waits for a task for worker; nil when ctx ends. copies allows second attempts of tasks that are
 // slow elsewhere.
 func (q *queue) next(ctx context.Context, worker string) *attempt {
-	tick := time.NewTicker(speculateAfter / 2)
-	defer tick.Stop()
 	for {
 		if ctx.Err() != nil {
 			return nil // even if there is more to do: nobody wants it
 		}
 		q.mu.Lock()
 		a := q.take(worker)
-		changed := q.changed
+		changed, wait := q.changed, speculateAfter/2
+		if q.passedOver() {
+			wait = patience / 2
+		}
 		q.mu.Unlock()
 		if a != nil {
 			return a
 		}
 		select {
 		case <-changed:
-		case <-tick.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
 			return nil
 		}
@@ -103,11 +104,10 @@ func (q *queue) next(ctx context.Context, worker string) *attempt {
 
 func (q *queue) take(worker string) *attempt {
 	for stage, items := range q.waiting {
-		if len(items) > 0 && !q.full(uint32(stage)) {
-			i := 0
-			if q.spread {
-				i = first(items, worker)
-			}
+		if len(items) == 0 || q.full(uint32(stage)) {
+			continue
+		}
+		if i := q.workers.choose(items, worker, q.now()); i >= 0 {
 			it := items[i]
 			copy(items[1:i+1], items[:i])
 			q.waiting[stage] = items[1:]
@@ -123,41 +123,34 @@ func (q *queue) take(worker string) *attempt {
 	return nil
 }
 
-// ranked is the number of waiting tasks that have a rank. The others get one later.
-const ranked = 1000
-
-// first returns the index of the task that ranks first for worker.
-func first(items []*taskState, worker string) int {
-	best, most := 0, uint64(0)
-	for i, it := range items[:min(ranked, len(items))] {
-		if it.reads == 0 {
-			continue
-		}
-		if rank := xxh3.HashStringSeed(worker, it.reads); rank > most {
-			best, most = i, rank
+// passedOver reports whether a task could begin, but waits for its owner.
+func (q *queue) passedOver() bool {
+	for stage, items := range q.waiting {
+		if len(items) > 0 && !q.full(uint32(stage)) {
+			return true
 		}
 	}
-	return best
+	return false
 }
 
-// readsOf returns a hash of the files that splits read. It only uses the first file.
-func readsOf(splits []*winnowpb.Split) uint64 {
-	if len(splits) == 0 || len(splits[0].Files) == 0 {
-		return 0
-	}
-	f := splits[0].Files[0]
-	return xxh3.HashStringSeed(f.Path, uint64(f.Offset))
-}
-
-// several sets whether there is more than one worker.
-func (q *queue) several(spread bool) {
+// setWorkers gives the waiting tasks to the workers that are alive now.
+func (q *queue) setWorkers(alive []member.Worker) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.spread = spread
+	q.workers = q.workers.with(alive)
+	for _, items := range q.waiting {
+		for _, it := range items {
+			it.owner = q.workers.owner(it)
+		}
+	}
+	q.wake()
 }
 
 func (q *queue) start(it *taskState, worker string) *attempt {
-	a := &attempt{task: it, number: it.attempts, worker: worker, since: q.now()}
+	a := &attempt{task: it, number: it.attempts, worker: worker, taker: q.workers[worker], since: q.now()}
+	if a.taker != nil {
+		a.taker.running++
+	}
 	it.attempts++
 	it.running = append(it.running, a)
 	return a
@@ -181,7 +174,7 @@ func (q *queue) median() time.Duration {
 func (q *queue) win(a *attempt) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.drop(a)
+	q.drop(a, false)
 	if a.task.done {
 		return false
 	}
@@ -196,17 +189,23 @@ func (q *queue) win(a *attempt) bool {
 func (q *queue) lose(a *attempt, again bool) (done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.drop(a)
+	q.drop(a, again)
 	if !a.task.done && again && len(a.task.running) == 0 {
 		q.running = slices.DeleteFunc(q.running, func(it *taskState) bool { return it == a.task })
 		stage := a.task.stage.Id
+		a.task.owner = q.workers.owner(a.task)
 		q.waiting[stage] = append([]*taskState{a.task}, q.waiting[stage]...)
 		q.wake()
 	}
 	return a.task.done
 }
 
-func (q *queue) drop(a *attempt) {
+// drop ends an attempt. lost says that its worker has failed.
+func (q *queue) drop(a *attempt, lost bool) {
+	if a.taker != nil {
+		a.taker.running--
+		a.taker.lost = lost
+	}
 	a.task.running = slices.DeleteFunc(a.task.running, func(b *attempt) bool { return b == a })
 }
 

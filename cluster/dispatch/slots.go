@@ -22,7 +22,7 @@ func (q *Query) manage(ctx context.Context) error {
 	for {
 		changed := q.cfg.Members.Changed()
 		alive := q.cfg.Members.Workers()
-		q.q.several(len(alive) > 1)
+		q.q.setWorkers(alive)
 		for known, stop := range active {
 			if !slices.ContainsFunc(alive, func(w member.Worker) bool { return place(w) == known && !w.Draining }) {
 				stop()
