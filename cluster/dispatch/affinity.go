@@ -29,17 +29,14 @@ type taker struct {
 	idleSince      time.Time // when it ran out of tasks of its own; zero while it has some
 }
 
-// readsOf returns what identifies the files of a task: its first pack, or else its first range. It returns 0 if there are no files.
-func readsOf(splits []*winnowpb.Split) uint64 {
-	if len(splits) == 0 || len(splits[0].Files) == 0 {
-		return 0
-	}
-	for _, f := range splits[0].Files {
+// readsOf returns what identifies the files of a split: its first pack, or else its first range.
+func readsOf(split *winnowpb.Split) uint64 {
+	for _, f := range split.Files {
 		if f.Pack != 0 {
 			return f.Pack
 		}
 	}
-	f := splits[0].Files[0]
+	f := split.Files[0]
 	return xxh3.HashStringSeed(f.Path, uint64(f.Offset))
 }
 

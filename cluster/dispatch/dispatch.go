@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/winnowdb/winnow/cluster/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/skipping"
@@ -264,12 +265,18 @@ func (q *Query) stage(ctx context.Context, s *winnowpb.Stage) error {
 		pending.inputs[in] = uint32(n)
 	}
 	if s.Tasks == 0 {
+		var err error
+		if pending.outputs, err = q.fragments(s); err != nil {
+			return err
+		}
+		defer pending.outputs.Close()
 		if err := q.scanTasks(ctx, s, &pending); err != nil {
 			return err
 		}
-	} else {
-		for i := range s.Tasks {
-			pending.add(q, ctx, s, i, nil)
+	}
+	for i := range s.Tasks {
+		if err := pending.add(q, ctx, s, i, nil); err != nil {
+			return err
 		}
 	}
 	return pending.wait(ctx, q, s.Id)
@@ -294,11 +301,12 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 		g.Go(func() error { // ends with the listing
 			var task []*winnowpb.Split
 			bytes := int64(0)
-			add := func() { // a task with nothing left to read still uses up its index, which seeds rand()
+			add := func() (err error) { // a task with nothing left to read still uses up its index, which seeds rand()
 				if task != nil {
-					pending.add(q, ctx, s, index, task)
+					err = pending.add(q, ctx, s, index, task)
 				}
 				index, task, bytes = index+1, nil, 0
+				return err
 			}
 			for split := range foreseen(pending.skip, out) {
 				if err := q.pinned.pin(src.Table, split); err != nil {
@@ -308,17 +316,23 @@ func (q *Query) scanTasks(ctx context.Context, s *winnowpb.Stage, pending *pendi
 				for _, f := range split.Files {
 					bytes += f.Length
 				}
+				if task == nil {
+					pending.reads = readsOf(split) // the same whichever of its files are skipped
+				}
 				if split, err := q.toRead(pending.skip, split); err != nil {
 					return err
 				} else if split != nil {
 					task = append(task, split)
 				}
-				if bytes >= least {
-					add()
+				if bytes < least {
+					continue
+				}
+				if err := add(); err != nil {
+					return err
 				}
 			}
 			if bytes > 0 || task != nil {
-				add()
+				return add()
 			}
 			return nil
 		})
@@ -434,16 +448,22 @@ func eachNode(n *winnowpb.Node, f func(*winnowpb.Node)) {
 
 // pending counts a stage's tasks.
 type pending struct {
-	items  []*taskState
-	inputs map[uint32]uint32 // the stages that the tasks read, with their numbers of tasks
-	ahead  bool              // what the tasks read is announced before they begin
-	skip   *skipping.Scan    // of the scan whose tasks are being made
+	items   []*taskState
+	inputs  map[uint32]uint32 // the stages that the tasks read, with their numbers of tasks
+	ahead   bool              // what the tasks read is announced before they begin
+	skip    *skipping.Scan    // of the scan whose tasks are being made
+	reads   uint64            // of the task that is being made
+	outputs *fragmentcache.Stage
 }
 
-func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index uint32, splits []*winnowpb.Split) {
-	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: readsOf(splits), skip: p.skip}
-	it.ctx, it.cancel = context.WithCancel(ctx)
+// add queues a task, unless the fragment cache has its output.
+func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index uint32, splits []*winnowpb.Split) error {
+	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: p.reads, skip: p.skip, outputs: p.outputs}
 	p.items = append(p.items, it)
+	if reused, err := q.reuse(it); reused || err != nil {
+		return err
+	}
+	it.ctx, it.cancel = context.WithCancel(ctx)
 	if p.ahead {
 		for _, split := range splits {
 			eachNode(s.Root, func(n *winnowpb.Node) {
@@ -454,6 +474,7 @@ func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index ui
 		}
 	}
 	q.q.add(it)
+	return nil
 }
 
 // wait waits until the output of each task is committed.

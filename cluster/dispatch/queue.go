@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/fragmentcache"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -17,6 +18,8 @@ type taskState struct {
 	index    uint32
 	skip     *skipping.Scan // has made the splits; nil if there are none
 	splits   []*winnowpb.Split
+	outputs  *fragmentcache.Stage
+	holds    []bool // the filters that are true for all its rows; nil if its output cannot be cached
 	reads    uint64 // see readsOf
 	owner    *taker // nil: any worker takes it
 	queued   time.Time

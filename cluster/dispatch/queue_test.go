@@ -28,7 +28,7 @@ func play(t *testing.T, workers []string, took func(worker string) time.Duration
 	for i := uint32(0); i < tasks || !q.idle(); i, now = i+1, now.Add(time.Millisecond) {
 		if i < tasks {
 			files := []*winnowpb.FileRange{{Pack: uint64(i) + 1}}
-			q.add(&taskState{stage: &winnowpb.Stage{}, index: i, reads: readsOf([]*winnowpb.Split{{Files: files}})})
+			q.add(&taskState{stage: &winnowpb.Stage{}, index: i, reads: readsOf(&winnowpb.Split{Files: files})})
 		}
 		for slot, a := range running {
 			if a != nil && ends[slot].After(now) {

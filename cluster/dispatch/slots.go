@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // manage runs one goroutine per slot of every worker that is alive.
@@ -129,17 +130,12 @@ func (q *Query) attempt(ctx context.Context, w member.Worker, a *attempt) (lost 
 		}
 		it.cancel()
 		it.keepSummaries(stats)
-		tooMany := false
-		q.note(func(p *Progress) {
-			p.SplitsDone += len(it.splits)
-			op.MergeStats(p.Stats, stats)
-			tooMany = q.cfg.MaxScanBytes > 0 && q.cfg.ScannedBefore+p.Stats.BytesDecoded > q.cfg.MaxScanBytes
-		})
-		if err := q.x.commit(it.stage.Id, out); err != nil {
+		if err := it.keepOutput(out, stats); err != nil {
+			out.release()
 			return false, err
 		}
-		if tooMany {
-			return false, scan.TooManyBytes(q.cfg.MaxScanBytes)
+		if err := q.commit(it, out, stats); err != nil {
+			return false, err
 		}
 		if q.cfg.Read != nil {
 			return false, q.cfg.Read(stats.GetBytesRead())
@@ -163,4 +159,21 @@ func (q *Query) attempt(ctx context.Context, w member.Worker, a *attempt) (lost 
 		return lost, nil
 	}
 	return lost, err
+}
+
+// commit counts a task as done and passes its output to the readers.
+func (q *Query) commit(it *taskState, out *output, stats *winnowpb.Stats) error {
+	tooMany := false
+	q.note(func(p *Progress) {
+		p.SplitsDone += len(it.splits)
+		op.MergeStats(p.Stats, stats)
+		tooMany = q.cfg.MaxScanBytes > 0 && p.Stats.BytesDecoded > q.cfg.MaxScanBytes
+	})
+	if err := q.x.commit(it.stage.Id, out); err != nil {
+		return err
+	}
+	if tooMany {
+		return scan.TooManyBytes(q.cfg.MaxScanBytes)
+	}
+	return nil
 }

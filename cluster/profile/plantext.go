@@ -66,7 +66,18 @@ func appendOperators(b []byte, n *winnowpb.Node, stats *winnowpb.Stats, depth in
 }
 
 func appendCounters(b []byte, st *winnowpb.NodeStats) []byte {
-	b = append(b, "  (rows "...)
+	b = append(b, "  ("...)
+	if st.Reused > 0 {
+		b = append(strconv.AppendInt(b, st.Reused, 10), " task"...)
+		if st.Reused > 1 {
+			b = append(b, 's')
+		}
+		if b = append(b, " from the fragment cache"...); st.Name == "" { // no task has run
+			return append(b, ')')
+		}
+		b = append(b, "; the others: "...)
+	}
+	b = append(b, "rows "...)
 	b = strconv.AppendInt(b, st.Rows, 10)
 	b = append(b, ", time "...)
 	b = append(b, time.Duration(st.Nanos).Round(time.Microsecond).String()...)

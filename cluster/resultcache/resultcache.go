@@ -198,13 +198,13 @@ func Cacheable(plan *winnowpb.Plan) bool {
 		return false
 	}
 	return !slices.ContainsFunc(plan.Stages, func(s *winnowpb.Stage) bool {
-		return slices.ContainsFunc(s.Scans, func(src *winnowpb.ScanSource) bool { return src.SampleBytes > 0 }) || !repeatable(s.Root)
+		return slices.ContainsFunc(s.Scans, func(src *winnowpb.ScanSource) bool { return src.SampleBytes > 0 }) || !Repeatable(s.Root)
 	})
 }
 
-// repeatable reports whether the operators of n return the same rows for the same files. A call without arguments that was not folded to a
+// Repeatable reports whether the operators of n return the same rows for the same files. A call without arguments that was not folded to a
 // constant depends on the time.
-func repeatable(n *winnowpb.Node) bool {
+func Repeatable(n *winnowpb.Node) bool {
 	same := true
 	wire.EachMessage(n, func(m proto.Message) bool {
 		switch m := m.(type) {

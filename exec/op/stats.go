@@ -1,6 +1,7 @@
 package op
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -103,12 +104,16 @@ func addOnce(dst *winnowpb.Stats, w string) {
 func mergeNode(dst *winnowpb.Stats, n *winnowpb.NodeStats) {
 	for _, have := range dst.Nodes {
 		if have.Node == n.Node {
+			have.Name = cmp.Or(have.Name, n.Name)
 			have.Rows += n.Rows
 			have.Nanos += n.Nanos
 			have.Bytes += n.Bytes
+			have.Reused += n.Reused
 			have.Memory = max(have.Memory, n.Memory)
 			return
 		}
 	}
-	dst.Nodes = append(dst.Nodes, &winnowpb.NodeStats{Node: n.Node, Name: n.Name, Rows: n.Rows, Nanos: n.Nanos, Bytes: n.Bytes, Memory: n.Memory})
+	dst.Nodes = append(dst.Nodes, &winnowpb.NodeStats{
+		Node: n.Node, Name: n.Name, Rows: n.Rows, Nanos: n.Nanos, Bytes: n.Bytes, Memory: n.Memory, Reused: n.Reused,
+	})
 }

@@ -1,0 +1,187 @@
+// Package fragmentcache keeps the outputs of tasks that aggregate files, or find their first rows in an order. A later task with the same operators
+// over the same versions of the same files need not run. Filters that are true for all rows of a split do not count, so a query over a sliding
+// window computes only its edges. The package does not decide which filters these are.
+//
+// Read Stage first.
+package fragmentcache
+
+import (
+	"crypto/sha256"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+const (
+	// An output is kept if it has at most this part of the bytes of text that its task has read.
+	outputPart = 16
+	// No output beyond this size is kept.
+	largestOutput = 64 << 20
+	// Plain local files are read so fast that the first query over them keeps only this part, or smallOutput bytes.
+	firstOutputPart = 1024
+	smallOutput     = 4 << 10
+	// The outputs of one stage take at most this part of the cache.
+	stagePart = 8
+	// mostOpen is the number of entries that a stage keeps open for reading, and for writing.
+	mostOpen = 16
+)
+
+// Stage finds and stores the outputs of the tasks of one stage. Several goroutines may use it. It must be closed. A nil *Stage caches nothing.
+//
+// An entry of the cache has a member for each task.
+type Stage struct {
+	cache   *cache.Cache
+	digest  [sha256.Size]byte
+	sources map[uint32]*source
+
+	reading sync.Mutex
+	entries map[cache.Key]*cache.Entry // nil for one that does not exist
+
+	writing sync.Mutex
+	writers map[cache.Key]*cache.Writer // nil once the stage is closed
+	written int64
+}
+
+// New returns the cache of the tasks of s, or nil if their outputs cannot be cached.
+func New(c *cache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, error) {
+	if c == nil || !cacheable(s) {
+		return nil, nil
+	}
+	sum, sources, err := digest(s, session)
+	if err != nil {
+		return nil, err
+	}
+	return &Stage{cache: c, digest: sum, sources: sources, entries: map[cache.Key]*cache.Entry{}, writers: map[cache.Key]*cache.Writer{}}, nil
+}
+
+// Covers reports whether the output of the task that reads split may be cached. Get and Put must not be called for other splits.
+func (s *Stage) Covers(split *winnowpb.Split) bool {
+	return s != nil && len(split.Files) > 0 && scan.Cached(s.sources[split.ScanId].spec) &&
+		!slices.ContainsFunc(split.Files, func(f *winnowpb.FileRange) bool { return f.Pack == 0 })
+}
+
+// Get returns the output of the task that would read split, and its counters; nil counters if the cache does not have it. holds says which filters
+// of the scan are true for all rows of split. The caller releases the batches.
+func (s *Stage) Get(split *winnowpb.Split, holds []bool) ([]Batch, *winnowpb.Stats) {
+	k := s.key(split, holds)
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	e, known := s.entries[k.entry]
+	if !known {
+		if len(s.entries) == mostOpen {
+			s.closeEntries()
+		}
+		e = s.cache.Entry(k.entry)
+		s.entries[k.entry] = e
+	}
+	blocks := e.Blocks(k.member)
+	if blocks == nil {
+		return nil, nil
+	}
+	batches, stats, err := fromBlocks(blocks)
+	if err != nil { // a damaged entry is a miss
+		for _, b := range batches {
+			b.Rows.Release()
+		}
+		return nil, nil
+	}
+	return batches, stats
+}
+
+// Wants reports whether an output of that many bytes is worth keeping. stats are the counters of the task that has read split.
+func (s *Stage) Wants(split *winnowpb.Split, stats *winnowpb.Stats, bytes int64) bool {
+	// Damage that a table tolerates shows only as a warning. It may have been that of a connection.
+	onBadFile := s.sources[split.ScanId].spec.Properties["on_bad_file"]
+	if len(stats.Warnings) > 0 && onBadFile != "" && !strings.EqualFold(onBadFile, "error") {
+		return false
+	}
+	input := max(stats.BytesDecoded, storedBytes(split))
+	most := min(input/outputPart, largestOutput, s.cache.Limit()/stagePart)
+	if first := split.Files[0].Path; connectors.Scheme(first) == "" && !textfile.HasCompressedName(first) && !split.Caching.GetAgain() {
+		most = min(most, max(input/firstOutputPart, smallOutput))
+	}
+	return bytes <= most
+}
+
+func storedBytes(split *winnowpb.Split) (n int64) {
+	for _, f := range split.Files {
+		n += f.Length
+	}
+	return n
+}
+
+// Put stores the output of the task that has read split without an error. It appears in the cache when the stage is closed, at the latest.
+func (s *Stage) Put(split *winnowpb.Split, holds []bool, batches []Batch, stats *winnowpb.Stats) {
+	blocks, err := toBlocks(batches, replayed(split, stats))
+	if err != nil {
+		return // the query does not need it, for example if a warning quotes a text that is not UTF-8
+	}
+	bytes := int64(0)
+	for _, block := range blocks {
+		bytes += int64(len(block))
+	}
+	k := s.key(split, holds)
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.writers == nil || s.written+bytes > s.cache.Limit()/stagePart {
+		return
+	}
+	s.written += bytes
+	w, known := s.writers[k.entry]
+	if !known {
+		if len(s.writers) == mostOpen {
+			s.commit()
+		}
+		w = s.cache.Update(k.entry)
+		s.writers[k.entry] = w
+	}
+	w.Begin(k.member)
+	for _, block := range blocks {
+		w.Block(block)
+	}
+	w.End()
+}
+
+// replayed returns the counters of a task as they are when its output is reused: what it has found in its files stays, and what it has cost goes.
+func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
+	return &winnowpb.Stats{
+		FilesReused: stats.Files + stats.FilesCached, BytesReused: storedBytes(split), Splits: stats.Splits,
+		BytesDecoded: stats.BytesDecoded, RowsRead: stats.RowsRead, RowsOut: stats.RowsOut,
+		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines, BadUtf8: stats.BadUtf8,
+		Bad: stats.Bad, BadTexts: stats.BadTexts, Warnings: stats.Warnings,
+	}
+}
+
+func (s *Stage) closeEntries() {
+	for _, e := range s.entries {
+		e.Close()
+	}
+	clear(s.entries)
+}
+
+func (s *Stage) commit() {
+	for _, w := range s.writers {
+		w.Commit()
+	}
+	clear(s.writers)
+}
+
+// Close stores the outputs that were put. Later ones are dropped.
+func (s *Stage) Close() {
+	if s == nil {
+		return
+	}
+	s.reading.Lock()
+	s.closeEntries()
+	s.reading.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.commit()
+	s.writers = nil
+}

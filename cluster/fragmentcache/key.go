@@ -1,0 +1,189 @@
+package fragmentcache
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zeebo/xxh3"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/cluster/settings"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// cacheable reports whether the output of each task of s depends only on its files, and is likely to be small.
+func cacheable(s *winnowpb.Stage) bool {
+	if s.Tasks != 0 || s.Limited || slices.ContainsFunc(s.Scans, func(src *winnowpb.ScanSource) bool { return src.SampleBytes > 0 }) {
+		return false
+	}
+	return onlyFiles(s.Root) && reduces(s.Root) && resultcache.Repeatable(s.Root)
+}
+
+// onlyFiles reports whether n reads its files to their end, and nothing else.
+func onlyFiles(n *winnowpb.Node) bool {
+	switch op := n.Op.(type) {
+	case *winnowpb.Node_Scan:
+		return op.Scan.Limit == 0
+	case *winnowpb.Node_Aggregate:
+		if len(op.Aggregate.Always) > 0 { // which task returns that group depends on its index
+			return false
+		}
+	case *winnowpb.Node_Filter, *winnowpb.Node_Project, *winnowpb.Node_Generate, *winnowpb.Node_GroupingSets, *winnowpb.Node_Sort,
+		*winnowpb.Node_Window, *winnowpb.Node_Union:
+	default:
+		return false
+	}
+	return !slices.ContainsFunc(n.Inputs, func(in *winnowpb.Node) bool { return !onlyFiles(in) })
+}
+
+// reduces reports whether n has an aggregate, or keeps only the first rows of an order.
+func reduces(n *winnowpb.Node) bool {
+	return n.GetAggregate() != nil || n.GetSort().GetLimit() > 0 || n.GetWindow().GetFirst() > 0 || slices.ContainsFunc(n.Inputs, reduces)
+}
+
+// source is a scan of a stage.
+type source struct {
+	spec    *winnowpb.Scan
+	ordinal int      // among the scans of the stage
+	filters [][]byte // each filter of spec, encoded without names
+}
+
+// digest returns a hash of all that decides the output of a task of s, apart from its files and the constants that the filters of its scans compare
+// with. It also returns the scans by their IDs.
+func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte, sources map[uint32]*source, err error) {
+	relevant, err := relevantOf(session)
+	if err != nil {
+		return sum, nil, err
+	}
+	shape := &winnowpb.Stage{Root: proto.CloneOf(s.Root), Output: proto.CloneOf(s.Output)}
+	var scans []*winnowpb.Scan
+	wire.EachMessage(shape, func(m proto.Message) bool {
+		switch m := m.(type) {
+		case *winnowpb.Expr:
+			m.Name = ""
+		case *winnowpb.Node:
+			if m.Id = 0; m.GetScan() != nil { // the names of its columns are in warnings
+				scans = append(scans, m.GetScan())
+				break
+			}
+			for _, f := range m.Schema {
+				f.Name = ""
+			}
+		}
+		return true
+	})
+	h := sha256.New()
+	sources = map[uint32]*source{}
+	for i, spec := range scans {
+		src := &source{spec: proto.CloneOf(spec), ordinal: i}
+		sources[spec.ScanId] = src
+		for _, f := range spec.Filters {
+			b, err := encode(f)
+			if err != nil {
+				return sum, nil, err
+			}
+			src.filters = append(src.filters, b)
+			removeBounds(f)
+		}
+		// The identity leaves out the properties that change with every write. Those that place folders in time can cause warnings.
+		identity := scan.Identity(spec, -1)
+		h.Write(identity[:])
+		maps.DeleteFunc(spec.Properties, func(key, _ string) bool {
+			return !strings.HasPrefix(key, "winnow.") && !strings.HasPrefix(key, "projection.")
+		})
+		spec.ScanId = 0
+	}
+	b, err := encode(&winnowpb.Plan{Stages: []*winnowpb.Stage{shape}, Session: relevant})
+	h.Write(b)
+	h.Sum(sum[:0])
+	return sum, sources, err
+}
+
+// removeBounds removes the constants of the comparisons in e. The rest of a filter counts even where it is true for all rows, because its
+// functions may warn.
+func removeBounds(e *winnowpb.Expr) {
+	call := e.GetCall()
+	switch call.GetName() {
+	case "=", "<>", "<", "<=", ">", ">=", "in":
+		call.Args = slices.DeleteFunc(call.Args, func(a *winnowpb.Expr) bool { return a.GetLiteral() != nil })
+	case "and", "or", "not":
+		for _, a := range call.Args {
+			removeBounds(a)
+		}
+	}
+}
+
+// relevantOf returns the part of a session that a task of a cacheable stage can see. The user and the database are only read by functions without
+// arguments, which are constants by now. The time counts by its year, which casts of two-digit years use.
+func relevantOf(session *winnowpb.Session) (*winnowpb.Session, error) {
+	s, err := worker.Session(session)
+	if err != nil {
+		return nil, err
+	}
+	relevant := &winnowpb.Session{NowUnixNanos: int64(s.Now.Year()), TimeZone: session.TimeZone, Settings: maps.Clone(session.Settings)}
+	for _, key := range []string{scan.MaxScanBytes, settings.ResultCache, settings.RunID, settings.Attempts, settings.ReadPartitions} {
+		delete(relevant.Settings, key)
+	}
+	return relevant, nil
+}
+
+func encode(m proto.Message) ([]byte, error) {
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	if err != nil {
+		return nil, diag.Errorf(diag.Internal, "write a plan: %w", err)
+	}
+	return b, nil
+}
+
+// key says where the output of a task is stored.
+type key struct {
+	entry  cache.Key
+	member cache.Member
+}
+
+// key returns the key of the task that reads split. holds says which filters of its scan are true for all its rows.
+func (s *Stage) key(split *winnowpb.Split, holds []bool) key {
+	src := s.sources[split.ScanId]
+	le := binary.LittleEndian
+	b := le.AppendUint32(slices.Clone(s.digest[:]), uint32(src.ordinal))
+	for i, filter := range src.filters {
+		if holds[i] {
+			filter = nil
+		}
+		b = append(le.AppendUint32(b, uint32(len(filter))), filter...)
+	}
+	k := key{entry: cache.Key{Table: src.spec.Table, Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: period(split.Files[0])}}
+	var names, versions []byte
+	for _, f := range split.Files {
+		m := scan.Member(f)
+		names, versions = le.AppendUint64(names, m.Name), le.AppendUint64(versions, m.Version)
+		names = le.AppendUint64(names, xxh3.HashString(f.Partition))
+		for _, v := range f.Values {
+			h := xxh3.HashString(v.Text)
+			if v.Null {
+				h = ^h
+			}
+			names = le.AppendUint64(names, h)
+		}
+	}
+	k.member = cache.Member{Name: xxh3.Hash(names), Version: xxh3.Hash(append(versions, names...))}
+	return k
+}
+
+// period returns the entry of the splits that begin with a file like f: one of the same week and, in a table with folders for hours, of the same
+// month. A file for each task would cost more than many tasks do, and one for all would be rewritten for each new split.
+func period(f *winnowpb.FileRange) uint64 {
+	const week = 7 * 24 * time.Hour
+	return xxh3.HashStringSeed(path.Dir(path.Dir(path.Dir(f.Path))), uint64(f.ModTimeUnixNanos/int64(week)))
+}
