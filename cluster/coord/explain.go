@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/profile"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -251,7 +252,7 @@ func Describe(s Summary) string {
 	if s.Engine != "" {
 		return fmt.Sprintf("%s, from %s as %s, rows read %d, bytes %d, %s", rows, s.Engine, cmp.Or(s.EngineID, "no query"), st.RowsRead, st.BytesRead, took)
 	}
-	if s.Scans == 0 && st.Files == 0 {
+	if s.Scans == 0 && st.Files == 0 && avoided(st) == "" {
 		return fmt.Sprintf("%s, %s", rows, took)
 	}
 	total := fmt.Sprint(s.PartitionsTotal)
@@ -266,8 +267,19 @@ func Describe(s Summary) string {
 	if sec := s.Elapsed.Seconds(); sec > 0 {
 		rate = float64(st.BytesDecoded) / 1e9 / sec
 	}
-	return fmt.Sprintf("%s, partitions %d/%s, files %d, bytes %d (%d decoded), rows read %d, %s, %s, %.2f GB/s",
-		rows, s.PartitionsKept, total, st.Files, st.BytesRead, st.BytesDecoded, st.RowsRead, damage, took, rate)
+	return fmt.Sprintf("%s, partitions %d/%s, files %d, bytes %d (%d decoded), rows read %d, %s%s, %s, %.2f GB/s",
+		rows, s.PartitionsKept, total, st.Files, st.BytesRead, st.BytesDecoded, st.RowsRead, damage, avoided(st), took, rate)
+}
+
+// avoided returns the counters of files that were skipped or came from a cache, as far as they are not zero.
+func avoided(st *winnowpb.Stats) string {
+	out := ""
+	for _, u := range history.AvoidedOf(st).ByReason() {
+		if u.Files > 0 || u.Bytes > 0 { // a part of a large file counts only by its bytes
+			out += fmt.Sprintf(", files %s %d (%d bytes)", u.Reason, u.Files, u.Bytes)
+		}
+	}
+	return out
 }
 
 // rare returns the rarely used counters that are not zero.

@@ -56,7 +56,7 @@ func (c *Coordinator) describe(r *Running, now time.Time) *history.Statement {
 	st := p.Stats
 	h.Splits, h.Done = p.SplitsTotal, p.SplitsDone
 	h.CPU, h.RowsRead, h.Bytes, h.Files = time.Duration(st.CpuNanos), st.RowsRead, st.BytesRead, st.Files
-	h.Spilled, h.Peak = st.SpilledBytes, st.PeakMemory
+	h.Spilled, h.Peak, h.Avoided = st.SpilledBytes, st.PeakMemory, history.AvoidedOf(st)
 	h.BadRows, h.BadValues, h.BadTexts, h.Warnings = st.BadRows, st.BadValues, st.BadUtf8, st.Warnings
 	var sum Summary
 	sum.count(planned)

@@ -61,12 +61,15 @@ func (v virtualTables) queriesTable(who *rights.Rights) (*logical.Values, error)
 	t := newTyped("id", "", "user", "", "client", "", "state", "", "query", "", "started", time.Time{}, "wall_seconds", 0.0, "cpu_seconds", 0.0,
 		"rows_returned", int64(0), "rows_read", int64(0), "bytes", int64(0), "files", int64(0), "partitions", int64(0),
 		"spilled_bytes", int64(0), "peak_memory_bytes", int64(0), "bad_rows", int64(0), "bad_values", int64(0), "bad_texts", int64(0),
-		"warnings", "", "error_kind", "", "error", "", "plan", "", "engine", "", "engine_id", "")
+		"warnings", "", "error_kind", "", "error", "", "plan", "", "engine", "", "engine_id", "",
+		"files_skipped", int64(0), "bytes_skipped", int64(0), "files_cached", int64(0), "bytes_cached", int64(0),
+		"files_reused", int64(0), "bytes_reused", int64(0))
 	for _, q := range own(who, all, func(q *history.Statement) string { return q.User }) {
 		q = shown(who, q)
 		t.add(q.ID, q.User, q.Client, q.State, q.SQL, v.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),
 			q.Rows, q.RowsRead, q.Bytes, q.Files, int64(q.Partitions), q.Spilled, q.Peak,
-			q.BadRows, q.BadValues, q.BadTexts, strings.Join(q.Warnings, "\n"), string(q.Kind), q.Error, q.Plan, cmp.Or(q.Engine, "winnow"), q.EngineID)
+			q.BadRows, q.BadValues, q.BadTexts, strings.Join(q.Warnings, "\n"), string(q.Kind), q.Error, q.Plan, cmp.Or(q.Engine, "winnow"), q.EngineID,
+			q.FilesSkipped, q.BytesSkipped, q.FilesCached, q.BytesCached, q.FilesReused, q.BytesReused)
 	}
 	return t.rows, nil
 }

@@ -64,6 +64,7 @@ type Statement struct {
 	Engine     string           `json:"engine,omitempty"`    // the other engine that has run it; "": winnow
 	EngineID   string           `json:"engine_id,omitempty"` // its name of the query
 	Trace      string           `json:"trace,omitempty"`     // the client's own: a traceparent of W3C Trace Context
+	Avoided
 }
 
 // Task is one attempt to run a task.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/cmd/internal/cachecmd"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/redact"
@@ -93,6 +94,7 @@ func rootCommand() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
 	root.AddCommand(sqlCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
+	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
 	root.AddCommand(manCommand(root))
 	root.SetHelpCommand(helpCommand(root))
 	return root

@@ -48,6 +48,7 @@ func (n *node) ended(s *history.Statement) {
 func (n *node) figures() http.Handler {
 	from := monitor.Node{
 		Members: n.gossip, Memory: n.engine.Base.Memory, Outside: n.engine.Machine.Outside, Slots: max(1, n.flags.engine.Slots), Version: version,
+		Cache: n.engine.Base.Cache,
 	}
 	if n.flags.role != member.RoleWorker {
 		from.Coordinator = n.engine.Coord

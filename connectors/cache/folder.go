@@ -55,6 +55,11 @@ func kindOf(name string) (Kind, bool) {
 	return "", false
 }
 
+func isEntry(name string) bool {
+	_, ok := kindOf(name)
+	return ok
+}
+
 func isOldDraft(name string) bool {
 	number, ok := strings.CutPrefix(name, oldDraftPrefix)
 	return ok && number != "" && strings.Trim(number, "0123456789") == ""
@@ -63,8 +68,7 @@ func isOldDraft(name string) bool {
 // isDraft reports whether name is that of an entry, followed by a dash and a number.
 func isDraft(name string) bool {
 	entry, _, cut := strings.Cut(name, "-")
-	_, ok := kindOf(entry)
-	return cut && ok
+	return cut && isEntry(entry)
 }
 
 // eachFile calls visit for the regular files in dir whose names are wanted. A missing folder has none.

@@ -227,7 +227,7 @@ func (l *ledger) walk() ([]stored, error) {
 	}
 	var entries []stored
 	now := l.c.now()
-	wanted := func(name string) bool { _, ok := kindOf(name); return ok || isOldDraft(name) }
+	wanted := func(name string) bool { return isEntry(name) || isOldDraft(name) }
 	err = eachFile(l.c.dir, wanted, func(f os.FileInfo) {
 		if !isOldDraft(f.Name()) {
 			entries = append(entries, stored{f.Name(), f.Size(), f.ModTime().UnixNano()})

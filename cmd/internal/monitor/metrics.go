@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/outside"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/redact"
@@ -22,14 +23,16 @@ import (
 
 // Metrics are the figures of a node.
 type Metrics struct {
-	registry   *prometheus.Registry
-	statements *prometheus.CounterVec
-	errors     *prometheus.CounterVec
-	duration   prometheus.Histogram
-	bytes      *prometheus.CounterVec
-	files      prometheus.Counter
-	rows       prometheus.Counter
-	spilled    prometheus.Counter
+	registry     *prometheus.Registry
+	statements   *prometheus.CounterVec
+	errors       *prometheus.CounterVec
+	duration     prometheus.Histogram
+	bytes        *prometheus.CounterVec
+	files        prometheus.Counter
+	rows         prometheus.Counter
+	spilled      prometheus.Counter
+	avoidedFiles *prometheus.CounterVec
+	avoidedBytes *prometheus.CounterVec
 }
 
 // Node has the sources of the metrics that are read only when they are requested.
@@ -37,6 +40,7 @@ type Node struct {
 	Coordinator *coord.Coordinator // nil on a worker
 	Members     member.Members
 	Memory      *op.Budget
+	Cache       *cache.Cache // nil: none
 	Outside     *outside.Services
 	Slots       int
 	Version     string
@@ -62,11 +66,15 @@ func NewMetrics() *Metrics {
 		files:   counter("winnow_read_files_total", "Files that statements have read."),
 		rows:    counter("winnow_read_rows_total", "Rows that statements have read."),
 		spilled: counter("winnow_spilled_bytes_total", "Bytes that statements have put on disk for want of memory."),
+
+		avoidedFiles: by("reason", "winnow_avoided_files_total", "Files that statements have skipped or got from a cache, by reason."),
+		avoidedBytes: by("reason", "winnow_avoided_bytes_total", "Bytes of those files, as stored, by reason."),
 	}
+	m.countAvoided(history.Avoided{})
 	for _, state := range []string{history.Finished, history.Failed, history.Cancelled} {
 		m.statements.WithLabelValues(state) // a rate needs the zero before the first one
 	}
-	m.registry.MustRegister(m.statements, m.errors, m.duration, m.bytes, m.files, m.rows, m.spilled,
+	m.registry.MustRegister(m.statements, m.errors, m.duration, m.bytes, m.files, m.rows, m.spilled, m.avoidedFiles, m.avoidedBytes,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -84,6 +92,14 @@ func (m *Metrics) Ended(s *history.Statement) {
 	m.files.Add(float64(s.Files))
 	m.rows.Add(float64(s.RowsRead))
 	m.spilled.Add(float64(s.Spilled))
+	m.countAvoided(s.Avoided)
+}
+
+func (m *Metrics) countAvoided(all history.Avoided) {
+	for _, u := range all.ByReason() {
+		m.avoidedFiles.WithLabelValues(u.Reason).Add(float64(u.Files))
+		m.avoidedBytes.WithLabelValues(u.Reason).Add(float64(u.Bytes))
+	}
 }
 
 // Handler serves the metrics, including the present values of n.
@@ -107,6 +123,8 @@ var (
 	slots           = gauge("winnow_slots", "Tasks that this node runs at once.")
 	memoryUsed      = gauge("winnow_memory_used_bytes", "Memory that the operators of all queries hold on this node.")
 	memoryLimit     = gauge("winnow_memory_limit_bytes", "Memory that they may hold before they spill.")
+	cacheUsed       = gauge("winnow_cache_used_bytes", "Size of the cache on the disk of this node.")
+	cacheLimit      = gauge("winnow_cache_limit_bytes", "Bound on that size; 0 without a cache.")
 	serviceRequests = gauge("winnow_service_requests_total", "Requests to an outside service.", "kind", "name")
 	serviceRetries  = gauge("winnow_service_retries_total", "Requests that were sent again.", "kind", "name")
 	serviceErrors   = gauge("winnow_service_errors_total", "Requests that have failed, by reason.", "kind", "name", "reason")
@@ -128,6 +146,8 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 	now(slots, float64(n.Slots))
 	now(memoryUsed, float64(n.Memory.Used()))
 	now(memoryLimit, float64(n.Memory.Limit()))
+	now(cacheUsed, float64(n.Cache.Size()))
+	now(cacheLimit, float64(n.Cache.Limit()))
 	seen := map[[2]string]int{}
 	for _, node := range n.Members.Status() {
 		state := "alive"

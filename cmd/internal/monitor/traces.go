@@ -54,6 +54,11 @@ func (t *Traces) Ended(s *history.Statement) {
 		attribute.String("db.system.name", "winnow"), attribute.String("db.query.text", s.SQL), attribute.String("winnow.statement", s.ID),
 		attribute.String("user.name", s.User), attribute.Int64("winnow.rows", s.Rows), attribute.Int64("winnow.bytes_read", s.Bytes),
 	))
+	for _, u := range s.ByReason() {
+		if u.Bytes > 0 {
+			span.SetAttributes(attribute.Int64("winnow.bytes_"+u.Reason, u.Bytes))
+		}
+	}
 	if s.State != history.Finished {
 		span.SetStatus(codes.Error, s.Error)
 	}

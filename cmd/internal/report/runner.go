@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/settings"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -244,6 +245,10 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	}
 	conn := r.Coord.ConnectFor(q, q.User, e.Settings)
 	defer conn.Close(context.WithoutCancel(ctx)) // temporary tables: none
+	if q.Props["max.bad.rows"] != "" {
+		// The rows of skipped files are not counted, so the share would depend on what earlier queries have left in the cache.
+		conn.Option(settings.Cache, "false")
+	}
 	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
 		return nil, false, err
 	}

@@ -101,7 +101,7 @@ func (p price) String() string {
 	if p.files == 1 {
 		files = "file"
 	}
-	parts = append(parts, grouped(p.files)+" "+files, bytesText(p.bytes))
+	parts = append(parts, grouped(p.files)+" "+files, BytesText(p.bytes))
 	if p.requests > 0 {
 		parts = append(parts, grouped(p.requests)+" requests")
 	}

@@ -58,7 +58,10 @@ func (p *progress) draw(w io.Writer, rows Rows) {
 			line += "+"
 		}
 		if st := pr.Stats; st != nil {
-			line += fmt.Sprintf("  %s  %d rows  %s/s", bytesText(st.BytesRead), st.RowsRead, bytesText(int64(float64(st.BytesRead)/elapsed.Seconds())))
+			line += fmt.Sprintf("  %s  %d rows  %s/s", BytesText(st.BytesRead), st.RowsRead, BytesText(int64(float64(st.BytesRead)/elapsed.Seconds())))
+			if n := st.BytesSkipped + st.BytesCached + st.BytesReused; n > 0 {
+				line += "  " + BytesText(n) + " skipped or cached"
+			}
 		}
 		if pr.SplitsDone > 0 && !pr.Listing && pr.SplitsTotal > pr.SplitsDone {
 			// The estimate never rises, because one that jumps up and down is useless.
@@ -75,8 +78,8 @@ func (p *progress) draw(w io.Writer, rows Rows) {
 	}
 }
 
-// bytesText writes a number of bytes for people: 1.5 GB.
-func bytesText(n int64) string {
+// BytesText writes a number of bytes for people: 1.5 GB.
+func BytesText(n int64) string {
 	units := []string{"B", "kB", "MB", "GB", "TB"}
 	f := float64(n)
 	i := 0

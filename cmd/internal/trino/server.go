@@ -168,6 +168,7 @@ type stats struct {
 	ElapsedTimeMillis  int64   `json:"elapsedTimeMillis"`
 	ProcessedRows      int64   `json:"processedRows"`
 	ProcessedBytes     int64   `json:"processedBytes"`
+	PhysicalInputBytes int64   `json:"physicalInputBytes"`
 	PeakMemoryBytes    int64   `json:"peakMemoryBytes"`
 	SpilledBytes       int64   `json:"spilledBytes"`
 	ProgressPercentage float64 `json:"progressPercentage"`
@@ -406,6 +407,8 @@ func (q *query) answer(r *http.Request, p page, number int) *answer {
 	a.Stats = stats{State: "RUNNING", Scheduled: true, Nodes: 1, ElapsedTimeMillis: sum.Elapsed.Milliseconds(), WallTimeMillis: sum.Elapsed.Milliseconds()}
 	if sum.Stats != nil {
 		a.Stats.ProcessedRows, a.Stats.ProcessedBytes, a.Stats.SpilledBytes = sum.Stats.RowsRead, sum.Stats.BytesRead, sum.Stats.SpilledBytes
+		a.Stats.PhysicalInputBytes = sum.Stats.BytesRead
+		a.Stats.ProcessedBytes += sum.Stats.BytesCached + sum.Stats.BytesReused // ProcessedRows has their rows
 	}
 	switch {
 	case p.err != nil:

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -75,6 +76,7 @@ type status struct {
 	Notes   []string    `json:"notes,omitempty"` // warnings
 	Bad     []bad       `json:"bad,omitempty"`
 	Session coord.State `json:"session"`
+	history.Avoided
 }
 
 // column is one of a result.
@@ -282,7 +284,7 @@ func (u *run) status(now time.Time) status {
 		st.Seconds, st.Changed, st.Summary = u.summary.Elapsed.Seconds(), u.summary.Changed, coord.Describe(*u.summary)
 	}
 	st.Bytes, st.Records, st.Files = progress.BytesRead, progress.RowsRead, progress.Files
-	st.Notes = progress.Warnings
+	st.Notes, st.Avoided = progress.Warnings, history.AvoidedOf(progress)
 	for _, b := range progress.Bad {
 		st.Bad = append(st.Bad, bad{b.Table, b.Column, b.File, b.Count})
 	}

@@ -32,7 +32,16 @@ export interface Unread {
   Record: string;
 }
 
-export interface Status {
+/** Avoided counts the files that a statement did not have to read. */
+export interface Avoided {
+  bytes_skipped?: number;
+  files_cached?: number;
+  bytes_cached?: number;
+  files_reused?: number;
+  bytes_reused?: number;
+}
+
+export interface Status extends Avoided {
   id: string;
   query?: string;
   state: "running" | "done" | "failed" | "cancelled";
@@ -119,7 +128,7 @@ export interface State {
 }
 
 /** Query is a statement that runs or ran. Times are in nanoseconds. */
-export interface Query {
+export interface Query extends Avoided {
   id: string;
   user?: string;
   client?: string;

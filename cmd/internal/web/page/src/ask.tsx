@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type Bad, type Fault, type Read, Refused, type Status, type Unread, address, get, message, post, quoted, text } from "./api";
 import { Chart } from "./chart";
 import { type Known, type Statement, open, proposal, statementAt, underline } from "./editor";
-import { bytes, count, duration, plural } from "./format";
+import { avoided, bytes, count, duration, plural } from "./format";
 import { type Chosen, Grid, type Sight, Value, params } from "./grid";
 import { Icon, copy } from "./parts";
 import { cancel, resume, start } from "./runs";
@@ -227,10 +227,10 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
       {s.error && <div class="note err" role="alert">{s.error.message}; the rows before it are there</div>}
       <div class="foot row">
         <span><b>{plural(s.rows, "row")}</b>{s.state === "running" ? " so far" : ` in ${duration(s.seconds)}`}</span>
-        {!!s.bad?.length && <span class="warn"><Icon name="warn" /> {unread(s.bad)}</span>}
+        {!!s.bad?.length && <span class="warn"><Icon name="warn" /> {avoided(s.bad)}</span>}
         {s.cut && <span class="warn"><Icon name="warn" /> there are more: the result is larger than the server keeps</span>}
         {sight.find && <span>{count(total)} found</span>}
-        <span class="soft small cut" title={s.summary}>{s.files ? `read ${bytes(s.bytes)} in ${plural(s.files, "file")}, ${plural(s.records, "record")}` : ""}</span>
+        <span class="soft small cut" title={s.summary}>{whatWasRead(s)}</span>
         {old && <span class="soft">of the text before the change</span>}
         <span class="grow" role="status">{said}</span>
         <input class="find" type="search" placeholder="Find in the result" aria-label="Find in the result" onInput={find} />
@@ -304,4 +304,11 @@ function BadFile({ of: b }: { of: Bad }) {
       {list && mine.length < b.count && <p class="soft small">{mine.length ? "These are the first." : "They are not in the file any more."}</p>}
     </details>
   );
+}
+
+/** whatWasRead says what a statement has read, and what it did not have to. */
+function whatWasRead(s: Status): string {
+  const read = s.files ? [`read ${bytes(s.bytes)} in ${plural(s.files, "file")}`] : [];
+  const records = s.files || s.files_cached || s.files_reused ? [plural(s.records, "record")] : [];
+  return [...read, ...records, ...avoided(s)].join(", ");
 }

@@ -1,4 +1,5 @@
 // How figures are written: three digits in powers of ten for sizes, commas between digits in sentences.
+import type { Avoided } from "./api";
 
 const three = (x: number) => (x >= 100 ? x.toFixed(0) : x >= 10 ? x.toFixed(1) : x.toFixed(2));
 
@@ -12,6 +13,12 @@ export const count = (x: number) => Math.round(x).toLocaleString("en-US");
 export const bytes = (x: number) => scaled(x, "B");
 export const short = (x: number) => scaled(x, "").trimEnd();
 export const plural = (n: number, one: string, many = `${one}s`) => `${count(n)} ${n === 1 ? one : many}`;
+
+/** avoided has a phrase for each reason for which files were not read. */
+export function avoided(u: Avoided): string[] {
+  const reasons = [[u.bytes_skipped, "skipped"], [u.bytes_cached, "from cached columns"], [u.bytes_reused, "from earlier tasks"]] as const;
+  return reasons.flatMap(([n, how]) => (n ? [`${bytes(n)} ${how}`] : []));
+}
 
 export function duration(seconds: number): string {
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;

@@ -1,0 +1,161 @@
+// Package cachecmd is the command winnow cache, which shows and empties the cache of this machine. It needs no warehouse: the entries know the
+// names of their tables.
+//
+// Read Command first.
+package cachecmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/redact"
+)
+
+// Command returns the command. usage marks an error as a wrong call.
+func Command(usage func(error) error) *cobra.Command {
+	var f engine.CacheFlags
+	cmd := &cobra.Command{
+		Use:   "cache",
+		Short: "show what the cache on this machine holds for each table, or empty it",
+		Long: "Queries keep statistics of files, outputs of tasks (fragments) and columns on the local disk, and with --cache-dir also copies of\n" +
+			"files read from S3. winnow cache shows their sizes. In a cluster, each node has a cache of its own.",
+		Example: "  winnow cache\n  winnow cache clear logs",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usage(fmt.Errorf("unexpected argument %q: write winnow cache, or winnow cache clear [TABLE]", args[0]))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, held, err := open(&f)
+			if err != nil {
+				return err
+			}
+			return show(cmd.OutOrStdout(), c, held)
+		},
+	}
+	f.RegisterPlace(cmd.PersistentFlags())
+	cmd.AddCommand(&cobra.Command{
+		Use:   "clear [TABLE]",
+		Short: "delete all entries of the cache, or those of a table",
+		Long: "TABLE is DATABASE.TABLE, a table of that name in any database, or a path that was queried. Copies of files from S3 belong to no\n" +
+			"table, and are deleted only without TABLE. Queries may run meanwhile.",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) == 1 && args[0] == "" {
+				return usage(errors.New("want one table or none, as in winnow cache clear logs"))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, held, err := open(&f)
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				return clearTables(cmd.OutOrStdout(), c, nil)
+			}
+			return clearNamed(cmd.OutOrStdout(), c, held, args[0])
+		},
+	})
+	return cmd
+}
+
+// open returns the cache and what it holds.
+func open(f *engine.CacheFlags) (*cache.Cache, []cache.Usage, error) {
+	c, err := f.Open(time.Now)
+	if err != nil {
+		return nil, nil, err
+	}
+	if c == nil {
+		return nil, nil, diag.Errorf(diag.Config, "there is no cache, because this user has no cache folder").WithHint("set HOME, or name a folder with --cache-dir")
+	}
+	held, err := c.Usage()
+	if err != nil {
+		return nil, nil, diag.Errorf(diag.Config, "the cache cannot be used: %w", err).WithHint("correct the folder, or name another with --cache-dir")
+	}
+	return c, held, nil
+}
+
+func show(out io.Writer, c *cache.Cache, held []cache.Usage) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if len(held) > 0 {
+		fmt.Fprintln(w, "table\tstatistics\tfragments\tcolumns\tcopies\ttotal")
+	}
+	total := int64(0)
+	for _, u := range held {
+		name := u.Table
+		if name == "" {
+			name = "(no table)"
+		}
+		for _, kind := range []cache.Kind{cache.Statistics, cache.Fragments, cache.Columns, cache.Objects} {
+			size := "-"
+			if n := u.Bytes[kind]; n > 0 {
+				size = shell.BytesText(n)
+			}
+			name += "\t" + size
+		}
+		fmt.Fprintf(w, "%s\t%s\n", name, shell.BytesText(u.Total()))
+		total += u.Total()
+	}
+	fmt.Fprintf(w, "%s of at most %s in %s\n", shell.BytesText(total), shell.BytesText(c.Limit()), c.Dir())
+	return w.Flush()
+}
+
+// clearNamed clears the tables that name means. It is no error if there are none: the cache is then as it was asked to be.
+func clearNamed(out io.Writer, c *cache.Cache, held []cache.Usage, name string) error {
+	var all []string
+	for _, u := range held {
+		if u.Table != "" {
+			all = append(all, u.Table)
+		}
+	}
+	if tables := meant(all, name); len(tables) > 0 {
+		return clearTables(out, c, tables)
+	}
+	hint := "winnow cache lists the tables that have some"
+	if len(all) == 0 {
+		hint = "it has none of any table"
+	}
+	_, err := fmt.Fprintf(out, "the cache in %s has no entries of %s: %s\n", c.Dir(), redact.Text(name), hint)
+	return err
+}
+
+// meant returns the tables that name means: the one with this full name, else those with this name in any database, else those named after this
+// path. A name such as sales.logs is taken for a path only if there is such a file.
+func meant(tables []string, name string) []string {
+	path, name := name, strings.ToLower(strings.ReplaceAll(name, "`", ""))
+	if slices.Contains(tables, name) {
+		return []string{name}
+	}
+	if _, err := os.Stat(path); err == nil || strings.ContainsAny(path, `/\*`) {
+		name = sample.TableName(path)
+	}
+	return slices.DeleteFunc(tables, func(table string) bool { return !strings.HasSuffix(table, "."+name) })
+}
+
+// clearTables clears some tables, or all of the cache if there are none.
+func clearTables(out io.Writer, c *cache.Cache, tables []string) error {
+	freed, err := c.Clear(tables...)
+	if err != nil {
+		return diag.Errorf(diag.Config, "clear the cache: %w", err)
+	}
+	of := ""
+	if len(tables) > 0 {
+		of = " of " + strings.Join(tables, ", ")
+	}
+	_, err = fmt.Fprintf(out, "deleted %s%s from %s\n", shell.BytesText(freed), of, c.Dir())
+	return err
+}
