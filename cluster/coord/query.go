@@ -233,8 +233,8 @@ func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize
 	return s.planWith(ctx, n, each, nil)
 }
 
-// planWith is plan with optimize.Env.Row.
-func (s *statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), row rowFunc) (*planner.Planned, error) {
+// planWith is plan, but lets parts, unless it is nil, run the parts of n whose values decide what is read.
+func (s *statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
 	if s.foreign != nil && s.asked == nil {
 		return nil, s.foreign
 	}
@@ -243,12 +243,25 @@ func (s *statement) planWith(ctx context.Context, n logical.Node, each func(opti
 		s.stores = listing.Once(ctx, s.c.cfg.Set)
 	}
 	slots, sizes := s.slots(), s.scanSizes()
-	p, err := planner.Plan(ctx, n, s.session, planner.Config{
+	cfg := planner.Config{
 		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.conn.source), Set: s.stores, Now: s.c.cfg.Machine.Now},
 		Size:   sizes.bytes, Sizes: s.sizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.c.cfg.Members.Workers()), BroadcastBytes: s.c.cfg.BroadcastBytes, Statistics: sizes.statistics,
-		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each, Row: row,
-	})
+		RulesOff: splitList(s.conn.setting("winnow.rules.off", "")), EachRule: each,
+	}
+	if parts != nil {
+		cfg.Row = parts.row
+	}
+	p, err := planner.Plan(ctx, n, s.session, cfg)
+	if err != nil && diag.KindOf(err) == diag.BadValue {
+		// Pruning tests a condition with a computed bound on all partitions. The join tests it only on the rows that other conditions leave.
+		if parts != nil {
+			parts.plans, parts.read, parts.failed = nil, &winnowpb.Stats{}, err
+		}
+		cfg.RulesOff, s.found = append(cfg.RulesOff, "bounds"), map[uint32]*splits.Found{}
+		clear(sizes.known)
+		p, err = planner.Plan(ctx, n, s.session, cfg)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -290,7 +303,7 @@ func (s *statement) admitted(ctx context.Context, n logical.Node) (*planner.Plan
 		defer s.pinPartitions()()
 	}
 	parts := &firstParts{s: s, read: &winnowpb.Stats{}}
-	p, err := s.planWith(ctx, n, nil, parts.row)
+	p, err := s.planWith(ctx, n, nil, parts)
 	if err == nil {
 		p.Before, p.Read = parts.plans, parts.read
 		err = s.admit(ctx, p)

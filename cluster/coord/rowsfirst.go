@@ -94,8 +94,6 @@ func arrayOfRows(schema *arrow.Schema, columns [][]arrow.Array, rows int) (*expr
 	return expr.NewLiteral(a, list, diag.Span{})
 }
 
-type rowFunc = func(context.Context, logical.Node) ([]expr.Expr, bool, error)
-
 // firstParts runs the parts of a plan whose values the optimiser asks for.
 type firstParts struct {
 	s      *statement

@@ -100,11 +100,11 @@ func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 
 // findExtremes returns a row with the results of calls, or nil if they must be left to the plan.
 func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logical.AggCall) (logical.Node, error) {
-	// The result depends on partitions that are not read too, so the scans do not say that conditions have chosen theirs.
-	scan := *s
-	scan.Pruned = &logical.Pruned{Partitions: s.Pruned.Partitions, Total: s.Pruned.Total}
 	values := &logical.Values{Rows: [][]expr.Expr{nil}}
 	for _, call := range calls {
+		// The result depends on partitions that are not read too, so the scans do not say that conditions have chosen theirs.
+		scan, pruned := *s, *s.Pruned
+		scan.Pruned, pruned.Conditions = &pruned, nil
 		parts, ok := byValue(ctx, env, &scan, call)
 		if !ok {
 			return nil, nil
@@ -118,7 +118,7 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 				return nil, err
 			}
 			result, parts = row[0], parts[end:]
-			scan.Pruned.Total = 0 // the summary counts the partitions of the table once
+			pruned.Total = 0 // the summary counts the partitions of the table once for each call
 		}
 		values.Out, values.Rows[0] = append(values.Out, call.Out), append(values.Rows[0], result)
 	}
