@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
@@ -170,9 +170,10 @@ func (b *bounder) partitionTests(s *logical.Scan, conds []expr.Expr) (tests []ex
 	if s.Pruned != nil || !s.Table.IsPartitioned() {
 		return nil
 	}
+	time, _ := timecolumn.Of(s.Table) // prunePartitions deals with properties that are wrong
 	var deciding []logical.Field
 	for _, c := range s.Columns {
-		if c.Source == logical.PartitionKey || c.Source == logical.Data && strings.EqualFold(c.Field.Name, s.Table.Props["winnow.time.column"]) {
+		if c.Source == logical.PartitionKey || c.Source == logical.Data && time != nil && c.Index == time.Index {
 			deciding = append(deciding, c.Field)
 		}
 	}

@@ -71,12 +71,13 @@ func TestValuesFirstReadLess(t *testing.T) {
 		{"select max(day) from t", "11", 5, 15, 0},
 		{"select count(distinct day) from t", "11", 13, 39, 0},
 	} {
-		for _, files := range []int64{c.files, 0} {
+		for _, cache := range []string{"false", "true", "true"} {
+			enginetest.SortedRows(t, conn, "set winnow.cache="+cache)
 			rows, sum, err := enginetest.Rows(conn, c.sql)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if st := sum.Stats; strings.TrimSpace(rows) != c.rows || st.Files != files || int64(sum.PartitionsKept) != c.partitions || st.BadValues != c.bad {
+			if st := sum.Stats; strings.TrimSpace(rows) != c.rows || cache == "false" && st.Files != c.files || int64(sum.PartitionsKept) != c.partitions || st.BadValues != c.bad {
 				t.Errorf("%s: %q, %s", c.sql, rows, coord.Describe(sum))
 			}
 		}
