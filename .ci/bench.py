@@ -6,7 +6,7 @@ usage: bench.py WINNOW WORKDIR [--preset full] [--form plain] [--rounds 5] [--be
 The data are made once in WORKDIR (about 4 GB for the full preset; TPC-H by tpchgen-cli). It needs Python packages for
 the peers: pip install duckdb chdb polars datafusion tpchgen-cli. CPU seconds are user and system time of all
 threads while the query runs, without process start; a figure is the median of the rounds. winnow's answers are
-compared with the expected ones, a row that differs is named. winnow keeps no answers here: it works out every one.
+compared with the expected ones, a row that differs is named. winnow uses no cache here: it reads the files for every answer.
 """
 import argparse
 import json

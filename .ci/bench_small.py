@@ -12,14 +12,15 @@ import time
 here = pathlib.Path(__file__).parent
 bench = pathlib.Path(os.environ.get("WINNOW_SHARED", here / "../../shared")) / "bench"
 TOLERANCE = 0.02
-ASK_AGAIN = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # no answer is one that was kept
+ASK_AGAIN = ["--set", "winnow.cache=false"]  # every query reads its files
+WORK_OUT = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # no result is one that was kept, but statistics and cached columns are used
 SETS = "weblogs,users,nginx,cloudfront,tweets,wide"
 
 
 def engine(winnow: str, warehouse: str, statements: list[str]) -> list[dict]:
     """Runs statements in one process of the machine mode; returns the answers."""
     lines = "".join(json.dumps({"sql": s}) + "\n" for s in statements)
-    run = subprocess.run([winnow, "sql", "--stdio-json", *ASK_AGAIN, "--warehouse", warehouse], input=lines,
+    run = subprocess.run([winnow, "sql", "--stdio-json", *WORK_OUT, "--warehouse", warehouse], input=lines,
                          stdout=subprocess.PIPE, text=True, check=True)
     return [json.loads(line) for line in run.stdout.splitlines()]
 

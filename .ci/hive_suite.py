@@ -20,7 +20,7 @@ def main() -> int:
     winnow = os.path.abspath(sys.argv[1])
     with tempfile.TemporaryDirectory() as tmp:
         out = os.path.join(tmp, "out.json")
-        engine = f"{winnow} sql --stdio-json --quiet --allow-transform {' '.join(bench_small.ASK_AGAIN)} --warehouse {{warehouse}}"
+        engine = f"{winnow} sql --stdio-json --quiet --allow-transform {' '.join(bench_small.WORK_OUT)} --warehouse {{warehouse}}"
         # The runner itself takes minutes to compare the largest answers, and that counts against a vector's time.
         run = subprocess.run(
             [sys.executable, str(suite / "run.py"), "--engine", engine, "--jobs", "2", "--timeout", "1800", "--json", out],

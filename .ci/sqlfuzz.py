@@ -37,7 +37,7 @@ class Engine:
     """A winnow process in machine mode."""
 
     def __init__(self, winnow, warehouse, *flags):
-        self.command = [winnow, "sql", "--stdio-json", "--quiet", *bench_small.ASK_AGAIN, "--warehouse", warehouse, *flags]
+        self.command = [winnow, "sql", "--stdio-json", "--quiet", *bench_small.WORK_OUT, "--warehouse", warehouse, *flags]
         self.start()
 
     def start(self):

@@ -26,7 +26,7 @@ WITHIN = 10.0
 NAME = "nodes.cluster.test"
 HOSTS = {"c": 1, "w1": 2, "w2": 3}  # name and last byte of the address
 PORTS = ["--gossip", "0.0.0.0", "--rpc", "0.0.0.0", "--http", "0.0.0.0", "--flight", "0.0.0.0"]
-SETTINGS = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false", "--set", "winnow.split.bytes=20"]  # a task a file
+SETTINGS = ["--set", "winnow.cache=false", "--set", "winnow.split.bytes=20"]  # a task a file
 SAY_NODE = "select distinct w from (select transform(n) using 'sh -c \"cat >/dev/null; sleep 0.1; echo $NODE\"' as (w string) from t) x"
 
 

@@ -76,7 +76,7 @@ def cached(bench: Any, winnow: str, rounds: int) -> None:
                 table = (f"create external table t ({bench.COLUMNS}) partitioned by (day string, hour string) row format delimited "
                          f"fields terminated by '\t' location '{folder}' tblproperties ('winnow.partitions'='path')")
                 subprocess.run([*shell, "-e", table], env=env, check=True)
-                ask[name] = [*shell, "--set", bench.UNCACHED, "-e", case.sql]
+                ask[name] = [*shell, "--set", "winnow.cache=false", "-e", case.sql]  # the copies of objects are used, and no columns
             runs: dict[str, list[float]] = {name: [] for name in ask}
             for i in range(rounds + 1):  # the first fills the cache
                 for name, command in ask.items():

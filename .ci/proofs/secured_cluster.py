@@ -176,7 +176,7 @@ def change_key(cluster: Cluster, clients: Clients) -> int:
 
     def ask() -> None:
         while not ended.is_set():
-            answers.append(clients.shell("ann's", "set hive.query.results.cache.nontransactional.tables.enabled=false; " + QUESTION).strip())
+            answers.append(clients.shell("ann's", "set winnow.cache=false; " + QUESTION).strip())
 
     def at_work(since: str) -> int:
         """The number of nodes that have begun a task since then."""

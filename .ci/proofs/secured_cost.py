@@ -45,7 +45,7 @@ class Side:
     def connect(self, *login: str) -> None:
         self.disconnect()
         command = [self.server.winnow, "sql", "--stdio-json", "--server", self.address, *login]
-        command += ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]
+        command += ["--set", "winnow.cache=false"]
         self.client = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={**os.environ, "WINNOW_PASSWORD": "secret"})
 
     def disconnect(self) -> None:
