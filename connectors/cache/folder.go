@@ -45,6 +45,17 @@ func (c *Cache) createFolder() error {
 	return os.MkdirAll(c.dir, 0o700)
 }
 
+// markFolder makes the default folder private, which it is not if winnow demo has created it, and tells backup programs to leave it out. The
+// cache works without either: its files are private anyway.
+func (c *Cache) markFolder() {
+	if info, err := os.Stat(c.dir); err == nil {
+		os.Chmod(c.dir, info.Mode()&^0o077)
+	}
+	if tag, _ := os.ReadFile(c.path(tagName)); string(tag) != tagText {
+		os.WriteFile(c.path(tagName), []byte(tagText), 0o600)
+	}
+}
+
 // kindOf returns the kind of the entry with a file name, or false if it is not the name of an entry.
 func kindOf(name string) (Kind, bool) {
 	hash, extension, _ := strings.Cut(name, ".")

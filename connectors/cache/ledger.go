@@ -126,6 +126,9 @@ func (c *Cache) openLedgerFile() (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if info, err := os.Lstat(path); err == nil && (!info.Mode().IsRegular() || info.Mode().Perm()&0o600 != 0o600) {
+		os.Remove(path) // it is damaged; if it stays, it cannot be opened
+	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|openFlags, 0o600)
 	if err == nil && !c.own {
 		f.Chmod(0o600 | folder.Mode().Perm()&0o066) // all users of a shared folder need it; only its owner can change the mode
@@ -240,9 +243,7 @@ func (l *ledger) walk() ([]stored, error) {
 		return nil, err
 	}
 	if l.c.own {
-		if tag, _ := os.ReadFile(l.c.path(tagName)); string(tag) != tagText {
-			os.WriteFile(l.c.path(tagName), []byte(tagText), 0o600) // without it, backups are only larger
-		}
+		l.c.markFolder()
 	}
 	l.size, l.walked, l.foreign = size+diskBlock, now.UnixNano(), false // the block is for the ledger and the tag
 	return entries, nil
@@ -252,6 +253,9 @@ func (l *ledger) walk() ([]stored, error) {
 func (l *ledger) sweep() (left, freed int64, err error) {
 	l.c.swept = l.c.now()
 	dir := l.c.path(draftsFolder)
+	if info, err := os.Lstat(dir); err == nil && !info.IsDir() { // it is damaged, or a link that must not be followed
+		return 0, 0, os.Remove(dir)
+	}
 	err = eachFile(dir, isDraft, func(f os.FileInfo) {
 		if path := filepath.Join(dir, f.Name()); unlocked(path) && os.Remove(path) == nil {
 			freed += onDisk(f.Size())
