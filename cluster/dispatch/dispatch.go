@@ -458,9 +458,9 @@ type pending struct {
 
 // add queues a task, unless the fragment cache has its output.
 func (p *pending) add(q *Query, ctx context.Context, s *winnowpb.Stage, index uint32, splits []*winnowpb.Split) error {
-	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: p.reads, skip: p.skip, outputs: p.outputs}
+	it := &taskState{stage: s, index: index, splits: splits, inputs: p.inputs, reads: p.reads, skip: p.skip}
 	p.items = append(p.items, it)
-	if reused, err := q.reuse(it); reused || err != nil {
+	if reused, err := q.reuse(it, p.outputs); reused || err != nil {
 		return err
 	}
 	it.ctx, it.cancel = context.WithCancel(ctx)

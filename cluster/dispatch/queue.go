@@ -18,10 +18,10 @@ type taskState struct {
 	index    uint32
 	skip     *skipping.Scan // has made the splits; nil if there are none
 	splits   []*winnowpb.Split
-	outputs  *fragmentcache.Stage
-	holds    []bool // the filters that are true for all its rows; nil if its output cannot be cached
-	reads    uint64 // see readsOf
-	owner    *taker // nil: any worker takes it
+	cached   *fragmentcache.Task // nil if its output cannot be cached
+	holds    []bool              // the filters that are true for all its rows, as far as that was known before it ran
+	reads    uint64              // see readsOf
+	owner    *taker              // nil: any worker takes it
 	queued   time.Time
 	inputs   map[uint32]uint32 // see Task.InputTasks
 	attempts uint32

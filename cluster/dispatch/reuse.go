@@ -14,15 +14,18 @@ func (q *Query) fragments(s *winnowpb.Stage) (*fragmentcache.Stage, error) {
 }
 
 // reuse commits the output of a task from the fragment cache. It returns false if the task has to run.
-func (q *Query) reuse(it *taskState) (bool, error) {
-	if len(it.splits) != 1 || !it.outputs.Covers(it.splits[0]) {
+func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error) {
+	if len(it.splits) == 1 {
+		it.cached = outputs.Task(it.splits[0])
+	}
+	if it.cached == nil {
 		return false, nil
 	}
 	holds, err := it.skip.Holds(it.splits[0])
 	if err != nil {
 		return false, err
 	}
-	batches, stats := it.outputs.Get(it.splits[0], holds)
+	batches, stats := it.cached.Get(holds)
 	if stats == nil {
 		it.holds = holds
 		return false, nil
@@ -45,7 +48,7 @@ func (q *Query) reuse(it *taskState) (bool, error) {
 // keepOutput stores the output of the winning attempt of a task in the fragment cache, if that is worth it. The summaries that the task has
 // returned are stored by now, and may show that more filters hold than before it ran.
 func (it *taskState) keepOutput(out *output, stats *winnowpb.Stats) (err error) {
-	if it.holds == nil || stats == nil || !it.outputs.Wants(it.splits[0], stats, out.bytes) {
+	if it.cached == nil || stats == nil || !it.cached.Wants(stats, out.bytes) {
 		return nil
 	}
 	var batches []fragmentcache.Batch
@@ -63,6 +66,6 @@ func (it *taskState) keepOutput(out *output, stats *winnowpb.Stats) (err error) 
 			return err
 		}
 	}
-	it.outputs.Put(it.splits[0], holds, batches, stats)
+	it.cached.Put(holds, batches, stats)
 	return nil
 }

@@ -2,7 +2,7 @@
 // over the same versions of the same files need not run. Filters that are true for all rows of a split do not count, so a query over a sliding
 // window computes only its edges. The package does not decide which filters these are.
 //
-// Read Stage first.
+// Read Stage first, then Task.
 package fragmentcache
 
 import (
@@ -60,27 +60,42 @@ func New(c *cache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, 
 	return &Stage{cache: c, digest: sum, sources: sources, entries: map[cache.Key]*cache.Entry{}, writers: map[cache.Key]*cache.Writer{}}, nil
 }
 
-// Covers reports whether the output of the task that reads split may be cached. Get and Put must not be called for other splits.
-func (s *Stage) Covers(split *winnowpb.Split) bool {
-	return s != nil && len(split.Files) > 0 && scan.Cached(s.sources[split.ScanId].spec) &&
-		!slices.ContainsFunc(split.Files, func(f *winnowpb.FileRange) bool { return f.Pack == 0 })
+// Task is the place in the cache for the output of one task.
+type Task struct {
+	stage  *Stage
+	source *source
+	split  *winnowpb.Split
+	member cache.Member
+	period uint64
 }
 
-// Get returns the output of the task that would read split, and its counters; nil counters if the cache does not have it. holds says which filters
-// of the scan are true for all rows of split. The caller releases the batches.
-func (s *Stage) Get(split *winnowpb.Split, holds []bool) ([]Batch, *winnowpb.Stats) {
-	k := s.key(split, holds)
+// Task returns the place of the task that reads split, or nil if its output cannot be cached.
+func (s *Stage) Task(split *winnowpb.Split) *Task {
+	if s == nil || len(split.Files) == 0 || slices.ContainsFunc(split.Files, func(f *winnowpb.FileRange) bool { return f.Pack == 0 }) {
+		return nil
+	}
+	src := s.sources[split.ScanId]
+	if !scan.Cached(src.spec) {
+		return nil
+	}
+	return &Task{stage: s, source: src, split: split, member: memberOf(split), period: period(split.Files[0])}
+}
+
+// Get returns the output of the task and its counters; nil counters if the cache does not have it. holds says which filters of the scan are true
+// for all rows of the split. The caller releases the batches.
+func (t *Task) Get(holds []bool) ([]Batch, *winnowpb.Stats) {
+	s, key := t.stage, t.entry(holds)
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	e, known := s.entries[k.entry]
+	e, known := s.entries[key]
 	if !known {
 		if len(s.entries) == mostOpen {
 			s.closeEntries()
 		}
-		e = s.cache.Entry(k.entry)
-		s.entries[k.entry] = e
+		e = s.cache.Entry(key)
+		s.entries[key] = e
 	}
-	blocks := e.Blocks(k.member)
+	blocks := e.Blocks(t.member)
 	if blocks == nil {
 		return nil, nil
 	}
@@ -94,16 +109,16 @@ func (s *Stage) Get(split *winnowpb.Split, holds []bool) ([]Batch, *winnowpb.Sta
 	return batches, stats
 }
 
-// Wants reports whether an output of that many bytes is worth keeping. stats are the counters of the task that has read split.
-func (s *Stage) Wants(split *winnowpb.Split, stats *winnowpb.Stats, bytes int64) bool {
+// Wants reports whether an output of that many bytes is worth keeping. stats are the counters of the task.
+func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	// Damage that a table tolerates shows only as a warning. It may have been that of a connection.
-	onBadFile := s.sources[split.ScanId].spec.Properties["on_bad_file"]
+	onBadFile := t.source.spec.Properties["on_bad_file"]
 	if len(stats.Warnings) > 0 && onBadFile != "" && !strings.EqualFold(onBadFile, "error") {
 		return false
 	}
-	input := max(stats.BytesDecoded, storedBytes(split))
-	most := min(input/outputPart, largestOutput, s.cache.Limit()/stagePart)
-	if first := split.Files[0].Path; connectors.Scheme(first) == "" && !textfile.HasCompressedName(first) && !split.Caching.GetAgain() {
+	input := max(stats.BytesDecoded, storedBytes(t.split))
+	most := min(input/outputPart, largestOutput, t.stage.cache.Limit()/stagePart)
+	if first := t.split.Files[0].Path; connectors.Scheme(first) == "" && !textfile.HasCompressedName(first) && !t.split.Caching.GetAgain() {
 		most = min(most, max(input/firstOutputPart, smallOutput))
 	}
 	return bytes <= most
@@ -116,9 +131,9 @@ func storedBytes(split *winnowpb.Split) (n int64) {
 	return n
 }
 
-// Put stores the output of the task that has read split without an error. It appears in the cache when the stage is closed, at the latest.
-func (s *Stage) Put(split *winnowpb.Split, holds []bool, batches []Batch, stats *winnowpb.Stats) {
-	blocks, err := toBlocks(batches, replayed(split, stats))
+// Put stores the output of the task after it has ended without an error. It appears in the cache when the stage is closed, at the latest.
+func (t *Task) Put(holds []bool, batches []Batch, stats *winnowpb.Stats) {
+	blocks, err := toBlocks(batches, replayed(t.split, stats))
 	if err != nil {
 		return // the query does not need it, for example if a warning quotes a text that is not UTF-8
 	}
@@ -126,22 +141,22 @@ func (s *Stage) Put(split *winnowpb.Split, holds []bool, batches []Batch, stats 
 	for _, block := range blocks {
 		bytes += int64(len(block))
 	}
-	k := s.key(split, holds)
+	s, key := t.stage, t.entry(holds)
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	if s.writers == nil || s.written+bytes > s.cache.Limit()/stagePart {
 		return
 	}
 	s.written += bytes
-	w, known := s.writers[k.entry]
+	w, known := s.writers[key]
 	if !known {
 		if len(s.writers) == mostOpen {
 			s.commit()
 		}
-		w = s.cache.Update(k.entry)
-		s.writers[k.entry] = w
+		w = s.cache.Update(key)
+		s.writers[key] = w
 	}
-	w.Begin(k.member)
+	w.Begin(t.member)
 	for _, block := range blocks {
 		w.Block(block)
 	}

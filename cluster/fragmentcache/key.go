@@ -146,39 +146,40 @@ func encode(m proto.Message) ([]byte, error) {
 	return b, nil
 }
 
-// key says where the output of a task is stored.
-type key struct {
-	entry  cache.Key
-	member cache.Member
-}
-
-// key returns the key of the task that reads split. holds says which filters of its scan are true for all its rows.
-func (s *Stage) key(split *winnowpb.Split, holds []bool) key {
-	src := s.sources[split.ScanId]
+// entry returns the key of the entry that has the output of t. holds says which filters of its scan are true for all its rows.
+func (t *Task) entry(holds []bool) cache.Key {
 	le := binary.LittleEndian
-	b := le.AppendUint32(slices.Clone(s.digest[:]), uint32(src.ordinal))
-	for i, filter := range src.filters {
+	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
+	for i, filter := range t.source.filters {
 		if holds[i] {
 			filter = nil
 		}
 		b = append(le.AppendUint32(b, uint32(len(filter))), filter...)
 	}
-	k := key{entry: cache.Key{Table: src.spec.Table, Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: period(split.Files[0])}}
-	var names, versions []byte
+	return cache.Key{Table: t.source.spec.Table, Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
+}
+
+// memberOf returns the name of a split in an entry, and the version of its files.
+func memberOf(split *winnowpb.Split) (all cache.Member) {
 	for _, f := range split.Files {
 		m := scan.Member(f)
-		names, versions = le.AppendUint64(names, m.Name), le.AppendUint64(versions, m.Version)
-		names = le.AppendUint64(names, xxh3.HashString(f.Partition))
+		all.Name = xxh3.HashStringSeed(f.Partition, chain(all.Name, m.Name))
 		for _, v := range f.Values {
-			h := xxh3.HashString(v.Text)
-			if v.Null {
-				h = ^h
+			if all.Name = xxh3.HashStringSeed(v.Text, all.Name); v.Null {
+				all.Name = chain(all.Name, 0)
 			}
-			names = le.AppendUint64(names, h)
 		}
+		all.Version = chain(all.Version, m.Version)
 	}
-	k.member = cache.Member{Name: xxh3.Hash(names), Version: xxh3.Hash(append(versions, names...))}
-	return k
+	return all
+}
+
+// chain returns a hash of two hashes.
+func chain(a, b uint64) uint64 {
+	var buf [16]byte
+	binary.LittleEndian.PutUint64(buf[:], a)
+	binary.LittleEndian.PutUint64(buf[8:], b)
+	return xxh3.Hash(buf[:])
 }
 
 // period returns the entry of the splits that begin with a file like f: one of the same week and, in a table with folders for hours, of the same
