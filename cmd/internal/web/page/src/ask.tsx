@@ -227,7 +227,7 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
       {s.error && <div class="note err" role="alert">{s.error.message}; the rows before it are there</div>}
       <div class="foot row">
         <span><b>{plural(s.rows, "row")}</b>{s.state === "running" ? " so far" : ` in ${duration(s.seconds)}`}</span>
-        {!!s.bad?.length && <span class="warn"><Icon name="warn" /> {avoided(s.bad)}</span>}
+        {!!s.bad?.length && <span class="warn"><Icon name="warn" /> {unread(s.bad)}</span>}
         {s.cut && <span class="warn"><Icon name="warn" /> there are more: the result is larger than the server keeps</span>}
         {sight.find && <span>{count(total)} found</span>}
         <span class="soft small cut" title={s.summary}>{whatWasRead(s)}</span>
