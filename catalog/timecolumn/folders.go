@@ -106,6 +106,9 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 	var dates []string
 	for i, c := range t.Partition {
 		k := key{index: i, part: partNamed(c.Name)}
+		if (c.Name == "m" || c.Name == "d") && !slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return c.Name == "y" }) {
+			k.part = -1 // a single letter may stand for anything
+		}
 		if projected != nil {
 			k.layout, _, _ = projected.Steps(i)
 		}
@@ -235,7 +238,7 @@ func (k key) read(text string, c *clock) {
 		return
 	}
 	if k.part >= 0 && len(text) <= 2 {
-		if v, err := strconv.ParseUint(text, 10, 8); err == nil {
+		if v, err := strconv.ParseUint(text, 10, 8); err == nil && !c.known[k.part] {
 			c.set(k.part, int(v))
 		}
 		return
