@@ -125,16 +125,15 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 		return nil, diag.Errorf(diag.Config, "property %q: both %s and %s may have the time of the folders", ColumnProperty, dates[0], dates[1]).
 			WithHint(hint, PatternProperty, dates[0])
 	}
-	// A column called month or day may have the whole date.
+	// A column called month, day or hour may have the whole date.
 	if len(dates) == 0 && !slices.ContainsFunc(keys, func(k key) bool { return k.layout.Has('y') || k.part >= year && k.part <= hour }) {
 		return nil, diag.Errorf(diag.Config, "property %q: no partition column of %s is called year, month, day, dt, ds or date", ColumnProperty, t.FullName()).
 			WithHint(hint, PatternProperty, t.Partition[0].Name)
 	}
-	// Of two columns with the same part, such as mm for both month and minute, or m next to month, neither can be trusted.
 	for i, k := range keys {
-		if at := slices.IndexFunc(keys[:i], func(o key) bool {
-			return k.part >= 0 && o.part >= k.part && (o.part == k.part || k.part == month && o.part == hour)
-		}); at >= 0 {
+		// Two columns may have the same part, and mm after an hour is no month.
+		clashes := func(o key) bool { return k.part >= 0 && o.part == k.part || k.part == month && o.part == hour }
+		if at := slices.IndexFunc(keys[:i], clashes); at >= 0 {
 			return nil, diag.Errorf(diag.Config, "property %q: it is not clear which parts of the time %s and %s have", ColumnProperty,
 				t.Partition[keys[at].index].Name, t.Partition[k.index].Name).WithHint(hint, PatternProperty, t.Partition[keys[0].index].Name)
 		}

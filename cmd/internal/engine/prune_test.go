@@ -109,7 +109,7 @@ func TestTimeFiltersListLittle(t *testing.T) {
 	root := uncached(t, e, "root")
 	for _, sql := range []string{
 		"create external table found" + definition + ")", "create external table projected" + definition + projection + ")",
-		"create view v as select ts + interval '2' hour as local from found", "grant select on table found to user clerk, user guest, user blind",
+		"create view v as select ts + interval '2' hour as later from found", "grant select on table found to user clerk, user guest, user blind",
 	} {
 		enginetest.SortedRows(t, root, sql)
 	}
@@ -128,7 +128,7 @@ func TestTimeFiltersListLittle(t *testing.T) {
 		{"root", "found where ts >= ? and ts < ?", []expr.Expr{expr.String("2022-06-15 10:00:00"), expr.String("2022-06-15 11:00:00")}, 1, 7, 3},
 		{"root", "found where date_trunc('hour', from_utc_timestamp(ts, 'Europe/Berlin')) = '2022-06-15 10:00:00'", nil, 1, 7, 3},
 		{"root", "projected where ts between '2022-06-15 23:20:00' and '2022-06-16 00:20:00'", nil, 1, 7, 4},
-		{"root", "v where local >= '2022-06-15 10:00:00' and local < '2022-06-15 11:00:00'", nil, 1, 7, 3},
+		{"root", "v where later >= '2022-06-15 10:00:00' and later < '2022-06-15 11:00:00'", nil, 1, 7, 3},
 		{"clerk", "found where date_trunc('hour', ts) = '2022-06-15 10:00:00'", nil, 1, 7, 3},
 		{"guest", "found where ts >= '2022-06-15 10:00:00' and ts < '2022-06-15 11:00:00'", nil, 1, 7, 3},
 		{"blind", "found where ts < '2000-01-01' and year = '2022' and month = '06' and day = '15'", nil, 1, 28, 24},
