@@ -44,6 +44,7 @@ var moments = []string{"2024-03-31 01:00:00", "2024-10-27 01:00:00", "2024-11-03
 func (w *world) texts(kind, layout string) []string {
 	base, _ := time.Parse(time.DateTime, pick(w, moments...))
 	number := pick(w, 0, 0, 100, math.MaxInt32-20, math.MinInt32+20, math.MaxInt64-20, 1<<53)
+	unit := pick[int64](w, 1, 1, 1, 150, 1e3, 1e6)
 	spread := pick(w, 1, 90, 90, 3000)
 	out := make([]string, zoneRows)
 	for i := range out {
@@ -58,7 +59,7 @@ func (w *world) texts(kind, layout string) []string {
 		case "truth":
 			out[i] = strconv.FormatBool(spread == 1 || spread == 90 && w.IntN(9) == 0)
 		case "epoch":
-			out[i] = strconv.FormatInt(at.Unix(), 10)
+			out[i] = strconv.FormatInt(at.Unix()*unit, 10)
 		case "zoned":
 			out[i] = at.Format(time.DateTime) + pick(w, " UTC", " +14:00", " -11:00", " Europe/Berlin")
 		default:

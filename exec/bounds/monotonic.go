@@ -3,6 +3,7 @@ package bounds
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -79,7 +80,15 @@ func (t *tester) through(e *expr.Call) summary {
 		switch {
 		case in.null(i) == All:
 			out.nulls[i] = All
+		case o.perSecond > 0 && has(in.least, i) && has(in.largest, i) && afterCalendar(in.least.Array, in.largest.Array, i, o.perSecond):
+			if least.IsNull(i) { // and so are all later ones, unless they fail
+				out.nulls[i] = All
+			} else if hasLongYear(least, i) {
+				rows[i] = int32(t.zones)
+			}
 		case from.IsNull(i) || to.IsNull(i):
+		case o.parses && hasLongYear(from, i):
+			out.nulls[i] = All
 		case o.parses && least.IsNull(i) && largest.IsNull(i) && isOrdinary(from, i): // the function does not take this layout
 			out.nulls[i] = All
 		case least.IsNull(i) || largest.IsNull(i) || o.within != nil && !(o.within(from, i) && o.within(to, i)):
@@ -87,9 +96,25 @@ func (t *tester) through(e *expr.Call) summary {
 			rows[i], out.nulls[i] = int32(i), in.null(i)
 		}
 	}
+	if slices.Contains(rows, int32(t.zones)) { // the bounds of all texts that begin with a plus sign
+		least = t.keep(vec.Concat(t.c.Mem, []arrow.Array{least, expr.String("+").Value}))
+		largest = t.keep(vec.Concat(t.c.Mem, []arrow.Array{largest, expr.String(",").Value}))
+	}
 	out.least = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, least, rows))}
 	out.largest = funcs.Vec{Array: t.keep(vec.Take(t.c.Mem, largest, rows))}
 	return out
+}
+
+// afterCalendar reports whether all numbers between two bounds count to a time well after the year 9999, as milliseconds do if they are taken for
+// seconds.
+func afterCalendar(least, largest arrow.Array, i int, perSecond float64) bool {
+	return numberAt(least, i)/perSecond > 1.1*datatype.MaxSecond && !math.IsNaN(numberAt(largest, i))
+}
+
+// hasLongYear reports whether a bound is the text of a time whose year has more than four digits. No function parses these.
+func hasLongYear(bound arrow.Array, i int) bool {
+	texts, ok := bound.(*array.String)
+	return ok && strings.HasPrefix(texts.Value(i), "+")
 }
 
 // isOrdinary reports whether an ISO time is far from the ends of the calendar. Only its layout can then be the reason why it is not parsed.

@@ -22,6 +22,8 @@ type order struct {
 	zoneArg  expr.Expr // it uses the clock of the zone that this argument names
 
 	takesSeconds, givesSeconds bool // the argument, or the result, is in seconds since 1970
+	// perSecond is set if the argument counts from 1970: how many of its units are a second.
+	perSecond float64
 
 	parses    bool // the argument must be an ISO time
 	keepsISO  bool // the result is an ISO time if the argument is
@@ -58,7 +60,7 @@ func orderOf(e *expr.Call, at int) (o order, ok bool) {
 	case "unix_timestamp", "to_unix_timestamp", "to_unixtime":
 		return order{parses: text, session: !isTZ(from) && !isLTZ(from), givesSeconds: true}, len(e.Args) == 1 && (text || isTime(from))
 	case "from_unixtime_ms":
-		return order{session: true}, true
+		return order{session: true, perSecond: 1000}, true
 	case "from_unixtime":
 		return unixOrder(e, at)
 	case "from_utc_timestamp", "to_utc_timestamp":
@@ -164,7 +166,7 @@ func unixOrder(e *expr.Call, at int) (o order, ok bool) {
 	default:
 		o, ok = formatOrder(e.Args[1], false)
 	}
-	o.session, o.takesSeconds = true, true
+	o.session, o.takesSeconds, o.perSecond = true, true, 1
 	return o, ok && at == 0
 }
 
