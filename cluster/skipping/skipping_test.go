@@ -16,19 +16,22 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/settings"
+	"github.com/winnowdb/winnow/planner/rights"
 )
 
 // rig has a folder and two sessions, of which the second uses no cache.
 type rig struct {
 	*testing.T
+	coord         *coord.Coordinator
 	dir           string
 	cached, plain *coord.Conn
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, change ...func(*coord.Config)) *rig {
 	// Files are an hour old as soon as they are written.
-	c, _ := coordtest.New(t, func(cfg *coord.Config) { cfg.Machine.Now = func() time.Time { return time.Now().Add(time.Hour) } })
-	r := &rig{t, t.TempDir(), c.Connect("ann"), c.Connect("ann")}
+	later := func(cfg *coord.Config) { cfg.Machine.Now = func() time.Time { return time.Now().Add(time.Hour) } }
+	c, _ := coordtest.New(t, append(change, later)...)
+	r := &rig{t, c, t.TempDir(), c.Connect("ann"), c.Connect("ann")}
 	r.run(r.cached, "set "+settings.ResultCache+"=false")
 	r.run(r.plain, "set winnow.cache=false")
 	return r
@@ -205,6 +208,37 @@ func TestAnalyze(t *testing.T) {
 	}
 	if _, sum := r.run(r.plain, "analyze table t"+columns); !strings.Contains(strings.Join(sum.Stats.Warnings, ""), "cache, which is off") {
 		t.Errorf("without a cache: %q", sum.Stats.Warnings)
+	}
+}
+
+func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
+	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "bob", "table": "t", "filter": "n < 20", "columns": [{"name": "id", "mask": "'-'"}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy := &rights.Policy{Admins: []string{"ann"}, Rules: rules}
+	r := newRig(t, func(cfg *coord.Config) { cfg.Rights = func() *rights.Policy { return policy } })
+	r.logs()
+	r.run(r.cached, "grant select, insert on table t to user bob")
+	bob := r.coord.Connect("bob")
+	const analyze = "analyze table t compute statistics for columns"
+	if _, sum := r.run(bob, analyze); sum.Outcome != "" || sum.Stats.Files != 0 || !strings.Contains(strings.Join(sum.Stats.Warnings, ""), "may not read all") {
+		t.Errorf("bob's ANALYZE: %q, %v", sum.Outcome, sum.Stats)
+	}
+	r.run(bob, "select * from t where id = '-'")
+	if got := r.skipped("select id from t where n = 41"); got != 5 {
+		t.Errorf("the statistics of bob's query skip %d files", got)
+	}
+	r.run(r.cached, analyze)
+	for sql, want := range map[string]string{
+		"select count(*) from t where id = '-'": "6", "select count(*) from t where id = 'm1'": "0", "select n from t order by n desc limit 1": "12",
+	} {
+		if got, sum := r.run(bob, sql); got != want || sum.Stats.FilesSkipped != 0 {
+			t.Errorf("%s: %q, want %q; %d files are shown as skipped", sql, got, want, sum.Stats.FilesSkipped)
+		}
+		if reads, _ := bob.Price(t.Context(), sql); reads != nil {
+			t.Errorf("%s: bob sees the estimate %v", sql, reads)
+		}
 	}
 }
 
