@@ -3,12 +3,19 @@ package coord
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
+	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/timerange"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is made with
@@ -49,4 +56,47 @@ func (s *statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error
 		s.warned = append(s.warned, catalog.DisplacedWarning(managed))
 	}
 	return err
+}
+
+// timeProposal is a column that a table could declare as its time column.
+type timeProposal struct{ table, column string }
+
+// timeProposals returns the columns by which p filters like by a time, in the tables that the user may alter. A query by path has no such table.
+func (s *statement) timeProposals(p *planner.Planned) (out []timeProposal) {
+	if s.closed || s.snap == nil || s.scheduled != nil || s.part {
+		return nil
+	}
+	for _, scan := range p.Scans() {
+		if scan.Pruned == nil || scan.Pruned.Proposed == nil {
+			continue
+		}
+		t := s.snap.Table(scan.Table.Database, scan.Table.Name)
+		if t == nil || t.ID != scan.Table.ID || !t.Created.Equal(scan.Table.Created) {
+			continue
+		}
+		proposal := timeProposal{ast.QuoteTable(t.Database, t.Name), scan.Pruned.Proposed.Name}
+		if r := s.conn.rights(s.snap); (r == nil || r.Owns(t) && r.SeesAll(t)) && !slices.Contains(out, proposal) {
+			out = append(out, proposal)
+		}
+	}
+	return out
+}
+
+// manyFiles is the number of files that a query must have read in vain to get a hint.
+const manyFiles = 20
+
+// timeHints returns a hint for each proposal that would have saved a finished query many files, and that no row has contradicted.
+func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
+	if p.Listing || p.SplitsDone < p.SplitsTotal {
+		return nil
+	}
+	for _, c := range proposals {
+		key := timerange.Key(c.table, c.column)
+		files := p.Stats.FilesRuledOut[key]
+		if files >= manyFiles && !slices.ContainsFunc(p.Stats.Strays, func(s *winnowpb.Stray) bool { return s.Column == key }) {
+			hints = append(hints, fmt.Sprintf("%d files were read in folders of other times than the query asks for. If rows are filed by %s, this skips them: "+
+				"alter table %s set tblproperties (%s = %s)", files, c.column, c.table, ast.Quote(timecolumn.ColumnProperty), ast.Quote(c.column)))
+		}
+	}
+	return hints
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -43,7 +42,7 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 	if err != nil {
 		return nil, nil, err
 	}
-	st, err := createInferred(found)
+	st, err := found.Create()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,15 +71,6 @@ func (s *statement) infer(ctx context.Context, location string) (*sample.Table, 
 	return found, err
 }
 
-// createInferred returns the parsed CREATE TABLE of an inferred table.
-func createInferred(f *sample.Table) (*ast.CreateTable, error) {
-	st, err := parseOne(dialect.Hive, strings.TrimSuffix(f.DDL(ast.QuoteName(f.Name), f.Location, false), ";\n"))
-	if err != nil {
-		return nil, diag.Errorf(diag.Internal, "the table of %s: %w", f.Location, err)
-	}
-	return st.(*ast.CreateTable), nil
-}
-
 // likeFile adds the columns and the format of the files to CREATE TABLE … LIKE FILE 'path'. The table is external, since the files exist already.
 func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.CreateTable, error) {
 	found, err := s.infer(ctx, st.LikeFile.Path)
@@ -90,7 +80,7 @@ func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if st.LikeFile.Format.Given() && found.What != infer.Parquet().What {
 		return nil, diag.At(st.LikeFile.Span(), diag.BadFile, "%s is %s, not Parquet", st.LikeFile.Path, found.What)
 	}
-	out, err := createInferred(found)
+	out, err := found.Create()
 	if err != nil {
 		return nil, err
 	}

@@ -39,11 +39,14 @@ type runningResult struct {
 	ended  chan error        // has the error of the plan once rows is closed
 	waited bool              // err is set
 	err    error
+	// proposals are the time columns that the user is told about if they would have saved reading.
+	proposals []timeProposal
 }
 
 // start runs p. listed has the scans whose files are already listed.
 func (s *statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Result {
 	r := &runningResult{s: s, plan: p, schema: schemaOf(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
+	r.proposals = s.timeProposals(p)
 	r.query.Store(s.newQuery(p, s.stores, listed))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go r.run(ctx)
@@ -147,6 +150,7 @@ func (r *runningResult) wait() error {
 // Progress implements rowSource. The planner's warnings come before those of the run.
 func (r *runningResult) Progress() dispatch.Progress {
 	p := withParts(r.plan, r.s.asked.Count(r.query.Load().Progress()))
+	p.Stats.Warnings = append(p.Stats.Warnings, timeHints(r.proposals, p)...)
 	if len(r.s.warned)+len(p.Stats.Warnings) > 0 {
 		p.Stats.Warnings = r.s.run.hideAll(append(append([]string{}, r.s.warned...), p.Stats.Warnings...)...)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 )
@@ -22,13 +23,13 @@ const (
 	smallBytes = 1 << 20
 )
 
-// Doctor checks t and its files. It reads the files up to MaxFaults errors.
+// Doctor checks t and its files. It reads the files up to MaxFaults errors, and all of them if t has a time column.
 func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 	files, err := t.Files(ctx)
 	if err != nil {
 		return nil, err
 	}
-	d := &doctor{t: t, name: ast.QuoteName(t.Database) + "." + ast.QuoteName(t.Name)}
+	d := &doctor{t: t, name: ast.QuoteTable(t.Database, t.Name)}
 	if err := d.partitions(ctx, files); err != nil {
 		return nil, err
 	}
@@ -40,7 +41,13 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 	if guess, err := sample.Infer(ctx, t.Set, t.Location); err == nil { // damaged files are reported below
 		d.format(guess.Guess)
 	}
-	return d.found, d.faults(ctx)
+	if !serde.IsParquet(t.Format.Reader()) { // its values have types, so none is misread
+		if err := d.faults(ctx); err != nil {
+			return nil, err
+		}
+	}
+	err = d.times(ctx, files)
+	return d.found, err
 }
 
 type doctor struct {

@@ -36,6 +36,7 @@ type Table struct {
 type File struct {
 	connectors.Object
 	Partition string // its name; "" in a table without partitions
+	spec      catalog.PartitionSpec
 }
 
 // Files returns the data files of t.
@@ -44,13 +45,15 @@ func (t Table) Files(ctx context.Context) ([]File, error) {
 		return nil, diag.Errorf(diag.Unsupported, "%s has no text files", t.FullName())
 	}
 	src := &winnowpb.ScanSource{Table: t.FullName(), Recursive: strings.EqualFold(t.Props["recursive"], "true"), Links: t.Format.Links()}
+	specs := []catalog.PartitionSpec{{}}
 	if t.IsPartitioned() {
 		rec, _, err := t.Source.Partitions(ctx, t.Table, nil)
 		if err != nil {
 			return nil, err
 		}
 		defer rec.Release()
-		for _, p := range catalog.Specs(t.Table, rec) {
+		specs = catalog.Specs(t.Table, rec)
+		for _, p := range specs {
 			src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: t.PartitionName(p.Values)})
 		}
 	} else {
@@ -61,9 +64,9 @@ func (t Table) Files(ctx context.Context) ([]File, error) {
 		return nil, err
 	}
 	var out []File
-	for _, p := range src.Partitions {
+	for i, p := range src.Partitions {
 		for _, o := range found.Objects(p.Location) {
-			out = append(out, File{o, p.Name})
+			out = append(out, File{o, p.Name, specs[i]})
 		}
 	}
 	return out, nil

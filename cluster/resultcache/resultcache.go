@@ -185,7 +185,7 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 	}
 	a := &Result{plan: plan, files: FilesDigest(listed), size: k.size + resultOverhead, Stats: &winnowpb.Stats{
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines,
-		BadUtf8: stats.BadUtf8, Bad: stats.Bad, Warnings: stats.Warnings,
+		BadUtf8: stats.BadUtf8, Bad: stats.Bad, Warnings: stats.Warnings, Strays: stats.Strays,
 	}}
 	a.Rows = k.take()
 	k.into.put(a)

@@ -12,10 +12,14 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -33,6 +37,13 @@ type Table struct {
 	*infer.Guess
 	Location string
 	Name     string // a name for the table, after the folder or file
+	Files    []File // those that were sampled
+}
+
+// File is a sampled file with the values of its partition.
+type File struct {
+	connectors.Object
+	Values []catalog.Value
 }
 
 // Infer infers a table from the files at location, a file, a folder or a pattern.
@@ -68,7 +79,26 @@ func Infer(ctx context.Context, set *connectors.Set, location string) (*Table, e
 		}
 	}
 	g.Partitions(below)
-	return &Table{Guess: g, Location: location, Name: TableName(location)}, nil
+	t := &Table{Guess: g, Location: location, Name: TableName(location)}
+	for _, o := range spread(files) {
+		f := File{Object: o}
+		folders := strings.Split(strings.TrimPrefix(o.Path, base), "/")
+		for _, folder := range folders[:min(len(folders), len(g.Partition))] {
+			_, value, _ := strings.Cut(folder, "=")
+			f.Values = append(f.Values, catalog.UnescapeValue(value))
+		}
+		t.Files = append(t.Files, f)
+	}
+	return t, nil
+}
+
+// Create returns the parsed CREATE TABLE of t.
+func (t *Table) Create() (*ast.CreateTable, error) {
+	list, err := parse.Parse(dialect.Hive, t.DDL(ast.QuoteName(t.Name), t.Location, false))
+	if err != nil {
+		return nil, diag.Errorf(diag.Internal, "the table of %s: %w", t.Location, err)
+	}
+	return list[0].(*ast.CreateTable), nil
 }
 
 // Summary returns one line about the inferred table.

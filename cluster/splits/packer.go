@@ -188,7 +188,7 @@ func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object, anchor 
 func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64, anchor uint64) {
 	f := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
-		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name,
+		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name, Time: dir.Time,
 	}
 	if !p.cfg.Begun.IsZero() && settled(p.set, o, p.cfg.Begun) {
 		if f.Pack = anchor | 1; length >= packBytes {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -20,7 +21,7 @@ func inferCommand() *cobra.Command {
 		Use:   "infer PATH",
 		Short: "write the CREATE TABLE of a file or folder by looking at it",
 		Long: "infer looks at the first bytes of some files and writes the statement that makes a table of them: format, delimiter, header,\n" +
-			"names, types, partition folders. Comments tell how sure each column is and which lines disagree.",
+			"names, types, partition folders, the time column. Comments tell how sure each column is and which lines disagree.",
 		Example: "  winnow infer /var/log/nginx\n" +
 			"  winnow infer s3://archive/logs/ --name logs > logs.sql && winnow sql -f logs.sql",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -36,6 +37,9 @@ func inferCommand() *cobra.Command {
 			}
 			t, err := sample.Infer(cmd.Context(), e.Set, args[0])
 			if err != nil {
+				return err
+			}
+			if err := inspect.ProposeTime(cmd.Context(), e.Set, t); err != nil {
 				return err
 			}
 			if name == "" {

@@ -15,7 +15,8 @@ func doctorCommand() *cobra.Command {
 		Use:   "doctor TABLE",
 		Short: "find problems of a table and its files, with the statement that corrects each",
 		Long: "doctor reads the table's files. It finds a delimiter that is not there, headers read as data, damaged files, other encodings,\n" +
-			"values that do not fit their column, folders that are not read, missing days and heaps of small files.",
+			"values that do not fit their column, folders that are not read, missing days, heaps of small files, and rows whose time is\n" +
+			"too far from that of their folder.",
 		Example: "  winnow doctor logs",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {

@@ -73,8 +73,40 @@ func MergeStats(dst, src *winnowpb.Stats) {
 	for _, w := range src.Warnings {
 		addOnce(dst, w)
 	}
+	for _, s := range src.Strays {
+		mergeStray(dst, s)
+	}
+	for column, n := range src.FilesRuledOut {
+		if dst.FilesRuledOut == nil {
+			dst.FilesRuledOut = map[string]int64{}
+		}
+		dst.FilesRuledOut[column] += n
+	}
 	for _, n := range src.Nodes {
 		mergeNode(dst, n)
+	}
+}
+
+// mergeStray keeps the worse of two strays of the same column and kind, and only its warning. The order of the calls does not matter.
+func mergeStray(dst *winnowpb.Stats, s *winnowpb.Stray) {
+	warning := func(s *winnowpb.Stray) string { return s.What + ": " + s.Mend }
+	at := slices.IndexFunc(dst.Strays, func(have *winnowpb.Stray) bool {
+		return have.Column == s.Column && (have.SlackSeconds == 0) == (s.SlackSeconds == 0)
+	})
+	if at < 0 {
+		dst.Strays = append(dst.Strays, s)
+	} else {
+		other := dst.Strays[at]
+		if cmp.Or(cmp.Compare(other.SlackSeconds, s.SlackSeconds), cmp.Compare(s.File, other.File), cmp.Compare(s.Value, other.Value)) > 0 {
+			s, other = other, s
+		}
+		dst.Strays[at] = s
+		if i := slices.Index(dst.Warnings, warning(other)); i >= 0 {
+			dst.Warnings = slices.Delete(dst.Warnings, i, i+1)
+		}
+	}
+	if s.What != "" && !slices.Contains(dst.Warnings, warning(s)) { // rows may be missing, so maxBad does not apply
+		dst.Warnings = append(dst.Warnings, warning(s))
 	}
 }
 

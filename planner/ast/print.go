@@ -73,6 +73,9 @@ func QuoteName(name string) string {
 	return HiveName(name)
 }
 
+// QuoteTable returns the name of a table with its database, as Print writes it.
+func QuoteTable(database, table string) string { return QuoteName(database) + "." + QuoteName(table) }
+
 // HiveName returns name in backquotes, which Hive and Spark read, so that it cannot become a keyword.
 func HiveName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 

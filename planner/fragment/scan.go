@@ -1,10 +1,14 @@
 package fragment
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -29,9 +33,14 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 			Source: winnowpb.ScanColumn_Source(col.Source), Index: uint32(col.Index), Path: col.Path,
 		})
 	}
+	time := checkedTime(n)
+	if time != nil {
+		s.Time = time.Proto(ast.QuoteTable(n.Table.Database, n.Table.Name))
+		s.Time.Proposed = time == n.Pruned.Proposed
+	}
 	node := c.node(fields)
 	node.Op = &winnowpb.Node_Scan{Scan: s}
-	p := &stageBuilder{root: node, fields: fields, distribution: splits, scans: []*winnowpb.ScanSource{source(n)}}
+	p := &stageBuilder{root: node, fields: fields, distribution: splits, scans: []*winnowpb.ScanSource{source(n, time)}}
 	for _, id := range n.ColocateBy {
 		p.partitioning = append(p.partitioning, []uint32{id})
 	}
@@ -41,7 +50,21 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	return p, nil
 }
 
-func source(n *logical.Scan) *winnowpb.ScanSource {
+// checkedTime returns the time column that the scan reads, declared or proposed, or nil.
+func checkedTime(n *logical.Scan) *timecolumn.Column {
+	if n.Pruned == nil {
+		return nil
+	}
+	// Pruning has reported the errors of the table. What remains is a partition with a definition of its own, which lacks the column.
+	time, _ := timecolumn.Of(n.Table)
+	time = cmp.Or(time, n.Pruned.Proposed)
+	if time == nil || !slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Data && c.Index == time.Index }) {
+		return nil
+	}
+	return time
+}
+
+func source(n *logical.Scan, time *timecolumn.Column) *winnowpb.ScanSource {
 	src := &winnowpb.ScanSource{
 		ScanId: n.ID, Table: n.Table.FullName(), Splittable: true,
 		Recursive: n.Recursive, Links: n.Table.Format.Links(),
@@ -57,6 +80,11 @@ func source(n *logical.Scan) *winnowpb.ScanSource {
 		dir := &winnowpb.PartitionDir{Location: part.Location, Name: part.Name, Group: uint32(part.Group)}
 		for _, v := range part.Values {
 			dir.Values = append(dir.Values, &winnowpb.PartitionValue{Text: v.Text, Null: v.Null})
+		}
+		if time != nil {
+			if dir.Time = time.RangeProto(part.Values); dir.Time != nil {
+				dir.Time.RuledOut = part.RuledOut
+			}
 		}
 		src.Partitions = append(src.Partitions, dir)
 	}

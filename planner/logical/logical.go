@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -125,6 +126,8 @@ type Pruned struct {
 	Conditions []expr.Expr // the conditions of the pruning, over Columns
 	Columns    []ScanColumn
 	Time       string // the time column of the table, if conditions on it took part
+	// Proposed is a column by which the scan filters, and which the table could declare as its time column; nil: there is none.
+	Proposed *timecolumn.Column
 }
 
 // Partition is one folder to read.
@@ -134,6 +137,7 @@ type Partition struct {
 	Values   []catalog.Value
 	Own      catalog.Own // definition of its own, or ""
 	Group    int         // see Scan.ColocateBy and Scan.Limit
+	RuledOut bool        // it would be pruned if the table declared Pruned.Proposed
 }
 
 // Sample is TABLESAMPLE.

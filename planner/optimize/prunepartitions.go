@@ -141,6 +141,10 @@ func (k *keyFilter) run(ctx context.Context) (*logical.Pruned, error) {
 		return nil, err
 	}
 	out := &logical.Pruned{Total: total, Conditions: k.conds, Columns: k.scan.Columns}
+	var ruledOut []bool
+	if out.Proposed, ruledOut, err = k.proposeTime(ctx, rec); err != nil {
+		return nil, err
+	}
 	loc := rec.Column(len(t.Partition)).(*array.String)
 	var own *array.String // nil: the source has none
 	if last := len(t.Partition) + 1; last < int(rec.NumCols()) {
@@ -149,6 +153,7 @@ func (k *keyFilter) run(ctx context.Context) (*logical.Pruned, error) {
 	for i, ok := range keep {
 		if ok {
 			p := partition(t, rec, i, loc.Value(i))
+			p.RuledOut = ruledOut != nil && ruledOut[i]
 			if own != nil && !own.IsNull(i) {
 				p.Own = catalog.Own(strings.Clone(own.Value(i)))
 			}

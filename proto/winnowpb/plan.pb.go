@@ -72,6 +72,55 @@ func (Output_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_plan_proto_rawDescGZIP(), []int{10, 0}
 }
 
+type TimeForm_Clock int32
+
+const (
+	TimeForm_NONE    TimeForm_Clock = 0 // the value is a point in time
+	TimeForm_UTC     TimeForm_Clock = 1 // the value has no offset, and shows the clock of UTC
+	TimeForm_FOLDERS TimeForm_Clock = 2 // or that of the zone of the folders
+)
+
+// Enum value maps for TimeForm_Clock.
+var (
+	TimeForm_Clock_name = map[int32]string{
+		0: "NONE",
+		1: "UTC",
+		2: "FOLDERS",
+	}
+	TimeForm_Clock_value = map[string]int32{
+		"NONE":    0,
+		"UTC":     1,
+		"FOLDERS": 2,
+	}
+)
+
+func (x TimeForm_Clock) Enum() *TimeForm_Clock {
+	p := new(TimeForm_Clock)
+	*p = x
+	return p
+}
+
+func (x TimeForm_Clock) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TimeForm_Clock) Descriptor() protoreflect.EnumDescriptor {
+	return file_plan_proto_enumTypes[1].Descriptor()
+}
+
+func (TimeForm_Clock) Type() protoreflect.EnumType {
+	return &file_plan_proto_enumTypes[1]
+}
+
+func (x TimeForm_Clock) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TimeForm_Clock.Descriptor instead.
+func (TimeForm_Clock) EnumDescriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{15, 0}
+}
+
 type ScanColumn_Source int32
 
 const (
@@ -120,11 +169,11 @@ func (x ScanColumn_Source) String() string {
 }
 
 func (ScanColumn_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[1].Descriptor()
+	return file_plan_proto_enumTypes[2].Descriptor()
 }
 
 func (ScanColumn_Source) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[1]
+	return &file_plan_proto_enumTypes[2]
 }
 
 func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
@@ -133,7 +182,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22, 0}
+	return file_plan_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Aggregate_Phase int32
@@ -172,11 +221,11 @@ func (x Aggregate_Phase) String() string {
 }
 
 func (Aggregate_Phase) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[2].Descriptor()
+	return file_plan_proto_enumTypes[3].Descriptor()
 }
 
 func (Aggregate_Phase) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[2]
+	return &file_plan_proto_enumTypes[3]
 }
 
 func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
@@ -185,7 +234,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28, 0}
+	return file_plan_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Join_Kind int32
@@ -248,11 +297,11 @@ func (x Join_Kind) String() string {
 }
 
 func (Join_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[3].Descriptor()
+	return file_plan_proto_enumTypes[4].Descriptor()
 }
 
 func (Join_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[3]
+	return &file_plan_proto_enumTypes[4]
 }
 
 func (x Join_Kind) Number() protoreflect.EnumNumber {
@@ -261,7 +310,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31, 0}
+	return file_plan_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Window_Ranking int32
@@ -297,11 +346,11 @@ func (x Window_Ranking) String() string {
 }
 
 func (Window_Ranking) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[4].Descriptor()
+	return file_plan_proto_enumTypes[5].Descriptor()
 }
 
 func (Window_Ranking) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[4]
+	return &file_plan_proto_enumTypes[5]
 }
 
 func (x Window_Ranking) Number() protoreflect.EnumNumber {
@@ -310,7 +359,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35, 0}
+	return file_plan_proto_rawDescGZIP(), []int{38, 0}
 }
 
 type Frame_Unit int32
@@ -346,11 +395,11 @@ func (x Frame_Unit) String() string {
 }
 
 func (Frame_Unit) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[5].Descriptor()
+	return file_plan_proto_enumTypes[6].Descriptor()
 }
 
 func (Frame_Unit) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[5]
+	return &file_plan_proto_enumTypes[6]
 }
 
 func (x Frame_Unit) Number() protoreflect.EnumNumber {
@@ -359,7 +408,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37, 0}
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -399,11 +448,11 @@ func (x Frame_Exclude) String() string {
 }
 
 func (Frame_Exclude) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[6].Descriptor()
+	return file_plan_proto_enumTypes[7].Descriptor()
 }
 
 func (Frame_Exclude) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[6]
+	return &file_plan_proto_enumTypes[7]
 }
 
 func (x Frame_Exclude) Number() protoreflect.EnumNumber {
@@ -412,7 +461,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37, 1}
+	return file_plan_proto_rawDescGZIP(), []int{40, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -454,11 +503,11 @@ func (x Frame_Bound_Kind) String() string {
 }
 
 func (Frame_Bound_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_plan_proto_enumTypes[7].Descriptor()
+	return file_plan_proto_enumTypes[8].Descriptor()
 }
 
 func (Frame_Bound_Kind) Type() protoreflect.EnumType {
-	return &file_plan_proto_enumTypes[7]
+	return &file_plan_proto_enumTypes[8]
 }
 
 func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
@@ -467,7 +516,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{40, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -1419,6 +1468,7 @@ type PartitionDir struct {
 	Values        []*PartitionValue      `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"` // in the order of the partition columns
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`     // year=2011/month=12, or ""
 	Group         uint32                 `protobuf:"varint,4,opt,name=group,proto3" json:"group,omitempty"`  // one split has all files of partitions with this number, which are adjacent; 0: there is no group
+	Time          *TimeRange             `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`     // of its rows, if the scan has a time column; unset: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1481,6 +1531,252 @@ func (x *PartitionDir) GetGroup() uint32 {
 	return 0
 }
 
+func (x *PartitionDir) GetTime() *TimeRange {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+// TimeRange is the times that the rows of a partition may have, with the slack. They are seconds since 1970, and both ends belong to the range.
+type TimeRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         int64                  `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	Last          int64                  `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	FirstClock    int64                  `protobuf:"varint,3,opt,name=first_clock,json=firstClock,proto3" json:"first_clock,omitempty"` // as the clocks in the zone of the folders show them
+	LastClock     int64                  `protobuf:"varint,4,opt,name=last_clock,json=lastClock,proto3" json:"last_clock,omitempty"`
+	RuledOut      bool                   `protobuf:"varint,5,opt,name=ruled_out,json=ruledOut,proto3" json:"ruled_out,omitempty"` // the query would not read the partition if the table declared the proposed column
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimeRange) Reset() {
+	*x = TimeRange{}
+	mi := &file_plan_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimeRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimeRange) ProtoMessage() {}
+
+func (x *TimeRange) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimeRange.ProtoReflect.Descriptor instead.
+func (*TimeRange) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *TimeRange) GetFirst() int64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *TimeRange) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *TimeRange) GetFirstClock() int64 {
+	if x != nil {
+		return x.FirstClock
+	}
+	return 0
+}
+
+func (x *TimeRange) GetLastClock() int64 {
+	if x != nil {
+		return x.LastClock
+	}
+	return 0
+}
+
+func (x *TimeRange) GetRuledOut() bool {
+	if x != nil {
+		return x.RuledOut
+	}
+	return false
+}
+
+// TimeColumn is the column whose values lie in the TimeRange of their file.
+type TimeColumn struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Column        uint32                 `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"` // index in Scan.data_columns
+	Path          []string               `protobuf:"bytes,2,rep,name=path,proto3" json:"path,omitempty"`      // the fields that lead from a struct to the time
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`      // with these fields
+	Table         string                 `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`    // as a statement names it
+	Forms         []*TimeForm            `protobuf:"bytes,5,rep,name=forms,proto3" json:"forms,omitempty"`
+	SlackSeconds  int64                  `protobuf:"varint,6,opt,name=slack_seconds,json=slackSeconds,proto3" json:"slack_seconds,omitempty"`
+	Proposed      bool                   `protobuf:"varint,7,opt,name=proposed,proto3" json:"proposed,omitempty"` // the table does not declare it, so the scan reads as it would without it, and gives no warning
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimeColumn) Reset() {
+	*x = TimeColumn{}
+	mi := &file_plan_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimeColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimeColumn) ProtoMessage() {}
+
+func (x *TimeColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimeColumn.ProtoReflect.Descriptor instead.
+func (*TimeColumn) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TimeColumn) GetColumn() uint32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *TimeColumn) GetPath() []string {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *TimeColumn) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TimeColumn) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *TimeColumn) GetForms() []*TimeForm {
+	if x != nil {
+		return x.Forms
+	}
+	return nil
+}
+
+func (x *TimeColumn) GetSlackSeconds() int64 {
+	if x != nil {
+		return x.SlackSeconds
+	}
+	return 0
+}
+
+func (x *TimeColumn) GetProposed() bool {
+	if x != nil {
+		return x.Proposed
+	}
+	return false
+}
+
+// TimeForm is one way in which the values of a column may write a time.
+type TimeForm struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Clock         TimeForm_Clock         `protobuf:"varint,1,opt,name=clock,proto3,enum=winnow.v1.TimeForm_Clock" json:"clock,omitempty"`
+	PerSecond     int64                  `protobuf:"varint,2,opt,name=per_second,json=perSecond,proto3" json:"per_second,omitempty"` // of a number: its units in a second
+	Between       uint32                 `protobuf:"varint,3,opt,name=between,proto3" json:"between,omitempty"`                      // of a text: the character between date and time; 0: it is a date
+	AnyOffset     bool                   `protobuf:"varint,4,opt,name=any_offset,json=anyOffset,proto3" json:"any_offset,omitempty"` // of a text with an offset: that may be another than 0
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimeForm) Reset() {
+	*x = TimeForm{}
+	mi := &file_plan_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimeForm) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimeForm) ProtoMessage() {}
+
+func (x *TimeForm) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimeForm.ProtoReflect.Descriptor instead.
+func (*TimeForm) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TimeForm) GetClock() TimeForm_Clock {
+	if x != nil {
+		return x.Clock
+	}
+	return TimeForm_NONE
+}
+
+func (x *TimeForm) GetPerSecond() int64 {
+	if x != nil {
+		return x.PerSecond
+	}
+	return 0
+}
+
+func (x *TimeForm) GetBetween() uint32 {
+	if x != nil {
+		return x.Between
+	}
+	return 0
+}
+
+func (x *TimeForm) GetAnyOffset() bool {
+	if x != nil {
+		return x.AnyOffset
+	}
+	return false
+}
+
 type PartitionValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -1491,7 +1787,7 @@ type PartitionValue struct {
 
 func (x *PartitionValue) Reset() {
 	*x = PartitionValue{}
-	mi := &file_plan_proto_msgTypes[13]
+	mi := &file_plan_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1799,7 @@ func (x *PartitionValue) String() string {
 func (*PartitionValue) ProtoMessage() {}
 
 func (x *PartitionValue) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[13]
+	mi := &file_plan_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1812,7 @@ func (x *PartitionValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionValue.ProtoReflect.Descriptor instead.
 func (*PartitionValue) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{13}
+	return file_plan_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PartitionValue) GetText() string {
@@ -1545,7 +1841,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_plan_proto_msgTypes[14]
+	mi := &file_plan_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1557,7 +1853,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[14]
+	mi := &file_plan_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1570,7 +1866,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{14}
+	return file_plan_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Split) GetScanId() uint32 {
@@ -1607,7 +1903,7 @@ type Caching struct {
 
 func (x *Caching) Reset() {
 	*x = Caching{}
-	mi := &file_plan_proto_msgTypes[15]
+	mi := &file_plan_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1619,7 +1915,7 @@ func (x *Caching) String() string {
 func (*Caching) ProtoMessage() {}
 
 func (x *Caching) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[15]
+	mi := &file_plan_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1632,7 +1928,7 @@ func (x *Caching) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Caching.ProtoReflect.Descriptor instead.
 func (*Caching) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{15}
+	return file_plan_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Caching) GetSummaries() []*WantedSummary {
@@ -1668,7 +1964,7 @@ type WantedSummary struct {
 
 func (x *WantedSummary) Reset() {
 	*x = WantedSummary{}
-	mi := &file_plan_proto_msgTypes[16]
+	mi := &file_plan_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1976,7 @@ func (x *WantedSummary) String() string {
 func (*WantedSummary) ProtoMessage() {}
 
 func (x *WantedSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[16]
+	mi := &file_plan_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1989,7 @@ func (x *WantedSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantedSummary.ProtoReflect.Descriptor instead.
 func (*WantedSummary) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{16}
+	return file_plan_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WantedSummary) GetColumn() uint32 {
@@ -1731,7 +2027,7 @@ type FileSummary struct {
 
 func (x *FileSummary) Reset() {
 	*x = FileSummary{}
-	mi := &file_plan_proto_msgTypes[17]
+	mi := &file_plan_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +2039,7 @@ func (x *FileSummary) String() string {
 func (*FileSummary) ProtoMessage() {}
 
 func (x *FileSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[17]
+	mi := &file_plan_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +2052,7 @@ func (x *FileSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSummary.ProtoReflect.Descriptor instead.
 func (*FileSummary) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{17}
+	return file_plan_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FileSummary) GetScanId() uint32 {
@@ -1806,15 +2102,16 @@ type FileRange struct {
 	Partition        string                 `protobuf:"bytes,8,opt,name=partition,proto3" json:"partition,omitempty"`
 	// pack is the same for neighbouring ranges that share their cache entries, and the same in later queries. 0: the range is not cached, because the
 	// file is so new that a later change could go unnoticed.
-	Pack          uint64 `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
-	Summarize     bool   `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
+	Pack          uint64     `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
+	Summarize     bool       `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
+	Time          *TimeRange `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // as in PartitionDir
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +2123,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[18]
+	mi := &file_plan_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +2136,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{18}
+	return file_plan_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FileRange) GetPath() string {
@@ -1912,6 +2209,13 @@ func (x *FileRange) GetSummarize() bool {
 	return false
 }
 
+func (x *FileRange) GetTime() *TimeRange {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
 // Task is one run of a stage.
 type Task struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1933,7 +2237,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1945,7 +2249,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[19]
+	mi := &file_plan_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1958,7 +2262,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{19}
+	return file_plan_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Task) GetQueryId() string {
@@ -2079,7 +2383,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2395,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[20]
+	mi := &file_plan_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2408,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{20}
+	return file_plan_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -2434,17 +2738,18 @@ type Scan struct {
 	PartitionColumns []*Field               `protobuf:"bytes,5,rep,name=partition_columns,json=partitionColumns,proto3" json:"partition_columns,omitempty"`
 	Columns          []*ScanColumn          `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty"`
 	// filters use the output columns. Only rows for which all are true are returned.
-	Filters       []*Expr `protobuf:"bytes,7,rep,name=filters,proto3" json:"filters,omitempty"`
-	Table         string  `protobuf:"bytes,8,opt,name=table,proto3" json:"table,omitempty"`
-	Limit         int64   `protobuf:"varint,9,opt,name=limit,proto3" json:"limit,omitempty"` // a task stops after this many rows; 0: no limit
-	Strict        bool    `protobuf:"varint,10,opt,name=strict,proto3" json:"strict,omitempty"`
+	Filters       []*Expr     `protobuf:"bytes,7,rep,name=filters,proto3" json:"filters,omitempty"`
+	Table         string      `protobuf:"bytes,8,opt,name=table,proto3" json:"table,omitempty"`
+	Limit         int64       `protobuf:"varint,9,opt,name=limit,proto3" json:"limit,omitempty"` // a task stops after this many rows; 0: no limit
+	Strict        bool        `protobuf:"varint,10,opt,name=strict,proto3" json:"strict,omitempty"`
+	Time          *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"` // unset: the scan checks no times
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2761,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[21]
+	mi := &file_plan_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2774,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{21}
+	return file_plan_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -2542,6 +2847,13 @@ func (x *Scan) GetStrict() bool {
 	return false
 }
 
+func (x *Scan) GetTime() *TimeColumn {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
 type ScanColumn struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Source ScanColumn_Source      `protobuf:"varint,1,opt,name=source,proto3,enum=winnow.v1.ScanColumn_Source" json:"source,omitempty"`
@@ -2556,7 +2868,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2880,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2893,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22}
+	return file_plan_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -2617,7 +2929,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2941,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2954,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -2676,7 +2988,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +3000,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +3013,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -2720,7 +3032,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +3044,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +3057,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -2764,7 +3076,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +3088,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +3101,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -2808,7 +3120,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2820,7 +3132,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2833,7 +3145,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -2857,7 +3169,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +3181,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +3194,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -2935,7 +3247,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3259,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3272,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AggCall) GetName() string {
@@ -3025,7 +3337,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3349,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3362,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -3091,7 +3403,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3415,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3428,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -3193,7 +3505,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3205,7 +3517,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3218,7 +3530,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -3252,7 +3564,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3576,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3589,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -3304,7 +3616,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3628,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3641,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -3361,7 +3673,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3685,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3698,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -3439,7 +3751,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3763,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3776,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WindowCall) GetName() string {
@@ -3528,7 +3840,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3852,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3865,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -3593,7 +3905,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3917,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3930,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -3632,7 +3944,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3956,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3969,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -3684,7 +3996,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +4008,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +4021,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -3731,7 +4043,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +4055,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3756,7 +4068,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Generate) GetFunction() string {
@@ -3794,7 +4106,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3806,7 +4118,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3819,7 +4131,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -3873,7 +4185,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +4197,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +4210,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -3962,7 +4274,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4286,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4299,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -4034,7 +4346,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4358,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4371,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Write) GetFormat() string {
@@ -4165,7 +4477,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4177,7 +4489,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4190,7 +4502,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Run) GetId() string {
@@ -4233,22 +4545,24 @@ type Stats struct {
 	Warnings      []string               `protobuf:"bytes,14,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	Nodes         []*NodeStats           `protobuf:"bytes,15,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	CpuNanos      int64                  `protobuf:"varint,16,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
-	BadTexts      map[string]int64       `protobuf:"bytes,17,rep,name=bad_texts,json=badTexts,proto3" json:"bad_texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // number of texts that are not UTF-8, by file; bad_utf8 is the total
-	PeakMemory    int64                  `protobuf:"varint,18,opt,name=peak_memory,json=peakMemory,proto3" json:"peak_memory,omitempty"`                                                                     // largest number of bytes that the operators of all tasks used in one process
-	FilesSkipped  int64                  `protobuf:"varint,19,opt,name=files_skipped,json=filesSkipped,proto3" json:"files_skipped,omitempty"`                                                               // not read, because of their statistics or a condition on $path, $file_size or $file_modified_time
-	BytesSkipped  int64                  `protobuf:"varint,20,opt,name=bytes_skipped,json=bytesSkipped,proto3" json:"bytes_skipped,omitempty"`                                                               // as stored
-	FilesCached   int64                  `protobuf:"varint,21,opt,name=files_cached,json=filesCached,proto3" json:"files_cached,omitempty"`                                                                  // read from the column cache; not counted in files
-	BytesCached   int64                  `protobuf:"varint,22,opt,name=bytes_cached,json=bytesCached,proto3" json:"bytes_cached,omitempty"`                                                                  // of these files, as stored
-	FilesReused   int64                  `protobuf:"varint,23,opt,name=files_reused,json=filesReused,proto3" json:"files_reused,omitempty"`                                                                  // read by tasks whose output came from the fragment cache; not counted in files
-	BytesReused   int64                  `protobuf:"varint,24,opt,name=bytes_reused,json=bytesReused,proto3" json:"bytes_reused,omitempty"`                                                                  // of these files, as stored
-	Summaries     []*FileSummary         `protobuf:"bytes,25,rep,name=summaries,proto3" json:"summaries,omitempty"`                                                                                          // of a single task; not added up over a query
+	BadTexts      map[string]int64       `protobuf:"bytes,17,rep,name=bad_texts,json=badTexts,proto3" json:"bad_texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`                  // number of texts that are not UTF-8, by file; bad_utf8 is the total
+	PeakMemory    int64                  `protobuf:"varint,18,opt,name=peak_memory,json=peakMemory,proto3" json:"peak_memory,omitempty"`                                                                                      // largest number of bytes that the operators of all tasks used in one process
+	FilesSkipped  int64                  `protobuf:"varint,19,opt,name=files_skipped,json=filesSkipped,proto3" json:"files_skipped,omitempty"`                                                                                // not read, because of their statistics or a condition on $path, $file_size or $file_modified_time
+	BytesSkipped  int64                  `protobuf:"varint,20,opt,name=bytes_skipped,json=bytesSkipped,proto3" json:"bytes_skipped,omitempty"`                                                                                // as stored
+	FilesCached   int64                  `protobuf:"varint,21,opt,name=files_cached,json=filesCached,proto3" json:"files_cached,omitempty"`                                                                                   // read from the column cache; not counted in files
+	BytesCached   int64                  `protobuf:"varint,22,opt,name=bytes_cached,json=bytesCached,proto3" json:"bytes_cached,omitempty"`                                                                                   // of these files, as stored
+	FilesReused   int64                  `protobuf:"varint,23,opt,name=files_reused,json=filesReused,proto3" json:"files_reused,omitempty"`                                                                                   // read by tasks whose output came from the fragment cache; not counted in files
+	BytesReused   int64                  `protobuf:"varint,24,opt,name=bytes_reused,json=bytesReused,proto3" json:"bytes_reused,omitempty"`                                                                                   // of these files, as stored
+	Summaries     []*FileSummary         `protobuf:"bytes,25,rep,name=summaries,proto3" json:"summaries,omitempty"`                                                                                                           // of a single task; not added up over a query
+	Strays        []*Stray               `protobuf:"bytes,26,rep,name=strays,proto3" json:"strays,omitempty"`                                                                                                                 // the worst one of each column and kind
+	FilesRuledOut map[string]int64       `protobuf:"bytes,27,rep,name=files_ruled_out,json=filesRuledOut,proto3" json:"files_ruled_out,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // read in partitions with TimeRange.ruled_out, by the column as Stray names it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4260,7 +4574,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4273,7 +4587,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -4451,6 +4765,105 @@ func (x *Stats) GetSummaries() []*FileSummary {
 	return nil
 }
 
+func (x *Stats) GetStrays() []*Stray {
+	if x != nil {
+		return x.Strays
+	}
+	return nil
+}
+
+func (x *Stats) GetFilesRuledOut() map[string]int64 {
+	if x != nil {
+		return x.FilesRuledOut
+	}
+	return nil
+}
+
+// Stray is a row whose time lies outside the TimeRange of its file.
+type Stray struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Column        string                 `protobuf:"bytes,1,opt,name=column,proto3" json:"column,omitempty"`                                  // with its table
+	SlackSeconds  int64                  `protobuf:"varint,2,opt,name=slack_seconds,json=slackSeconds,proto3" json:"slack_seconds,omitempty"` // the slack that covers the row; 0: none does, which is a kind of its own
+	File          string                 `protobuf:"bytes,3,opt,name=file,proto3" json:"file,omitempty"`
+	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
+	What          string                 `protobuf:"bytes,5,opt,name=what,proto3" json:"what,omitempty"` // the finding in words; "" for a proposed column
+	Mend          string                 `protobuf:"bytes,6,opt,name=mend,proto3" json:"mend,omitempty"` // the statement after which no condition misses the row
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stray) Reset() {
+	*x = Stray{}
+	mi := &file_plan_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stray) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stray) ProtoMessage() {}
+
+func (x *Stray) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stray.ProtoReflect.Descriptor instead.
+func (*Stray) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *Stray) GetColumn() string {
+	if x != nil {
+		return x.Column
+	}
+	return ""
+}
+
+func (x *Stray) GetSlackSeconds() int64 {
+	if x != nil {
+		return x.SlackSeconds
+	}
+	return 0
+}
+
+func (x *Stray) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Stray) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Stray) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *Stray) GetMend() string {
+	if x != nil {
+		return x.Mend
+	}
+	return ""
+}
+
 type BadValues struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
@@ -4463,7 +4876,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4475,7 +4888,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4488,7 +4901,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BadValues) GetTable() string {
@@ -4534,7 +4947,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4959,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4972,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -4621,7 +5034,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +5046,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[54]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +5059,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30, 0}
+	return file_plan_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -4673,7 +5086,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4685,7 +5098,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[55]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4698,7 +5111,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37, 0}
+	return file_plan_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -4798,12 +5211,41 @@ const file_plan_proto_rawDesc = "" +
 	"\trecursive\x18\x05 \x01(\bR\trecursive\x12)\n" +
 	"\x10partitions_total\x18\x06 \x01(\x04R\x0fpartitionsTotal\x12!\n" +
 	"\fsample_bytes\x18\a \x01(\x03R\vsampleBytes\x12\x14\n" +
-	"\x05links\x18\b \x01(\bR\x05links\"\x87\x01\n" +
+	"\x05links\x18\b \x01(\bR\x05links\"\xb1\x01\n" +
 	"\fPartitionDir\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x121\n" +
 	"\x06values\x18\x02 \x03(\v2\x19.winnow.v1.PartitionValueR\x06values\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x04 \x01(\rR\x05group\"8\n" +
+	"\x05group\x18\x04 \x01(\rR\x05group\x12(\n" +
+	"\x04time\x18\x05 \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\"\x92\x01\n" +
+	"\tTimeRange\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x03R\x04last\x12\x1f\n" +
+	"\vfirst_clock\x18\x03 \x01(\x03R\n" +
+	"firstClock\x12\x1d\n" +
+	"\n" +
+	"last_clock\x18\x04 \x01(\x03R\tlastClock\x12\x1b\n" +
+	"\truled_out\x18\x05 \x01(\bR\bruledOut\"\xce\x01\n" +
+	"\n" +
+	"TimeColumn\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\rR\x06column\x12\x12\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05table\x18\x04 \x01(\tR\x05table\x12)\n" +
+	"\x05forms\x18\x05 \x03(\v2\x13.winnow.v1.TimeFormR\x05forms\x12#\n" +
+	"\rslack_seconds\x18\x06 \x01(\x03R\fslackSeconds\x12\x1a\n" +
+	"\bproposed\x18\a \x01(\bR\bproposed\"\xbc\x01\n" +
+	"\bTimeForm\x12/\n" +
+	"\x05clock\x18\x01 \x01(\x0e2\x19.winnow.v1.TimeForm.ClockR\x05clock\x12\x1d\n" +
+	"\n" +
+	"per_second\x18\x02 \x01(\x03R\tperSecond\x12\x18\n" +
+	"\abetween\x18\x03 \x01(\rR\abetween\x12\x1d\n" +
+	"\n" +
+	"any_offset\x18\x04 \x01(\bR\tanyOffset\"'\n" +
+	"\x05Clock\x12\b\n" +
+	"\x04NONE\x10\x00\x12\a\n" +
+	"\x03UTC\x10\x01\x12\v\n" +
+	"\aFOLDERS\x10\x02\"8\n" +
 	"\x0ePartitionValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04null\x18\x02 \x01(\bR\x04null\"z\n" +
@@ -4824,7 +5266,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12(\n" +
 	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\xa9\x02\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\xd3\x02\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -4836,7 +5278,8 @@ const file_plan_proto_rawDesc = "" +
 	"\tpartition\x18\b \x01(\tR\tpartition\x12\x12\n" +
 	"\x04pack\x18\t \x01(\x06R\x04pack\x12\x1c\n" +
 	"\tsummarize\x18\n" +
-	" \x01(\bR\tsummarize\"\x87\x04\n" +
+	" \x01(\bR\tsummarize\x12(\n" +
+	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\"\x87\x04\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12&\n" +
 	"\x05stage\x18\x02 \x01(\v2\x10.winnow.v1.StageR\x05stage\x12\x14\n" +
@@ -4881,7 +5324,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x06set_op\x18\x14 \x01(\v2\x10.winnow.v1.SetOpH\x00R\x05setOp\x12K\n" +
 	"\x12enforce_single_row\x18\x15 \x01(\v2\x1b.winnow.v1.EnforceSingleRowH\x00R\x10enforceSingleRow\x12+\n" +
 	"\x06sample\x18\x16 \x01(\v2\x11.winnow.v1.SampleH\x00R\x06sampleB\x04\n" +
-	"\x02op\"\xcb\x03\n" +
+	"\x02op\"\xf6\x03\n" +
 	"\x04Scan\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12?\n" +
@@ -4895,7 +5338,8 @@ const file_plan_proto_rawDesc = "" +
 	"\x05table\x18\b \x01(\tR\x05table\x12\x14\n" +
 	"\x05limit\x18\t \x01(\x03R\x05limit\x12\x16\n" +
 	"\x06strict\x18\n" +
-	" \x01(\bR\x06strict\x1a=\n" +
+	" \x01(\bR\x06strict\x12)\n" +
+	"\x04time\x18\v \x01(\v2\x15.winnow.v1.TimeColumnR\x04time\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x01\n" +
@@ -5108,7 +5552,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04open\x18\x02 \x03(\tR\x04open\x12\x12\n" +
-	"\x04time\x18\x03 \x01(\tR\x04time\"\xa1\a\n" +
+	"\x04time\x18\x03 \x01(\tR\x04time\"\xda\b\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -5139,10 +5583,22 @@ const file_plan_proto_rawDesc = "" +
 	"\fbytes_cached\x18\x16 \x01(\x03R\vbytesCached\x12!\n" +
 	"\ffiles_reused\x18\x17 \x01(\x03R\vfilesReused\x12!\n" +
 	"\fbytes_reused\x18\x18 \x01(\x03R\vbytesReused\x124\n" +
-	"\tsummaries\x18\x19 \x03(\v2\x16.winnow.v1.FileSummaryR\tsummaries\x1a;\n" +
+	"\tsummaries\x18\x19 \x03(\v2\x16.winnow.v1.FileSummaryR\tsummaries\x12(\n" +
+	"\x06strays\x18\x1a \x03(\v2\x10.winnow.v1.StrayR\x06strays\x12K\n" +
+	"\x0ffiles_ruled_out\x18\x1b \x03(\v2#.winnow.v1.Stats.FilesRuledOutEntryR\rfilesRuledOut\x1a;\n" +
 	"\rBadTextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a@\n" +
+	"\x12FilesRuledOutEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x96\x01\n" +
+	"\x05Stray\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\tR\x06column\x12#\n" +
+	"\rslack_seconds\x18\x02 \x01(\x03R\fslackSeconds\x12\x12\n" +
+	"\x04file\x18\x03 \x01(\tR\x04file\x12\x14\n" +
+	"\x05value\x18\x04 \x01(\tR\x05value\x12\x12\n" +
+	"\x04what\x18\x05 \x01(\tR\x04what\x12\x12\n" +
+	"\x04mend\x18\x06 \x01(\tR\x04mend\"c\n" +
 	"\tBadValues\x12\x14\n" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x16\n" +
 	"\x06column\x18\x02 \x01(\tR\x06column\x12\x12\n" +
@@ -5169,190 +5625,203 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
-	(ScanColumn_Source)(0),   // 1: winnow.v1.ScanColumn.Source
-	(Aggregate_Phase)(0),     // 2: winnow.v1.Aggregate.Phase
-	(Join_Kind)(0),           // 3: winnow.v1.Join.Kind
-	(Window_Ranking)(0),      // 4: winnow.v1.Window.Ranking
-	(Frame_Unit)(0),          // 5: winnow.v1.Frame.Unit
-	(Frame_Exclude)(0),       // 6: winnow.v1.Frame.Exclude
-	(Frame_Bound_Kind)(0),    // 7: winnow.v1.Frame.Bound.Kind
-	(*Field)(nil),            // 8: winnow.v1.Field
-	(*Expr)(nil),             // 9: winnow.v1.Expr
-	(*Literal)(nil),          // 10: winnow.v1.Literal
-	(*Call)(nil),             // 11: winnow.v1.Call
-	(*Lambda)(nil),           // 12: winnow.v1.Lambda
-	(*Case)(nil),             // 13: winnow.v1.Case
-	(*When)(nil),             // 14: winnow.v1.When
-	(*Session)(nil),          // 15: winnow.v1.Session
-	(*Plan)(nil),             // 16: winnow.v1.Plan
-	(*Stage)(nil),            // 17: winnow.v1.Stage
-	(*Output)(nil),           // 18: winnow.v1.Output
-	(*ScanSource)(nil),       // 19: winnow.v1.ScanSource
-	(*PartitionDir)(nil),     // 20: winnow.v1.PartitionDir
-	(*PartitionValue)(nil),   // 21: winnow.v1.PartitionValue
-	(*Split)(nil),            // 22: winnow.v1.Split
-	(*Caching)(nil),          // 23: winnow.v1.Caching
-	(*WantedSummary)(nil),    // 24: winnow.v1.WantedSummary
-	(*FileSummary)(nil),      // 25: winnow.v1.FileSummary
-	(*FileRange)(nil),        // 26: winnow.v1.FileRange
-	(*Task)(nil),             // 27: winnow.v1.Task
-	(*Node)(nil),             // 28: winnow.v1.Node
-	(*Scan)(nil),             // 29: winnow.v1.Scan
-	(*ScanColumn)(nil),       // 30: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),      // 31: winnow.v1.HandlerScan
-	(*Values)(nil),           // 32: winnow.v1.Values
-	(*Row)(nil),              // 33: winnow.v1.Row
-	(*Filter)(nil),           // 34: winnow.v1.Filter
-	(*Project)(nil),          // 35: winnow.v1.Project
-	(*Aggregate)(nil),        // 36: winnow.v1.Aggregate
-	(*AggCall)(nil),          // 37: winnow.v1.AggCall
-	(*GroupingSets)(nil),     // 38: winnow.v1.GroupingSets
-	(*Join)(nil),             // 39: winnow.v1.Join
-	(*SortKey)(nil),          // 40: winnow.v1.SortKey
-	(*Sort)(nil),             // 41: winnow.v1.Sort
-	(*Limit)(nil),            // 42: winnow.v1.Limit
-	(*Window)(nil),           // 43: winnow.v1.Window
-	(*WindowCall)(nil),       // 44: winnow.v1.WindowCall
-	(*Frame)(nil),            // 45: winnow.v1.Frame
-	(*Union)(nil),            // 46: winnow.v1.Union
-	(*SetOp)(nil),            // 47: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil), // 48: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),         // 49: winnow.v1.Generate
-	(*Sample)(nil),           // 50: winnow.v1.Sample
-	(*Transform)(nil),        // 51: winnow.v1.Transform
-	(*Exchange)(nil),         // 52: winnow.v1.Exchange
-	(*Write)(nil),            // 53: winnow.v1.Write
-	(*Run)(nil),              // 54: winnow.v1.Run
-	(*Stats)(nil),            // 55: winnow.v1.Stats
-	(*BadValues)(nil),        // 56: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 57: winnow.v1.NodeStats
-	nil,                      // 58: winnow.v1.Session.SettingsEntry
-	nil,                      // 59: winnow.v1.Task.InputTasksEntry
-	nil,                      // 60: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 61: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 62: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 63: winnow.v1.Frame.Bound
-	nil,                      // 64: winnow.v1.Transform.InFormatEntry
-	nil,                      // 65: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 66: winnow.v1.Write.PropertiesEntry
-	nil,                      // 67: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 68: winnow.v1.Stats.BadTextsEntry
+	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
+	(ScanColumn_Source)(0),   // 2: winnow.v1.ScanColumn.Source
+	(Aggregate_Phase)(0),     // 3: winnow.v1.Aggregate.Phase
+	(Join_Kind)(0),           // 4: winnow.v1.Join.Kind
+	(Window_Ranking)(0),      // 5: winnow.v1.Window.Ranking
+	(Frame_Unit)(0),          // 6: winnow.v1.Frame.Unit
+	(Frame_Exclude)(0),       // 7: winnow.v1.Frame.Exclude
+	(Frame_Bound_Kind)(0),    // 8: winnow.v1.Frame.Bound.Kind
+	(*Field)(nil),            // 9: winnow.v1.Field
+	(*Expr)(nil),             // 10: winnow.v1.Expr
+	(*Literal)(nil),          // 11: winnow.v1.Literal
+	(*Call)(nil),             // 12: winnow.v1.Call
+	(*Lambda)(nil),           // 13: winnow.v1.Lambda
+	(*Case)(nil),             // 14: winnow.v1.Case
+	(*When)(nil),             // 15: winnow.v1.When
+	(*Session)(nil),          // 16: winnow.v1.Session
+	(*Plan)(nil),             // 17: winnow.v1.Plan
+	(*Stage)(nil),            // 18: winnow.v1.Stage
+	(*Output)(nil),           // 19: winnow.v1.Output
+	(*ScanSource)(nil),       // 20: winnow.v1.ScanSource
+	(*PartitionDir)(nil),     // 21: winnow.v1.PartitionDir
+	(*TimeRange)(nil),        // 22: winnow.v1.TimeRange
+	(*TimeColumn)(nil),       // 23: winnow.v1.TimeColumn
+	(*TimeForm)(nil),         // 24: winnow.v1.TimeForm
+	(*PartitionValue)(nil),   // 25: winnow.v1.PartitionValue
+	(*Split)(nil),            // 26: winnow.v1.Split
+	(*Caching)(nil),          // 27: winnow.v1.Caching
+	(*WantedSummary)(nil),    // 28: winnow.v1.WantedSummary
+	(*FileSummary)(nil),      // 29: winnow.v1.FileSummary
+	(*FileRange)(nil),        // 30: winnow.v1.FileRange
+	(*Task)(nil),             // 31: winnow.v1.Task
+	(*Node)(nil),             // 32: winnow.v1.Node
+	(*Scan)(nil),             // 33: winnow.v1.Scan
+	(*ScanColumn)(nil),       // 34: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),      // 35: winnow.v1.HandlerScan
+	(*Values)(nil),           // 36: winnow.v1.Values
+	(*Row)(nil),              // 37: winnow.v1.Row
+	(*Filter)(nil),           // 38: winnow.v1.Filter
+	(*Project)(nil),          // 39: winnow.v1.Project
+	(*Aggregate)(nil),        // 40: winnow.v1.Aggregate
+	(*AggCall)(nil),          // 41: winnow.v1.AggCall
+	(*GroupingSets)(nil),     // 42: winnow.v1.GroupingSets
+	(*Join)(nil),             // 43: winnow.v1.Join
+	(*SortKey)(nil),          // 44: winnow.v1.SortKey
+	(*Sort)(nil),             // 45: winnow.v1.Sort
+	(*Limit)(nil),            // 46: winnow.v1.Limit
+	(*Window)(nil),           // 47: winnow.v1.Window
+	(*WindowCall)(nil),       // 48: winnow.v1.WindowCall
+	(*Frame)(nil),            // 49: winnow.v1.Frame
+	(*Union)(nil),            // 50: winnow.v1.Union
+	(*SetOp)(nil),            // 51: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil), // 52: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),         // 53: winnow.v1.Generate
+	(*Sample)(nil),           // 54: winnow.v1.Sample
+	(*Transform)(nil),        // 55: winnow.v1.Transform
+	(*Exchange)(nil),         // 56: winnow.v1.Exchange
+	(*Write)(nil),            // 57: winnow.v1.Write
+	(*Run)(nil),              // 58: winnow.v1.Run
+	(*Stats)(nil),            // 59: winnow.v1.Stats
+	(*Stray)(nil),            // 60: winnow.v1.Stray
+	(*BadValues)(nil),        // 61: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 62: winnow.v1.NodeStats
+	nil,                      // 63: winnow.v1.Session.SettingsEntry
+	nil,                      // 64: winnow.v1.Task.InputTasksEntry
+	nil,                      // 65: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 66: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 67: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 68: winnow.v1.Frame.Bound
+	nil,                      // 69: winnow.v1.Transform.InFormatEntry
+	nil,                      // 70: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 71: winnow.v1.Write.PropertiesEntry
+	nil,                      // 72: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 73: winnow.v1.Stats.BadTextsEntry
+	nil,                      // 74: winnow.v1.Stats.FilesRuledOutEntry
 }
 var file_plan_proto_depIdxs = []int32{
-	10,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
-	11,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
-	13,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
-	9,   // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
-	12,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
-	8,   // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
-	9,   // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
-	14,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
-	9,   // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
-	9,   // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
-	9,   // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	58,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
-	17,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
-	15,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	28,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
-	8,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
-	18,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
-	19,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
+	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
+	12,  // 1: winnow.v1.Expr.call:type_name -> winnow.v1.Call
+	14,  // 2: winnow.v1.Expr.case:type_name -> winnow.v1.Case
+	10,  // 3: winnow.v1.Call.args:type_name -> winnow.v1.Expr
+	13,  // 4: winnow.v1.Call.lambdas:type_name -> winnow.v1.Lambda
+	9,   // 5: winnow.v1.Lambda.params:type_name -> winnow.v1.Field
+	10,  // 6: winnow.v1.Lambda.body:type_name -> winnow.v1.Expr
+	15,  // 7: winnow.v1.Case.whens:type_name -> winnow.v1.When
+	10,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
+	10,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
+	10,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
+	63,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	18,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
+	16,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
+	32,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	9,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
+	19,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
+	20,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
 	0,   // 18: winnow.v1.Output.kind:type_name -> winnow.v1.Output.Kind
-	9,   // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
-	20,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
-	21,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
-	26,  // 22: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
-	23,  // 23: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
-	24,  // 24: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
-	24,  // 25: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
-	21,  // 26: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
-	17,  // 27: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	22,  // 28: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	15,  // 29: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	59,  // 30: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
-	28,  // 31: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	8,   // 32: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	29,  // 33: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	32,  // 34: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	34,  // 35: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	35,  // 36: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	36,  // 37: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	39,  // 38: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	41,  // 39: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	42,  // 40: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	43,  // 41: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	46,  // 42: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	49,  // 43: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	51,  // 44: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	52,  // 45: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	53,  // 46: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	38,  // 47: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	31,  // 48: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	47,  // 49: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	48,  // 50: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	50,  // 51: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	60,  // 52: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	8,   // 53: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	8,   // 54: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	30,  // 55: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	9,   // 56: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	1,   // 57: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	61,  // 58: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	33,  // 59: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	9,   // 60: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	9,   // 61: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	9,   // 62: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	2,   // 63: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	9,   // 64: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	37,  // 65: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	9,   // 66: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	9,   // 67: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	9,   // 68: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	9,   // 69: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	62,  // 70: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	36,  // 71: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	3,   // 72: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	9,   // 73: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	9,   // 74: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	9,   // 75: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	9,   // 76: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	40,  // 77: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	9,   // 78: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	40,  // 79: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	44,  // 80: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	4,   // 81: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	9,   // 82: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	45,  // 83: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	9,   // 84: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	5,   // 85: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	63,  // 86: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	63,  // 87: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	6,   // 88: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	9,   // 89: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	9,   // 90: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	9,   // 91: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	64,  // 92: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	65,  // 93: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	40,  // 94: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	66,  // 95: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	8,   // 96: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	67,  // 97: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	54,  // 98: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	56,  // 99: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	57,  // 100: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	68,  // 101: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	25,  // 102: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	7,   // 103: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	9,   // 104: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	105, // [105:105] is the sub-list for method output_type
-	105, // [105:105] is the sub-list for method input_type
-	105, // [105:105] is the sub-list for extension type_name
-	105, // [105:105] is the sub-list for extension extendee
-	0,   // [0:105] is the sub-list for field type_name
+	10,  // 19: winnow.v1.Output.keys:type_name -> winnow.v1.Expr
+	21,  // 20: winnow.v1.ScanSource.partitions:type_name -> winnow.v1.PartitionDir
+	25,  // 21: winnow.v1.PartitionDir.values:type_name -> winnow.v1.PartitionValue
+	22,  // 22: winnow.v1.PartitionDir.time:type_name -> winnow.v1.TimeRange
+	24,  // 23: winnow.v1.TimeColumn.forms:type_name -> winnow.v1.TimeForm
+	1,   // 24: winnow.v1.TimeForm.clock:type_name -> winnow.v1.TimeForm.Clock
+	30,  // 25: winnow.v1.Split.files:type_name -> winnow.v1.FileRange
+	27,  // 26: winnow.v1.Split.caching:type_name -> winnow.v1.Caching
+	28,  // 27: winnow.v1.Caching.summaries:type_name -> winnow.v1.WantedSummary
+	28,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
+	25,  // 29: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
+	22,  // 30: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
+	18,  // 31: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	26,  // 32: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	16,  // 33: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	64,  // 34: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
+	32,  // 35: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	9,   // 36: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	33,  // 37: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	36,  // 38: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	38,  // 39: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	39,  // 40: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	40,  // 41: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	43,  // 42: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	45,  // 43: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	46,  // 44: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	47,  // 45: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	50,  // 46: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	53,  // 47: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	55,  // 48: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	56,  // 49: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	57,  // 50: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	42,  // 51: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	35,  // 52: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	51,  // 53: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	52,  // 54: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	54,  // 55: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	65,  // 56: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	9,   // 57: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	9,   // 58: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	34,  // 59: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	10,  // 60: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	23,  // 61: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	2,   // 62: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	66,  // 63: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	37,  // 64: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	10,  // 65: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	10,  // 66: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	10,  // 67: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	3,   // 68: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	10,  // 69: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	41,  // 70: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	10,  // 71: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	10,  // 72: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	10,  // 73: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	10,  // 74: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	67,  // 75: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	40,  // 76: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	4,   // 77: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	10,  // 78: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	10,  // 79: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	10,  // 80: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	10,  // 81: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	44,  // 82: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	10,  // 83: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	44,  // 84: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	48,  // 85: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	5,   // 86: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	10,  // 87: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	49,  // 88: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	10,  // 89: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	6,   // 90: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	68,  // 91: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	68,  // 92: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	7,   // 93: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	10,  // 94: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	10,  // 95: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	10,  // 96: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	69,  // 97: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	70,  // 98: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	44,  // 99: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	71,  // 100: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	9,   // 101: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	72,  // 102: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	58,  // 103: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	61,  // 104: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	62,  // 105: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	73,  // 106: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	29,  // 107: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	60,  // 108: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	74,  // 109: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	8,   // 110: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 111: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	112, // [112:112] is the sub-list for method output_type
+	112, // [112:112] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5374,7 +5843,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[20].OneofWrappers = []any{
+	file_plan_proto_msgTypes[23].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -5400,8 +5869,8 @@ func file_plan_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   61,
+			NumEnums:      9,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

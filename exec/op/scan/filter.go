@@ -24,7 +24,7 @@ func (s *scan) pushFilters() error {
 		if err != nil {
 			return err
 		}
-		if ok && s.table.Pushes(p) {
+		if ok && s.table.Pushes(p) && !s.times.mustSee(p.Column) {
 			s.columns.need.Where = append(s.columns.need.Where, p)
 		} else {
 			stay = append(stay, f)

@@ -19,6 +19,7 @@ func (s *scan) reportFile(f *openFile) {
 	found, st, path := f.found, f.stats, f.rng.Path
 	st.RowsRead, st.BytesDecoded = found.Rows, found.TextBytes
 	st.BadRows, st.ExtraFields, st.LongLines = found.BadRows, found.ExtraFields, found.LongLines
+	s.times.count(f.rng, st)
 	st.Warnings = slices.Concat(found.Warnings, st.Warnings)
 	warn := func(format string, args ...any) { st.Warnings = append(st.Warnings, fmt.Sprintf(format, args...)) }
 	if found.BadRows > 0 {

@@ -43,7 +43,8 @@ type parquetRange struct {
 	file   *parquet.File
 	groups []int // that have not been begun
 	rows   *parquet.Reader
-	batch  int // the rows of its batch
+	batch  int  // the rows of its batch
+	timed  bool // the times of the row group's rows are to be checked
 	stats  *winnowpb.Stats
 	stop   context.CancelFunc
 }
@@ -164,6 +165,9 @@ func (p *parquetScan) nextBatch() (arrow.Record, error) {
 
 // filtered returns the rows of the reader's batch that pass the row filters; nil if there is none.
 func (p *parquetScan) filtered() (arrow.Record, error) {
+	if err := p.checkBatchTimes(); err != nil {
+		return nil, err
+	}
 	rows, err := p.filterRows(p.sequence[:p.open.batch])
 	if len(rows) == 0 {
 		return nil, err
@@ -201,6 +205,7 @@ func (p *parquetScan) nextGroup() error {
 	r := p.open
 	for len(r.groups) > 0 {
 		g := r.groups[0]
+		r.timed = p.checkGroupTimes(g)
 		if r.groups = r.groups[1:]; !p.mayHave(r.file, g) {
 			continue
 		}
@@ -365,6 +370,7 @@ func (p *parquetScan) closeRange() error {
 	r.stop()
 	p.env.CPUSlots.Release()
 	r.stats.BytesRead = r.rows.BytesRead()
+	p.times.count(r.rng, r.stats)
 	p.env.Counters.Add(r.stats)
 	return err
 }

@@ -216,6 +216,9 @@ func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok
 		return nil, false, nil
 	}
 	reader, column := p.open.rows, p.columns.from[f.columns[0]].decoded
+	if p.open.timed && p.times.mustSee(p.columns.need.Columns[column]) { // SkipCoded would hide rows from the check
+		return nil, false, nil
+	}
 	coded, err := reader.Codes(column, rows)
 	if coded.Codes == nil {
 		return nil, false, err

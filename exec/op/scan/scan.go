@@ -36,6 +36,7 @@ type scan struct {
 	limits  limits
 	bad     badData
 	filters []expr.Expr // conditions that the decoder does not check
+	times   timeCheck
 	done    bool
 
 	format    *serde.Format
@@ -94,6 +95,7 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if s.columns, err = newColumnMap(s.spec, schema); err != nil {
 		return nil, err
 	}
+	s.times = newTimeCheck(s.spec.Time, &s.columns)
 	if slices.ContainsFunc(s.spec.Columns, isRecordColumn) {
 		s.records = newRecordColumns(s.allocator())
 	}
@@ -394,6 +396,7 @@ func (s *scan) batch() (arrow.Record, error) {
 	s.flushCounts()
 	data := s.cols.Finish()
 	defer vec.ReleaseAll(data)
+	s.checkTimes(data)
 	cols := make([]arrow.Array, 0, len(s.spec.Columns))
 	defer func() { vec.ReleaseAll(cols) }()
 	for i, c := range s.spec.Columns {

@@ -1,0 +1,57 @@
+package timecolumn
+
+import (
+	"maps"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// This file gives scans what they need to check the promise, and tries columns that a table does not declare.
+
+// Proto returns c for the plan of a scan. table is the name of its table as a statement writes it.
+func (c *Column) Proto(table string) *winnowpb.TimeColumn {
+	out := &winnowpb.TimeColumn{
+		Column: uint32(c.Index), Path: c.Path, Name: c.Name, Table: table, SlackSeconds: int64((c.Slack + time.Second - 1) / time.Second),
+	}
+	for _, f := range c.forms {
+		clock := winnowpb.TimeForm_FOLDERS
+		switch f.clock {
+		case nil:
+			clock = winnowpb.TimeForm_NONE
+		case time.UTC:
+			clock = winnowpb.TimeForm_UTC
+		}
+		out.Forms = append(out.Forms, &winnowpb.TimeForm{Clock: clock, PerSecond: f.perSecond, Between: uint32(f.between), AnyOffset: f.anyOffset})
+	}
+	return out
+}
+
+// RangeProto returns Rows for the plan of a scan, or nil if the time of the partition is not known.
+func (c *Column) RangeProto(values []catalog.Value) *winnowpb.TimeRange {
+	r := c.Rows(values)
+	if !r.Known() {
+		return nil
+	}
+	instant, clock := form{}, form{clock: c.Zone}
+	return &winnowpb.TimeRange{
+		First: instant.shown(r, false).Unix(), Last: instant.shown(r, true).Unix(),
+		FirstClock: clock.shown(r, false).Unix(), LastClock: clock.shown(r, true).Unix(),
+	}
+}
+
+// Try returns the time column that t would have if it named this one, with this example unless that is empty. It returns nil if t could not.
+func Try(t *catalog.Table, name, example string) *Column {
+	with := *t
+	with.Props = map[string]string{}
+	maps.Copy(with.Props, t.Props)
+	if with.Props[ColumnProperty] = name; example != "" {
+		with.Props[ExampleProperty] = example
+	}
+	c, err := Of(&with)
+	if err != nil {
+		return nil
+	}
+	return c
+}

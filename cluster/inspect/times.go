@@ -1,0 +1,222 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/timecolumn"
+	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/timerange"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// This file compares the times of rows with those of their folders: in all files for a declared time column, and in samples to propose one.
+
+// times reports the rows that lie outside the time of their folder, with the slack that covers all of them.
+func (d *doctor) times(ctx context.Context, files []File) error {
+	if declared, err := timecolumn.Of(d.t.Table); declared == nil {
+		return err
+	}
+	found := &winnowpb.Stats{}
+	var unchecked []string
+	for _, f := range files {
+		t, err := f.spec.Defined(d.t.Table)
+		if err != nil {
+			return err
+		}
+		time, err := timecolumn.Of(t)
+		if err == nil && time != nil {
+			column, rng := time.Proto(d.name), fileRange(f.Object, time.RangeProto(f.spec.Values))
+			check := timerange.New(column)
+			err = readColumns(ctx, d.t.Set, t, []int{time.Index}, rng, 0, func(rec arrow.Record) {
+				op.MergeStats(found, &winnowpb.Stats{Strays: check.Rows(rec.Column(0), 0, int(rec.NumRows()), rng)})
+			})
+		}
+		if kind := diag.KindOf(err); err != nil && kind != diag.BadFile && kind != diag.BadValue && kind != diag.Config {
+			return err
+		} else if err != nil {
+			unchecked = append(unchecked, err.Error())
+		}
+	}
+	for _, s := range found.Strays {
+		if s.SlackSeconds > 0 {
+			d.find(s.Mend, "%s; no row needs a larger slack", s.What)
+		} else {
+			d.find(s.Mend, "%s", s.What)
+		}
+	}
+	if len(unchecked) > 0 {
+		d.find("", "the times of a file could not all be checked, %d×, first: %s", len(unchecked), strings.Join(strings.Fields(unchecked[0]), " "))
+	}
+	return nil
+}
+
+// sampledRows is the number of rows of a file that decide whether a column is proposed.
+const sampledRows = 5000
+
+// candidate is a column that may be the time column of a table.
+type candidate struct {
+	time     *timecolumn.Column
+	example  string // its first value, if the type leaves its form open
+	agreeing int    // files
+	refuted  bool
+}
+
+// ProposeTime adds the property of a time column to an inferred table, if the first rows of each sampled file have a time near that of their folder
+// in this column. The property can lose rows, so only a definition that a person reads before it is used should get it.
+func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
+	if len(found.Partition) == 0 {
+		return nil
+	}
+	t, err := inferredTable(found)
+	if err != nil {
+		return err
+	}
+	var candidates []*candidate
+	var columns []int
+	for i, c := range t.Columns {
+		if more := candidatesIn(t, c.Name, c.Type); len(more) > 0 {
+			candidates, columns = append(candidates, more...), append(columns, i)
+		}
+	}
+	if len(candidates) == 0 {
+		return nil
+	}
+	for _, f := range found.Files {
+		rng := fileRange(f.Object, candidates[0].time.RangeProto(f.Values))
+		if rng.Time == nil {
+			continue
+		}
+		seen := map[*candidate]bool{}
+		err := readColumns(ctx, set, t, columns, rng, sampledRows, func(rec arrow.Record) {
+			for _, c := range candidates {
+				seen[c] = c.test(t, rec.Column(slices.Index(columns, c.time.Index)), rng) || seen[c]
+			}
+		})
+		if diag.KindOf(err) == diag.BadFile {
+			found.Notes = append(found.Notes, "no time column is proposed, since not all files can be read: "+err.Error())
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for c, has := range seen {
+			if has {
+				c.agreeing++
+			}
+		}
+	}
+	candidates = slices.DeleteFunc(candidates, func(c *candidate) bool { return c.refuted || c.agreeing == 0 })
+	if len(candidates) == 0 {
+		return nil
+	}
+	// A date says less than a time of the day.
+	best := candidates[max(0, slices.IndexFunc(candidates, func(c *candidate) bool { return c.time.Type.ID() != arrow.DATE32 }))]
+	found.Table = append(found.Table, infer.Prop{Key: timecolumn.ColumnProperty, Value: best.time.Name})
+	if best.example != "" {
+		found.Table = append(found.Table, infer.Prop{Key: timecolumn.ExampleProperty, Value: best.example})
+	}
+	found.Notes = append(found.Notes, fmt.Sprintf("%s agrees with the folders in the sample, so %s lets conditions on it skip folders; "+
+		"they miss rows that are more than an hour off, which winnow doctor finds", best.time.Name, timecolumn.ColumnProperty))
+	return nil
+}
+
+// candidatesIn returns the column of t with this name and type, or its fields, as far as they could be its time column.
+func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*candidate) {
+	if s, ok := typ.(*arrow.StructType); ok {
+		for _, f := range s.Fields() {
+			out = append(out, candidatesIn(t, name+"."+f.Name, f.Type)...)
+		}
+	} else if time := timecolumn.Try(t, name, ""); time != nil {
+		out = append(out, &candidate{time: time})
+	}
+	return out
+}
+
+// test compares the values of c in a data column with the time of their file. It reports whether there are any.
+func (c *candidate) test(t *catalog.Table, column arrow.Array, f *winnowpb.FileRange) bool {
+	values := timerange.Field(column, c.time.Path)
+	if c.refuted || values == nil || values.NullN() == values.Len() {
+		return false
+	}
+	if c.time.Vague() {
+		first := 0
+		for vec.IsNull(values, first) {
+			first++
+		}
+		c.example = string(datatype.AppendText(nil, values, first))
+		exact := timecolumn.Try(t, c.time.Name, c.example)
+		if c.refuted = exact == nil || c.example == ""; c.refuted {
+			return false
+		}
+		c.time = exact
+	}
+	c.refuted = timerange.New(c.time.Proto(ast.QuoteName(t.Name))).Rows(column, 0, column.Len(), f) != nil
+	return true
+}
+
+// inferredTable returns the table that the definition of an inferred one would create.
+func inferredTable(found *sample.Table) (*catalog.Table, error) {
+	st, err := found.Create()
+	if err != nil {
+		return nil, err
+	}
+	env := &ddl.Env{
+		Bind:  &bind.Env{Snapshot: catalog.Empty(""), Session: &funcs.Session{Database: catalog.DefaultDatabase}},
+		Check: Check, Absolute: connectors.Absolute, Warn: func(string) {}, // creating the table gives these warnings
+	}
+	return env.CreateTable(st, nil)
+}
+
+func fileRange(o connectors.Object, time *winnowpb.TimeRange) *winnowpb.FileRange {
+	return &winnowpb.FileRange{Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(), Length: o.Size, Time: time}
+}
+
+// readColumns calls each with the batches of some data columns in a file of t, which may be text or Parquet. It stops after limit rows, unless that
+// is 0. No cache is used.
+func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, columns []int, f *winnowpb.FileRange, limit int64, each func(arrow.Record)) error {
+	spec := &winnowpb.Scan{Format: t.Format.Reader(), Properties: t.Properties(), Table: t.FullName(), Limit: limit}
+	node := &winnowpb.Node{Op: &winnowpb.Node_Scan{Scan: spec}}
+	for _, c := range t.Columns {
+		spec.DataColumns = append(spec.DataColumns, &winnowpb.Field{Name: c.Name, Type: datatype.Name(c.Type)})
+	}
+	for _, i := range columns {
+		spec.Columns, node.Schema = append(spec.Columns, &winnowpb.ScanColumn{Index: uint32(i)}), append(node.Schema, spec.DataColumns[i])
+	}
+	rows, err := scan.New(&op.Env{
+		Mem: memory.DefaultAllocator, Machine: sys.Host(""), Set: set, Counters: op.NewCounters(), CPUSlots: &op.CPUSlots{},
+		Task: &winnowpb.Task{Splits: []*winnowpb.Split{{Files: []*winnowpb.FileRange{f}}}},
+	}, node)
+	if err != nil {
+		return err
+	}
+	for {
+		rec, err := rows.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return rows.Close()
+		} else if err != nil {
+			return errors.Join(err, rows.Close())
+		}
+		each(rec)
+		rec.Release()
+	}
+}

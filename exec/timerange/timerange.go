@@ -1,0 +1,278 @@
+// Package timerange finds the rows whose time lies outside the range that their folder stands for, and the slack that would cover them. Such rows
+// break the promise of 'winnow.time.column', so pruning may lose them. The package neither reads files nor computes the ranges.
+//
+// Read Check first.
+package timerange
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Lengths of time in seconds.
+const (
+	minute = 60
+	hour   = 60 * minute
+	day    = 24 * hour
+
+	// MostSlack is the largest slack that a table can have.
+	MostSlack = 3660 * day
+)
+
+// mostShown is the number of bytes that a message shows of a value.
+const mostShown = 40
+
+// Check tests the values of one column. A row costs two comparisons with a window: the values that lie in the range and have the form of the last
+// row that was measured. Only the rows outside the window are measured.
+type Check struct {
+	column *winnowpb.TimeColumn
+
+	// The state of one call of Rows:
+	values   arrow.Array
+	rng      *winnowpb.TimeRange
+	farthest measure // of the rows that a slack covers
+	unfit    []byte  // the least text of the other rows
+	hasUnfit bool
+	texts    textWindow
+	buf      []byte
+}
+
+// New returns the check of a column.
+func New(column *winnowpb.TimeColumn) *Check { return &Check{column: column} }
+
+// Key returns the name of a column of a table in winnowpb.Stats.
+func Key(table, column string) string { return table + "." + column }
+
+// measure says where the time of a row lies.
+type measure struct {
+	second int64 // the time, as its form shows it
+	excess int64 // seconds between it and the range; 0: it is inside
+	form   *winnowpb.TimeForm
+}
+
+// Rows checks rows from to to of a data column, which are from file f. It returns the stray that needs the largest slack, and one that no slack
+// covers, as far as there are any. NULLs pass.
+func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (strays []*winnowpb.Stray) {
+	if c.values, c.rng = Field(column, c.column.Path), f.Time; c.values == nil || c.rng == nil {
+		return nil
+	}
+	c.farthest, c.hasUnfit = measure{}, false
+	switch a := c.values.(type) {
+	case *array.Int32:
+		checkNumbers(c, a.Int32Values(), from, to)
+	case *array.Int64:
+		checkNumbers(c, a.Int64Values(), from, to)
+	case *array.Float64:
+		checkNumbers(c, a.Float64Values(), from, to)
+	case *array.Date32:
+		checkNumbers(c, a.Date32Values(), from, to)
+	case *array.String:
+		c.checkTexts(a, from, to)
+	case *array.Decimal128:
+		c.checkDecimals(a, from, to)
+	default:
+		for i := from; i < to; i++ {
+			c.row(i)
+		}
+	}
+	if c.farthest.excess > 0 {
+		strays = append(strays, c.stray(f.Path, c.farthest))
+	}
+	if c.hasUnfit {
+		strays = append(strays, c.unfitStray(f.Path))
+	}
+	return strays
+}
+
+// Field returns the values that path leads to in a column of structs, without retaining them. It returns nil if the column lacks the field.
+func Field(a arrow.Array, path []string) arrow.Array {
+	for _, name := range path {
+		s, ok := a.(*array.Struct)
+		if !ok {
+			return nil
+		}
+		a = nil
+		for i, f := range s.DataType().(*arrow.StructType).Fields() {
+			if strings.EqualFold(f.Name, name) {
+				a = s.Field(i)
+			}
+		}
+	}
+	return a
+}
+
+// Spans reports whether all values between two bounds have their time between those of the bounds. That is not so for texts, whose offsets may
+// differ, and for numbers that may have several units.
+func (c *Check) Spans(least, largest arrow.Array) bool {
+	if least == nil || largest == nil || datatype.IsText(least.DataType()) {
+		return false
+	}
+	lo, isNumber := number(least, 0)
+	hi, _ := number(largest, 0)
+	return !isNumber || len(c.column.Forms) == 1 || hi < 2*lo
+}
+
+// checkNumbers checks numbers or dates.
+func checkNumbers[T ~int32 | ~int64 | ~float64](c *Check, values []T, from, to int) {
+	least, largest := int64(1), int64(0)
+	for i := from; i < to; i++ {
+		if v := values[i]; v > 0 && int64(v) >= least && int64(v) <= largest {
+			continue
+		}
+		if form := c.row(i); form != nil {
+			first, last := c.ends(form)
+			if least, largest = first*form.PerSecond, (last+1)*form.PerSecond-1; form.PerSecond == 0 {
+				least, largest = first/day, last/day
+			}
+		}
+	}
+}
+
+// checkDecimals checks timestamps, which count nanoseconds, or decimals.
+func (c *Check) checkDecimals(a *array.Decimal128, from, to int) {
+	least, largest := uint64(1), uint64(0)
+	isTime := !datatype.IsDecimal(a.DataType())
+	for i, v := range a.Values()[from:to] {
+		if v.HighBits() == 0 && v.LowBits() >= least && v.LowBits() <= largest {
+			continue
+		}
+		if form := c.row(from + i); form != nil && isTime {
+			first, last := c.ends(form)
+			least, largest = uint64(max(0, first))*1e9, uint64(last+1)*1e9-1
+		}
+	}
+}
+
+// ends returns the first and the last second of the range, as a value of the form shows them.
+func (c *Check) ends(form *winnowpb.TimeForm) (first, last int64) {
+	if form.Clock == winnowpb.TimeForm_FOLDERS {
+		return c.rng.FirstClock, c.rng.LastClock
+	}
+	return c.rng.First, c.rng.Last
+}
+
+// row measures row i. It returns the form in which the row lies inside the range; nil if it is NULL or a stray.
+func (c *Check) row(i int) *winnowpb.TimeForm {
+	if c.values.IsNull(i) {
+		return nil
+	}
+	m := c.nearest(i)
+	switch {
+	case m.excess == 0:
+		return m.form
+	case m.excess > MostSlack-c.column.SlackSeconds:
+		c.buf = datatype.AppendText(c.buf[:0], c.values, i)
+		if text := c.buf[:min(len(c.buf), mostShown)]; !c.hasUnfit || bytes.Compare(text, c.unfit) < 0 {
+			c.unfit, c.hasUnfit = append(c.unfit[:0], text...), true
+		}
+	case m.excess > c.farthest.excess || m.excess == c.farthest.excess && m.second < c.farthest.second:
+		c.farthest = m
+	}
+	return nil
+}
+
+// nearest returns the measure of row i in the form that brings it nearest to the range. Pruning keeps a folder if any form lets it match.
+func (c *Check) nearest(i int) measure {
+	best := measure{excess: math.MaxInt64}
+	try := func(form *winnowpb.TimeForm, second, length int64) {
+		first, last := c.ends(form)
+		if excess := max(0, first-(second+length-1), second-last); excess < best.excess {
+			best = measure{second, excess, form}
+		}
+	}
+	var text isoText
+	if a, ok := c.values.(*array.String); ok {
+		text = parseISO(textAt(a, i))
+	}
+	for _, form := range c.column.Forms {
+		switch a := c.values.(type) {
+		case *array.String:
+			if text.has(form) {
+				try(form, text.second, text.length())
+			}
+		case *array.Date32:
+			try(form, int64(a.Value(i))*day, day)
+		case *array.Binary:
+			try(form, datatype.SplitZoned(a.Value(i)).Second, 1)
+		case *array.Int64: // a float64 cannot hold nanoseconds
+			if v := a.Value(i); v >= 0 && v/form.PerSecond <= datatype.MaxSecond {
+				try(form, v/form.PerSecond, 1)
+			}
+		default:
+			if v, isNumber := number(a, i); !isNumber {
+				second, _ := datatype.SplitTimestamp(a.(*array.Decimal128).Value(i))
+				try(form, second, 1)
+			} else if v /= float64(form.PerSecond); v >= 0 && v <= datatype.MaxSecond {
+				try(form, int64(v), 1)
+			}
+		}
+	}
+	return best
+}
+
+// number returns row i of a column of numbers. ok is false for other columns.
+func number(a arrow.Array, i int) (v float64, ok bool) {
+	switch a := a.(type) {
+	case *array.Int32:
+		return float64(a.Value(i)), true
+	case *array.Int64:
+		return float64(a.Value(i)), true
+	case *array.Float64:
+		return a.Value(i), true
+	case *array.Decimal128:
+		if t, ok := a.DataType().(*arrow.Decimal128Type); ok {
+			return a.Value(i).ToFloat64(t.Scale), true
+		}
+	}
+	return 0, false
+}
+
+// stray describes a row that a larger slack covers.
+func (c *Check) stray(file string, m measure) *winnowpb.Stray {
+	col, layout := c.column, time.DateTime
+	if c.values.DataType().ID() == arrow.DATE32 || datatype.IsText(c.values.DataType()) && m.form.Between == 0 {
+		layout = time.DateOnly
+	} else if m.form.Clock == winnowpb.TimeForm_NONE {
+		layout += " UTC"
+	}
+	s := &winnowpb.Stray{
+		Column: Key(col.Table, col.Name), SlackSeconds: col.SlackSeconds + m.excess, File: file, Value: time.Unix(m.second, 0).UTC().Format(layout),
+	}
+	if !col.Proposed {
+		s.What = fmt.Sprintf("a row of %s has the time %s, too far from that of its folder, so conditions on %s may miss it", file, s.Value, col.Name)
+		s.Mend = fmt.Sprintf("alter table %s set tblproperties ('winnow.time.slack' = '%s')", col.Table, slackText(s.SlackSeconds))
+	}
+	return s
+}
+
+// unfitStray describes a row that no slack covers.
+func (c *Check) unfitStray(file string) *winnowpb.Stray {
+	col := c.column
+	s := &winnowpb.Stray{Column: Key(col.Table, col.Name), File: file, Value: strings.ToValidUTF8(string(c.unfit), "\ufffd")}
+	if !col.Proposed {
+		s.What = fmt.Sprintf("a row of %s has the value %q, which is not a time in the table's form within ten years of its folder, so conditions on %s may miss it",
+			file, s.Value, col.Name)
+		s.Mend = fmt.Sprintf("alter table %s unset tblproperties ('winnow.time.column')", col.Table)
+	}
+	return s
+}
+
+// slackText returns a slack of at least that many seconds, in whole minutes, hours or days.
+func slackText(seconds int64) string {
+	unit, name := int64(day), "d"
+	if seconds <= hour-minute {
+		unit, name = minute, "m"
+	} else if seconds <= 2*day-hour {
+		unit, name = hour, "h"
+	}
+	return fmt.Sprint((seconds+unit-1)/unit, name)
+}
