@@ -1,4 +1,4 @@
-"""Runs `winnow demo` and asks DuckDB the same six questions of the same files; every row must be equal.
+"""Runs `winnow demo` and asks DuckDB the same nine questions of the same files; every row must be equal.
 
 usage: demo.py WINNOW WORKDIR     (needs the Python package duckdb)
 """
@@ -36,6 +36,8 @@ QUESTIONS = [
     "select tag, count(*) as n from (select unnest(who.tags) as tag from signups) group by tag order by n desc, tag limit 5",
     """select substr(time, 13, 2) as h, count(*) as errors, max(size) from access where status >= 500
        group by h order by errors desc, h limit 5""",
+    "select status, count(*) from events where ts >= '2011-12-30 23:00:00' group by status order by status",
+    *(f"select count(*), min(ts), max(ts) from events where user_id = {user}" for user in (19998, 18765)),
 ]
 
 

@@ -33,12 +33,13 @@ const (
 
 // Column is the time column of a table.
 type Column struct {
-	Name  string         // in lower case, with its fields
-	Index int            // in Table.Columns
-	Path  []string       // the fields that lead from a struct to the time; nil: the column is the time
-	Type  arrow.DataType // of the time
-	Zone  *time.Location // of the folders
-	Slack time.Duration
+	Name    string         // in lower case, with its fields
+	Index   int            // in Table.Columns
+	Path    []string       // the fields that lead from a struct to the time; nil: the column is the time
+	Type    arrow.DataType // of the time
+	Zone    *time.Location // of the folders
+	Slack   time.Duration
+	Example string // of its values; "": there is none
 
 	folders folders
 	forms   []form
@@ -50,7 +51,7 @@ func Of(t *catalog.Table) (*Column, error) {
 	if err != nil || props[ColumnProperty] == "" {
 		return nil, err
 	}
-	c := &Column{Name: strings.ToLower(props[ColumnProperty]), Zone: time.UTC, Slack: time.Hour}
+	c := &Column{Name: strings.ToLower(props[ColumnProperty]), Zone: time.UTC, Slack: time.Hour, Example: props[ExampleProperty]}
 	if err := c.find(t); err != nil {
 		return nil, err
 	}
@@ -65,7 +66,7 @@ func Of(t *catalog.Table) (*Column, error) {
 			return nil, wrong(SlackProperty, text, "a length of time such as 0, 10m, 2h or 3d, of at most ten years")
 		}
 	}
-	if c.forms, err = c.formsOf(props[ExampleProperty]); err != nil {
+	if c.forms, err = c.formsOf(c.Example); err != nil {
 		return nil, err
 	}
 	if c.folders, err = foldersOf(t, props[PatternProperty]); err != nil {

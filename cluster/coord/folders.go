@@ -59,7 +59,7 @@ func (s *statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error
 }
 
 // timeProposal is a column that a table could declare as its time column.
-type timeProposal struct{ table, column string }
+type timeProposal struct{ table, column, example string }
 
 // timeProposals returns the columns by which p filters like by a time, in the tables that the user may alter. A query by path has no such table.
 func (s *statement) timeProposals(p *planner.Planned) (out []timeProposal) {
@@ -74,7 +74,7 @@ func (s *statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 		if t == nil || t.ID != scan.Table.ID || !t.Created.Equal(scan.Table.Created) {
 			continue
 		}
-		proposal := timeProposal{ast.QuoteTable(t.Database, t.Name), scan.Pruned.Proposed.Name}
+		proposal := timeProposal{ast.QuoteTable(t.Database, t.Name), scan.Pruned.Proposed.Name, scan.Pruned.Proposed.Example}
 		if r := s.conn.rights(s.snap); (r == nil || r.Owns(t) && r.SeesAll(t)) && !slices.Contains(out, proposal) {
 			out = append(out, proposal)
 		}
@@ -93,10 +93,15 @@ func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
 	for _, c := range proposals {
 		key := timerange.Key(c.table, c.column)
 		files := p.Stats.FilesRuledOut[key]
-		if files >= manyFiles && !slices.ContainsFunc(p.Stats.Strays, func(s *winnowpb.Stray) bool { return s.Column == key }) {
-			hints = append(hints, fmt.Sprintf("%d files were read in folders of other times than the query asks for. If rows are filed by %s, this skips them: "+
-				"alter table %s set tblproperties (%s = %s)", files, c.column, c.table, ast.Quote(timecolumn.ColumnProperty), ast.Quote(c.column)))
+		if files < manyFiles || slices.ContainsFunc(p.Stats.Strays, func(s *winnowpb.Stray) bool { return s.Column == key }) {
+			continue
 		}
+		props := ast.Quote(timecolumn.ColumnProperty) + " = " + ast.Quote(c.column)
+		if c.example != "" {
+			props += ", " + ast.Quote(timecolumn.ExampleProperty) + " = " + ast.Quote(c.example)
+		}
+		hints = append(hints, fmt.Sprintf("%d files were read in folders of other times than the query asks for. If rows are filed by %s, this skips them: "+
+			"alter table %s set tblproperties (%s)", files, c.column, c.table, props))
 	}
 	return hints
 }

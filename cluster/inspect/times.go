@@ -77,8 +77,7 @@ const sampledRows = 5000
 // candidate is a column that may be the time column of a table.
 type candidate struct {
 	time     *timecolumn.Column
-	example  string // its first value, if the type leaves its form open
-	agreeing int    // files
+	agreeing int // files
 	refuted  bool
 }
 
@@ -132,8 +131,8 @@ func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	// A date says less than a time of the day.
 	best := candidates[max(0, slices.IndexFunc(candidates, func(c *candidate) bool { return c.time.Type.ID() != arrow.DATE32 }))]
 	found.Table = append(found.Table, infer.Prop{Key: timecolumn.ColumnProperty, Value: best.time.Name})
-	if best.example != "" {
-		found.Table = append(found.Table, infer.Prop{Key: timecolumn.ExampleProperty, Value: best.example})
+	if best.time.Example != "" {
+		found.Table = append(found.Table, infer.Prop{Key: timecolumn.ExampleProperty, Value: best.time.Example})
 	}
 	found.Notes = append(found.Notes, fmt.Sprintf("%s agrees with the folders in the sample, so %s lets conditions on it skip folders; "+
 		"they miss rows that are more than an hour off, which winnow doctor finds", best.time.Name, timecolumn.ColumnProperty))
@@ -158,14 +157,14 @@ func (c *candidate) test(t *catalog.Table, column arrow.Array, f *winnowpb.FileR
 	if c.refuted || values == nil || values.NullN() == values.Len() {
 		return false
 	}
-	if c.time.Vague() {
+	if c.time.Vague() { // the first value shows the form
 		first := 0
 		for vec.IsNull(values, first) {
 			first++
 		}
-		c.example = string(datatype.AppendText(nil, values, first))
-		exact := timecolumn.Try(t, c.time.Name, c.example)
-		if c.refuted = exact == nil || c.example == ""; c.refuted {
+		example := string(datatype.AppendText(nil, values, first))
+		exact := timecolumn.Try(t, c.time.Name, example)
+		if c.refuted = exact == nil || example == ""; c.refuted {
 			return false
 		}
 		c.time = exact

@@ -23,9 +23,9 @@ func demoCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "see it work: an archive, a small cluster and six questions",
+		Short: "see it work: an archive, a small cluster and nine questions",
 		Long: "winnow demo writes a deterministic archive of 30 days of web events (about 100 MB; once, then reused),\n" +
-			"starts a coordinator and two workers on loopback, which find each other by gossip, and asks six questions.",
+			"starts a coordinator and two workers on loopback, which find each other by gossip, and asks nine questions.",
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dir == "" {
@@ -49,6 +49,7 @@ var demoTables = []string{
   row format delimited fields terminated by '\004' collection items terminated by '\001' map keys terminated by '\002'
   stored as textfile location '%s/events/'`,
 	`alter table events recover partitions`,
+	`alter table events set tblproperties ('winnow.time.column' = 'ts', 'winnow.time.example' = '2011-12-01 00:00:00.000')`,
 	`create external table if not exists users (user_id bigint, country string, plan string)
   row format delimited fields terminated by '\t' stored as textfile location '%s/users'`,
 	`create external table if not exists signups (id bigint, at string, who struct<name:string,tags:array<string>>, plan string)
@@ -80,6 +81,11 @@ where place = 1 order by day`},
 group by tag order by signups desc, tag limit 5`},
 	{"a log by regular expression: errors by hour", `select substr(time, 13, 2) as hour, count(*) as errors, max(size) as largest from access
 where status >= 500 group by substr(time, 13, 2) order by errors desc, hour limit 5`},
+	{"a time filter: the table has 'winnow.time.column' = 'ts', so folders of other hours are not read", `select status, count(*) as hits from events where ts >= '2011-12-30 23:00:00'
+group by status order by status`},
+	{"one user in the whole archive: every file is read", `select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 19998`},
+	{"another user: the last query has left statistics, so only the files that may have this one are read",
+		`select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 18765`},
 }
 
 func demo(ctx context.Context, out io.Writer, dir string) error {
@@ -92,7 +98,13 @@ func demo(ctx context.Context, out io.Writer, dir string) error {
 	} else {
 		fmt.Fprintf(out, "the archive is at %s\n", dir)
 	}
-	nodes, err := demoCluster(dir)
+	// Each run begins with an empty cache, so that a first query is one.
+	cache, err := os.MkdirTemp("", "winnow-demo-")
+	if err != nil {
+		return diag.Errorf(diag.Config, "cache of the demo: %w", err)
+	}
+	defer os.RemoveAll(cache)
+	nodes, err := demoCluster(dir, cache)
 	defer func() {
 		for _, n := range nodes {
 			n.close()
@@ -177,11 +189,11 @@ func demoRun(ctx context.Context, conn *coord.Conn, sql string, out io.Writer) e
 }
 
 // demoCluster starts a coordinator and two workers in this process, each with its own ports and gossip.
-func demoCluster(dir string) ([]*node, error) {
+func demoCluster(dir, cache string) ([]*node, error) {
 	var nodes []*node
 	for i, role := range []string{member.RoleCoordinator, member.RoleWorker, member.RoleWorker} {
 		f := &serveFlags{role: role, name: fmt.Sprintf("demo-%d", i), flight: "127.0.0.1:0", http: "127.0.0.1:0", gossip: "127.0.0.1:0", rpc: "127.0.0.1:0", drain: time.Second}
-		f.engine = engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1}
+		f.engine = engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1, Cache: engine.CacheFlags{Dir: cache}}
 		if i > 0 {
 			f.join = []string{nodes[0].ready.Gossip}
 		}

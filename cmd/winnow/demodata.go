@@ -106,6 +106,9 @@ func writeFile(name string, fill func(*bufio.Writer)) error {
 	if err == nil {
 		err = f.Close()
 	}
+	if err == nil { // nothing is cached about a file that has just been modified
+		err = os.Chtimes(tmp, time.Time{}, time.Now().Add(-time.Minute))
+	}
 	if err == nil {
 		err = os.Rename(tmp, name)
 	}

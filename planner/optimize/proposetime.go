@@ -26,31 +26,49 @@ func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *t
 		if time = timecolumn.Try(k.scan.Table, name, ""); time == nil {
 			continue
 		}
-		rows, restricts := &rowFilter{keys: k, time: time}, false
-		for _, f := range k.scan.Filters {
-			restricts = !k.takes(f) && rows.add(f) || restricts
-		}
-		if !restricts || rows.timeID == 0 {
+		switch ruledOut, err = k.ruledOut(ctx, keys, time); {
+		case err != nil:
+			return nil, nil, err
+		case ruledOut == nil:
 			continue
+		case !datatype.IsNumeric(time.Type):
+			return time, ruledOut, nil
 		}
-		typed, err := TypedKeys(k.context(ctx), k.scan.Table, keys, len(k.scan.Table.Partition))
-		if err != nil {
-			return nil, nil, err
+		// The unit of a number is the one with which the conditions divide the folders. If there is none, the number is probably an ID.
+		for _, example := range []string{"1700000000", "1700000000000", "1700000000000000", "1700000000000000000"} {
+			exact := timecolumn.Try(k.scan.Table, name, example)
+			if exact == nil {
+				continue
+			}
+			if ruledOut, err = k.ruledOut(ctx, keys, exact); err != nil || slices.Contains(ruledOut, true) && slices.Contains(ruledOut, false) {
+				return exact, ruledOut, err
+			}
 		}
-		defer typed.Release()
-		keep := slices.Repeat([]bool{true}, int(keys.NumRows()))
-		if err := rows.narrow(ctx, keys, typed, keep); err != nil {
-			return nil, nil, err
-		}
-		if datatype.IsNumeric(time.Type) && !slices.Contains(keep, true) { // the number is probably an ID
-			return time, nil, nil
-		}
-		for i := range keep {
-			keep[i] = !keep[i]
-		}
-		return time, keep, nil
+		return time, nil, nil
 	}
 	return nil, nil, nil
+}
+
+// ruledOut returns which of the partitions in keys a time column would remove, or nil if no condition restricts it.
+func (k *keyFilter) ruledOut(ctx context.Context, keys arrow.Record, time *timecolumn.Column) ([]bool, error) {
+	rows, restricts := &rowFilter{keys: k, time: time}, false
+	for _, f := range k.scan.Filters {
+		restricts = !k.takes(f) && rows.add(f) || restricts
+	}
+	if !restricts || rows.timeID == 0 {
+		return nil, nil
+	}
+	typed, err := TypedKeys(k.context(ctx), k.scan.Table, keys, len(k.scan.Table.Partition))
+	if err != nil {
+		return nil, err
+	}
+	defer typed.Release()
+	keep := slices.Repeat([]bool{true}, int(keys.NumRows()))
+	err = rows.narrow(ctx, keys, typed, keep)
+	for i := range keep {
+		keep[i] = !keep[i]
+	}
+	return keep, err
 }
 
 // timeLike returns the names of the data columns and their fields that are part of a condition with a time in it.
