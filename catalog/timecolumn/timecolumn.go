@@ -16,7 +16,6 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javatime"
-	"github.com/winnowdb/winnow/exec/timerange"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -141,7 +140,7 @@ func Renamed(t *catalog.Table, from, to string) {
 
 // parseSlack reads lengths such as 0, 90s, 1h30m, 2d and 15 minutes.
 func parseSlack(text string) (time.Duration, bool) {
-	const most = timerange.MostSlack * time.Second
+	const most = 3660 * 24 * time.Hour
 	text = strings.ToLower(text)
 	if d, err := time.ParseDuration(text); err == nil {
 		return d, d >= 0 && d <= most

@@ -87,6 +87,13 @@ func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	if len(found.Partition) == 0 {
 		return nil
 	}
+	if err := proposeTime(ctx, set, found); err != nil { // the rest of the definition is still of use
+		found.Notes = append(found.Notes, "no time column is proposed: "+err.Error())
+	}
+	return context.Cause(ctx)
+}
+
+func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) error {
 	t, err := inferredTable(found)
 	if err != nil {
 		return err
@@ -112,10 +119,7 @@ func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 				seen[c] = c.test(t, rec.Column(slices.Index(columns, c.time.Index)), rng) || seen[c]
 			}
 		})
-		if diag.KindOf(err) == diag.BadFile {
-			found.Notes = append(found.Notes, "no time column is proposed, since not all files can be read: "+err.Error())
-			return nil
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		for c, has := range seen {
@@ -134,8 +138,9 @@ func ProposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	if best.time.Example != "" {
 		found.Table = append(found.Table, infer.Prop{Key: timecolumn.ExampleProperty, Value: best.time.Example})
 	}
-	found.Notes = append(found.Notes, fmt.Sprintf("%s agrees with the folders in the sample, so %s lets conditions on it skip folders; "+
-		"they miss rows that are more than an hour off, which winnow doctor finds", best.time.Name, timecolumn.ColumnProperty))
+	found.Notes = append(found.Notes,
+		fmt.Sprintf("%s agrees with the folders in the sample, so %s lets conditions on it skip folders", ast.HiveName(best.time.Name), timecolumn.ColumnProperty),
+		"they may miss rows that are more than an hour off; winnow doctor finds these")
 	return nil
 }
 

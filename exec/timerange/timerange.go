@@ -24,8 +24,8 @@ const (
 	hour   = 60 * minute
 	day    = 24 * hour
 
-	// MostSlack is the largest slack that a table can have.
-	MostSlack = 3660 * day
+	// mostSlack is the largest slack that package timecolumn accepts.
+	mostSlack = 3660 * day
 )
 
 // mostShown is the number of bytes that a message shows of a value.
@@ -169,7 +169,7 @@ func (c *Check) row(i int) *winnowpb.TimeForm {
 	switch {
 	case m.excess == 0:
 		return m.form
-	case m.excess > MostSlack-c.column.SlackSeconds:
+	case m.excess > mostSlack-c.column.SlackSeconds:
 		c.buf = datatype.AppendText(c.buf[:0], c.values, i)
 		if text := c.buf[:min(len(c.buf), mostShown)]; !c.hasUnfit || bytes.Compare(text, c.unfit) < 0 {
 			c.unfit, c.hasUnfit = append(c.unfit[:0], text...), true
