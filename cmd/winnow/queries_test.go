@@ -106,8 +106,10 @@ func answer(t *testing.T, dir, sql string) map[string]string {
 		rows, sum, err := enginetest.Rows(conn, s)
 		if err == nil {
 			got[rowsSection] = rows
+			// A statement that reads a file twice may find it in a cache the second time.
+			files := sum.Stats.Files + sum.Stats.FilesSkipped + sum.Stats.FilesCached + sum.Stats.FilesReused
 			got[statsSection] = fmt.Sprintf("partitions %d/%d files %d corrupt %d bad %d\n",
-				sum.PartitionsKept, sum.PartitionsTotal, sum.Stats.Files, sum.Stats.BadRows, sum.Stats.BadValues)
+				sum.PartitionsKept, sum.PartitionsTotal, files, sum.Stats.BadRows, sum.Stats.BadValues)
 			got[warnSection] += lines(sum.Stats.Warnings)
 			if i == len(statements)-1 {
 				askAgain(t, conn, s, rows, sum)
