@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/winnowdb/winnow/catalog/timecolumn"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/timecolumn"
 )
 
 // computeBounds replaces an input of a join that has at most one row by its values, if a condition with them can decide which partitions are read,
