@@ -14,6 +14,7 @@ import (
 // jsonShape describes the wanted parts of a JSON value: the fields of an object, the items of an array or map.
 type jsonShape struct {
 	fields map[string]int // of a struct or the record: index of a field by its key
+	shared map[int]int    // for a field whose key an earlier one has too, by a mapping: the index of that one
 	order  []int          // index of a field by its position, for records that are arrays
 	kids   []*jsonShape
 	fold   bool // keys match whatever their case
@@ -78,10 +79,21 @@ func newRoot(s *spec, need Need) *jsonShape {
 	dots := s.props.isTrue("dots.in.keys")
 	root := &jsonShape{fields: map[string]int{}, order: places(len(s.types), need), fold: fold, dots: dots}
 	for out, c := range need.Columns {
-		root.fields[root.keyOf(s.props, s.Columns[c].Name)] = out
+		root.add(root.keyOf(s.props, s.Columns[c].Name), out)
 		root.kids = append(root.kids, newShape(s.props, s.types[c], need.wantedFields(out), fold, dots))
 	}
 	return root
+}
+
+// add notes that the field with index i has the value of key.
+func (s *jsonShape) add(key string, i int) {
+	if earlier, ok := s.fields[key]; ok {
+		if s.shared == nil {
+			s.shared = map[int]int{}
+		}
+		s.shared[i] = earlier
+	}
+	s.fields[key] = i
 }
 
 // keyOf returns the key in an object of the column or field called name.
@@ -110,7 +122,7 @@ func newShape(p props, t arrow.DataType, paths []string, fold, dots bool) *jsonS
 			sub, wanted := colbuf.FieldsBelow(paths, f.Name)
 			if wanted {
 				place = i
-				s.fields[s.keyOf(p, f.Name)] = i
+				s.add(s.keyOf(p, f.Name), i)
 			}
 			s.order = append(s.order, place)
 			s.kids = append(s.kids, newShape(p, f.Type, sub, fold, dots))
@@ -180,11 +192,14 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 		if !ok {
 			return false
 		}
-		if i, wanted := s.find(key, &d.fold); wanted {
+		i, wanted := s.find(key, &d.fold)
+		if !wanted {
+			ok = d.skip()
+		}
+		for start := d.i; wanted && ok; i, wanted = s.shared[i] {
+			d.i = start
 			cols[i].Truncate(row)
 			ok = d.value(s.kids[i], cols[i])
-		} else {
-			ok = d.skip()
 		}
 		if !ok {
 			return false

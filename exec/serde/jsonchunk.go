@@ -14,9 +14,8 @@ type jsonObject struct {
 	fields []jsonField
 	// lengths are the distances from the opening quote of a wanted key to the colon after it.
 	lengths []int
-	fold    bool  // keys match whatever their case
-	folds   bool  // and the lower case of a character beyond ASCII is a letter of a name
-	hidden  []int // indexes of columns that share their key with another column, which gets the value
+	fold    bool // keys match whatever their case
+	folds   bool // and the lower case of a character beyond ASCII is a letter of a name
 }
 
 // jsonField is a needed key.
@@ -29,12 +28,12 @@ type jsonField struct {
 	object *jsonObject // of a struct
 }
 
-// newObject returns the object of a shape. It numbers its fields from *fields on. nil: the names cannot be found by their bytes.
+// newObject returns the object of a shape. It numbers its fields from *fields on. nil: the names cannot be found by their bytes, or fields share one.
 func newObject(shape *jsonShape, fields *int) *jsonObject {
 	o := &jsonObject{fold: shape.fold}
 	distances := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(shape.fields)) {
-		if shape.dots || strings.ContainsAny(name, `"\`) || !isASCII(name) {
+		if shape.dots || shape.shared != nil || strings.ContainsAny(name, `"\`) || !isASCII(name) {
 			return nil
 		}
 		f := jsonField{name: name, place: shape.fields[name], index: *fields}
@@ -57,11 +56,6 @@ func newObject(shape *jsonShape, fields *int) *jsonObject {
 		}
 	}
 	o.lengths = slices.Sorted(maps.Keys(distances))
-	for _, place := range shape.order {
-		if place >= 0 && !slices.ContainsFunc(o.fields, func(f jsonField) bool { return f.place == place }) {
-			o.hidden = append(o.hidden, place)
-		}
-	}
 	return o
 }
 
@@ -140,7 +134,7 @@ type jsonChunk struct {
 	*json
 	records     *jsonRecords
 	cutter      cutter
-	conditional []*jsonField // field of each condition; nil: no key belongs to the column
+	conditional []*jsonField // field of each condition
 }
 
 // newJSONChunk returns a ChunkDecoder of d if the framing and the names allow it, else d.
@@ -161,11 +155,7 @@ func newJSONChunk(s *spec, d *json) (Decoder, error) {
 	j := &jsonChunk{json: d, cutter: c, records: newJSONRecords(c.end, root, fields)}
 	for _, cond := range d.where {
 		at := slices.IndexFunc(root.fields, func(f jsonField) bool { return f.place == cond.Output })
-		if at < 0 {
-			j.conditional = append(j.conditional, nil)
-		} else {
-			j.conditional = append(j.conditional, &root.fields[at])
-		}
+		j.conditional = append(j.conditional, &root.fields[at])
 	}
 	return j, nil
 }
@@ -218,7 +208,7 @@ func (d *jsonChunk) row(b []byte, out *colbuf.Columns) bool {
 	for i := range d.where {
 		cond := &d.where[i]
 		c := out.Cols[cond.Output]
-		if f := d.conditional[i]; f == nil || d.records.at[f.index] < 0 {
+		if f := d.conditional[i]; d.records.at[f.index] < 0 {
 			c.AppendNull()
 		} else if !d.field(f, c, out.Rows()) {
 			out.Truncate(out.Rows())
@@ -273,11 +263,6 @@ func (d *jsonChunk) fields(o *jsonObject, cols []*colbuf.Column, row int) bool {
 			if !d.field(f, c, row) {
 				return false
 			}
-		}
-	}
-	for _, place := range o.hidden {
-		if c := cols[place]; c.N == row {
-			c.AppendNull()
 		}
 	}
 	return true
