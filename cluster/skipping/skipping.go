@@ -49,9 +49,10 @@ type Scan struct {
 
 // filter is a condition of the scan.
 type filter struct {
-	index int       // in the scan's filters
-	cond  expr.Expr // the Index of its columns is that in Scan.columns
-	needs bounds.Need
+	index  int       // in the scan's filters
+	cond   expr.Expr // the Index of its columns is that in Scan.columns
+	needs  bounds.Need
+	listed bool // it tests a column that the listing knows
 }
 
 // New returns the Scan for the files of src, which the node n of a stage reads.
@@ -112,14 +113,13 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	if statistics {
 		bounds.Needs(f.cond, func(col *expr.Column, need bounds.Need) { f.needs |= s.columns[col.Index].use(need) })
 	}
-	listed := false
 	expr.Walk(f.cond, func(e expr.Expr) bool {
 		if col, ok := e.(*expr.Column); ok && s.columns[col.Index].ofFile() {
-			listed = true
+			f.listed = true
 		}
 		return true
 	})
-	if listed || f.needs != 0 {
+	if f.listed || f.needs != 0 {
 		s.filters = append(s.filters, f)
 	}
 }

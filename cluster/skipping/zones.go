@@ -16,7 +16,8 @@ type zones struct {
 	s          *Scan
 	files      []*winnowpb.FileRange
 	excluded   []bool
-	onlyRanges bool // Bloom filters are not read
+	readable   []bool // a summary was found, so the range was once read without an error
+	onlyRanges bool   // Bloom filters are not read
 
 	entries map[entryKey]*cache.Entry // nil: the cache has none
 	known   map[*column]*bounds.Column
@@ -34,7 +35,10 @@ func (s *Scan) cacheKey(k entryKey) cache.Key {
 }
 
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
-	return &zones{s: s, files: files, excluded: make([]bool, len(files)), entries: map[entryKey]*cache.Entry{}, known: map[*column]*bounds.Column{}}
+	return &zones{
+		s: s, files: files, excluded: make([]bool, len(files)), readable: make([]bool, len(files)),
+		entries: map[entryKey]*cache.Entry{}, known: map[*column]*bounds.Column{},
+	}
 }
 
 func (z *zones) close() {
@@ -65,7 +69,8 @@ func (z *zones) exclude() error {
 			return err
 		}
 		for i, v := range verdicts {
-			z.excluded[i] = z.excluded[i] || v == bounds.None
+			// A condition such as "x not in (null)" needs no summary. It must not hide a damaged file that a scan without a cache reports.
+			z.excluded[i] = z.excluded[i] || v == bounds.None && (f.listed || z.readable[i])
 		}
 	}
 	return nil
@@ -124,6 +129,7 @@ func (z *zones) load(c *column, need bounds.Need, i int) []byte {
 	if err != nil {
 		return nil // a damaged entry is a miss, and request asks for its summaries again
 	}
+	z.readable[i] = true
 	if need != bounds.Range {
 		z.s.filterBytes += int64(len(data))
 	}
