@@ -13,17 +13,21 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// The copy of a range of an object is its bytes, followed by their checksum. Objects without a version (ETag) are not copied.
+// The copy of a range of an object is its bytes, followed by a checksum of its name and these bytes. Objects without a version (ETag) are not
+// copied.
 const sumBytes = 4
 
-// objectName returns the name of the copy of a range. It does not depend on the build, because the bytes do not.
+// objectName returns the name of the copy of a range. It does not depend on the build, because the bytes do not. Older releases have other
+// checksums, and so other names.
 func objectName(o connectors.Object, off, n int64) string {
-	h := sha256.Sum256(fmt.Appendf(nil, "%d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
+	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
 	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)
 }
 
-// Open returns a reader of n bytes of o from off, or nil if the cache does not have them. If the disk has changed the bytes, the error of the
-// reader is connectors.ErrChanged, and the cache forgets them.
+func nameSum(name string) uint32 { return crc32.Checksum([]byte(name), castagnoli) }
+
+// Open returns a reader of n bytes of o from off, or nil if the cache does not have them or they are damaged. If they are damaged while they are
+// read, the error of the reader is connectors.ErrChanged.
 func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
 	if c == nil || o.ETag == "" {
 		return nil
@@ -33,13 +37,30 @@ func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
 	if f == nil {
 		return nil
 	}
-	if info.Size() != n+sumBytes {
+	if info.Size() != n+sumBytes || !c.intact(f, name, n) {
 		f.Close()
 		c.forget(name, info)
 		return nil
 	}
 	c.used(name, info)
-	return &reader{c: c, f: f, info: info, path: o.Path, left: n}
+	return &reader{c: c, f: f, info: info, path: o.Path, left: n, sum: nameSum(name)}
+}
+
+// intact compares the checksum of a copy of n bytes. That comes before the first read, because bytes that were passed on cannot be taken back.
+func (c *Cache) intact(f *os.File, name string, n int64) bool {
+	buf := c.buffer()
+	defer c.buffers.Put(buf)
+	sum := nameSum(name)
+	for at := int64(0); at < n; at += bufferBytes {
+		part := (*buf)[:min(bufferBytes, n-at)]
+		if _, err := f.ReadAt(part, at); err != nil {
+			return false
+		}
+		sum = crc32.Update(sum, castagnoli, part)
+	}
+	var want [sumBytes]byte
+	_, err := f.ReadAt(want[:], n)
+	return err == nil && binary.LittleEndian.Uint32(want[:]) == sum
 }
 
 type reader struct {
@@ -86,7 +107,8 @@ func (c *Cache) Keep(o connectors.Object, off, n int64, src io.ReadCloser) io.Re
 	if o.ETag == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
 		return src
 	}
-	return &keeper{ReadCloser: src, draft: draft{c: c, name: objectName(o, off, n)}, left: n}
+	name := objectName(o, off, n)
+	return &keeper{ReadCloser: src, draft: draft{c: c, name: name}, left: n, sum: nameSum(name)}
 }
 
 type keeper struct {

@@ -84,12 +84,26 @@ func TestDamagedCopies(t *testing.T) {
 	if read(t, c, o) {
 		t.Error("half a file was taken for all")
 	}
-	if err := os.WriteFile(name, bytes.Replace(whole, []byte("v1"), []byte("v2"), 1), 0o600); err != nil {
+	other := bytes.Replace(whole, []byte("v1"), []byte("v2"), 1)
+	if err := os.WriteFile(name, other, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if read(t, c, o) {
+		t.Error("a file with another byte was used")
+	}
+	read(t, c, object(3))
+	if err := os.Rename(c.path(objectName(object(3), 0, o.Size)), name); err != nil {
+		t.Fatal(err)
+	}
+	if read(t, c, o) {
+		t.Error("the copy of another object was used")
+	}
 	r := c.Open(o, 0, o.Size)
+	if err := os.WriteFile(name, other, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	if got, err := io.ReadAll(r); !errors.Is(err, connectors.ErrChanged) || len(got) == int(o.Size) {
-		t.Errorf("another byte: %d bytes, %v", len(got), err)
+		t.Errorf("damage after Open: %d bytes, %v", len(got), err)
 	}
 	r.Close()
 	if read(t, c, o) {
