@@ -37,6 +37,7 @@ var proofs = []proof{
 	{"P38", "writers killed at any step: no write is torn, lost or left over; each rule of commit left out must show", killedWriters},
 	{"P39", "reports of 60 days whose processes are killed: each planned run has its rows once", reportsOnce},
 	{"history", "random histories of all statements that change tables or files leave the rows of a model; each defence left out must show", randomHistories},
+	{"caches", "random queries, changes of files, tables and rules, damage and kills: caches change no result; stale versions must show", cachesUnseen},
 	{"points", "each named fault point fails at its n-th call, once and for ever: never a wrong answer", faultPoints},
 }
 

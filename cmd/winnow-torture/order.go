@@ -29,6 +29,7 @@ type order struct {
 	HDFS      string // folder that stands for hdfs://nn; "" for none
 	SQL       string
 	Job       *job    // a step of a history, instead of SQL
+	Visit     *visit  // queries with a cache, instead of SQL; all their fault points count
 	Kill      int     // the process is killed at this call of a fault point that changes something; 0: never
 	Off       int     // the rule of commit that it does not keep; 0: it keeps all
 	Without   defence // that the process of Job goes without
@@ -54,7 +55,7 @@ func obey() {
 		err = o.carryOut(out, func(point string) error {
 			mu.Lock()
 			defer mu.Unlock()
-			if onlyReads(point) {
+			if o.Visit == nil && onlyReads(point) {
 				return nil
 			}
 			if calls++; calls == o.Kill {
@@ -80,6 +81,9 @@ func obey() {
 }
 
 func (o order) carryOut(out *fence, fault func(point string) error) error {
+	if o.Visit != nil {
+		return o.Visit.carryOut(out, o, fault)
+	}
 	if o.Job != nil {
 		s, err := newServer(out, o, fault)
 		if err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/connectors/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -50,6 +51,7 @@ type settings struct {
 	tap       grpc.StreamServerInterceptor // sees what workers and coordinator are sent
 	stores    map[string]connectors.Store  // besides the local files, by scheme
 	machine   *sys.Machine                 // of the coordinator; nil: the usual one
+	cache     func() *cache.Cache          // opens the cache of each node; nil: there is none
 	configure func(*coord.Config)          // has the last word on the coordinator; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error
@@ -138,9 +140,9 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	}
 	w.store = source
 	set := s.set(m)
-	here := dispatch.InProcess{Base: w.base(m, set)}
+	here := dispatch.InProcess{Base: w.base(s, m, set)}
 	cfg := coord.Config{
-		Set: set, Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Version: "torture",
+		Set: set, Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Version: "torture", Cache: here.Base.Cache,
 		AnswerBytes: -1, // a question is asked to be worked out
 		Runner:      here, Members: member.Fixed{{Name: "here", Slots: 2}}, BatchRows: s.batchRows, NoWorkers: 5 * time.Second,
 		Splits: splits.Config{TargetBytes: s.splitSize, MaxFiles: 512, Listings: 4}, BroadcastBytes: 4 << 10,
@@ -180,7 +182,7 @@ func (w *world) start(s settings) (member.Fixed, error) {
 		m := w.machine(s, i+1)
 		n := &node{Listener: l, server: s.rpc()}
 		name := fmt.Sprintf("w%d", i+1)
-		winnowpb.RegisterWorkerServiceServer(n.server, worker.NewServer(w.base(m, s.set(m)), name, "torture", 1, w.newPeers(m)))
+		winnowpb.RegisterWorkerServiceServer(n.server, worker.NewServer(w.base(s, m, s.set(m)), name, "torture", 1, w.newPeers(m)))
 		w.serve(n.server, n)
 		w.workers = append(w.workers, n)
 		members = append(members, member.Worker{Name: name, Address: l.Addr().String(), Slots: 1})
@@ -223,8 +225,12 @@ func (s settings) set(m *sys.Machine) *connectors.Set {
 	return set
 }
 
-func (w *world) base(m *sys.Machine, set *connectors.Set) op.Env {
-	return op.Env{Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 4 << 10, Memory: w.memory}
+func (w *world) base(s settings, m *sys.Machine, set *connectors.Set) op.Env {
+	env := op.Env{Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 4 << 10, Memory: w.memory}
+	if s.cache != nil {
+		env.Cache = s.cache()
+	}
+	return env
 }
 
 func (w *world) close() {

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// outcome is all that a user learns from a query. Its texts are quoted, so that bytes of any kind pass through JSON.
+type outcome struct {
+	Rows     []string
+	Error    string
+	Kind     diag.Kind
+	Findings []string // warnings and counts of bad data, sorted
+
+	Skipped, Cached, Reused int64 // bytes of files
+	Kept                    bool  // it came from the result cache
+}
+
+// outcome runs a query in a session of its own. The error of the query is a part of the outcome.
+func (w *world) outcome(q life.Query, root string) (o outcome, err error) {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), deadline, errHung)
+	defer cancel()
+	session := *w
+	session.conn = w.coord.Connect(q.User)
+	defer func() { err = errors.Join(err, session.conn.Close(ctx), context.Cause(ctx)) }()
+	for _, setting := range q.Settings {
+		if _, err := session.ask(ctx, setting); err != nil {
+			return o, fmt.Errorf("%s: %w", setting, err)
+		}
+	}
+	res, failure := session.conn.Query(ctx, strings.ReplaceAll(q.SQL, life.Root, root))
+	if failure == nil {
+		failure = o.read(ctx, res)
+	}
+	if failure != nil {
+		o.Rows, o.Findings, o.Error, o.Kind = nil, nil, fmt.Sprintf("%q", failure), diag.KindOf(failure)
+	}
+	if !q.Ordered {
+		slices.Sort(o.Rows)
+	}
+	return o, nil
+}
+
+func (o *outcome) read(ctx context.Context, res *coord.Result) error {
+	rec, err := res.Next(ctx)
+	for ; err == nil; rec, err = res.Next(ctx) {
+		for i := range int(rec.NumRows()) {
+			// The two zeros are equal, so either of them can stand for a group or be the least value.
+			o.Rows = append(o.Rows, fmt.Sprintf("%q", strings.ReplaceAll(line(rec, i), "-0.0", "0.0")))
+		}
+		rec.Release()
+	}
+	if closed := res.Close(); errors.Is(err, io.EOF) {
+		err = closed
+	}
+	summary := res.Summary()
+	s := summary.Stats
+	o.Skipped, o.Cached, o.Reused, o.Kept = s.GetBytesSkipped(), s.GetBytesCached(), s.GetBytesReused(), summary.Kept
+	o.Findings = []string{fmt.Sprintf("%d bad rows, %d bad values, %d extra fields, %d long lines, %d texts not UTF-8",
+		s.GetBadRows(), s.GetBadValues(), s.GetExtraFields(), s.GetLongLines(), s.GetBadUtf8())}
+	for _, b := range s.GetBad() {
+		o.Findings = append(o.Findings, fmt.Sprintf("%d bad values of %s.%s in %s", b.Count, b.Table, b.Column, b.File))
+	}
+	for file, n := range s.GetBadTexts() {
+		o.Findings = append(o.Findings, fmt.Sprintf("%d texts not UTF-8 in %s", n, file))
+	}
+	for _, warning := range s.GetWarnings() {
+		o.Findings = append(o.Findings, fmt.Sprintf("%q", warning))
+	}
+	slices.Sort(o.Findings)
+	return err
+}
+
+// comparable reports whether the query has read the same as without a cache, so that it must have found the same bad data.
+func (o outcome) comparable(want outcome, q life.Query) bool {
+	return !q.Partial && !o.Kept && o.Skipped == want.Skipped
+}
+
+// raced reports whether timing can explain that the errors of two outcomes differ. A query with a LIMIT or a join need not reach bad data, and
+// of tasks that run at the same time any can fail first.
+func (o outcome) raced(want outcome, q life.Query, parallel bool) bool {
+	ofData := func(o outcome) bool { return o.Kind == diag.BadFile || o.Kind == diag.BadValue }
+	if o.Error == "" || want.Error == "" {
+		return q.Partial && (ofData(o) || ofData(want))
+	}
+	return (parallel || q.Partial) && o.Error != want.Error && ofData(o) && ofData(want)
+}
+
+// differs returns the first difference between the outcome and that without a cache.
+func (o outcome) differs(want outcome, q life.Query) error {
+	var what string
+	switch {
+	case o.Kind == diag.Internal || want.Kind == diag.Internal:
+		what = fmt.Sprintf("an internal error: %s; without a cache %s", o.Error, want.Error)
+	case o.Error != want.Error:
+		what = fmt.Sprintf("the error is [%s], without a cache [%s]", o.Error, want.Error)
+	case !slices.Equal(o.Rows, want.Rows):
+		what = "rows differ: " + difference(o.Rows, want.Rows)
+	case o.comparable(want, q) && !slices.Equal(o.Findings, want.Findings):
+		what = "warnings or counts differ: " + difference(o.Findings, want.Findings)
+	case slices.Contains(q.Settings, life.CacheOff) && (o.Cached+o.Reused > 0 || o.Skipped > want.Skipped):
+		what = "the cache was used although it is off"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w: %s\n%d bytes skipped, %d cached, %d reused: %s", errWrong, what, o.Skipped, o.Cached, o.Reused, q)
+}
+
+// difference shows the first few lines that only one of the lists has.
+func difference(got, want []string) string {
+	only := func(in, other []string) []string {
+		in = slices.Clone(in)
+		for _, line := range other {
+			if i := slices.Index(in, line); i >= 0 {
+				in = slices.Delete(in, i, i+1)
+			}
+		}
+		return in[:min(len(in), 4)]
+	}
+	return fmt.Sprintf("%d with the cache, %d without\n  only with: %v\n  only without: %v", len(got), len(want), only(got, want), only(want, got))
+}

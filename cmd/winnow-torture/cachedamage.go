@@ -1,0 +1,138 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
+)
+
+// cacheFolder is the folder of a cache, as another program sees it.
+type cacheFolder string
+
+// cacheFile is a file in a cacheFolder.
+type cacheFile struct {
+	path       string
+	size       int64
+	unfinished bool // an entry is written in a folder below the cache's
+}
+
+// files returns all files of the folder. Entries can vanish meanwhile, and the folder can be missing or be a file.
+func (c cacheFolder) files() (files []cacheFile, err error) {
+	err = filepath.WalkDir(string(c), func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && path != string(c) {
+			var info fs.FileInfo
+			if info, err = d.Info(); err == nil {
+				files = append(files, cacheFile{path, info.Size(), filepath.Dir(path) != string(c)})
+			}
+		}
+		return unlessMissing(err)
+	})
+	return files, err
+}
+
+// drafts returns the paths of the unfinished entries.
+func (c cacheFolder) drafts() (paths []string, err error) {
+	files, err := c.files()
+	for _, f := range files {
+		if f.unfinished {
+			paths = append(paths, f.path)
+		}
+	}
+	return paths, err
+}
+
+// hasDraftBesides reports whether there is an unfinished entry that is not one of the known ones.
+func (c cacheFolder) hasDraftBesides(known []string) (bool, error) {
+	paths, err := c.drafts()
+	return slices.ContainsFunc(paths, func(path string) bool { return !slices.Contains(known, path) }), err
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// within returns the size of the entries, finished or not, and an error if it exceeds the bound by more than the largest entry for each of the tasks.
+func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
+	files, err := c.files()
+	var largest int64
+	for _, f := range files {
+		if name := filepath.Base(f.path); name != "winnow-size" && name != "CACHEDIR.TAG" {
+			size, largest = size+f.size, max(largest, f.size)
+		}
+	}
+	if size > bound+int64(tasks)*largest {
+		return size, fmt.Errorf("%w: the cache has %d bytes with %d tasks; its bound is %d, and its largest entry has %d", errWrong, size, tasks, bound, largest)
+	}
+	return size, err
+}
+
+// damage carries out a step that harms or repairs the folder.
+func (c cacheFolder) damage(step life.Step) error {
+	dir := string(c)
+	switch step.Action {
+	case life.DeleteFolder:
+		return os.RemoveAll(dir)
+	case life.Protect: // this does not hinder root, as Obstruct does
+		return c.setMode(0o500)
+	case life.Obstruct:
+		return errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600))
+	case life.Repair:
+		if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+			return os.Remove(dir)
+		}
+		return c.setMode(0o700)
+	}
+	files, err := c.files()
+	if err != nil {
+		return err
+	}
+	rnd := rand.New(rand.NewPCG(step.Choice, 0))
+	files = slices.DeleteFunc(files, func(f cacheFile) bool { return f.size == 0 || rnd.IntN(3) > 0 })
+	for i, f := range files {
+		switch step.Action {
+		case life.FlipBits:
+			err = flipBit(f.path, rnd)
+		case life.Truncate:
+			err = os.Truncate(f.path, rnd.Int64N(f.size))
+		case life.Delete:
+			err = os.Remove(f.path)
+		case life.Swap: // neighbours by name are often of one table and one kind
+			other, aside := files[max(i-1, 0)].path, dir+".aside"
+			if other != f.path {
+				err = errors.Join(os.Rename(other, aside), os.Rename(f.path, other), os.Rename(aside, f.path))
+			}
+		}
+		if err := unlessMissing(err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func flipBit(path string, rnd *rand.Rand) error {
+	b, err := os.ReadFile(path)
+	if err != nil || len(b) == 0 {
+		return err
+	}
+	b[rnd.IntN(len(b))] ^= 1 << rnd.IntN(8)
+	return os.WriteFile(path, b, 0o600)
+}
+
+// setMode sets the mode of all folders.
+func (c cacheFolder) setMode(mode fs.FileMode) error {
+	return filepath.WalkDir(string(c), func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() {
+			err = os.Chmod(path, mode)
+		}
+		return unlessMissing(err)
+	})
+}

@@ -1,0 +1,182 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
+	"github.com/winnowdb/winnow/connectors"
+)
+
+const (
+	stepsPerArchive  = 200
+	archivesAtOnce   = 3     // each of them often waits for files to settle and for processes
+	stepsForAllKinds = 10000 // in so many steps each kind of step must succeed, and the control runs
+	stepsPerHit      = 100   // each layer must serve a query this often
+	controlArchives  = 8
+	mostArchives     = 3 // failing archives that are shortened and printed
+	shorteningPeriod = 20 * time.Second
+)
+
+// The counts of queries that a layer has served.
+const (
+	hitStatistics = "hit: files skipped by statistics"
+	hitFragments  = "hit: fragment cache"
+	hitColumns    = "hit: column cache"
+)
+
+// archiveTrial is one life of an archive.
+type archiveTrial struct {
+	out   *fence
+	dir   string
+	seed  uint64
+	stale bool // the control: the engine with the cache sees one version of each file for ever
+}
+
+// steps returns the preparations and the first n steps of the seed.
+func (t archiveTrial) steps(n int) []life.Step {
+	g, steps := life.New(t.seed)
+	for range n {
+		steps = append(steps, g.Next())
+	}
+	return steps
+}
+
+// play returns how often each kind of step has succeeded, and the steps up to the first that failed.
+func (t archiveTrial) play(steps []life.Step) (counts map[string]int, played []life.Step, err error) {
+	s, err := newCacheSite(t)
+	for i := 0; err == nil && i < len(steps); i++ {
+		played = steps[:i+1]
+		err = s.play(steps[i])
+	}
+	return s.counts, played, errors.Join(err, s.close())
+}
+
+// shorten returns the error and the script of steps that still fail, without those that make no difference.
+func (t archiveTrial) shorten(steps []life.Step, err error) string {
+	start := time.Now()
+	for n := len(steps) / 2; n > 0; n /= 2 {
+		for i := len(steps) - 1 - n; i > -n && time.Since(start) < shorteningPeriod; i -= n {
+			fewer := slices.Concat(steps[:max(i, 0)], steps[i+n:])
+			if _, played, again := t.play(fewer); len(played) == len(fewer) && again != nil && errors.Is(again, errWrong) == errors.Is(err, errWrong) {
+				steps, err = fewer, again
+			}
+		}
+	}
+	var script strings.Builder
+	for _, s := range steps {
+		fmt.Fprintln(&script, s)
+	}
+	return fmt.Sprintf("seed %d, %+v: %v\n%s", t.seed, t.setup(), err, &script)
+}
+
+// cachesUnseen plays total steps, in archives with the seeds from first on, and compares each query with an engine that has no cache.
+func cachesUnseen(out *fence, dir string, first, total uint64) (r result) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
+	r.Counts = map[string]int{}
+	var mu sync.Mutex
+	var trials errgroup.Group
+	trials.SetLimit(archivesAtOnce)
+	var failures []func() string
+	for done := uint64(0); done < total; done += stepsPerArchive {
+		seed, n := first+done/stepsPerArchive, int(min(total-done, stepsPerArchive))
+		trials.Go(func() error {
+			t, start := archiveTrial{out: out, dir: filepath.Join(dir, fmt.Sprint(seed)), seed: seed}, time.Now()
+			steps := t.steps(n)
+			counts, played, err := t.play(steps)
+			mu.Lock()
+			defer mu.Unlock()
+			r.Runs += max(0, len(played)-(len(steps)-n))
+			r.took = append(r.took, time.Since(start))
+			for kind, n := range counts {
+				r.Counts[kind] += n
+			}
+			switch {
+			case err == nil:
+				return nil
+			case errors.Is(err, errWrong):
+				r.Wrong++
+			default:
+				r.Failed++
+			}
+			if len(failures) < mostArchives {
+				failures = append(failures, func() string { return t.shorten(played, err) })
+			} else {
+				failures = append(failures, func() string { return fmt.Sprintf("seed %d: %v", seed, err) })
+			}
+			return nil
+		})
+	}
+	trials.Wait()
+	for _, describe := range failures {
+		r.say("%s", describe())
+	}
+	delete(r.Counts, "") // the preparations
+	need := func(least int, names ...string) {
+		for _, name := range names {
+			if r.Counts[name] < least {
+				r.Failed++
+				r.say("the count %q is %d, and must be at least %d", name, r.Counts[name], least)
+			}
+		}
+	}
+	need(1+r.Runs/stepsPerHit, hitStatistics, hitFragments, hitColumns)
+	if total >= stepsForAllKinds {
+		need(1, append(life.Kinds(), killedWriting, boundReached)...)
+	}
+	if r.Wrong+r.Failed == 0 && total >= stepsForAllKinds {
+		controlCaches(out, dir, &r)
+	}
+	return r
+}
+
+// controlCaches hides the versions of files from the engine with the cache, and wrong answers must show.
+func controlCaches(out *fence, dir string, r *result) {
+	hurt := 0
+	for seed := range uint64(controlArchives) {
+		t := archiveTrial{out: out, dir: filepath.Join(dir, "control"), seed: seed, stale: true}
+		// Damage would cure the cache, and other processes see the versions.
+		steps := slices.DeleteFunc(t.steps(10*stepsPerArchive), func(s life.Step) bool {
+			return s.Action >= life.FlipBits || s.Queries != nil && s.Action != life.Ask
+		})
+		if _, _, err := t.play(steps); errors.Is(err, errWrong) {
+			hurt++
+		} else {
+			r.say("with stale versions, seed %d had no wrong answer: %v", seed, err)
+		}
+	}
+	r.control(hurt, controlArchives)
+}
+
+// unversioned is a store whose objects differ in nothing but their paths, sizes and times of modification, to the minute. It reads their present
+// bytes, so without a cache all answers are right.
+type unversioned struct{ connectors.Store }
+
+// List implements connectors.Store.
+func (s unversioned) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return func(yield func(connectors.Object, error) bool) {
+		for o, err := range s.Store.List(ctx, prefix) {
+			o.ETag, o.ModTime = "always", o.ModTime.Truncate(time.Minute)
+			if !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// OpenRange implements connectors.Store.
+func (s unversioned) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	o.ETag = ""
+	return s.Store.OpenRange(ctx, o, off, n)
+}

@@ -1,0 +1,330 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
+	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/s3"
+	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Counts besides those of steps and hits.
+const (
+	killedWriting   = "killed while an entry was written"
+	boundReached    = "queries with a cache at least half full"
+	failedAlike     = "queries that failed in both engines"
+	undecided       = "queries whose errors depend on timing"
+	findingsEqual   = "queries whose warnings and counts were compared"
+	findingsFromHit = "of these, from a cache and with bad data or warnings"
+)
+
+// cacheSetup is what a seed decides about the engines.
+type cacheSetup struct {
+	Bound     int64
+	Slots     int
+	Workers   int // of the engine that is asked most; they share the folder
+	BatchRows int64
+	Results   bool // the result cache is on
+	Copies    bool // objects of S3 are copied to the cache too
+}
+
+const (
+	ampleBound = 64 << 20
+	// The clock of the cache runs so many times as fast, so that its pauses and intervals end within an archive's life.
+	cacheClockSpeed = 100
+)
+
+func (t archiveTrial) setup() cacheSetup {
+	return cacheSetup{
+		Bound: [...]int64{ampleBound, ampleBound, 600 << 10, ampleBound, 64 << 10}[t.seed%5], Slots: 1 + int(t.seed/2%2), Workers: [7]int{3: 2}[t.seed%7],
+		BatchRows: [...]int64{0, 0, 64, 7}[t.seed/3%4], Results: t.seed%11 >= 9, Copies: t.seed%13 >= 10,
+	}
+}
+
+// visit is the work of a process that shares the cache.
+type visit struct {
+	cacheSetup
+	Root    string // of the local files
+	Cache   cacheFolder
+	Rules   string
+	Queries []life.Query
+	Writing bool // fault points count only while the process has an unfinished entry
+}
+
+// cacheSite has the files of an archive, and three engines with one warehouse.
+type cacheSite struct {
+	order
+	visit
+	dir     string
+	s3      *s3test.Server
+	plain   *world // has no cache
+	cached  *world
+	owner   *world // shares the cache and knows no rules, so it may change all tables
+	policy  atomic.Pointer[rights.Policy]
+	settled time.Time // when the last change of a file has settled
+	counts  map[string]int
+	excess  atomic.Pointer[error] // of the cache over its bound, seen while tasks ran
+}
+
+// engine opens an engine of the visit. change has the last word on its settings.
+func (v visit) engine(out *fence, o order, policy func() *rights.Policy, change func(*settings)) (*world, error) {
+	dir := filepath.Dir(o.Warehouse)
+	s := settings{warehouse: o.Warehouse, stores: o.stores(out.machine(dir)), memory: 64 << 20, batchRows: v.BatchRows, splitSize: 32 << 20}
+	s.cache = func() *cache.Cache {
+		start := time.Now()
+		return cache.NewDefault(string(v.Cache), v.Bound, func() time.Time {
+			if s.fault != nil { // the cache has no fault points, but it reads its clock at each change of the folder
+				s.fault(0, "cache.clock")
+			}
+			return start.Add(cacheClockSpeed * time.Since(start))
+		})
+	}
+	s.configure = func(cfg *coord.Config) {
+		cfg.Rights = policy
+		if s.workers == 0 {
+			cfg.Members = member.Fixed{{Name: "here", Slots: v.Slots}}
+		}
+		if v.Results && s.cache != nil {
+			cfg.AnswerBytes = 0
+		}
+	}
+	change(&s)
+	if v.Copies && s.cache != nil {
+		s.stores["s3"] = s3.New(s3.Config{Endpoint: o.S3, Anonymous: true, Cache: s.cache()}, out.machine(dir))
+	}
+	return newWorld(out, dir, s)
+}
+
+func policyOf(text string) (*rights.Policy, error) {
+	rules, err := rights.ParseRules([]byte(text))
+	return &rights.Policy{Rules: rules, Admins: []string{life.Admin}}, err
+}
+
+// carryOut runs the queries in this process, and prints the outcome of the last one.
+func (v visit) carryOut(out *fence, o order, fault func(point string) error) error {
+	policy, err := policyOf(v.Rules)
+	if err != nil {
+		return err
+	}
+	left, err := v.Cache.drafts()
+	if err != nil {
+		return err
+	}
+	w, err := v.engine(out, o, func() *rights.Policy { return policy }, func(s *settings) {
+		s.fault = func(_ int, point string) error {
+			if v.Writing {
+				if writes, err := v.Cache.hasDraftBesides(left); !writes {
+					return err
+				}
+			}
+			return fault(point)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	var last outcome
+	for _, q := range v.Queries {
+		if last, err = w.outcome(q, v.Root); err != nil {
+			return err
+		}
+	}
+	return json.NewEncoder(os.Stdout).Encode(last)
+}
+
+// newCacheSite returns a site that must be closed, also after an error.
+func newCacheSite(t archiveTrial) (s *cacheSite, err error) {
+	s = &cacheSite{dir: t.dir, s3: s3test.New(), counts: map[string]int{}}
+	s.order = order{Warehouse: filepath.Join(t.dir, "warehouse"), S3: s.s3.URL}
+	s.visit = visit{cacheSetup: t.setup(), Root: filepath.Join(t.dir, "files"), Cache: cacheFolder(filepath.Join(t.dir, "cache"))}
+	if t.stale {
+		s.cacheSetup = cacheSetup{Bound: ampleBound, Slots: 1}
+	}
+	if err := s.setRules(`{"tables": []}`); err != nil {
+		return s, err
+	}
+	hideVersions := func(c *settings) {
+		if t.stale {
+			c.stores[""], c.stores["s3"] = unversioned{local.New(t.out.machine(t.dir))}, unversioned{c.stores["s3"]}
+		}
+	}
+	var errs [3]error
+	s.plain, errs[0] = s.engine(t.out, s.order, s.policy.Load, func(c *settings) { c.cache = nil; hideVersions(c) })
+	s.cached, errs[1] = s.engine(t.out, s.order, s.policy.Load, func(c *settings) { c.workers, c.fault = s.Workers, s.watchBound; hideVersions(c) })
+	s.owner, errs[2] = s.engine(t.out, s.order, nil, func(*settings) {})
+	return s, errors.Join(errs[:]...)
+}
+
+func (s *cacheSite) close() error {
+	for _, w := range []*world{s.plain, s.cached, s.owner} {
+		if w != nil {
+			w.close()
+		}
+	}
+	s.s3.Close()
+	return errors.Join(s.Cache.setMode(0o700), os.RemoveAll(s.dir))
+}
+
+func (s *cacheSite) setRules(text string) error {
+	policy, err := policyOf(text)
+	s.Rules = text
+	s.policy.Store(policy)
+	return err
+}
+
+// play carries out a step, and counts it if it has succeeded.
+func (s *cacheSite) play(step life.Step) (err error) {
+	if step.Queries != nil || strings.HasPrefix(step.Text, "analyze") {
+		time.Sleep(time.Until(s.settled))
+	}
+	switch step.Action {
+	case life.Ask:
+		err = s.ask(step.Queries[0])
+	case life.Kill, life.KillWriter:
+		err = s.kill(step)
+	case life.Crowd:
+		err = s.crowd(step.Queries)
+	case life.Execute:
+		if err = s.execute(step.Text); err != nil && diag.KindOf(err) != diag.Internal {
+			return nil // a refusal, as of an INSERT from a damaged file
+		}
+	case life.SetRules:
+		err = s.setRules(step.Text)
+	case life.Replace, life.Rewrite, life.Rename, life.Remove, life.Age:
+		err = s.changeFile(step)
+	case life.Clear:
+		_, err = cache.NewDefault(string(s.Cache), s.Bound, time.Now).Clear(strings.Fields(step.Text)...)
+	default:
+		err = s.Cache.damage(step)
+	}
+	if err != nil {
+		return err
+	}
+	s.counts[step.Kind]++
+	if s.Bound == ampleBound || step.Queries == nil {
+		return nil
+	}
+	size, err := s.Cache.within(s.Bound, 0)
+	s.count(boundReached, size >= s.Bound/2)
+	if excess := s.excess.Load(); excess != nil {
+		return *excess
+	}
+	return err
+}
+
+func (s *cacheSite) execute(statements string) error {
+	owner := *s.owner
+	owner.conn = owner.coord.Connect(life.Admin)
+	return errors.Join(owner.do(s.resolve(statements)), owner.conn.Close(context.Background()))
+}
+
+// watchBound checks a small bound whenever a task has ended.
+func (s *cacheSite) watchBound(_ int, point string) error {
+	if point == "task.commit" && s.Bound < ampleBound {
+		if _, err := s.Cache.within(s.Bound, max(s.Slots, s.Workers)); err != nil {
+			s.excess.Store(&err)
+		}
+	}
+	return nil
+}
+
+func (s *cacheSite) count(name string, happened bool) {
+	if happened {
+		s.counts[name]++
+	}
+}
+
+func (s *cacheSite) ask(q life.Query) error {
+	got, err := s.cached.outcome(q, s.Root)
+	if err != nil {
+		return err
+	}
+	return s.check(q, got)
+}
+
+// check compares an outcome with that of the engine without a cache.
+func (s *cacheSite) check(q life.Query, got outcome) error {
+	want, err := s.plain.outcome(q, s.Root)
+	if err != nil {
+		return err
+	}
+	if got.raced(want, q, s.Slots > 1 || s.Workers > 0) {
+		s.counts[undecided]++
+		return nil
+	}
+	compared := got.Error == "" && got.comparable(want, q)
+	s.count(hitStatistics, got.Skipped > want.Skipped)
+	s.count(hitColumns, got.Cached > 0)
+	s.count(hitFragments, got.Reused > 0)
+	s.count(failedAlike, got.Error != "" && want.Error != "")
+	s.count(findingsEqual, compared)
+	s.count(findingsFromHit, compared && got.Cached+got.Reused > 0 && len(got.Findings) > 1)
+	return got.differs(want, q)
+}
+
+// apart runs the queries of a step in a process of their own, and returns the outcome of the last one unless the process was killed.
+func (s *cacheSite) apart(step life.Step) (got outcome, done bool, err error) {
+	o, v := s.order, s.visit
+	v.Queries, v.Writing, o.Visit, o.Kill = step.Queries, step.Action == life.KillWriter, &v, int(step.Choice)
+	end, err := o.runApart()
+	if end.refused {
+		err = fmt.Errorf("another process has failed: %s", end.message)
+	}
+	if err != nil || !end.done {
+		return got, false, err
+	}
+	return got, true, json.NewDecoder(strings.NewReader(end.message)).Decode(&got)
+}
+
+func (s *cacheSite) kill(step life.Step) error {
+	before, err := s.Cache.drafts()
+	if err != nil {
+		return err
+	}
+	got, done, err := s.apart(step)
+	if done && err == nil {
+		err = s.check(step.Queries[0], got)
+	}
+	left, unlisted := s.Cache.hasDraftBesides(before)
+	s.count(killedWriting, left)
+	if err := errors.Join(err, unlisted); err != nil {
+		return err
+	}
+	return s.ask(step.Queries[0])
+}
+
+func (s *cacheSite) crowd(queries []life.Query) error {
+	got := make([]outcome, len(queries))
+	var processes errgroup.Group
+	for i, q := range queries {
+		processes.Go(func() (err error) {
+			var done bool
+			if got[i], done, err = s.apart(life.Step{Queries: []life.Query{q, q}}); err == nil && !done {
+				err = fmt.Errorf("a process has died: %s", q)
+			}
+			return err
+		})
+	}
+	err := processes.Wait()
+	for i := 0; err == nil && i < len(queries); i++ {
+		err = s.check(queries[i], got[i])
+	}
+	return err
+}
