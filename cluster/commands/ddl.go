@@ -82,6 +82,9 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
 		return err
 	}
+	if err := s.addTimeExample(ctx, nil, t); err != nil {
+		return err
+	}
 	return s.create(ctx, st, t, func(*transaction) error { return nil })
 }
 
@@ -155,6 +158,9 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 		replace.New.Location = old
 	}
 	if err := s.env.WarnProjection(ctx, replace.Old, replace.New); err != nil {
+		return err
+	}
+	if err := s.addTimeExample(ctx, replace.Old, replace.New); err != nil {
 		return err
 	}
 	if err := s.checkFormatChange(ctx, replace); err != nil {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -40,19 +41,24 @@ type File struct {
 }
 
 // Files returns the data files of t.
-func (t Table) Files(ctx context.Context) ([]File, error) {
+func (t Table) Files(ctx context.Context) ([]File, error) { return t.filesIn(ctx, nil) }
+
+// filesIn returns the data files of the partitions that prune keeps; nil keeps all.
+func (t Table) filesIn(ctx context.Context, prune catalog.Pruner) ([]File, error) {
 	if t.Handler != "" || t.Kind == catalog.View {
 		return nil, diag.Errorf(diag.Unsupported, "%s has no text files", t.FullName())
 	}
 	src := &winnowpb.ScanSource{Table: t.FullName(), Recursive: strings.EqualFold(t.Props["recursive"], "true"), Links: t.Format.Links()}
 	specs := []catalog.PartitionSpec{{}}
 	if t.IsPartitioned() {
-		rec, _, err := t.Source.Partitions(ctx, t.Table, nil)
+		rec, _, err := t.Source.Partitions(ctx, t.Table, prune)
 		if err != nil {
 			return nil, err
 		}
 		defer rec.Release()
-		specs = catalog.Specs(t.Table, rec)
+		if specs = catalog.Specs(t.Table, rec); prune != nil && len(specs) > 2*endFolders { // a source need not prune
+			specs = slices.Delete(specs, endFolders, len(specs)-endFolders)
+		}
 		for _, p := range specs {
 			src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: t.PartitionName(p.Values)})
 		}

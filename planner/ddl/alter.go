@@ -36,6 +36,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	case *ast.SetProps:
 		if !a.SerDe {
 			setProps(next, a)
+			timecolumn.Replaced(t, next, among(a.Props))
 		}
 	case *ast.UnsetProps:
 		if !a.SerDe {

@@ -63,10 +63,6 @@ func (e *Env) warnUnheeded(t *catalog.Table, set func(key string) bool) {
 	for _, text := range serde.Unheeded(t.Format.SerDe, own) {
 		e.Warn(text)
 	}
-	if c, _ := timecolumn.Of(t); c != nil && c.Vague() && set(timecolumn.ColumnProperty) { // check has returned the error
-		e.Warn(fmt.Sprintf("the type of %s does not say how it writes times: some conditions skip more folders if the property %q has one of its values",
-			c.Name, timecolumn.ExampleProperty))
-	}
 	for _, key := range slices.Sorted(maps.Keys(t.Props)) {
 		if text := unheeded(t, strings.ToLower(key), t.Props[key]); set(key) && text != "" {
 			e.Warn(fmt.Sprintf("the table property %q has no effect: %s", key, text))

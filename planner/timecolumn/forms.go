@@ -86,6 +86,24 @@ func (c *Column) Vague() bool {
 	return len(c.forms) > 2
 }
 
+// Typical returns an example that says the same as that of c, and shows no value of the table. c has an example.
+func (c *Column) Typical() string {
+	t := time.Unix(1e9, 0).UTC()
+	switch f := c.forms[0]; {
+	case f.perSecond > 0:
+		return strconv.FormatInt(t.Unix()*f.perSecond, 10)
+	case f.between == 0:
+		return t.Format(time.DateOnly)
+	case f.anyOffset:
+		t = t.In(time.FixedZone("", 3600))
+		fallthrough
+	case f.clock == nil:
+		return t.Format(time.DateOnly + string(f.between) + time.TimeOnly + "Z07:00")
+	default:
+		return t.Format(time.DateOnly + string(f.between) + time.TimeOnly)
+	}
+}
+
 // Bounds calls each once for every form that the values may have, with their bounds in partitions whose rows have these times. A condition is true
 // for no row of a partition if that is so for all forms. The bounds are valid during the call.
 func (c *Column) Bounds(rows []Range, each func(*bounds.Column)) {

@@ -138,6 +138,18 @@ func Renamed(t *catalog.Table, from, to string) {
 	}
 }
 
+// Named returns the name of the time column of t, or "".
+func Named(t *catalog.Table) string {
+	return strings.ToLower(strings.TrimSpace(t.Properties()[ColumnProperty]))
+}
+
+// Replaced removes the example from t if it is that of another column, which old had. set reports whether the statement has set a property.
+func Replaced(old, t *catalog.Table, set func(key string) bool) {
+	if Named(old) != "" && Named(old) != Named(t) && !set(ExampleProperty) {
+		maps.DeleteFunc(t.Props, func(key, _ string) bool { return strings.EqualFold(key, ExampleProperty) })
+	}
+}
+
 // parseSlack reads lengths such as 0, 90s, 1h30m, 2d and 15 minutes.
 func parseSlack(text string) (time.Duration, bool) {
 	const most = 3660 * 24 * time.Hour
