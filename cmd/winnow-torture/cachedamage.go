@@ -60,13 +60,17 @@ func unlessMissing(err error) error {
 	return err
 }
 
-// within returns the size of the entries, finished or not, and an error if it exceeds the bound by more than the largest entry for each of the tasks.
+// diskBlock is the unit in which files take space.
+const diskBlock = 4096
+
+// within returns the space of the entries, finished or not. It is an error if that exceeds the bound by more than the largest entry for each task.
 func (c cacheFolder) within(bound int64, tasks int) (size int64, err error) {
 	files, err := c.files()
 	var largest int64
 	for _, f := range files {
 		if name := filepath.Base(f.path); name != "winnow-size" && name != "CACHEDIR.TAG" {
-			size, largest = size+f.size, max(largest, f.size)
+			blocks := (f.size + diskBlock - 1) / diskBlock * diskBlock
+			size, largest = size+blocks, max(largest, blocks)
 		}
 	}
 	if size > bound+int64(tasks)*largest {

@@ -133,6 +133,7 @@ func cachesUnseen(out *fence, dir string, first, total uint64) (r result) {
 	}
 	need(1+r.Runs/stepsPerHit, hitStatistics, hitFragments, hitColumns)
 	if total >= stepsForAllKinds {
+		need(r.Runs/4, findingsEqual) // queries that fail in both engines prove little
 		need(1, append(life.Kinds(), killedWriting, boundReached)...)
 	}
 	if r.Wrong+r.Failed == 0 && total >= stepsForAllKinds {
@@ -159,15 +160,24 @@ func controlCaches(out *fence, dir string, r *result) {
 	r.control(hurt, controlArchives)
 }
 
-// unversioned is a store whose objects differ in nothing but their paths, sizes and times of modification, to the minute. It reads their present
+// unversioned is a store whose objects differ in nothing but their paths and sizes. It reads their present
 // bytes, so without a cache all answers are right.
 type unversioned struct{ connectors.Store }
 
 // List implements connectors.Store.
 func (s unversioned) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return withoutVersions(s.Store.List(ctx, prefix))
+}
+
+// ListDir implements connectors.DirLister.
+func (s unversioned) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Object, error] {
+	return withoutVersions(s.Store.(connectors.DirLister).ListDir(ctx, dir))
+}
+
+func withoutVersions(objects iter.Seq2[connectors.Object, error]) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
-		for o, err := range s.Store.List(ctx, prefix) {
-			o.ETag, o.ModTime = "always", o.ModTime.Truncate(time.Minute)
+		for o, err := range objects {
+			o.ETag, o.ModTime = "always", longAgo()
 			if !yield(o, err) {
 				return
 			}

@@ -52,7 +52,7 @@ const (
 
 func (t archiveTrial) setup() cacheSetup {
 	return cacheSetup{
-		Bound: [...]int64{ampleBound, ampleBound, 600 << 10, ampleBound, 64 << 10}[t.seed%5], Slots: 1 + int(t.seed/2%2), Workers: [7]int{3: 2}[t.seed%7],
+		Bound: [...]int64{ampleBound, ampleBound, 400 << 10, ampleBound, 64 << 10}[t.seed%5], Slots: 1 + int(t.seed/2%2), Workers: [7]int{3: 2}[t.seed%7],
 		BatchRows: [...]int64{0, 0, 64, 7}[t.seed/3%4], Results: t.seed%11 >= 9, Copies: t.seed%13 >= 10,
 	}
 }

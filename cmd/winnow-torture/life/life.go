@@ -99,10 +99,10 @@ type kind struct {
 
 func kinds() []kind {
 	return []kind{
-		{"query", 1500, (*Generator).ask},
-		{"kill", 12, (*Generator).kill},
+		{"query", 700, (*Generator).ask},
+		{"kill", 10, (*Generator).kill},
 		{"add large file", 6, (*Generator).killWriter},
-		{"crowd", 6, (*Generator).crowd},
+		{"crowd", 4, (*Generator).crowd},
 		{"replace file", 30, (*Generator).replaceFile},
 		{"append to file", 30, (*Generator).appendToFile},
 		{"rewrite file", 60, (*Generator).rewriteFile},
@@ -198,15 +198,19 @@ func (g *Generator) Next() (s Step) {
 	if s.Action == Protect || s.Action == Obstruct {
 		g.follow(3, Step{Kind: "repair cache", Action: Repair})
 	}
-	return s
+	if s.Queries != nil || g.oneIn(2) {
+		return s
+	}
+	// A stale entry shows best in a query that has filled the cache just before the change. Plain local files are cached at the second read.
+	q := g.ask()
+	g.pending = append([]Step{q, s, q}, g.pending...)
+	return q
 }
 
 // follow makes some queries and then s the next steps. It ends states in which little can be cached.
 func (g *Generator) follow(queries int, s Step) {
 	for range queries {
-		q := g.ask()
-		q.Kind = "query"
-		g.pending = append(g.pending, q)
+		g.pending = append(g.pending, g.ask())
 	}
 	g.pending = append(g.pending, s)
 }
@@ -215,7 +219,7 @@ func only(a Action) func(*Generator) Step {
 	return func(g *Generator) Step { return Step{Action: a, Choice: g.Uint64()} }
 }
 
-func (g *Generator) ask() Step { return Step{Action: Ask, Queries: []Query{g.query()}} }
+func (g *Generator) ask() Step { return Step{Kind: "query", Action: Ask, Queries: []Query{g.query()}} }
 
 func (g *Generator) kill() Step {
 	// A new query has entries to write. The second time it also writes those of plain local files.
