@@ -25,6 +25,7 @@ bench, bench_small = importlib.import_module("bench"), importlib.import_module("
 
 LOGS = [f"q{n:02d}" for n in range(1, 17)]
 TPCH = ["h01", "h03", "h06", "h09", "h18"]
+ONLY_COLUMNS = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # turns off the result and fragment caches
 EXPECTED = json.loads((bench_small.bench / "peers" / "expected.json").read_text())["full"]
 
 
@@ -60,7 +61,7 @@ class Runs:
                 off, first = self.cpu(query, "--cache=false"), self.first(query)
             else:
                 first, off = self.first(query), self.cpu(query, "--cache=false")
-            seen.append((off, first, self.cpu(query, *bench_small.ASK_AGAIN), self.cpu(query)))
+            seen.append((off, first, self.cpu(query, *ONLY_COLUMNS), self.cpu(query)))
         return [statistics.median(column) for column in zip(*seen, strict=True)]
 
 
