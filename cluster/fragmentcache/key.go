@@ -97,7 +97,7 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 			removeBounds(f)
 		}
 		// The identity leaves out the properties that change with every write. Those that place folders in time can cause warnings.
-		identity := scan.Identity(spec, -1)
+		identity := scan.Identity(spec)
 		h.Write(identity[:])
 		maps.DeleteFunc(spec.Properties, func(key, _ string) bool {
 			return !strings.HasPrefix(key, "winnow.") && !strings.HasPrefix(key, "projection.")

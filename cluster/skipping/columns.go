@@ -81,7 +81,7 @@ func (c *column) identify(spec *winnowpb.Scan) {
 	if c.source.Source == winnowpb.ScanColumn_DATA && strings.HasPrefix(spec.DataColumns[c.source.Index].Type, "struct<") {
 		path = nil // a field has the same values whichever others are read
 	}
-	records := scan.Identity(spec, -1)
+	records := scan.Identity(spec)
 	c.sums = map[bounds.Need][sha256.Size]byte{}
 	for _, need := range kinds {
 		c.sums[need] = sha256.Sum256(fmt.Appendf(records[:], " %d %d %q %d %q %d", c.source.Source, c.source.Index, path, c.fields, datatype.Name(c.t), need))

@@ -49,7 +49,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 // for plain local files, so it returns false until it is given one.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	if s.again == nil && slices.ContainsFunc(files, isPlainLocal) {
-		records := scan.Identity(s.spec, -1)
+		records := scan.Identity(s.spec)
 		again, columns := true, false
 		for _, c := range s.spec.Columns {
 			if c.Source == winnowpb.ScanColumn_DATA {

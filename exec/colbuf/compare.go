@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -136,7 +137,15 @@ func (t *Test) keep(c *Column, start int, sel []uint32) []uint32 {
 	if t.Op == IsNull || t.Op == IsNotNull {
 		return c.keepNull(t.Op == IsNull, start, sel)
 	}
-	sel = c.keepNull(false, start, sel)
+	if c.Kind == KindNull {
+		return sel[:0]
+	}
+	// NULLs have placeholders that can be tested, and fewer rows are left afterwards.
+	return c.keepNull(false, start, t.keepValues(c, start, sel))
+}
+
+// keepValues is keep without regard to NULLs.
+func (t *Test) keepValues(c *Column, start int, sel []uint32) []uint32 {
 	switch c.Kind {
 	case KindInt8:
 		return keepInts(t, c.i8[start:], sel)
@@ -225,6 +234,11 @@ func (c *Column) keyAt(i int) int64 {
 	return keyOfNum(c.Decimals[i])
 }
 
+// manyRows is the number of rows from which on it pays to look for NULLs in whole words of their bitmap.
+const manyRows = 64
+
+func allSet(bitmap []byte, from, n int) bool { return bitutil.CountSetBits(bitmap, from, n) == n }
+
 // keepNull returns the entries of sel whose values are NULL, or are not NULL.
 func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 	if c.Kind == KindNull {
@@ -233,7 +247,7 @@ func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 		}
 		return sel[:0]
 	}
-	if c.valid == nil {
+	if n := len(sel); c.valid == nil || n > manyRows && allSet(c.valid, start+int(sel[0]), int(sel[n-1]-sel[0])+1) {
 		if null {
 			return sel[:0]
 		}

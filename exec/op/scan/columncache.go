@@ -38,7 +38,7 @@ func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) co
 		return columnCache{}
 	}
 	c := columnCache{store: store, table: spec.Table, onlyCounts: serde.CountsOnly(spec.Properties, need)}
-	records := Identity(spec, -1)
+	records := Identity(spec)
 	for i, column := range need.Columns {
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
 	}

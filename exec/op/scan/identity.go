@@ -3,9 +3,9 @@ package scan
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/zeebo/xxh3"
@@ -14,21 +14,23 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Identity returns a digest of all that decides how the bytes of files become the values of an output column, or become records if column is -1.
-// The settings that decoders obey are among the properties of the scan.
-func Identity(spec *winnowpb.Scan, column int) [sha256.Size]byte {
-	b := fmt.Appendf(nil, "%q %t", spec.Format, spec.Strict)
-	for _, key := range slices.Sorted(maps.Keys(spec.Properties)) {
-		if !onlyPlans(key) {
-			b = fmt.Appendf(b, " %q=%q", key, spec.Properties[key])
+// Identity returns a digest of all that decides how the bytes of files become records and values. The settings that decoders obey are among the
+// properties of the scan.
+func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
+	b := strconv.AppendBool(make([]byte, 0, 4<<10), spec.Strict)
+	add := func(texts ...string) {
+		for _, text := range texts {
+			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 		}
 	}
+	add(spec.Format, strconv.Itoa(len(spec.DataColumns)))
 	for _, f := range spec.DataColumns {
-		b = fmt.Appendf(b, " %q:%q", f.Name, f.Type)
+		add(f.Name, f.Type)
 	}
-	if column >= 0 {
-		c := spec.Columns[column]
-		b = fmt.Appendf(b, " %d %d %q", c.Source, c.Index, c.Path)
+	for _, key := range slices.Sorted(maps.Keys(spec.Properties)) {
+		if !onlyPlans(key) {
+			add(key, spec.Properties[key])
+		}
 	}
 	return sha256.Sum256(b)
 }
