@@ -24,7 +24,7 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 bench, bench_small = importlib.import_module("bench"), importlib.import_module("bench_small")
 
 LOGS = [f"q{n:02d}" for n in range(1, 17)]
-TPCH = ["h01", "h03", "h06", "h09", "h18"]
+PLAIN = [q for q in LOGS if q != "q13"] + ["h01", "h03", "h06", "h09", "h18"]  # the files of q13 are always gz
 ONLY_COLUMNS = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # turns off the result and fragment caches
 EXPECTED = json.loads((bench_small.bench / "peers" / "expected.json").read_text())["full"]
 
@@ -103,9 +103,10 @@ def loaded(data: str, rounds: int) -> dict[str, float]:
 
 
 def report(form: str, runs: Runs, rounds: int, peer: dict[str, float]) -> None:
-    print(f"\n| {form} | caching off | first | columns cached | all caches | DuckDB, loaded |\n|---|---|---|---|---|---|")
+    titles = [form, "caching off", "first", "second, only columns", "third, all caches", *["DuckDB, loaded"] * bool(peer)]
+    print("\n| " + " | ".join(titles) + " |\n" + "|---" * len(titles) + "|")
     rows = []
-    for query in LOGS + TPCH * (form == "plain"):
+    for query in PLAIN if form == "plain" else LOGS:
         rows.append(runs.medians(query, rounds))
         cells = [*rows[-1], *([peer[query]] if peer else [])]
         print(f"| {bench.TITLES[query]} | " + " | ".join(f"{s:.2f}" for s in cells) + " |", flush=True)

@@ -11,10 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/op/scan"
-	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -118,7 +116,7 @@ func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	}
 	input := max(stats.BytesDecoded, storedBytes(t.split))
 	most := min(input/outputPart, largestOutput, t.stage.cache.Limit()/stagePart)
-	if first := t.split.Files[0].Path; connectors.Scheme(first) == "" && !textfile.HasCompressedName(first) && !t.split.Caching.GetAgain() {
+	if scan.IsPlainLocal(t.split.Files[0]) && !t.split.Caching.GetAgain() {
 		most = min(most, max(input/firstOutputPart, smallOutput))
 	}
 	return bytes <= most

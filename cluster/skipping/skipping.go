@@ -28,6 +28,7 @@ import (
 type Config struct {
 	Cache   *cache.Cache // nil: only the listing decides, and tasks use no cache
 	Session *winnowpb.Session
+	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
 	Analyze bool
 }
@@ -35,6 +36,7 @@ type Config struct {
 // Scan decides which ranges one scan of a query reads. Several goroutines may use it.
 type Scan struct {
 	cache   *cache.Cache // nil: the scan uses none
+	queryID string
 	analyze bool
 	spec    *winnowpb.Scan
 	funcs   *funcs.Ctx
@@ -57,7 +59,7 @@ type filter struct {
 
 // New returns the Scan for the files of src, which the node n of a stage reads.
 func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.ScanSource, n *winnowpb.Node) (*Scan, error) {
-	s := &Scan{analyze: cfg.Analyze, spec: n.GetScan()}
+	s := &Scan{queryID: cfg.QueryID, analyze: cfg.Analyze, spec: n.GetScan()}
 	if scan.Cached(s.spec) && !serde.IsParquet(s.spec.Format) {
 		s.cache = cfg.Cache
 	}

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/winnowdb/winnow/connectors"
+	"github.com/zeebo/xxh3"
+
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/op/scan"
-	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -48,7 +48,7 @@ func (s *Scan) Store(split *winnowpb.Split, summaries []*winnowpb.FileSummary) {
 // readBefore reports whether earlier queries have read all data columns of the scan, and leaves a marker for each that is new. That matters only
 // for plain local files, so it returns false until it is given one.
 func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
-	if s.again == nil && slices.ContainsFunc(files, isPlainLocal) {
+	if s.again == nil && slices.ContainsFunc(files, func(f *winnowpb.FileRange) bool { return f.Pack != 0 && scan.IsPlainLocal(f) }) {
 		records := scan.Identity(s.spec)
 		again, columns := true, false
 		for _, c := range s.spec.Columns {
@@ -64,20 +64,16 @@ func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 	return s.again != nil && *s.again
 }
 
-func isPlainLocal(f *winnowpb.FileRange) bool {
-	scheme := connectors.Scheme(f.Path)
-	return f.Pack != 0 && (scheme == "" || scheme == "file") && !textfile.HasCompressedName(f.Path)
-}
-
-// mark makes sure that the cache has an empty entry about what, and reports whether it had one.
+// mark makes sure that the cache has an empty entry about what, and reports whether another query has made it.
 func (s *Scan) mark(what []byte) bool {
 	key := cache.Key{Table: s.spec.Table, Kind: cache.Statistics, Sum: sha256.Sum256(what)}
+	own := cache.Member{Version: xxh3.HashString(s.queryID)}
 	if e := s.cache.Entry(key); e != nil {
-		e.Close()
-		return true
+		defer e.Close()
+		return !e.Has(own)
 	}
 	w := s.cache.Update(key)
-	w.Begin(cache.Member{})
+	w.Begin(own)
 	w.End()
 	w.Commit()
 	return false

@@ -19,7 +19,7 @@ type cachedFile struct {
 
 // openCached opens f in the cache. It returns false if the cache does not have all that the scan needs.
 func (s *scan) openCached(f *openFile) bool {
-	if !s.cache.has(f.rng) {
+	if !s.caching.GetAgain() && IsPlainLocal(f.rng) || !s.cache.has(f.rng) {
 		return false
 	}
 	c := &cachedFile{found: s.cache.findings(f.rng)}

@@ -66,18 +66,24 @@ func (c *columnCache) key(i int) cache.Key {
 	return cache.Key{Table: c.table, Kind: cache.Columns, Sum: c.sums[i], Pack: c.pack}
 }
 
+// open opens the entries of a pack.
+func (c *columnCache) open(pack uint64) {
+	if pack == c.pack {
+		return
+	}
+	c.close()
+	c.pack = pack
+	for i := range c.entries {
+		c.entries[i] = c.store.Entry(c.key(i))
+	}
+}
+
 // has opens the entries of f's pack, and reports whether all of them have f.
 func (c *columnCache) has(f *winnowpb.FileRange) bool {
 	if !c.covers(f) {
 		return false
 	}
-	if f.Pack != c.pack {
-		c.close()
-		c.pack = f.Pack
-		for i := range c.entries {
-			c.entries[i] = c.store.Entry(c.key(i))
-		}
-	}
+	c.open(f.Pack)
 	for i, e := range c.entries {
 		if !e.Has(c.member(i, f)) {
 			return false
@@ -114,8 +120,9 @@ func (c *columnCache) missing(files []*winnowpb.FileRange) []*winnowpb.FileRange
 // the same scan finds that half again.
 func (c *columnCache) hasRoom() bool { return c.used.Load() < c.store.Limit()/2 }
 
-// begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others. has(f) was called last.
+// begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others.
 func (c *columnCache) begin(f *winnowpb.FileRange, into []*cache.Writer) []*cache.Writer {
+	c.open(f.Pack)
 	for i, e := range c.entries {
 		m := c.member(i, f)
 		if e.Has(m) {

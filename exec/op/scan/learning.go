@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -61,6 +62,12 @@ func (s *scan) noteMiss() {
 	}
 }
 
+// IsPlainLocal reports whether f is a local file whose name does not say that it is compressed.
+func IsPlainLocal(f *winnowpb.FileRange) bool {
+	scheme := connectors.Scheme(f.Path)
+	return (scheme == "" || scheme == "file") && !textfile.HasCompressedName(f.Path)
+}
+
 // beginLearning decides what to keep of the file that was just opened.
 //
 // Little of the time for a compressed or remote file goes to decoding, so its columns and statistics are kept at once. For a plain local file
@@ -71,8 +78,7 @@ func (s *scan) beginLearning() error {
 	if s.caching == nil {
 		return nil
 	}
-	scheme := connectors.Scheme(f.rng.Path)
-	costly := scheme != "" && scheme != "file" || f.input != nil && f.input.Compression != ""
+	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""
 	missed := s.missed.Load()
 	// A scan with a limit usually ends before the file does, and must not read on for the sake of a cache.
 	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {
