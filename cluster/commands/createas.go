@@ -24,6 +24,9 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
+		return err
+	}
 	return s.create(ctx, st, t, func(tx *transaction) error {
 		if n, err = s.HandOver(ctx, n); err != nil {
 			return err

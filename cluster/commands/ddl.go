@@ -82,7 +82,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
 		return err
 	}
-	if err := s.addTimeExample(ctx, nil, t); err != nil {
+	if err := s.checkTimeColumn(ctx, nil, t, nil); err != nil {
 		return err
 	}
 	return s.create(ctx, st, t, func(*transaction) error { return nil })
@@ -160,7 +160,7 @@ func (s *Statement) alterTable(ctx context.Context, st *ast.AlterTable) error {
 	if err := s.env.WarnProjection(ctx, replace.Old, replace.New); err != nil {
 		return err
 	}
-	if err := s.addTimeExample(ctx, replace.Old, replace.New); err != nil {
+	if err := s.checkTimeColumn(ctx, replace.Old, replace.New, st.Action); err != nil {
 		return err
 	}
 	if err := s.checkFormatChange(ctx, replace); err != nil {

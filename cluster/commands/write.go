@@ -170,7 +170,10 @@ func (s *Statement) writeFiles(ctx context.Context, tx *transaction, plan logica
 	if node.Staging, node.Name, err = tx.into(ctx, t.table, t.location); err != nil {
 		return nil, err
 	}
-	return s.runWrite(ctx, node)
+	if files, err = s.runWrite(ctx, node); err != nil {
+		return files, err
+	}
+	return files, s.checkWrittenTimes(ctx, t, files)
 }
 
 func (s *Statement) writeNode(plan logical.Node, t target) *logical.Write {

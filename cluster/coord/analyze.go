@@ -69,6 +69,14 @@ func (s *statement) buildStatistics(ctx context.Context, st *ast.Analyze, t *cat
 		s.warned = append(s.warned, fmt.Sprintf("%s of %s changed a moment ago, so a further change could go unnoticed: run ANALYZE again later",
 			countOfFiles(tooNew), t.FullName()))
 	}
+	lacking, err := s.lacking(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	if lacking > 0 {
+		s.warned = append(s.warned, fmt.Sprintf("the statistics of %s of %s were not kept: a file is damaged, or the cache is too small or cannot be written",
+			countOfFiles(lacking), t.FullName()))
+	}
 	return fmt.Sprintf("analyzed %s; %d had statistics already", countOfFiles(sum.Stats.Files+sum.Stats.FilesCached), sum.Stats.FilesSkipped-tooNew), nil
 }
 
@@ -183,4 +191,33 @@ func (s *statement) unsettled(ctx context.Context, p *planner.Planned) (files in
 		}
 	}
 	return files, err
+}
+
+// lacking returns how many files of p, which were listed for its run, another ANALYZE would read again.
+func (s *statement) lacking(ctx context.Context, p *planner.Planned) (int64, error) {
+	listed, err := s.packed(p.Plan)
+	if err != nil {
+		return 0, err
+	}
+	files := int64(0)
+	for _, stage := range p.Plan.Stages {
+		for _, src := range stage.Scans {
+			scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Analyze: true}, stage, src, dispatch.ScanNode(stage, src))
+			if err != nil {
+				return 0, err
+			}
+			for _, split := range listed[src.ScanId].Splits {
+				left, _, err := scan.Apply(split)
+				if err != nil {
+					return 0, err
+				}
+				for _, f := range left.GetFiles() {
+					if f.Offset == 0 { // the other ranges of a file that cannot be cut have no rows, and get no statistics
+						files++
+					}
+				}
+			}
+		}
+	}
+	return files, nil
 }

@@ -50,6 +50,7 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 	if err != nil {
 		return nil, nil, err
 	}
+	t.ByPath = true
 	s.warned = append(s.warned, found.Summary(location))
 	return t, nil, nil
 }

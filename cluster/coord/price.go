@@ -107,7 +107,7 @@ func (s *statement) reads(ctx context.Context, p *planner.Planned) ([]Read, erro
 // skipped returns what the scan of src would skip of the files in f.
 func (s *statement) skipped(ctx context.Context, p *planner.Planned, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found) (skipping.Skipped, error) {
 	n := dispatch.ScanNode(stage, src)
-	scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session}, stage, src, n)
+	scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Hidden: s.closed}, stage, src, n)
 	if err != nil || !scan.Decides() {
 		return skipping.Skipped{}, err
 	}

@@ -425,7 +425,7 @@ func (s *statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 		NoWorkers: s.c.cfg.NoWorkers, MaxAttempts: uint32(min(s.conn.number(settings.Attempts, settings.DefaultAttempts), math.MaxUint32)),
 		MaxScanBytes: s.conn.number(scan.MaxScanBytes, 0), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read:  func(n int64) error { return s.c.read(s.run, n) },
-		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing,
+		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.closed,
 	})
 	s.c.observe(s.run, p, q, s.asked)
 	return q

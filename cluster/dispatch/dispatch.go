@@ -70,6 +70,8 @@ type Config struct {
 	Cache *cache.Cache
 	// Fragments: the outputs of tasks are cached.
 	Fragments bool
+	// Hidden: the user may not see all that the files have, so their statistics must not decide what the query reads.
+	Hidden bool
 	// Analyze: the query runs only to build the statistics of the columns that it reads.
 	Analyze bool
 	// Listed has, by ID, the scans that were listed before the query. The others are listed while they are read.

@@ -21,7 +21,8 @@ func ScanNode(s *winnowpb.Stage, src *winnowpb.ScanSource) (found *winnowpb.Node
 
 // skipper returns what decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
-	return skipping.New(ctx, skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze}, s, src, ScanNode(s, src))
+	cfg := skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden}
+	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 
 // foreseen returns the splits of a listing as they come, or after the last one if skip needs to see all of them first.

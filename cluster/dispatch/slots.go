@@ -167,7 +167,7 @@ func (q *Query) commit(it *taskState, out *output, stats *winnowpb.Stats) error 
 	q.note(func(p *Progress) {
 		p.SplitsDone += len(it.splits)
 		op.MergeStats(p.Stats, stats)
-		tooMany = q.cfg.MaxScanBytes > 0 && p.Stats.BytesDecoded > q.cfg.MaxScanBytes
+		tooMany = q.cfg.MaxScanBytes > 0 && q.cfg.ScannedBefore+p.Stats.BytesDecoded > q.cfg.MaxScanBytes
 	})
 	if err := q.x.commit(it.stage.Id, out); err != nil {
 		return err

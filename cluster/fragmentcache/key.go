@@ -156,7 +156,7 @@ func (t *Task) entry(holds []bool) cache.Key {
 		}
 		b = append(le.AppendUint32(b, uint32(len(filter))), filter...)
 	}
-	return cache.Key{Table: t.source.spec.Table, Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
+	return cache.Key{Table: scan.CacheName(t.source.spec), Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
 }
 
 // memberOf returns the name of a split in an entry, and the version of its files.

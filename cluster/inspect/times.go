@@ -144,42 +144,6 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	return nil
 }
 
-// endFolders is the number of folders at each end of a table, and of each level, that TimeExample looks at.
-const endFolders = 2
-
-// TimeExample returns an example of how the time column of t writes times, or "" if the first rows of its oldest and newest files do not all
-// agree with one form and with their folders.
-func (t Table) TimeExample(ctx context.Context, column *timecolumn.Column) (string, error) {
-	files, err := t.filesIn(ctx, func(_ context.Context, keys arrow.Record) ([]bool, error) {
-		keep := make([]bool, keys.NumRows())
-		for i := range keep {
-			keep[i] = i < endFolders || i >= len(keep)-endFolders
-		}
-		return keep, nil
-	})
-	if err != nil {
-		return "", err
-	}
-	c := &candidate{time: column}
-	for _, f := range slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition }) {
-		defined, err := f.spec.Defined(t.Table)
-		if err != nil {
-			return "", err
-		}
-		rng := fileRange(f.Object, column.RangeProto(f.spec.Values))
-		if own := timecolumn.Try(defined, column.Name, ""); own != nil && rng.Time != nil && datatype.Equal(own.Type, column.Type) {
-			err = readColumns(ctx, t.Set, defined, []int{own.Index}, rng, sampledRows, func(rec arrow.Record) { c.test(t.Table, rec.Column(0), rng) })
-		}
-		if err != nil {
-			return "", err
-		}
-	}
-	if c.refuted || c.time.Vague() {
-		return "", nil
-	}
-	return c.time.Typical(), nil
-}
-
 // candidatesIn returns the column of t with this name and type, or its fields, as far as they could be its time column.
 func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*candidate) {
 	if s, ok := typ.(*arrow.StructType); ok {

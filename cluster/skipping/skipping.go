@@ -31,6 +31,8 @@ type Config struct {
 	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
 	Analyze bool
+	// Hidden turns statistics off. They cover the rows and values that filters and masks hide, and the cost of a query would show what these are.
+	Hidden bool
 }
 
 // Scan decides which ranges one scan of a query reads. Several goroutines may use it.
@@ -63,7 +65,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	if scan.Cached(s.spec) && !serde.IsParquet(s.spec.Format) {
 		s.cache = cfg.Cache
 	}
-	statistics := cfg.Cache != nil && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
+	statistics := cfg.Cache != nil && !cfg.Hidden && src.SampleBytes == 0 && WhyNoStatistics(s.spec) == ""
 	if len(s.spec.Filters) == 0 && !statistics {
 		return s, nil
 	}

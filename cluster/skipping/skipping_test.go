@@ -16,7 +16,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/settings"
+	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // rig has a folder and two sessions, of which the second uses no cache.
@@ -227,10 +229,18 @@ func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
 		t.Errorf("bob's ANALYZE: %q, %v", sum.Outcome, sum.Stats)
 	}
 	r.run(bob, "select * from t where id = '-'")
-	if got := r.skipped("select id from t where n = 41"); got != 5 {
-		t.Errorf("the statistics of bob's query skip %d files", got)
-	}
 	r.run(r.cached, analyze)
+	// No file has this value, and the limit must not show that.
+	r.run(bob, "set winnow.max.scan.bytes=1")
+	res, err := bob.Query(t.Context(), "select count(*) from t where msg = 'absent'")
+	if err == nil {
+		_, err = res.Next(t.Context())
+		res.Close()
+	}
+	if diag.KindOf(err) != diag.Limit {
+		t.Errorf("bob's query with a limit: %v", err)
+	}
+	r.run(bob, "set winnow.max.scan.bytes=0")
 	for sql, want := range map[string]string{
 		"select count(*) from t where id = '-'": "6", "select count(*) from t where id = 'm1'": "0", "select n from t order by n desc limit 1": "12",
 	} {
@@ -240,6 +250,20 @@ func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
 		if reads, _ := bob.Price(t.Context(), sql); reads != nil {
 			t.Errorf("%s: bob sees the estimate %v", sql, reads)
 		}
+	}
+}
+
+func TestAnalyzeWarnsIfNothingIsKept(t *testing.T) {
+	r := newRig(t, func(cfg *coord.Config) {
+		var err error
+		if cfg.Cache, err = cache.New(t.TempDir(), 1, time.Now); err != nil {
+			t.Fatal(err)
+		}
+	})
+	r.logs()
+	_, sum := r.run(r.cached, "analyze table t compute statistics for columns n")
+	if got := strings.Join(sum.Stats.Warnings, "\n"); !strings.Contains(got, "6 files of default.t were not kept") {
+		t.Errorf("got the warnings %q", got)
 	}
 }
 

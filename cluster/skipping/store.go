@@ -66,7 +66,7 @@ func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 
 // mark makes sure that the cache has an empty entry about what, and reports whether another query has made it.
 func (s *Scan) mark(what []byte) bool {
-	key := cache.Key{Table: s.spec.Table, Kind: cache.Statistics, Sum: sha256.Sum256(what)}
+	key := cache.Key{Table: scan.CacheName(s.spec), Kind: cache.Statistics, Sum: sha256.Sum256(what)}
 	own := cache.Member{Version: xxh3.HashString(s.queryID)}
 	if e := s.cache.Entry(key); e != nil {
 		defer e.Close()

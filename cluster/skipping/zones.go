@@ -31,7 +31,7 @@ type entryKey struct {
 }
 
 func (s *Scan) cacheKey(k entryKey) cache.Key {
-	return cache.Key{Table: s.spec.Table, Kind: cache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
+	return cache.Key{Table: scan.CacheName(s.spec), Kind: cache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
 }
 
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {

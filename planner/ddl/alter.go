@@ -36,7 +36,6 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	case *ast.SetProps:
 		if !a.SerDe {
 			setProps(next, a)
-			timecolumn.Replaced(t, next, among(a.Props))
 		}
 	case *ast.UnsetProps:
 		if !a.SerDe {
@@ -70,6 +69,10 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	if _, isProps := st.Action.(*ast.SetProps); st.Partition != nil && !isProps {
 		e.Warn("a partition of " + t.FullName() + " does not support this: the statement has no effect")
 		return nil, true, nil
+	}
+	_, renames := st.Action.(*ast.RenameTable) // its folder may move, but with the same files
+	if a, ok := st.Action.(*ast.SetProps); !renames && (!ok || !among(a.Props)(timecolumn.ExampleProperty)) {
+		timecolumn.DropOldExample(t, next)
 	}
 	if a, ok := st.Action.(*ast.SetProps); ok {
 		if err := e.anchorTemplate(next, among(a.Props), a.Span()); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/redact"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -27,6 +28,9 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 		ScanId: n.ID, Format: n.Table.Format.Reader(), Properties: n.Table.Properties(), Table: n.Table.FullName(),
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
 		Filters: filters, Limit: n.Limit, Strict: n.Strict,
+	}
+	if n.Table.ByPath {
+		s.Path = redact.Text(n.Table.Location)
 	}
 	for _, col := range n.Columns {
 		s.Columns = append(s.Columns, &winnowpb.ScanColumn{

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javatime"
+	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -100,15 +101,15 @@ func wrong(key, value, want string) *diag.Error {
 
 // find sets Index, Path and Type by Name.
 func (c *Column) find(t *catalog.Table) error {
-	named := func(name string) func(catalog.Column) bool {
+	called := func(name string) func(catalog.Column) bool {
 		return func(col catalog.Column) bool { return col.Name == name }
 	}
 	path := []string{c.Name}
-	if !slices.ContainsFunc(t.Columns, named(c.Name)) {
+	if !slices.ContainsFunc(t.Columns, called(c.Name)) {
 		path = strings.Split(c.Name, ".")
 	}
-	if c.Index = slices.IndexFunc(t.Columns, named(path[0])); c.Index < 0 {
-		if slices.ContainsFunc(t.Partition, named(c.Name)) {
+	if c.Index = slices.IndexFunc(t.Columns, called(path[0])); c.Index < 0 {
+		if slices.ContainsFunc(t.Partition, called(c.Name)) {
 			return wrong(ColumnProperty, c.Name, "a column of the files").WithHint("conditions on a partition column skip folders without it")
 		}
 		return wrong(ColumnProperty, c.Name, "a column of "+t.FullName()).WithHint("name the column with the time of the rows, or unset the property")
@@ -138,14 +139,26 @@ func Renamed(t *catalog.Table, from, to string) {
 	}
 }
 
-// Named returns the name of the time column of t, or "".
-func Named(t *catalog.Table) string {
+// named returns the name of the time column of t, or "".
+func named(t *catalog.Table) string {
 	return strings.ToLower(strings.TrimSpace(t.Properties()[ColumnProperty]))
 }
 
-// Replaced removes the example from t if it is that of another column, which old had. set reports whether the statement has set a property.
-func Replaced(old, t *catalog.Table, set func(key string) bool) {
-	if Named(old) != "" && Named(old) != Named(t) && !set(ExampleProperty) {
+// SameValues reports whether two definitions of a table have a time column, and take it from the same field of the same files.
+func SameValues(old, t *catalog.Table) bool {
+	a, b := &Column{Name: named(old)}, &Column{Name: named(t)}
+	if a.Name == "" || b.Name == "" || a.find(old) != nil || b.find(t) != nil {
+		return false
+	}
+	format, err := serde.Lookup(t.Format.Reader())
+	byName := err != nil || format.ByName || format.Name == serde.ParquetName
+	return a.Index == b.Index && slices.Equal(a.Path, b.Path) && (a.Name == b.Name || !byName) && datatype.Equal(a.Type, b.Type) &&
+		old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+}
+
+// DropOldExample removes the example from t if it describes other values than t's time column has now. old is t before a change.
+func DropOldExample(old, t *catalog.Table) {
+	if named(old) != "" && !SameValues(old, t) {
 		maps.DeleteFunc(t.Props, func(key, _ string) bool { return strings.EqualFold(key, ExampleProperty) })
 	}
 }

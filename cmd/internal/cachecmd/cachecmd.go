@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -16,9 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/redact"
@@ -125,7 +124,7 @@ func clearNamed(out io.Writer, c *cache.Cache, held []cache.Usage, name string) 
 	if tables := meant(all, name); len(tables) > 0 {
 		return clearTables(out, c, tables)
 	}
-	hint := "winnow cache lists the tables that have some"
+	hint := "winnow cache lists the tables that have some, under the names that they had when they were read"
 	if len(all) == 0 {
 		hint = "it has none of any table"
 	}
@@ -133,17 +132,21 @@ func clearNamed(out io.Writer, c *cache.Cache, held []cache.Usage, name string) 
 	return err
 }
 
-// meant returns the tables that name means: the one with this full name, else those with this name in any database, else those named after this
-// path. A name such as sales.logs is taken for a path only if there is such a file.
+// meant returns the tables that name means: the one with this full name, else those with this name in any database, else the queried paths at or
+// below this path.
 func meant(tables []string, name string) []string {
-	path, name := name, strings.ToLower(strings.ReplaceAll(name, "`", ""))
-	if slices.Contains(tables, name) {
-		return []string{name}
+	among := func(is func(table string) bool) []string {
+		return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return !is(table) })
 	}
-	if _, err := os.Stat(path); err == nil || strings.ContainsAny(path, `/\*`) {
-		name = sample.TableName(path)
+	table := strings.ToLower(strings.ReplaceAll(name, "`", ""))
+	if slices.Contains(tables, table) {
+		return []string{table}
 	}
-	return slices.DeleteFunc(tables, func(table string) bool { return !strings.HasSuffix(table, "."+name) })
+	if found := among(func(t string) bool { return !strings.ContainsAny(t, `/\`) && strings.HasSuffix(t, "."+table) }); len(found) > 0 {
+		return found
+	}
+	path, err := connectors.Absolute(name)
+	return among(func(t string) bool { return err == nil && connectors.Below(t, redact.Text(path)) })
 }
 
 // clearTables clears some tables, or all of the cache if there are none.

@@ -21,12 +21,14 @@ func TestMeant(t *testing.T) {
 		"sales.logs":         {"sales.logs"},
 		"`Sales`.`logs`":     {"sales.logs"},
 		"logs":               {"default.logs", "sales.logs"},
-		"s3://b/logs/":       {"default.logs", "sales.logs"},
-		"/var/access.log.gz": {"default.access"},
+		"s3://b/logs/":       {"s3://b/logs/2024"},
+		"/var/access.log.gz": {"/var/access.log.gz"},
+		"/other/logs":        {},
+		"gz":                 {},
 		"access.other":       {},
 		"ogs":                {},
 	} {
-		if got := meant([]string{"default.access", "default.logs", "sales.logs"}, name); !slices.Equal(got, want) {
+		if got := meant([]string{"default.access", "default.logs", "sales.logs", "s3://b/logs/2024", "/var/access.log.gz"}, name); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
@@ -101,15 +103,17 @@ func TestCommand(t *testing.T) {
 		enginetest.SortedRows(t, conn, "create external table "+table+" (n int) location '"+dir+"/t'")
 		enginetest.SortedRows(t, conn, "select sum(n) from "+table)
 	}
+	enginetest.SortedRows(t, conn, "select count(*) from '"+dir+"/t'")
 	for _, sql := range []string{"alter table a set tblproperties ('winnow.cache'='no')", "create table c (n int) tblproperties ('winnow.cache'='0')", "set winnow.cache=off"} {
 		if _, _, err := enginetest.Rows(conn, sql); err == nil || !strings.Contains(err.Error(), "must be true or false") {
 			t.Errorf("%s: %v", sql, err)
 		}
 	}
 	for _, c := range []struct{ args, want string }{
+		{"clear " + dir, `deleted .* kB of .*/t from DIR`},
 		{"", `table +statistics +fragments +columns +copies +total\ndefault\.a .* kB +- .* kB\ndefault\.b .*\n.* kB of at most 1\.0 GB in DIR`},
 		{"clear a", `deleted .* kB of default\.a from DIR`},
-		{"clear a", `the cache in DIR has no entries of a: winnow cache lists the tables that have some`},
+		{"clear a", `the cache in DIR has no entries of a: winnow cache lists the tables that have some, .*`},
 		{"", `table .*\ndefault\.b .*\n.* in DIR`},
 		{"clear", `deleted .* kB from DIR`},
 		{"", `0 B of at most 1\.0 GB in DIR`},

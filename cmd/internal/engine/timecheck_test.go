@@ -103,6 +103,19 @@ func TestStraysInParquet(t *testing.T) {
 }
 
 // TestTimeHint gives the hint only to who may alter the table, and only while the files are really read.
+// TestTimeIsCheckedByCommands gets warnings from the statements that declare a time column and that write rows.
+func TestTimeIsCheckedByCommands(t *testing.T) {
+	a := newTimedArchive(t)
+	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'ts')", "")
+	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'late')", coveringSlack)
+	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.pattern' = 'dt=dd.MM.yyyy')", "says how they write it")
+	a.warns(a.root, "create table copy (ts timestamp) partitioned by (dt string) tblproperties ('winnow.time.column' = 'ts')", "")
+	a.warns(a.root, "insert into copy partition (dt) select ts, dt from logs", "")
+	a.warns(a.root, "insert into copy partition (dt = '2031-05-22') select late from logs where dt = '2031-05-22'", coveringSlack)
+	a.warns(a.root, "create table made partitioned by (dt) stored as parquet tblproperties ('winnow.time.column' = 'late') "+
+		"as select late, dt from logs where dt > '2031-05-20'", coveringSlack)
+}
+
 func TestTimeHint(t *testing.T) {
 	a := newTimedArchive(t)
 	a.run(a.root, "grant select on logs to user bob")

@@ -37,7 +37,7 @@ func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) co
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
-	c := columnCache{store: store, table: spec.Table, onlyCounts: serde.CountsOnly(spec.Properties, need)}
+	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Properties, need)}
 	records := Identity(spec)
 	for i, column := range need.Columns {
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
@@ -16,6 +17,9 @@ func Cached(spec *winnowpb.Scan) bool {
 	value, set := spec.Properties[CacheProperty]
 	return !set || strings.EqualFold(value, "true")
 }
+
+// CacheName returns the name under which the cache lists the entries of a scan.
+func CacheName(spec *winnowpb.Scan) string { return cmp.Or(spec.Path, spec.Table) }
 
 // CheckCacheProperty returns an error if the properties of a table have a wrong value for CacheProperty.
 func CheckCacheProperty(properties map[string]string) error {

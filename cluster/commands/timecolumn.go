@@ -1,0 +1,89 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/timecolumn"
+)
+
+// This file tests the promise of a time column on a few files, when it is made and when rows are written.
+
+// checkTimeColumn looks at the oldest and newest files of a table that is created, or whose time column the action changes; old is nil for the
+// former. It adds the property that says how a number or a string writes times, and warns of what keeps the column from pruning correctly.
+func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, action ast.AlterAction) error {
+	column, err := timecolumn.Of(t)
+	if err != nil || column == nil || old != nil && !setsTime(action) && timecolumn.SameValues(old, t) {
+		return err
+	}
+	sample, why := &inspect.TimeSample{}, "no rows show it"
+	if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
+		cut := splits.DefaultConfig
+		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
+		source := discover.Source{Warehouse: s.Source, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
+		if found, err := (inspect.Table{Table: t, Set: s.Set, Source: source, Splits: cut}).SampleEnds(ctx, column); err != nil {
+			why = err.Error()
+			s.Warn("the files were not compared with their folders: " + why)
+		} else {
+			sample = found
+		}
+	}
+	if sample.Timeless != "" {
+		s.Warn(fmt.Sprintf("no time is found in partitions such as %s, so conditions on %s skip none of them: the property %q says how they write it",
+			sample.Timeless, column.Name, timecolumn.PatternProperty))
+	}
+	if r := s.env.Bind.Rights; r == nil || old == nil || r.SeesAll(old) {
+		s.warnStrays(sample)
+	}
+	if sample.Example != "" {
+		t.Props[timecolumn.ExampleProperty] = sample.Example
+	} else if column.Vague() {
+		s.Warn(fmt.Sprintf("it is not known how %s writes times (%s): some conditions skip more folders if the property %q has one of its values",
+			column.Name, why, timecolumn.ExampleProperty))
+	}
+	return context.Cause(ctx)
+}
+
+// setsTime reports whether an action sets a property of the time column.
+func setsTime(action ast.AlterAction) bool {
+	set, ok := action.(*ast.SetProps)
+	return ok && slices.ContainsFunc(set.Props, func(p ast.Property) bool { return strings.HasPrefix(strings.ToLower(p.Key), timecolumn.Prefix) })
+}
+
+// checkWrittenTimes warns if the first rows of some new files lie outside the time of their folders.
+func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []written) error {
+	column, err := timecolumn.Of(t.table)
+	if err != nil || column == nil {
+		return err
+	}
+	var all []inspect.NewFile
+	for _, f := range files {
+		values := t.static
+		if f.partition != "" {
+			values = slices.Concat(values, catalog.ParsePartitionName(f.partition))
+		}
+		all = append(all, inspect.NewFile{Path: f.path, Final: f.final, Values: values})
+	}
+	sample, err := inspect.Table{Table: t.table, Set: s.Set}.SampleNew(ctx, column, all)
+	if err != nil {
+		s.Warn("the new rows were not compared with their folders: " + err.Error())
+	} else {
+		s.warnStrays(sample)
+	}
+	return context.Cause(ctx)
+}
+
+func (s *Statement) warnStrays(sample *inspect.TimeSample) {
+	for _, stray := range sample.Strays {
+		s.Warn(stray.What + ": " + stray.Mend)
+	}
+}

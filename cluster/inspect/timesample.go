@@ -1,0 +1,125 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/timerange"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/timecolumn"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// TimeSample is what the first rows of some files say about the declared time column of their table.
+type TimeSample struct {
+	Example  string            // for a column that needs one, if all rows have one form and agree with their folders
+	Strays   []*winnowpb.Stray // the rows that lie farthest outside their folders
+	Timeless string            // the name of a partition, if no sampled one has a time
+}
+
+// endFolders is the number of folders at each end of a table, and of each of its levels, that are sampled.
+const endFolders = 2
+
+// SampleEnds samples the oldest and newest partitions of t.
+func (t Table) SampleEnds(ctx context.Context, column *timecolumn.Column) (*TimeSample, error) {
+	files, err := t.filesIn(ctx, func(_ context.Context, keys arrow.Record) ([]bool, error) {
+		keep := make([]bool, keys.NumRows())
+		for i := range keep {
+			keep[i] = i < endFolders || i >= len(keep)-endFolders
+		}
+		return keep, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	s := t.timeSampler(column)
+	for _, f := range slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition }) {
+		if err := s.add(ctx, f, f.Path); err != nil {
+			return nil, err
+		}
+	}
+	sample := s.result()
+	if len(files) > 0 && !s.timed {
+		sample.Timeless = files[0].Partition
+	}
+	return sample, nil
+}
+
+// NewFile is a file that a statement has written.
+type NewFile struct {
+	Path, Final string // where it is, and where it will be
+	Values      []catalog.Value
+}
+
+// sampledNew is the number of new files that are sampled.
+const sampledNew = 8
+
+// SampleNew samples files at even distances in the list.
+func (t Table) SampleNew(ctx context.Context, column *timecolumn.Column, files []NewFile) (*TimeSample, error) {
+	s := t.timeSampler(column)
+	for i := 0; i < len(files); i += (len(files) + sampledNew - 1) / sampledNew {
+		f := files[i]
+		store, err := t.Set.Store(f.Path)
+		if err != nil {
+			return nil, err
+		}
+		for o, err := range store.List(ctx, f.Path) {
+			if err == nil {
+				err = s.add(ctx, File{Object: o, spec: catalog.PartitionSpec{Values: f.Values}}, f.Final)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return s.result(), nil
+}
+
+// timeSampler makes a TimeSample.
+type timeSampler struct {
+	t      Table
+	column *timecolumn.Column
+	check  *timerange.Check
+	form   candidate
+	found  winnowpb.Stats
+	timed  bool // a partition had a time
+}
+
+func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
+	return &timeSampler{t: t, column: column, check: timerange.New(column.Proto(ast.QuoteTable(t.Database, t.Name))), form: candidate{time: column}}
+}
+
+// add reads the first rows of f. Messages call it shown.
+func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
+	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values))
+	if rng.Time == nil {
+		return nil
+	}
+	s.timed = true
+	defined, err := f.spec.Defined(s.t.Table)
+	if err != nil {
+		return err
+	}
+	own := timecolumn.Try(defined, s.column.Name, "")
+	if own == nil || !datatype.Equal(own.Type, s.column.Type) { // the partition has other columns
+		return nil
+	}
+	return readColumns(ctx, s.t.Set, defined, []int{own.Index}, rng, sampledRows, func(rec arrow.Record) {
+		strays := s.check.Rows(rec.Column(0), 0, int(rec.NumRows()), &winnowpb.FileRange{Path: shown, Time: rng.Time})
+		op.MergeStats(&s.found, &winnowpb.Stats{Strays: strays})
+		s.form.test(s.t.Table, rec.Column(0), rng)
+	})
+}
+
+func (s *timeSampler) result() *TimeSample {
+	sample := &TimeSample{Strays: s.found.Strays}
+	if s.column.Vague() && !s.form.refuted && !s.form.time.Vague() {
+		sample.Example = s.form.time.Typical()
+	}
+	return sample
+}
