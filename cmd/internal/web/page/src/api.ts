@@ -78,6 +78,7 @@ export interface Read {
   total: number;
   files: number;
   bytes: number;
+  skippedFiles?: number;
 }
 
 export interface Table {

@@ -150,7 +150,7 @@ function Cost({ price, onRepair }: { price: Price; onRepair: (f: Fault) => void 
   if (!reads.length) return <span class="soft">Reads no files</span>;
   const sum = (k: "bytes" | "files" | "partitions") => reads.reduce((n, r) => n + r[k], 0);
   const total = reads.reduce((n, r) => (r.total < 0 || n < 0 ? -1 : n + r.total), 0);
-  const whole = reads.filter((r) => r.total > 1 && r.partitions === r.total);
+  const whole = reads.filter((r) => r.total > 1 && r.partitions === r.total && !r.skippedFiles);
   return (
     <span>
       Will read <b>{bytes(sum("bytes"))}</b> in {plural(sum("files"), "file")}
