@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/inspect"
@@ -22,14 +24,14 @@ import (
 // former. It adds the property that says how a number or a string writes times, and warns of what keeps the column from pruning correctly.
 func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, action ast.AlterAction) error {
 	column, err := timecolumn.Of(t)
-	if err != nil || column == nil || old != nil && !setsTime(action) && timecolumn.SameValues(old, t) {
+	if err != nil || column == nil || old != nil && !sets(action, timecolumn.Prefix) && timecolumn.SameValues(old, t) {
 		return err
 	}
-	sample, why := &inspect.TimeSample{}, "no rows show it"
+	sample, why := &inspect.TimeSample{}, "it has no files that show that"
 	if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
 		cut := splits.DefaultConfig
 		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
-		source := discover.Source{Warehouse: s.Source, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
+		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
 		if found, err := (inspect.Table{Table: t, Set: s.Set, Source: source, Splits: cut}).SampleEnds(ctx, column); err != nil {
 			why = err.Error()
 			s.Warn("the files were not compared with their folders: " + why)
@@ -44,19 +46,35 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if r := s.env.Bind.Rights; r == nil || old == nil || r.SeesAll(old) {
 		s.warnStrays(sample)
 	}
+	_, chosen := t.Properties()[timecolumn.ExampleProperty] // an empty one says that the values have several forms
+	if chosen || old != nil && !sets(action, timecolumn.ColumnProperty) && timecolumn.SameValues(old, t) {
+		return context.Cause(ctx)
+	}
 	if sample.Example != "" {
 		t.Props[timecolumn.ExampleProperty] = sample.Example
 	} else if column.Vague() {
-		s.Warn(fmt.Sprintf("it is not known how %s writes times (%s): some conditions skip more folders if the property %q has one of its values",
-			column.Name, why, timecolumn.ExampleProperty))
+		s.Warn(fmt.Sprintf("it is not known how %s writes times in %s (%s): some conditions skip more folders if the property %q has one of its values",
+			column.Name, t.FullName(), why, timecolumn.ExampleProperty))
 	}
 	return context.Cause(ctx)
 }
 
-// setsTime reports whether an action sets a property of the time column.
-func setsTime(action ast.AlterAction) bool {
+// committed gives the registered partitions of a table as it is in the catalog, whichever definition of it is asked for. A warehouse remembers its
+// answers, so it must not see a definition that is not committed.
+type committed struct {
+	catalog.Warehouse
+	table *catalog.Table
+}
+
+// Partitions implements catalog.Source.
+func (c committed) Partitions(ctx context.Context, _ *catalog.Table, prune catalog.Pruner) (arrow.Record, int, error) {
+	return c.Warehouse.Partitions(ctx, c.table, prune)
+}
+
+// sets reports whether an action sets a property whose key begins with prefix.
+func sets(action ast.AlterAction, prefix string) bool {
 	set, ok := action.(*ast.SetProps)
-	return ok && slices.ContainsFunc(set.Props, func(p ast.Property) bool { return strings.HasPrefix(strings.ToLower(p.Key), timecolumn.Prefix) })
+	return ok && slices.ContainsFunc(set.Props, func(p ast.Property) bool { return strings.HasPrefix(strings.ToLower(p.Key), prefix) })
 }
 
 // checkWrittenTimes warns if the first rows of some new files lie outside the time of their folders.

@@ -253,7 +253,7 @@ func (e *Env) like(t *catalog.Table, of ast.QName) error {
 	}
 	t.Props = map[string]string{}
 	for k, v := range c.Props {
-		if !strings.EqualFold(k, "EXTERNAL") {
+		if !strings.EqualFold(k, "EXTERNAL") && !strings.EqualFold(k, timecolumn.ExampleProperty) { // the example is about the files of src
 			t.Props[k] = v
 		}
 	}

@@ -121,6 +121,10 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 		}
 	}
 	const hint = "say how the folders write the time, as in '%s'='%s=yyyy-MM-dd'"
+	hasYear := slices.ContainsFunc(keys, func(k key) bool { return k.part == year })
+	if at := slices.IndexFunc(keys, func(k key) bool { return k.part == day }); at >= 0 && hasYear && len(dates) == 1 {
+		dates = append(dates, t.Partition[keys[at].index].Name) // such as load_date beside year, month and day
+	}
 	if len(dates) > 1 {
 		return nil, diag.Errorf(diag.Config, "property %q: both %s and %s may have the time of the folders", ColumnProperty, dates[0], dates[1]).
 			WithHint(hint, PatternProperty, dates[0])
@@ -254,7 +258,7 @@ func (k key) read(text string, c *clock) {
 
 // parseWhole reads a time from the year down, such as 2011-12-30, 2011/1/5/7, 20111230 or 2011-12-30T23:15. n is the number of its parts, or 0.
 func parseWhole(text string) (c clock, n int) {
-	for text != "" {
+	for mark := byte(0); text != ""; {
 		width := 2
 		if n == year {
 			width = 4
@@ -263,13 +267,16 @@ func parseWhole(text string) (c clock, n int) {
 		if digits == 0 || digits != 1 && digits%2 != 0 || n == year && digits < width || n > parts {
 			return c, 0
 		}
+		if n == hour && digits == 1 && (mark == '_' || mark == '.') {
+			break // 2011-12-30_2 is more likely the second part of a day
+		}
 		digits = min(digits, width)
 		v, _ := strconv.Atoi(text[:digits])
 		if n < parts {
 			c.set(n, v)
 		}
 		if n, text = n+1, text[digits:]; text != "" && strings.IndexByte("-/._: T", text[0]) >= 0 {
-			text = text[1:]
+			mark, text = text[0], text[1:]
 		}
 	}
 	if c.depth() < min(n, parts) {

@@ -152,8 +152,9 @@ func SameValues(old, t *catalog.Table) bool {
 	}
 	format, err := serde.Lookup(t.Format.Reader())
 	byName := err != nil || format.ByName || format.Name == serde.ParquetName
-	return a.Index == b.Index && slices.Equal(a.Path, b.Path) && (a.Name == b.Name || !byName) && datatype.Equal(a.Type, b.Type) &&
-		old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+	// Registered partitions keep their folders and their format.
+	sameFiles := !t.PathPartitioned() || old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+	return sameFiles && a.Index == b.Index && slices.Equal(a.Path, b.Path) && (a.Name == b.Name || !byName) && datatype.Equal(a.Type, b.Type)
 }
 
 // DropOldExample removes the example from t if it describes other values than t's time column has now. old is t before a change.
