@@ -112,6 +112,7 @@ func TestSecondQuerySkips(t *testing.T) {
 		{"select n from t where m['k'] = 'v2'", 0, 5},
 		{"select n from t where p = 0 or n = 41", 0, 2},
 		{"select n from t where n is null", 0, 6},
+		{"select n from t where n + 1 <= cast(null as int) or n = 0", 0, 0}, // the sum may fail
 		{"select n from t where n not in (1, null)", 0, 6},
 		{"select n from t where search(msg, 'disk3')", 0, 0},
 		{"select n from t where `$path` like '%f4.json'", 5, 5},

@@ -299,7 +299,7 @@ func TestVerdictsAgreeWithRows(t *testing.T) {
 			}
 		}
 	}
-	if decided*2 < tested {
+	if decided*3 < tested {
 		t.Errorf("only %d of %d zones were decided", decided, tested)
 	}
 }

@@ -30,7 +30,7 @@ func below(a, b *summary, i int, orEqual bool) bool {
 
 // compare returns the outcomes of x op y.
 func (t *tester) compare(op string, x, y expr.Expr) []outcome {
-	if !ordered(x.Type(), y.Type()) {
+	if !ordered(x.Type(), y.Type()) || hidesErrors(x, y) || hidesErrors(y, x) {
 		return t.unknown()
 	}
 	if op == ">" || op == "<=" || op != "<" && op != ">=" && isConstant(x) {
@@ -67,6 +67,13 @@ func (t *tester) compare(op string, x, y expr.Expr) []outcome {
 		}
 		return o | when(an != None || bn != None, isNull)
 	})
+}
+
+// hidesErrors reports whether a computed value is compared with NULL. That is never true, but computing the value may fail.
+func hidesErrors(value, other expr.Expr) bool {
+	literal, ok := other.(*expr.Literal)
+	_, isColumn := value.(*expr.Column)
+	return ok && !isColumn && vec.IsNull(literal.Value, 0)
 }
 
 // isNoTime reports whether e is a text that cannot be a time, such as '-'. Who asks for it looks for the rows that break the promise of ISOTime.
@@ -116,7 +123,7 @@ func (t *tester) in(x expr.Expr, list []expr.Expr) []outcome {
 	for _, e := range list {
 		v, ok := t.evaluate(e)
 		switch {
-		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.promised && isNoTime(e):
+		case !ok || !v.Const || !ordered(x.Type(), e.Type()) || s.promised && isNoTime(e) || hidesErrors(x, e):
 			return t.unknown()
 		case has(v, 0):
 			found = append(found, v.Array)

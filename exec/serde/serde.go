@@ -247,10 +247,18 @@ func (t *Table) NewDecoder(need Need) (Decoder, error) {
 		return rowCounter{t.Framing}, nil
 	}
 	d, err := t.Format.decoder(t.spec, need)
-	if c := t.files.Charset; err == nil && !c.IsUTF8() && !c.IsUTF16() {
-		d = recoder{textfile.NewConverter(c), d}
+	if c := t.NewConverter(); err == nil && c != nil {
+		d = recoder{c, d}
 	}
 	return d, err
+}
+
+// NewConverter returns what turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
+func (t *Table) NewConverter() *textfile.Converter {
+	if c := t.files.Charset; !c.IsUTF8() && !c.IsUTF16() {
+		return textfile.NewConverter(c)
+	}
+	return nil
 }
 
 // NewEncoder returns an encoder. The error is of kind UNSUPPORTED if the table is read-only.

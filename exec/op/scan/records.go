@@ -6,6 +6,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -14,6 +15,7 @@ import (
 // recordColumns holds the offset and the text of each record in a batch. nil holds nothing.
 type recordColumns struct {
 	offsets, lines *colbuf.Column
+	converter      *textfile.Converter // nil: the texts are UTF-8
 	made           [2]arrow.Array
 }
 
@@ -27,6 +29,9 @@ func newRecordColumns(mem memory.Allocator) *recordColumns {
 }
 
 func (r *recordColumns) add(off int64, rec []byte) {
+	if r.converter != nil {
+		rec, _ = r.converter.UTF8(rec) // the decoder counts the bad bytes
+	}
 	r.offsets.AppendInt(off)
 	r.lines.AppendBytes(rec)
 }

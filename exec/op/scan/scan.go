@@ -114,6 +114,9 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	if err := s.openTable(); err != nil {
 		return nil, err
 	}
+	if s.records != nil {
+		s.records.converter = s.table.NewConverter()
+	}
 	return s, nil
 }
 
