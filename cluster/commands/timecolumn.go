@@ -28,7 +28,9 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 		return err
 	}
 	sample, why := &inspect.TimeSample{}, "it has no files that show that"
-	if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
+	if !s.mayRead(old, t) {
+		why = "you may not read all of its files"
+	} else if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
 		cut := splits.DefaultConfig
 		cut.Visible = &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 		source := discover.Source{Warehouse: committed{s.Source, old}, Set: s.Set, Now: func() time.Time { return s.Session.Now }}
@@ -43,9 +45,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 		s.Warn(fmt.Sprintf("no time is found in partitions such as %s, so conditions on %s skip none of them: the property %q says how they write it",
 			sample.Timeless, column.Name, timecolumn.PatternProperty))
 	}
-	if r := s.env.Bind.Rights; r == nil || old == nil || r.SeesAll(old) {
-		s.warnStrays(sample)
-	}
+	s.warnStrays(sample)
 	_, chosen := t.Properties()[timecolumn.ExampleProperty] // an empty one says that the values have several forms
 	if chosen || old != nil && !sets(action, timecolumn.ColumnProperty) && timecolumn.SameValues(old, t) {
 		return context.Cause(ctx)
@@ -57,6 +57,12 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 			column.Name, t.FullName(), why, timecolumn.ExampleProperty))
 	}
 	return context.Cause(ctx)
+}
+
+// mayRead reports whether the user may see all values in the files of a table, before and after the statement.
+func (s *Statement) mayRead(old, t *catalog.Table) bool {
+	b := s.env.Bind
+	return b.Rights == nil || (old == nil || b.Rights.SeesAll(old) && b.Files(b.Rights, old) == nil) && b.Files(b.Rights, t) == nil
 }
 
 // committed gives the registered partitions of a table as it is in the catalog, whichever definition of it is asked for. A warehouse remembers its

@@ -70,9 +70,12 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 		e.Warn("a partition of " + t.FullName() + " does not support this: the statement has no effect")
 		return nil, true, nil
 	}
-	_, renames := st.Action.(*ast.RenameTable) // its folder may move, but with the same files
-	if a, ok := st.Action.(*ast.SetProps); !renames && (!ok || !among(a.Props)(timecolumn.ExampleProperty)) {
-		timecolumn.DropOldExample(t, next)
+	switch a := st.Action.(type) {
+	case *ast.RenameTable: // its folder may move, but with the same files
+	case *ast.SetProps:
+		timecolumn.DropOldExample(t, next, among(a.Props))
+	default:
+		timecolumn.DropOldExample(t, next, among(nil))
 	}
 	if a, ok := st.Action.(*ast.SetProps); ok {
 		if err := e.anchorTemplate(next, among(a.Props), a.Span()); err != nil {

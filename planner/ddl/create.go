@@ -253,10 +253,11 @@ func (e *Env) like(t *catalog.Table, of ast.QName) error {
 	}
 	t.Props = map[string]string{}
 	for k, v := range c.Props {
-		if !strings.EqualFold(k, "EXTERNAL") && !strings.EqualFold(k, timecolumn.ExampleProperty) { // the example is about the files of src
+		if !strings.EqualFold(k, "EXTERNAL") {
 			t.Props[k] = v
 		}
 	}
+	timecolumn.DropExample(t) // it is about the files of src
 	return nil
 }
 

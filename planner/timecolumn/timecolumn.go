@@ -152,15 +152,24 @@ func SameValues(old, t *catalog.Table) bool {
 	}
 	format, err := serde.Lookup(t.Format.Reader())
 	byName := err != nil || format.ByName || format.Name == serde.ParquetName
-	// Registered partitions keep their folders and their format.
-	sameFiles := !t.PathPartitioned() || old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+	sameFiles := old.PathPartitioned() == t.PathPartitioned()
+	if t.PathPartitioned() { // registered partitions keep their folders and their format
+		sameFiles = sameFiles && old.Location == t.Location && old.Properties()[catalog.TemplateProperty] == t.Properties()[catalog.TemplateProperty] &&
+			old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+	}
 	return sameFiles && a.Index == b.Index && slices.Equal(a.Path, b.Path) && (a.Name == b.Name || !byName) && datatype.Equal(a.Type, b.Type)
 }
 
-// DropOldExample removes the example from t if it describes other values than t's time column has now. old is t before a change.
-func DropOldExample(old, t *catalog.Table) {
-	if named(old) != "" && !SameValues(old, t) {
-		maps.DeleteFunc(t.Props, func(key, _ string) bool { return strings.EqualFold(key, ExampleProperty) })
+// DropExample removes the example from t, which now describes other values. An empty one stays: it allows for every form.
+func DropExample(t *catalog.Table) {
+	maps.DeleteFunc(t.Props, func(key, value string) bool { return strings.EqualFold(key, ExampleProperty) && strings.TrimSpace(value) != "" })
+}
+
+// DropOldExample calls DropExample if a change from old to t declares the time column again, or gives it other values. set reports whether the
+// change sets a property.
+func DropOldExample(old, t *catalog.Table, set func(key string) bool) {
+	if named(old) != "" && !set(ExampleProperty) && (set(ColumnProperty) || !SameValues(old, t)) {
+		DropExample(t)
 	}
 }
 

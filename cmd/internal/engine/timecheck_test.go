@@ -116,6 +116,19 @@ func TestTimeIsCheckedByCommands(t *testing.T) {
 		"as select late, dt from logs where dt > '2031-05-20'", coveringSlack)
 }
 
+// TestTimeCheckShowsNoClosedFiles declares a time column over files that the user may no longer read.
+func TestTimeCheckShowsNoClosedFiles(t *testing.T) {
+	a := newTimedArchive(t)
+	a.run(a.root, "grant select, insert on table logs to user bob")
+	a.run(a.root, "grant create on database default to user bob")
+	a.run(a.bob, "create external table own (line string) partitioned by (dt string) location '"+a.dir+"/logs'")
+	a.run(a.root, "revoke select, insert on table logs from user bob")
+	got := strings.Join(a.run(a.bob, "alter table own set tblproperties ('winnow.time.column' = 'line')").Warnings, "\n")
+	if strings.Contains(got, "2031") || !strings.Contains(got, "you may not read") {
+		t.Errorf("got the warnings %q", got)
+	}
+}
+
 func TestTimeHint(t *testing.T) {
 	a := newTimedArchive(t)
 	a.run(a.root, "grant select on logs to user bob")
