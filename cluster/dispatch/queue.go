@@ -19,7 +19,7 @@ type taskState struct {
 	skip     *skipping.Scan // has made the splits; nil if there are none
 	splits   []*winnowpb.Split
 	cached   *fragmentcache.Task // nil if its output cannot be cached
-	holds    []bool              // the filters that are true for all its rows, as far as that was known before it ran
+	holds    []skipping.Coverage // the rows that its filters keep, as far as that was known before it ran
 	reads    uint64              // see readsOf
 	owner    *taker              // nil: any worker takes it
 	queued   time.Time

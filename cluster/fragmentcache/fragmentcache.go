@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -79,9 +80,9 @@ func (s *Stage) Task(split *winnowpb.Split) *Task {
 	return &Task{stage: s, source: src, split: split, member: memberOf(split), period: period(split.Files[0])}
 }
 
-// Get returns the output of the task and its counters; nil counters if the cache does not have it. holds says which filters of the scan are true
-// for all rows of the split. The caller releases the batches.
-func (t *Task) Get(holds []bool) ([]Batch, *winnowpb.Stats) {
+// Get returns the output of the task and its counters; nil counters if the cache does not have it. holds says which rows the filters of the scan
+// are known to keep. The caller releases the batches.
+func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 	s, key := t.stage, t.entry(holds)
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -130,7 +131,7 @@ func storedBytes(split *winnowpb.Split) (n int64) {
 }
 
 // Put stores the output of the task after it has ended without an error. It appears in the cache when the stage is closed, at the latest.
-func (t *Task) Put(holds []bool, batches []Batch, stats *winnowpb.Stats) {
+func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.Stats) {
 	blocks, err := toBlocks(batches, replayed(t.split, stats))
 	if err != nil {
 		return // the query does not need it, for example if a warning quotes a text that is not UTF-8

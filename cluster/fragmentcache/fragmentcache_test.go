@@ -52,12 +52,15 @@ func (a *archive) path(day, hour int) string {
 	return filepath.Join(a.dir, fmt.Sprintf("day=%d/hour=%d/a.gz", day, hour))
 }
 
-// write writes the file of an hour. It has a bad number, a text that is not UTF-8 and a short record.
+// write writes the file of an hour. It has a bad number, a text that is not UTF-8 and a short record. On day 4 a row has no time.
 func (a *archive) write(day, hour, version int) {
 	var b bytes.Buffer
 	z, _ := gzip.NewWriterLevel(&b, gzip.HuffmanOnly) // the level is valid
 	at := fmt.Sprintf("2024-03-%02d %02d", day, hour)
 	fmt.Fprintf(z, "%s:00:00,1,/bad,x\n%[1]s:00:00,2,/\xff,1\n%[1]s:00:00,3\n", at)
+	if day == 4 {
+		fmt.Fprintf(z, "no time,9,/lost,7\n")
+	}
 	for i := range 120 {
 		fmt.Fprintf(z, "%s:%02d:00,%d,/area%d%s,%d\n", at, i/2, i%5+day, i%3, strings.Repeat("/page", 50), i*1000+day*10+hour+version)
 	}
@@ -156,6 +159,13 @@ func TestSlidingWindowsComputeTheirEdges(t *testing.T) {
 		a.want(fmt.Sprintf(sql, "ts between '2024-03-01 00:30:00' and '2024-03-06 00:10:00'"), 0)
 		a.want(fmt.Sprintf(sql, "ts between '2024-03-02 00:45:00' and '2024-03-06 01:10:00'"), 3*hours)
 	}
+}
+
+func TestRowsWithoutTimeDecideAboutReuse(t *testing.T) {
+	a := newArchive(t)
+	a.want("select count(*) from t where ts >= '2024-01-01' or ts < '2023-01-01'", 0)
+	a.want("select count(*) from t where ts >= '2024-01-02' or ts < '2023-01-01'", days*hours)
+	a.want("select count(*) from t where ts <=> null or ts >= '2024-01-01'", 0)
 }
 
 func TestWhatIsTheSameTask(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/settings"
+	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors/cache"
@@ -146,15 +147,15 @@ func encode(m proto.Message) ([]byte, error) {
 	return b, nil
 }
 
-// entry returns the key of the entry that has the output of t. holds says which filters of its scan are true for all its rows.
-func (t *Task) entry(holds []bool) cache.Key {
+// entry returns the key of the entry that has the output of t. holds says which rows the filters of its scan are known to keep.
+func (t *Task) entry(holds []skipping.Coverage) cache.Key {
 	le := binary.LittleEndian
 	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
 	for i, filter := range t.source.filters {
-		if holds[i] {
+		if holds[i] != skipping.Unknown {
 			filter = nil
 		}
-		b = append(le.AppendUint32(b, uint32(len(filter))), filter...)
+		b = append(le.AppendUint32(append(b, byte(holds[i])), uint32(len(filter))), filter...)
 	}
 	return cache.Key{Table: scan.CacheName(t.source.spec), Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
 }

@@ -208,21 +208,3 @@ func (s *Scan) Estimate(ctx context.Context, splits []*winnowpb.Split) (skipped 
 	}
 	return skipped, nil
 }
-
-// Holds returns for each filter of the scan whether it is known to be true for all rows of split. After Store, it knows what the task has returned.
-func (s *Scan) Holds(split *winnowpb.Split) ([]bool, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	z := s.zones(split.Files)
-	defer z.close()
-	z.onlyRanges = true // a Bloom filter is rarely what proves a condition
-	holds := make([]bool, len(s.spec.Filters))
-	for _, f := range s.filters {
-		verdicts, err := z.test(f.cond)
-		if err != nil {
-			return nil, err
-		}
-		holds[f.index] = !slices.ContainsFunc(verdicts, func(v bounds.Verdict) bool { return v != bounds.All })
-	}
-	return holds, nil
-}

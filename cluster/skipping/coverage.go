@@ -1,0 +1,68 @@
+package skipping
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/bounds"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Coverage says which rows of a split a filter is known to keep. If that is known, the constants of the filter do not matter for the split.
+type Coverage uint8
+
+// The kinds of coverage.
+const (
+	Unknown   Coverage = iota
+	AllRows            // it keeps every row
+	AllValues          // it tests one column, and keeps exactly the rows in which that is not NULL; most logs have a few rows without a time
+)
+
+// Holds returns the coverage of each filter of the scan. After Store, it knows what the task has returned.
+func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	z := s.zones(split.Files)
+	defer z.close()
+	z.onlyRanges = true // a Bloom filter is rarely what proves a condition
+	holds := make([]Coverage, len(s.spec.Filters))
+	for _, f := range s.filters {
+		verdicts, err := z.test(f.cond)
+		switch {
+		case err != nil:
+			return nil, err
+		case !slices.ContainsFunc(verdicts, func(v bounds.Verdict) bool { return v != bounds.All }):
+			holds[f.index] = AllRows
+		case z.keepsAllValues(f.cond):
+			holds[f.index] = AllValues
+		}
+	}
+	return holds, nil
+}
+
+// keepsAllValues reports whether the coverage of cond, which was tested before, is AllValues.
+func (z *zones) keepsAllValues(cond expr.Expr) bool {
+	var columns []*column
+	expr.Walk(cond, func(e expr.Expr) bool {
+		if col, ok := e.(*expr.Column); ok && !slices.Contains(columns, z.s.columns[col.Index]) {
+			columns = append(columns, z.s.columns[col.Index])
+		}
+		return true
+	})
+	if len(columns) != 1 || columns[0].ofFile() || z.known[columns[0]] == nil {
+		return false
+	}
+	known := z.known[columns[0]]
+	given := func(nulls bounds.Verdict) []bounds.Verdict {
+		c := *known
+		c.Nulls = slices.Repeat([]bounds.Verdict{nulls}, len(z.files))
+		return bounds.Test(z.s.funcs, cond, len(z.files), func(*expr.Column) *bounds.Column { return &c })
+	}
+	ofValues, ofNulls := given(bounds.None), given(bounds.All)
+	for i := range z.files {
+		if ofNulls[i] != bounds.None || ofValues[i] != bounds.All && known.Nulls[i] != bounds.All {
+			return false
+		}
+	}
+	return true
+}
