@@ -27,7 +27,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if err != nil || column == nil || old != nil && !sets(action, timecolumn.Prefix) && timecolumn.SameValues(old, t) {
 		return err
 	}
-	sample, why := &inspect.TimeSample{}, "it has no files that show that"
+	sample, why := &inspect.TimeSample{}, "no files show it, or they disagree with their folders"
 	if !s.mayRead(old, t) {
 		why = "you may not read all of its files"
 	} else if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
@@ -86,7 +86,7 @@ func sets(action ast.AlterAction, prefix string) bool {
 // checkWrittenTimes warns if the first rows of some new files lie outside the time of their folders.
 func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []written) error {
 	column, err := timecolumn.Of(t.table)
-	if err != nil || column == nil {
+	if r := s.env.Bind.Rights; err != nil || column == nil || r != nil && t.seen != nil && !r.SeesAll(t.seen) {
 		return err
 	}
 	var all []inspect.NewFile

@@ -165,7 +165,8 @@ func TestRowsWithoutTimeDecideAboutReuse(t *testing.T) {
 	a := newArchive(t)
 	a.want("select count(*) from t where ts >= '2024-01-01' or ts < '2023-01-01'", 0)
 	a.want("select count(*) from t where ts >= '2024-01-02' or ts < '2023-01-01'", days*hours)
-	a.want("select count(*) from t where ts <=> null or ts >= '2024-01-01'", 0)
+	a.want("select count(*) from t where ts is null or ts >= '2024-01-01'", 0)
+	a.want("select count(*) from t where ts is null or ts >= '2024-01-02'", days*hours)
 }
 
 func TestWhatIsTheSameTask(t *testing.T) {

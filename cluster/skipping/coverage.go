@@ -33,15 +33,15 @@ func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 			return nil, err
 		case !slices.ContainsFunc(verdicts, func(v bounds.Verdict) bool { return v != bounds.All }):
 			holds[f.index] = AllRows
-		case z.keepsAllValues(f.cond):
-			holds[f.index] = AllValues
+		default:
+			holds[f.index] = z.byNulls(f.cond)
 		}
 	}
 	return holds, nil
 }
 
-// keepsAllValues reports whether the coverage of cond, which was tested before, is AllValues.
-func (z *zones) keepsAllValues(cond expr.Expr) bool {
+// byNulls returns the coverage of cond, which was tested before, by looking at the NULLs of its one column apart from the values.
+func (z *zones) byNulls(cond expr.Expr) Coverage {
 	var columns []*column
 	expr.Walk(cond, func(e expr.Expr) bool {
 		if col, ok := e.(*expr.Column); ok && !slices.Contains(columns, z.s.columns[col.Index]) {
@@ -50,7 +50,7 @@ func (z *zones) keepsAllValues(cond expr.Expr) bool {
 		return true
 	})
 	if len(columns) != 1 || columns[0].ofFile() || z.known[columns[0]] == nil {
-		return false
+		return Unknown
 	}
 	known := z.known[columns[0]]
 	given := func(nulls bounds.Verdict) []bounds.Verdict {
@@ -60,9 +60,15 @@ func (z *zones) keepsAllValues(cond expr.Expr) bool {
 	}
 	ofValues, ofNulls := given(bounds.None), given(bounds.All)
 	for i := range z.files {
-		if ofNulls[i] != bounds.None || ofValues[i] != bounds.All && known.Nulls[i] != bounds.All {
-			return false
+		if ofNulls[i] != ofNulls[0] || ofValues[i] != bounds.All && known.Nulls[i] != bounds.All {
+			return Unknown
 		}
 	}
-	return true
+	switch ofNulls[0] {
+	case bounds.All:
+		return AllRows
+	case bounds.None:
+		return AllValues
+	}
+	return Unknown
 }

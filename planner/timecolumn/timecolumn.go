@@ -152,12 +152,21 @@ func SameValues(old, t *catalog.Table) bool {
 	}
 	format, err := serde.Lookup(t.Format.Reader())
 	byName := err != nil || format.ByName || format.Name == serde.ParquetName
-	sameFiles := old.PathPartitioned() == t.PathPartitioned()
+	sameFiles := old.PathPartitioned() == t.PathPartitioned() && maps.Equal(readerProps(old), readerProps(t))
 	if t.PathPartitioned() { // registered partitions keep their folders and their format
-		sameFiles = sameFiles && old.Location == t.Location && old.Properties()[catalog.TemplateProperty] == t.Properties()[catalog.TemplateProperty] &&
-			old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
+		sameFiles = sameFiles && old.Location == t.Location && old.Format.SerDe == t.Format.SerDe && maps.Equal(old.Format.Props, t.Format.Props)
 	}
 	return sameFiles && a.Index == b.Index && slices.Equal(a.Path, b.Path) && (a.Name == b.Name || !byName) && datatype.Equal(a.Type, b.Type)
+}
+
+// readerProps returns the table properties that may decide which files are read, or how.
+func readerProps(t *catalog.Table) map[string]string {
+	props := maps.Clone(t.Props)
+	maps.DeleteFunc(props, func(key, _ string) bool {
+		key = strings.ToLower(key)
+		return key == "comment" || key == "external" || strings.HasPrefix(key, "winnow.")
+	})
+	return props
 }
 
 // DropExample removes the example from t, which now describes other values. An empty one stays: it allows for every form.
