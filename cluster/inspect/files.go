@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
@@ -41,23 +43,37 @@ type File struct {
 }
 
 // Files returns the data files of t.
-func (t Table) Files(ctx context.Context) ([]File, error) { return t.filesIn(ctx, nil) }
+func (t Table) Files(ctx context.Context) ([]File, error) {
+	files, _, err := t.filesAtEnds(ctx, 0)
+	return files, err
+}
 
-// filesIn returns the data files of the partitions that prune keeps; nil keeps all.
-func (t Table) filesIn(ctx context.Context, prune catalog.Pruner) ([]File, error) {
+// filesAtEnds returns the data files of the first and the last n partitions, or of all if n is 0. more reports whether it has left any out.
+func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool, err error) {
 	if t.Handler != "" || t.Kind == catalog.View {
-		return nil, diag.Errorf(diag.Unsupported, "%s has no text files", t.FullName())
+		return nil, false, diag.Errorf(diag.Unsupported, "%s has no text files", t.FullName())
 	}
 	src := &winnowpb.ScanSource{Table: t.FullName(), Recursive: strings.EqualFold(t.Props["recursive"], "true"), Links: t.Format.Links()}
 	specs := []catalog.PartitionSpec{{}}
 	if t.IsPartitioned() {
+		var prune catalog.Pruner
+		if n > 0 {
+			prune = func(_ context.Context, keys arrow.Record) ([]bool, error) {
+				keep := make([]bool, keys.NumRows())
+				for i := range keep {
+					keep[i] = i < n || i >= len(keep)-n
+				}
+				more = more || len(keep) > 2*n
+				return keep, nil
+			}
+		}
 		rec, _, err := t.Source.Partitions(ctx, t.Table, prune)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		defer rec.Release()
-		if specs = catalog.Specs(t.Table, rec); prune != nil && len(specs) > 2*endFolders { // a source need not prune
-			specs = slices.Delete(specs, endFolders, len(specs)-endFolders)
+		if specs = catalog.Specs(t.Table, rec); n > 0 && len(specs) > 2*n { // a source need not prune
+			specs, more = slices.Delete(specs, n, len(specs)-n), true
 		}
 		for _, p := range specs {
 			src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: t.PartitionName(p.Values)})
@@ -67,15 +83,14 @@ func (t Table) filesIn(ctx context.Context, prune catalog.Pruner) ([]File, error
 	}
 	found, err := splits.Find(ctx, t.Set, src, t.Splits)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	var out []File
 	for i, p := range src.Partitions {
 		for _, o := range found.Objects(p.Location) {
-			out = append(out, File{o, p.Name, specs[i]})
+			files = append(files, File{o, p.Name, specs[i]})
 		}
 	}
-	return out, nil
+	return files, more, nil
 }
 
 // Faults reads the files of t one after the other and calls each with every record and value that cannot be read. alike counts the faults of the

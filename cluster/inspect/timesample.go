@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -22,23 +23,36 @@ type TimeSample struct {
 	Timeless string            // the name of a partition, if no sampled one has a time
 }
 
-// endFolders is the number of folders at each end of a table, and of each of its levels, that are sampled.
+// endFolders is the number of partitions with files that are sampled at each end of a table.
 const endFolders = 2
+
+// endFiles returns a file of each of the oldest and newest partitions that have any. A projection often begins before the first file.
+func (t Table) endFiles(ctx context.Context) ([]File, error) {
+	const farthest = 512
+	for n := endFolders; n <= farthest; n *= 16 {
+		files, more, err := t.filesAtEnds(ctx, n)
+		if err != nil {
+			return nil, err
+		}
+		if len(files) == 0 && more {
+			continue
+		}
+		if files = slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition }); len(files) > 2*endFolders {
+			files = slices.Delete(files, endFolders, len(files)-endFolders)
+		}
+		return files, nil
+	}
+	return nil, fmt.Errorf("the first and the last %d partitions have no files; winnow doctor checks all", farthest)
+}
 
 // SampleEnds samples the oldest and newest partitions of t.
 func (t Table) SampleEnds(ctx context.Context, column *timecolumn.Column) (*TimeSample, error) {
-	files, err := t.filesIn(ctx, func(_ context.Context, keys arrow.Record) ([]bool, error) {
-		keep := make([]bool, keys.NumRows())
-		for i := range keep {
-			keep[i] = i < endFolders || i >= len(keep)-endFolders
-		}
-		return keep, nil
-	})
+	files, err := t.endFiles(ctx)
 	if err != nil {
 		return nil, err
 	}
 	s := t.timeSampler(column)
-	for _, f := range slices.CompactFunc(files, func(a, b File) bool { return a.Partition == b.Partition }) {
+	for _, f := range files {
 		if err := s.add(ctx, f, f.Path); err != nil {
 			return nil, err
 		}
