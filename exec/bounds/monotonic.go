@@ -125,11 +125,26 @@ func isOrdinary(bound arrow.Array, i int) bool {
 
 // apply computes a call of one column for each bound. The result is NULL where that fails.
 func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
-	out, err := funcs.Guarded(call.T, func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
+	compute := func(c *funcs.Ctx, args []funcs.Vec, n int) (arrow.Array, error) {
 		rec := recordOf([]arrow.Array{args[0].Array}, n)
 		defer rec.Release()
 		return expr.EvalArray(c, call, rec)
-	})(t.c, []funcs.Vec{{Array: bounds}}, t.zones)
+	}
+	fails := func(zone int64) bool {
+		one := array.NewSlice(bounds, zone, zone+1)
+		defer one.Release()
+		out, err := compute(t.c, []funcs.Vec{{Array: one}}, 1)
+		if err == nil {
+			out.Release()
+		}
+		return err != nil
+	}
+	// Finding the zones that fail is slow. If both ends of many do, as with numbers that are taken in a wrong unit, the others are not tried.
+	const many = 64
+	if t.zones > many && fails(0) && fails(int64(t.zones-1)) {
+		return t.keep(datatype.Nulls(t.c.Mem, call.T, t.zones))
+	}
+	out, err := funcs.Guarded(call.T, compute)(t.c, []funcs.Vec{{Array: bounds}}, t.zones)
 	if err != nil {
 		out = datatype.Nulls(t.c.Mem, call.T, t.zones)
 	}
