@@ -42,6 +42,7 @@ ELSEWHERE = {
     "kinit ": "kerberos",
     "winnow serve --kerberos-keytab": "kerberos",
     ".ci/bench": "",
+    ".ci/proofs/cache_speed.py": "",
     "BENCH/wide/": "",
     "WINNOW_SHARED=FOLDER .ci/proofs/s3_speed.py": "",
 }

@@ -176,7 +176,7 @@ def change_key(cluster: Cluster, clients: Clients) -> int:
 
     def ask() -> None:
         while not ended.is_set():
-            answers.append(clients.shell("ann's", "set winnow.cache=false; " + QUESTION).strip())
+            answers.append(clients.shell("ann's", "set winnow.cache=false; set winnow.split.bytes=1; " + QUESTION).strip())
 
     def at_work(since: str) -> int:
         """The number of nodes that have begun a task since then."""
@@ -202,7 +202,7 @@ def change_key(cluster: Cluster, clients: Clients) -> int:
             print(f"{followed} nodes have taken the key file of step {step}")
             wrong_steps += 1
     changed, nodes, begun = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime()), 0, time.monotonic()
-    while nodes < len(HOSTS) and time.monotonic() < begun + 60:  # a query has one task, which the first node that is free takes
+    while nodes < len(HOSTS) and time.monotonic() < begun + 60:  # a split goes to its owner, so a query needs many to reach all nodes
         time.sleep(1)
         nodes = at_work(changed)
     ended.set()

@@ -171,7 +171,9 @@ func readerProps(t *catalog.Table) map[string]string {
 
 // DropExample removes the example from t, which now describes other values. An empty one stays: it allows for every form.
 func DropExample(t *catalog.Table) {
-	maps.DeleteFunc(t.Props, func(key, value string) bool { return strings.EqualFold(key, ExampleProperty) && strings.TrimSpace(value) != "" })
+	maps.DeleteFunc(t.Props, func(key, value string) bool {
+		return strings.EqualFold(key, ExampleProperty) && strings.TrimSpace(value) != ""
+	})
 }
 
 // DropOldExample calls DropExample if a change from old to t declares the time column again, or gives it other values. set reports whether the
