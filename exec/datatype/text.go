@@ -26,7 +26,7 @@ func AppendTextIn(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	}
 	switch v := a.(type) {
 	case *array.List, *array.Map, *array.Struct:
-		return appendJSON(dst, a, i, zone)
+		return appendNested(dst, a, i, zone)
 	case *array.String:
 		return append(dst, Padded(v, i)...)
 	}
@@ -132,9 +132,9 @@ func appendScalar(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	return append(dst, a.ValueStr(i)...)
 }
 
-// appendJSON appends value i inside a nested value, as Hive's SerDeUtils does: numbers, also as
+// appendNested appends value i inside a nested value, as Hive's SerDeUtils does: numbers, also as
 // keys of maps, intervals and bytes are not quoted.
-func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
+func appendNested(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 	if _, void := a.(*array.Null); void || a.IsNull(i) {
 		return append(dst, "null"...)
 	}
@@ -146,8 +146,8 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 			if j > from {
 				dst = append(dst, ',')
 			}
-			dst = append(appendJSON(dst, v.Keys(), int(j), zone), ':')
-			dst = appendJSON(dst, v.Items(), int(j), zone)
+			dst = append(appendNested(dst, v.Keys(), int(j), zone), ':')
+			dst = appendNested(dst, v.Items(), int(j), zone)
 		}
 		return append(dst, '}')
 	case *array.List:
@@ -157,7 +157,7 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 			if j > from {
 				dst = append(dst, ',')
 			}
-			dst = appendJSON(dst, v.ListValues(), int(j), zone)
+			dst = appendNested(dst, v.ListValues(), int(j), zone)
 		}
 		return append(dst, ']')
 	case *array.Struct:
@@ -165,7 +165,7 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 		if _, ok := UnionMembers(v.DataType()); ok {
 			tag := v.Field(0).(*array.Int8).Value(i)
 			dst = append(strconv.AppendInt(dst, int64(tag), 10), ':')
-			return append(appendJSON(dst, v.Field(1+int(tag)), i, zone), '}')
+			return append(appendNested(dst, v.Field(1+int(tag)), i, zone), '}')
 		}
 		t := v.DataType().(*arrow.StructType)
 		for f := range v.NumField() {
@@ -173,7 +173,7 @@ func appendJSON(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
 				dst = append(dst, ',')
 			}
 			dst = append(append(dst, '"'), t.Field(f).Name...)
-			dst = appendJSON(append(dst, '"', ':'), v.Field(f), i, zone)
+			dst = appendNested(append(dst, '"', ':'), v.Field(f), i, zone)
 		}
 		return append(dst, '}')
 	case *array.String:

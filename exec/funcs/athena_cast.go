@@ -52,7 +52,7 @@ func athenaCast(from, to arrow.DataType) Kernel {
 	case isVoid(from):
 		return nullKernel(to)
 	case isJSON(to):
-		return toJSON(from)
+		return toJSON(datatype.JSON)
 	case isJSON(from), datatype.IsText(from) && datatype.IsNested(to):
 		return FromJSON(to)
 	case datatype.IsNested(from) && datatype.IsNested(to):
@@ -86,16 +86,12 @@ func bindAthenaTypeof(args []Arg) (Bound, error) {
 	return Bound{Type: datatype.String, Kernel: textKernel(name)}, nil
 }
 
-// toJSON writes a value as JSON.
-func toJSON(from arrow.DataType) Kernel {
-	plain := datatype.IsNumeric(from) || from.ID() == arrow.BOOL || datatype.IsNested(from)
+// toJSON writes a value as JSON, which is a text of the type result.
+func toJSON(result arrow.DataType) Kernel {
 	return func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		return textRows(c, datatype.JSON, args, n, func(dst []byte, i int) ([]byte, bool) {
-			if plain {
-				return datatype.AppendTextIn(dst, args[0].Array, args[0].At(i), c.Session.Zone), true
-			}
-			return datatype.AppendQuoted(dst, string(datatype.AppendTextIn(nil, args[0].Array, args[0].At(i), c.Session.Zone))), true
-		})
+		in := args[0]
+		style := datatype.JSONStyle{Zone: c.Session.Zone, Trimmed: datatype.IsNested(in.DataType())}
+		return textRows(c, result, args, n, func(dst []byte, i int) ([]byte, bool) { return style.Append(dst, in.Array, in.At(i)), true })
 	}
 }
 

@@ -38,7 +38,7 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 				if object && k%2 == 1 || isJSON(args[k].DataType()) {
 					continue
 				}
-				out, err := toJSON(args[k].DataType())(c, []Vec{{Array: args[k].Array}}, args[k].Len())
+				out, err := toJSON(datatype.JSON)(c, []Vec{{Array: args[k].Array}}, args[k].Len())
 				if err != nil {
 					return nil, err
 				}
@@ -61,7 +61,7 @@ func bindJSONMade(name string, open, shut byte) bindFunc {
 						dst = append(dst, ',')
 					}
 					if object {
-						dst = append(datatype.AppendQuoted(dst, string(bytesReader(texts[k-1])(i))), ':')
+						dst = append(datatype.AppendJSONString(dst, string(bytesReader(texts[k-1])(i))), ':')
 					}
 					if null {
 						dst = append(dst, "null"...)

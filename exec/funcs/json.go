@@ -125,7 +125,7 @@ func jsonParse(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 	})
 }
 
-// bindJSONFormat writes nested values as results show them; text is taken for JSON already.
+// bindJSONFormat writes values as JSON; text is taken for JSON already.
 func bindJSONFormat(args []Arg) (Bound, error) {
 	if err := wantArgs("json_format", args, 1, 1); err != nil {
 		return Bound{}, err
@@ -133,10 +133,5 @@ func bindJSONFormat(args []Arg) (Bound, error) {
 	if datatype.IsText(args[0].Type) {
 		return Bound{Type: datatype.String, Kernel: jsonParse}, nil
 	}
-	return Bound{Type: datatype.String, Kernel: func(c *Ctx, args []Vec, n int) (arrow.Array, error) {
-		in := args[0]
-		return textRows(c, datatype.String, args, n, func(dst []byte, i int) ([]byte, bool) {
-			return datatype.AppendTextIn(dst, in.Array, in.At(i), c.Session.Zone), true
-		})
-	}}, nil
+	return Bound{Type: datatype.String, Kernel: toJSON(datatype.String)}, nil
 }

@@ -167,7 +167,7 @@ func (p *pathCall) texts(c *Ctx, args []Vec, path *sqlPath, outcomes []pathOutco
 		if values[k] = args[ByPathPassing+3*k+2]; p.isJSON[k] {
 			continue
 		}
-		out, err := toJSON(values[k].DataType())(c, []Vec{{Array: values[k].Array}}, values[k].Len())
+		out, err := toJSON(datatype.JSON)(c, []Vec{{Array: values[k].Array}}, values[k].Len())
 		if err != nil {
 			return nil, err
 		}

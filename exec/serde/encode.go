@@ -268,7 +268,7 @@ func newJSONEncoder(s *spec) (Encoder, error) {
 		if mapped, ok := property.Mapping.For(key).Text(s.props); ok {
 			key = mapped
 		}
-		e.keys = append(e.keys, append(datatype.AppendQuoted(nil, key), ':'))
+		e.keys = append(e.keys, append(datatype.AppendJSONString(nil, key), ':'))
 	}
 	return e, nil
 }
@@ -283,68 +283,10 @@ func (e *jsonEncoder) Encode(w io.Writer, rec arrow.Record) error {
 				e.buf = append(e.buf, ',')
 			}
 			e.buf = append(e.buf, e.keys[c]...)
-			e.buf = appendJSONValue(e.buf, a, r)
+			e.buf = datatype.JSONStyle{Zone: time.UTC}.Append(e.buf, a, r)
 		}
 		e.buf = append(append(e.buf, '}'), e.end...)
 	}
 	_, err := w.Write(e.buf)
 	return err
-}
-
-func appendJSONValue(dst []byte, a arrow.Array, i int) []byte {
-	if isNull(a, i) {
-		return append(dst, "null"...)
-	}
-	switch v := a.(type) {
-	case *array.Map:
-		dst = append(dst, '{')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = append(datatype.AppendQuoted(dst, string(appendPlain(nil, v.Keys(), int(j)))), ':')
-			dst = appendJSONValue(dst, v.Items(), int(j))
-		}
-		return append(dst, '}')
-	case *array.List:
-		dst = append(dst, '[')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = appendJSONValue(dst, v.ListValues(), int(j))
-		}
-		return append(dst, ']')
-	case *array.Struct:
-		dst = append(dst, '{')
-		for f, field := range v.DataType().(*arrow.StructType).Fields() {
-			if f > 0 {
-				dst = append(dst, ',')
-			}
-			dst = append(datatype.AppendQuoted(dst, field.Name), ':')
-			dst = appendJSONValue(dst, v.Field(f), i)
-		}
-		return append(dst, '}')
-	case *array.String:
-		return datatype.AppendQuoted(dst, datatype.Padded(v, i))
-	case *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64:
-		return appendPlain(dst, a, i)
-	case *array.Float32:
-		return appendJSONNumber(dst, a, i, finite(float64(v.Value(i))))
-	case *array.Float64:
-		return appendJSONNumber(dst, a, i, finite(v.Value(i)))
-	case *array.Decimal128:
-		return appendJSONNumber(dst, a, i, datatype.IsDecimal(a.DataType()))
-	}
-	return datatype.AppendQuoted(dst, string(appendPlain(nil, a, i)))
-}
-
-// appendJSONNumber appends a number; bare is false for numbers that JSON does not have, such as NaN, which are written as strings.
-func appendJSONNumber(dst []byte, a arrow.Array, i int, bare bool) []byte {
-	if bare {
-		return appendPlain(dst, a, i)
-	}
-	return append(appendPlain(append(dst, '"'), a, i), '"')
 }

@@ -200,7 +200,10 @@ func jsonObjects(w *bufio.Writer, schema *arrow.Schema, c cells, start string) *
 				}
 				return dst
 			}
-		case datatype.IsNumeric(t) || datatype.IsNested(t) || t.ID() == arrow.BOOL:
+		case datatype.IsNested(t):
+			style := datatype.JSONStyle{Zone: c.zone, Trimmed: true}
+			return func(dst []byte, i int) []byte { return style.Append(dst, a, i) }
+		case datatype.IsNumeric(t) || t.ID() == arrow.BOOL:
 			return value
 		}
 		return c.textCells(a, classes, `"`, appendJSONString)

@@ -120,7 +120,7 @@ func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 		if !s.parametric {
 			text = s.withDigits(text)
 		}
-		return appendString(dst, text)
+		return datatype.AppendJSONString(dst, text)
 	}
 	switch a := a.(type) {
 	case *array.Map:
@@ -130,7 +130,7 @@ func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 			if j > from {
 				dst = append(dst, ',')
 			}
-			dst = appendString(dst, datatype.Text(a.Keys(), int(j)))
+			dst = datatype.AppendJSONString(dst, datatype.Text(a.Keys(), int(j)))
 			dst = append(dst, ':')
 			dst = s.appendValue(dst, a.Items(), int(j))
 		}
@@ -149,9 +149,9 @@ func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 		return append(dst, ']')
 	case *array.Binary:
 		if datatype.Equal(a.DataType(), datatype.TimestampTZ) {
-			return appendString(dst, datatype.Text(a, i))
+			return datatype.AppendJSONString(dst, datatype.Text(a, i))
 		}
-		return appendString(dst, base64.StdEncoding.EncodeToString(a.Value(i)))
+		return datatype.AppendJSONString(dst, base64.StdEncoding.EncodeToString(a.Value(i)))
 	}
 	t := a.DataType()
 	text := datatype.AppendTextIn(nil, a, i, s.zone)
@@ -162,13 +162,13 @@ func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 		if v, err := strconv.ParseFloat(string(text), 64); err == nil && !math.IsNaN(v) && !math.IsInf(v, 0) {
 			return append(dst, text...)
 		}
-		return appendString(dst, string(text))
+		return datatype.AppendJSONString(dst, string(text))
 	case datatype.IsZoned(t):
-		return appendString(dst, s.withDigits(strings.TrimSuffix(string(text), " "+s.zone.String()))+" "+s.zone.String())
+		return datatype.AppendJSONString(dst, s.withDigits(strings.TrimSuffix(string(text), " "+s.zone.String()))+" "+s.zone.String())
 	case datatype.Name(t) == "timestamp":
-		return appendString(dst, s.withDigits(string(text)))
+		return datatype.AppendJSONString(dst, s.withDigits(string(text)))
 	}
-	return appendString(dst, string(text))
+	return datatype.AppendJSONString(dst, string(text))
 }
 
 // withDigits returns a time with three decimal places, or with six or nine if it has more and the client can read them. A zone behind it stays.
@@ -181,8 +181,4 @@ func (s style) withDigits(text string) string {
 		digits = max(digits, (len(part)+2)/3*3)
 	}
 	return text[:end] + "." + (part + "000")[:digits] + zone
-}
-
-func appendString(dst []byte, text string) []byte {
-	return datatype.AppendQuoted(dst, strings.ToValidUTF8(text, "\ufffd"))
 }

@@ -1,0 +1,113 @@
+package datatype
+
+import (
+	"encoding/base64"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+)
+
+// JSONStyle writes values of all types as valid JSON, which Hive's text of nested values is not.
+type JSONStyle struct {
+	Zone    *time.Location // whose clock shows points in time
+	Trimmed bool           // decimals have no zeros at the end of their fraction
+}
+
+// Append appends value i of a. Keys of maps are strings, and a union is an object whose key is the tag. Binary is written in base64. Other values
+// that JSON does not have, such as times, NaN and infinities, are strings with their text. Bytes of a text that are not UTF-8 become U+FFFD.
+func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
+	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
+		return append(dst, "null"...)
+	}
+	bare := false
+	switch v := a.(type) {
+	case *array.Map:
+		dst = append(dst, '{')
+		from, to := v.ValueOffsets(i)
+		for j := from; j < to; j++ {
+			if j > from {
+				dst = append(dst, ',')
+			}
+			dst = s.Append(append(s.appendString(dst, v.Keys(), int(j)), ':'), v.Items(), int(j))
+		}
+		return append(dst, '}')
+	case *array.List:
+		dst = append(dst, '[')
+		from, to := v.ValueOffsets(i)
+		for j := from; j < to; j++ {
+			if j > from {
+				dst = append(dst, ',')
+			}
+			dst = s.Append(dst, v.ListValues(), int(j))
+		}
+		return append(dst, ']')
+	case *array.Struct:
+		return append(s.appendFields(append(dst, '{'), v, i), '}')
+	case *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64:
+		bare = true
+	case *array.Float32:
+		bare = math.Abs(float64(v.Value(i))) <= math.MaxFloat32
+	case *array.Float64:
+		bare = math.Abs(v.Value(i)) <= math.MaxFloat64
+	case *array.Decimal128:
+		bare = IsDecimal(v.DataType())
+	}
+	if bare {
+		return s.appendText(dst, a, i)
+	}
+	return s.appendString(dst, a, i)
+}
+
+// appendFields appends the members of the object for a struct or a union.
+func (s JSONStyle) appendFields(dst []byte, v *array.Struct, i int) []byte {
+	if _, ok := UnionMembers(v.DataType()); ok {
+		tag := v.Field(0).(*array.Int8).Value(i)
+		dst = append(strconv.AppendInt(append(dst, '"'), int64(tag), 10), '"', ':')
+		return s.Append(dst, v.Field(1+int(tag)), i)
+	}
+	t := v.DataType().(*arrow.StructType)
+	for f := range v.NumField() {
+		if f > 0 {
+			dst = append(dst, ',')
+		}
+		dst = s.Append(append(AppendJSONString(dst, t.Field(f).Name), ':'), v.Field(f), i)
+	}
+	return dst
+}
+
+// appendString appends the text of a value as a string.
+func (s JSONStyle) appendString(dst []byte, a arrow.Array, i int) []byte {
+	switch v := a.(type) {
+	case *array.String:
+		return AppendJSONString(dst, Padded(v, i))
+	case *array.List, *array.Map, *array.Struct: // the key of a map
+		return AppendJSONString(dst, string(s.Append(nil, a, i)))
+	}
+	return append(s.appendText(append(dst, '"'), a, i), '"')
+}
+
+// appendText appends a value that is neither nested nor a text. None of its characters needs an escape.
+func (s JSONStyle) appendText(dst []byte, a arrow.Array, i int) []byte {
+	switch t := a.DataType().(type) {
+	case *arrow.BinaryType:
+		return base64.StdEncoding.AppendEncode(dst, a.(*array.Binary).Value(i))
+	case *arrow.Decimal128Type:
+		if s.Trimmed {
+			return AppendDecimalTrimmed(dst, a.(*array.Decimal128).Value(i), int(t.Scale))
+		}
+	}
+	return AppendTextIn(dst, a, i, s.Zone)
+}
+
+// AppendJSONString is AppendQuoted with U+FFFD for bytes that are not UTF-8.
+func AppendJSONString(dst []byte, s string) []byte {
+	if !utf8.ValidString(s) {
+		s = strings.ToValidUTF8(s, "\ufffd")
+	}
+	return AppendQuoted(dst, s)
+}
