@@ -57,7 +57,7 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 
 // infer infers a table from the files at location. Their text does not show whether backslashes are escapes, but the catalog may know.
 func (s *statement) infer(ctx context.Context, location string) (*sample.Table, error) {
-	found, err := sample.Infer(ctx, s.c.cfg.Set, location)
+	found, err := sample.Infer(ctx, s.c.cfg.Set, location, infer.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func (t Table) Doctor(ctx context.Context) ([]Finding, error) {
 		return d.found, nil
 	}
 	d.sizes(files)
-	if guess, err := sample.Infer(ctx, t.Set, t.Location); err == nil { // damaged files are reported below
+	if guess, err := sample.Infer(ctx, t.Set, t.Location, infer.Options{}); err == nil { // damaged files are reported below
 		d.format(guess.Guess)
 	}
 	if !serde.IsParquet(t.Format.Reader()) { // its values have types, so none is misread

@@ -48,7 +48,7 @@ type File struct {
 }
 
 // Infer infers a table from the files at location, a file, a folder or a pattern.
-func Infer(ctx context.Context, set *connectors.Set, location string) (*Table, error) {
+func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
 	location, err := connectors.Absolute(location)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func Infer(ctx context.Context, set *connectors.Set, location string) (*Table, e
 	if len(files) == 0 {
 		return nil, diag.Errorf(diag.NotFound, "there is no file with data at %s", location)
 	}
-	g, err := guess(ctx, store, files)
+	g, err := guess(ctx, store, files, o)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (t *Table) Summary(location string) string {
 	text := fmt.Sprintf("%s is read as %s (%s)", location, t.What, strings.Join(names, ", "))
 	notes := slices.Clone(t.Notes)
 	for _, c := range t.Columns {
-		if c.Type == "string" && c.Sure > 0 && c.Note != "" { // sums and comparisons would take its values for texts
+		if c.Tell {
 			notes = append(notes, c.Name+" "+c.Note)
 		}
 	}
@@ -125,7 +125,7 @@ func (t *Table) Summary(location string) string {
 	return strings.Join(append([]string{text}, notes...), "; ")
 }
 
-func guess(ctx context.Context, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
+func guess(ctx context.Context, store connectors.Store, files []connectors.Object, o infer.Options) (*infer.Guess, error) {
 	if g, err := guessParquet(ctx, store, files); g != nil || err != nil {
 		return g, err
 	}
@@ -133,7 +133,7 @@ func guess(ctx context.Context, store connectors.Store, files []connectors.Objec
 	if len(samples) == 0 && refused != nil {
 		return nil, refused
 	}
-	g := infer.Infer(samples)
+	g := infer.Infer(samples, o)
 	if refused != nil {
 		g.Notes = append(g.Notes, "unsure: not all files can be read: "+refused.Error())
 	}

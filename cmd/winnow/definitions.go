@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/infer"
 )
 
 func inferCommand() *cobra.Command {
@@ -35,7 +36,7 @@ func inferCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t, err := sample.Infer(cmd.Context(), e.Set, args[0])
+			t, err := sample.Infer(cmd.Context(), e.Set, args[0], infer.Options{})
 			if err != nil {
 				return err
 			}

@@ -45,12 +45,14 @@ const (
 // Column holds the values of one column in Arrow's layout while rows are decoded. A nested column has further columns below it. Fast loops
 // append to the slices themselves and then call Added or AddedMany; others use the Append methods.
 type Column struct {
-	typ   arrow.DataType
-	Mem   memory.Allocator // allocates the slices that become Arrow buffers
-	Kind  Kind
-	N     int    // number of values
-	valid []byte // bitmap; nil while no value is NULL
-	nulls int
+	typ  arrow.DataType
+	Mem  memory.Allocator // allocates the slices that become Arrow buffers
+	Kind Kind
+	N    int // number of values
+	// Number is the position of the column in its table, from 1; 0 for the columns below it.
+	Number int
+	valid  []byte // bitmap; nil while no value is NULL
+	nulls  int
 	valueCounts
 	unread []string // some of the texts that did not parse, for messages
 	log    *oddLog  // nil: odd values are only counted

@@ -6,6 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textscan"
+	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
 // column decodes the fields between from and to.
@@ -15,7 +16,7 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 		d.entries(c, b)
 		return
 	}
-	if d.NullNumber && k != colbuf.KindString || k == colbuf.KindDate && len(d.Formats) > 0 {
+	if d.NullNumber && k != colbuf.KindString || k == colbuf.KindDate && d.HasFormats(c) || d.IsExact(c) && !d.fastIsExact(k, b) {
 		k = colbuf.KindNull
 	}
 	switch k {
@@ -42,6 +43,20 @@ func (d *delimitedChunk) column(c *colbuf.Column, b []byte) {
 	}
 }
 
+// fastIsExact reports whether the fast loop of a kind takes none of the fields that an exact table refuses.
+func (d *delimitedChunk) fastIsExact(k colbuf.Kind, b []byte) bool {
+	if k != colbuf.KindInt32 && k != colbuf.KindInt64 {
+		return k != colbuf.KindDecimal
+	}
+	to := d.to[:len(d.from)]
+	for r, from := range d.from {
+		if from != missing && b[from] <= '0' && to[r]-from > 1 && (b[from] == '0' || b[from+1] == '0') {
+			return false // a leading zero
+		}
+	}
+	return true
+}
+
 // readInts decodes the fields into values, the slice of c.
 func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T, b []byte) {
 	*values = colbuf.Grow(c, *values, len(d.from))
@@ -58,10 +73,13 @@ func readInts[T int32 | int64](d *delimitedChunk, c *colbuf.Column, values *[]T,
 
 func (d *delimitedChunk) doubles(c *colbuf.Column, b []byte) {
 	c.Float64s = colbuf.Grow(c, c.Float64s, len(d.from))
-	start := c.N
+	start, parse := c.N, datatype.ParseDouble
+	if d.IsExact(c) {
+		parse = textvalue.ExactDouble
+	}
 	for r, from := range d.from {
 		if from != missing {
-			if v, ok := datatype.ParseDouble(b[from:d.to[r]]); ok {
+			if v, ok := parse(b[from:d.to[r]]); ok {
 				c.Float64s = append(c.Float64s, v)
 				continue
 			}

@@ -1,6 +1,8 @@
 package serde
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -74,8 +76,31 @@ func newTexts(s *spec, t textvalue.Parser) (textvalue.Parser, error) {
 	}
 	t.Extended = property.ExtendedBooleans.Get(s.props)
 	var err error
+	t.Exact, t.Columns = property.Exact.Get(s.props), s.notations
 	t.Formats, err = textvalue.TimePatterns(s.props[property.TimestampFormats.Key])
 	return t, err
+}
+
+// notationsOf returns how each column is written, or nil if no column has a notation of its own.
+func notationsOf(s *spec) ([]textvalue.Notation, error) {
+	var out []textvalue.Notation
+	stated := property.Stated.Get(s.props)
+	for i, c := range s.Columns {
+		list, own := property.ColumnFormats.For(c.Name).Text(s.props)
+		n := textvalue.Notation{Stated: slices.Contains(stated, c.Name)}
+		if !own && !n.Stated {
+			continue
+		}
+		var err error
+		if n.Formats, err = textvalue.TimePatterns(list); err != nil {
+			return nil, err
+		}
+		if out == nil {
+			out = make([]textvalue.Notation, len(s.Columns))
+		}
+		out[i] = n
+	}
+	return out, nil
 }
 
 // checkDelimited returns an error if one byte has two roles, or if types are nested so deeply that separators run out.

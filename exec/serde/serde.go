@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -104,6 +105,8 @@ type spec struct {
 	Spec
 	props props
 	types []arrow.DataType // effective
+	// notations belong to the columns by colbuf.Column.Number; nil: there are none.
+	notations []textvalue.Notation
 }
 
 func (f *Format) spec(in Spec) (*spec, error) {
@@ -124,6 +127,10 @@ func (f *Format) spec(in Spec) (*spec, error) {
 		if _, err := lines.Read(s.props); err != nil {
 			return nil, err
 		}
+	}
+	var err error
+	if s.notations, err = notationsOf(s); err != nil {
+		return nil, err
 	}
 	if f.check != nil {
 		return s, f.check(s)
@@ -226,6 +233,7 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 	c := colbuf.NewColumns(types, cmp.Or(need.Mem, memory.DefaultAllocator))
 	c.RejectNulls = !colbuf.NullPasses(need.Where)
 	for i, col := range c.Cols {
+		col.Number = need.Columns[i] + 1
 		if i < len(need.Entries) && need.Entries[i] {
 			c.Cols[i] = colbuf.NewEntries(types[i].(*arrow.MapType), need.wantedFields(i), col.Mem)
 		} else if col.Kind == colbuf.KindMap {

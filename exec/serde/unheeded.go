@@ -43,12 +43,12 @@ func Heeds(name, key string) bool {
 func Splits(name, key string) bool {
 	key = strings.ToLower(key)
 	framing := settings.ListOf(property.SerializationFormat, property.LineDelimiter, property.RecordDelimiter, property.RecordStart, property.Encoding)
-	return framing.Find(key) != nil || Heeds(name, key) && !slices.Contains(ofAll, key)
+	return framing.Find(key) != nil || Heeds(name, key) && property.OfText.Find(key) == nil
 }
 
 func (f *Format) heeds(key string) bool {
 	key = strings.ToLower(key)
-	return slices.Contains(ofAll, key) || slices.Contains(neutral, key) || slices.ContainsFunc(f.keys, func(k string) bool {
+	return slices.Contains(neutral, key) || slices.ContainsFunc(slices.Concat(ofAll, f.keys), func(k string) bool {
 		prefix, named := strings.CutSuffix(k, "*")
 		return strings.ToLower(k) == key || named && strings.HasPrefix(key, prefix)
 	})

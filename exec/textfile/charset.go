@@ -2,19 +2,26 @@ package textfile
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/winnowdb/winnow/exec/textscan"
 )
 
 // Charset is the encoding of a file's text. The zero Charset is UTF-8.
 type Charset struct {
-	enc    encoding.Encoding // nil: UTF-8
-	latin1 bool
-	utf16  bool
+	enc     encoding.Encoding // nil: UTF-8
+	latin1  bool
+	utf16   bool
+	guessed bool // a line that is UTF-8 stays as it is
 }
+
+// Guessed reads each line as UTF-8 if it is that, and otherwise as Windows-1252.
+var Guessed = Charset{enc: charmap.Windows1252, guessed: true}
 
 // LookupCharset returns the charset that Java or the web calls name; "" is UTF-8. ok is false if there is none.
 func LookupCharset(name string) (c Charset, ok bool) {
@@ -49,6 +56,7 @@ type Converter struct {
 	charset Charset
 	dec     *encoding.Decoder
 	buf     []byte
+	Recoded int64 // lines that Guessed has read as Windows-1252
 }
 
 // NewConverter returns a converter of texts of charset c, which is not UTF-8.
@@ -57,6 +65,9 @@ func NewConverter(c Charset) *Converter { return &Converter{charset: c, dec: c.e
 // UTF8 returns text in UTF-8, valid until the next call. Bytes that the charset does not have become U+FFFD; bad is their number.
 func (c *Converter) UTF8(text []byte) (converted []byte, bad int) {
 	c.buf = c.buf[:0]
+	if c.charset.guessed {
+		return c.guess(text), 0
+	}
 	if c.charset.latin1 {
 		for _, b := range text {
 			if b < 0x80 {
@@ -85,4 +96,48 @@ func (c *Converter) UTF8(text []byte) (converted []byte, bad int) {
 	}
 	c.dec.Reset()
 	return c.buf, bad
+}
+
+// guess converts the lines of text that are not UTF-8. A line with more characters of UTF-8 than bad bytes is damaged UTF-8, and stays.
+func (c *Converter) guess(text []byte) []byte {
+	if textscan.ValidUTF8(text) {
+		return text
+	}
+	for len(text) > 0 {
+		_, n := AnyLine{}.Next(text, true)
+		line := text[:n]
+		if text = text[n:]; !isLegacy(line) {
+			c.buf = append(c.buf, line...)
+			continue
+		}
+		c.Recoded++
+		for _, b := range line {
+			r := rune(b)
+			if b >= 0x80 && b < 0xa0 {
+				if mapped := charmap.Windows1252.DecodeByte(b); mapped != utf8.RuneError {
+					r = mapped
+				}
+			}
+			c.buf = utf8.AppendRune(c.buf, r)
+		}
+	}
+	return c.buf
+}
+
+// isLegacy reports whether line has bytes that are not UTF-8, and no more characters of several bytes that are.
+func isLegacy(line []byte) bool {
+	if utf8.Valid(line) {
+		return false
+	}
+	balance := 0
+	for len(line) > 0 {
+		r, size := utf8.DecodeRune(line)
+		if size > 1 {
+			balance++
+		} else if r == utf8.RuneError {
+			balance--
+		}
+		line = line[size:]
+	}
+	return balance <= 0
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -135,10 +136,17 @@ type timeFields struct {
 	nano                                   int32
 	pm, half                               bool // half: the hour is of a 12-hour clock
 	offset                                 int  // of the time zone, in seconds east of Greenwich
+	exact                                  bool
+	shortYear, shortDay                    bool // a year has two digits; a day or a month has fewer than its pattern
 }
 
 // Parse parses b and returns the seconds since 1970 and the nanoseconds after them.
-func (p TimePattern) Parse(b []byte) (sec int64, nano int32, ok bool) {
+func (p TimePattern) Parse(b []byte) (sec int64, nano int32, ok bool) { return p.parse(b, false) }
+
+// ParseExact is Parse, but a year, a minute and a second must have as many digits as the pattern says, and no digit of a fraction is dropped.
+func (p TimePattern) ParseExact(b []byte) (sec int64, nano int32, ok bool) { return p.parse(b, true) }
+
+func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool) {
 	switch p.count {
 	case millisCount:
 		return parseCount(b, 1000)
@@ -147,7 +155,7 @@ func (p TimePattern) Parse(b []byte) (sec int64, nano int32, ok bool) {
 	case excelCount:
 		return parseExcel(b)
 	}
-	m := timeFields{year: 1970, month: 1, day: 1}
+	m := timeFields{year: 1970, month: 1, day: 1, exact: exact}
 	for _, part := range p.parts {
 		var ok bool
 		if part.letter == 0 {
@@ -214,6 +222,9 @@ func lazyInt64(b []byte) (int64, bool) {
 }
 
 func (m *timeFields) value(ended bool) (sec int64, nano int32, ok bool) {
+	if m.exact && (m.half && m.hour > 12 || m.shortYear && m.shortDay) { // 1.2.10 is a version
+		return 0, 0, false
+	}
 	if m.half {
 		m.hour %= 12
 		if m.pm {
@@ -225,6 +236,9 @@ func (m *timeFields) value(ended bool) (sec int64, nano int32, ok bool) {
 		return 0, 0, false
 	}
 	sec = int64(datatype.DaysOf(m.year, m.month, m.day))*86400 + int64(m.hour*3600+m.minute*60+m.second-m.offset)
+	if m.exact {
+		return sec, m.nano, true
+	}
 	// The library that Hive uses for patterns knows only milliseconds, so further digits are dropped.
 	const millisecond = 1_000_000
 	return sec, m.nano / millisecond * millisecond, true
@@ -267,11 +281,29 @@ func (m *timeFields) field(p timePart, b []byte) ([]byte, bool) {
 		v = v*10 + int(b[n]-'0')
 		n++
 	}
-	if n == 0 {
+	if n == 0 || m.exact && !m.fits(p, n) {
 		return b, false
 	}
 	m.set(p, v, n)
 	return b[n:], true
+}
+
+// fits reports whether a field has the digits that ParseExact wants.
+func (m *timeFields) fits(p timePart, digits int) bool {
+	switch p.letter {
+	case 'y', 'u':
+		if m.shortYear = p.width == 2; m.shortYear {
+			return digits == 2
+		}
+		return digits == 4
+	case 'S':
+		return true
+	case 'm', 's':
+		return digits == 2 || digits == p.width
+	case 'd', 'M':
+		m.shortDay = m.shortDay || digits < p.width
+	}
+	return digits <= 2
 }
 
 func (m *timeFields) set(p timePart, v, digits int) {
@@ -314,13 +346,13 @@ func skipLetters(b []byte) ([]byte, bool) {
 
 func (m *timeFields) monthName(b []byte) ([]byte, bool) {
 	rest, ok := skipLetters(b)
-	name := strings.ToLower(string(b[:len(b)-len(rest)]))
+	name := colbuf.String(b[:len(b)-len(rest)])
 	if !ok || len(name) < 3 {
 		return b, false
 	}
 	for i, full := range []string{"january", "february", "march", "april", "may", "june", "july", "august", "september",
 		"october", "november", "december"} {
-		if name == full || name == full[:3] {
+		if strings.EqualFold(name, full) || strings.EqualFold(name, full[:3]) {
 			m.month = i + 1
 			return rest, true
 		}

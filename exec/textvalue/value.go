@@ -27,7 +27,10 @@ type Parser struct {
 	Extended   bool          // T, F, 1 and 0 are booleans too
 	Point      byte          // decimal mark of numbers with thousands separators or currency signs; 0: only Java's notation is read
 	Formats    []TimePattern // of dates and times, besides Hive's notation
-	Counts     *colbuf.Counts
+	// Exact: a text is a number, a time or a boolean only if that keeps its meaning, and a word such as n/a stands for a missing one.
+	Exact   bool
+	Columns []Notation // of the columns of the table; nil: they have no notations of their own
+	Counts  *colbuf.Counts
 
 	scratch []byte
 }
@@ -38,9 +41,23 @@ func (t *Parser) IsNull(b []byte) bool { return len(b) == len(t.Null) && string(
 // Append adds b, which is not the text of NULL, to a column that is not nested. A text that does not parse becomes NULL. It is counted
 // unless it is empty, since files often write a missing number so.
 func (t *Parser) Append(c *colbuf.Column, b []byte) {
-	switch c.Kind {
-	case colbuf.KindString:
+	if c.Kind == colbuf.KindString {
 		c.AppendBytes(t.Unescape(b))
+		return
+	}
+	if t.Exact && c.Kind >= colbuf.KindBool && c.Kind <= colbuf.KindDate {
+		if b = datatype.TrimBlanks(b); IsMissing(b) {
+			c.AppendNull()
+			return
+		}
+		if formats, exact := t.notation(c); exact {
+			if !t.appendExact(c, b, formats) {
+				c.AppendBadText(b)
+			}
+			return
+		}
+	}
+	switch c.Kind {
 	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:
 		v, ok := textscan.Int(b)
 		if !ok {
@@ -98,7 +115,7 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 			return
 		}
 	case colbuf.KindDate:
-		if v, ok := t.date(b); ok {
+		if v, ok := t.date(c, b); ok {
 			c.AppendInt32(v)
 			return
 		}
@@ -127,8 +144,9 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 }
 
 // date parses a date by the table's patterns, or in Hive's notation.
-func (t *Parser) date(b []byte) (int32, bool) {
-	for _, p := range t.Formats {
+func (t *Parser) date(c *colbuf.Column, b []byte) (int32, bool) {
+	formats, _ := t.notation(c)
+	for _, p := range formats {
 		if sec, _, ok := p.Parse(b); ok {
 			days, _ := datatype.SplitSecond(sec)
 			return days, true
@@ -177,12 +195,18 @@ func inUTC(b []byte) bool {
 }
 
 func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
-	for _, p := range t.Formats {
+	formats, _ := t.notation(c)
+	for _, p := range formats {
 		if sec, nano, ok := p.Parse(b); ok {
 			c.AppendDecimal(datatype.TimestampOf(sec, nano))
 			return true
 		}
 	}
+	return appendISOTime(c, b) || t.Exact && appendExactTime(c, b, nil)
+}
+
+// appendISOTime adds a timestamp in Hive's or ISO's notation. It returns false if b is none.
+func appendISOTime(c *colbuf.Column, b []byte) bool {
 	v, zoned, ok := datatype.ParseTimestampLazy(b)
 	if !ok {
 		return false

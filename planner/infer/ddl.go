@@ -2,9 +2,11 @@ package infer
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // DDL returns the CREATE TABLE statement of g. With notes, comments say how certain each column is, and which lines do not fit.
@@ -27,7 +29,7 @@ func (g *Guess) DDL(name, location string, notes bool) string {
 		g.columns(&b, g.Partition, notes)
 		b.WriteString(")\n")
 	}
-	b.WriteString(g.format())
+	b.WriteString(g.format(slices.Concat(g.Props, g.columnProps())))
 	b.WriteString("location " + ast.Quote(location))
 	if len(g.Table) > 0 {
 		b.WriteString("\ntblproperties " + propList(g.Table))
@@ -72,27 +74,47 @@ func (c Column) remark() string {
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-func (g *Guess) format() string {
+// columnProps returns the properties of single columns.
+func (g *Guess) columnProps() (props []Prop) {
+	var stated []string
+	for _, c := range g.Columns {
+		if len(c.Formats) > 0 {
+			props = append(props, Prop{property.ColumnFormats.For(c.Name).Key, strings.Join(c.Formats, ",")})
+		}
+		if c.Header != "" {
+			props = append(props, Prop{property.Mapping.For(c.Name).Key, c.Header})
+		}
+		if c.Stated {
+			stated = append(stated, c.Name)
+		}
+	}
+	if len(stated) > 0 {
+		props = append(props, Prop{property.Stated.Key, strings.Join(stated, ",")})
+	}
+	return props
+}
+
+func (g *Guess) format(props []Prop) string {
 	switch {
 	case g.Log != "":
 		s := "stored as log " + ast.Quote(g.Log) + "\n"
-		if len(g.Props) > 0 {
-			s += "with serdeproperties " + propList(g.Props) + "\n"
+		if len(props) > 0 {
+			s += "with serdeproperties " + propList(props) + "\n"
 		}
 		return s
 	case g.SerDe == parquetSerDe:
 		return "stored as parquet\n"
 	case g.SerDe != "":
 		s := "row format serde " + ast.Quote(g.SerDe) + "\n"
-		if len(g.Props) > 0 {
-			s += "with serdeproperties " + propList(g.Props) + "\n"
+		if len(props) > 0 {
+			s += "with serdeproperties " + propList(props) + "\n"
 		}
 		return s + "stored as textfile\n"
 	}
 	s := "row format delimited\n"
 	var more []Prop
 	null := ""
-	for _, p := range g.Props {
+	for _, p := range props {
 		switch p.Key {
 		case "field.delim":
 			s += "fields terminated by " + ast.Quote(p.Value) + "\n"

@@ -10,13 +10,18 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Sample is the beginning of one file's text.
+// Sample has parts of one file's text.
 type Sample struct {
 	Path  string
-	Text  []byte
-	Whole bool // Text is all of the file
+	Text  []byte // its start
+	Whole bool   // Text is all of the file
+	// More has later parts of whole lines. One that was cut out at some offset can begin and end within a record of several lines.
+	More [][]byte
 }
 
 // Guess is the table that samples make.
@@ -29,10 +34,11 @@ type Guess struct {
 	Columns   []Column
 	Partition []Column
 	Notes     []string // what is uncertain about the table as a whole
+	Recoded   bool     // some text is not UTF-8, and is read as Windows-1252
 	Records   int      // in the sample
 	misfits   []Misfit // records that do not have the table's form
-	skip      int      // records above the data of a delimited text
-	totals    bool     // the last record of a file has the sums of the others
+	detect    []string // what is decided for each file, besides the encoding
+	delimited bool     // the records are fields between delimiters
 }
 
 // Prop is one property.
@@ -41,8 +47,12 @@ type Prop struct{ Key, Value string }
 // Column is a column with the evidence for its type.
 type Column struct {
 	Name, Type string
-	Sure       int    // percent of the values in the sample that are of the type
-	Note       string // why it may be of another type; "" if nothing speaks for that
+	Formats    []string // patterns of its times, for timestamp.formats
+	Header     string   // what the files call it, if that is not Name
+	Stated     bool     // the user has chosen the type
+	Tell       bool     // a query by path shows Note too
+	Sure       int      // percent of the values in the sample that are of the type
+	Note       string   // why it may be of another type; "" if nothing speaks for that
 	Misfits    []Misfit
 }
 
@@ -66,92 +76,144 @@ const parquetSerDe = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerD
 func Parquet() *Guess { return &Guess{What: "Parquet", SerDe: parquetSerDe} }
 
 // Infer returns the table for samples of the files in a folder. It never fails: the result for an unknown format is a table of lines, with a note.
-func Infer(samples []Sample) *Guess {
-	samples = clean(samples)
+func Infer(samples []Sample, o Options) *Guess {
+	samples, recoded := clean(samples, o.Encoding)
 	if len(samples) == 0 {
 		g := lines(nil)
 		g.Notes = append(g.Notes, "there is no text to look at")
 		return g
 	}
-	best := choose(samples)
-	g := best.guess
-	g.charset(samples)
-	switch {
-	case g.totals && len(samples) == 1:
-		g.setTable("skip.footer.line.count", "1")
-		g.Notes = append(g.Notes, "the last line has totals and is left out")
-	case g.totals: // a file without totals would lose a row
-		g.Notes = append(g.Notes, "unsure: lines of totals are read as rows; 'skip.footer.line.count'='1' leaves out the last line of each file")
+	alike, note := commonKind(samples, o)
+	g := judge(alike, o)
+	if g.Recoded = recoded; note != "" {
+		g.Notes = append(g.Notes, note)
 	}
 	return g
 }
 
-// judgement is a sample with the table that would be inferred from it alone.
-type judgement struct {
-	Sample
-	guess *Guess
+// Kind returns a text that is the same for files that can be one table.
+func (g *Guess) Kind() string {
+	switch {
+	case g.delimited:
+		return "delimited"
+	case g.SerDe == jsonSerDe:
+		return "JSON"
+	}
+	kind, _, _ := strings.Cut(g.What, " with ")
+	return kind
 }
 
-// choose returns the judgement that most samples share, by the longest of them, and notes which differ.
-func choose(samples []Sample) judgement {
-	groups, keys := map[string][]judgement{}, []string{}
+// kindBytes is how much of a file's start tells its kind.
+const kindBytes = 16 << 10
+
+// commonKind returns the samples of the kind that most of them have, and a note if there are others.
+func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
+	if len(samples) == 1 {
+		return samples, ""
+	}
+	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}
 	for _, s := range samples {
-		j := judgement{s, judge(s)}
-		k := j.guess.shape()
+		start := Sample{Path: s.Path, Text: s.Text, Whole: s.Whole}
+		if end := bytes.IndexByte(s.Text[min(len(s.Text), kindBytes):], '\n'); end >= 0 {
+			start.Text, start.Whole = s.Text[:kindBytes+end+1], false
+		}
+		g := judge([]Sample{start}, o)
+		k := g.Kind()
 		if groups[k] == nil {
-			keys = append(keys, k)
+			kinds, what[k] = append(kinds, k), g.What
 		}
-		groups[k] = append(groups[k], j)
+		groups[k] = append(groups[k], s)
 	}
-	slices.SortStableFunc(keys, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
-	best := groups[keys[0]][0]
-	for _, j := range groups[keys[0]] {
-		if len(j.Text) > len(best.Text) {
-			best = j
-		}
+	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
+	if alike = groups[kinds[0]]; len(kinds) > 1 {
+		note = fmt.Sprintf("unsure: %d of %d files that were looked at differ: %s is %s",
+			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, what[kinds[1]])
 	}
-	for _, j := range groups[keys[0]] {
-		if j.Path != best.Path {
-			best.guess.widen(j)
-		}
-	}
-	if len(keys) > 1 {
-		other := groups[keys[1]][0]
-		best.guess.Notes = append(best.guess.Notes, fmt.Sprintf("unsure: %d of %d files that were looked at differ: %s is %s with %d columns",
-			len(samples)-len(groups[keys[0]]), len(samples), other.Path, other.guess.What, len(other.guess.Columns)))
-	}
-	return best
+	return alike, note
 }
 
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
-func judge(s Sample) *Guess {
+func judge(samples []Sample, o Options) *Guess {
+	s := joined(samples)
 	for _, reader := range []func(Sample) *Guess{
 		jsonValues, directives, knownLog, pairs, table, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
-			return g
+			return g.finish(o)
 		}
 	}
-	return lines(s.Text)
+	return lines(s.Text).finish(o)
 }
 
-// clean drops byte order marks, last lines that are cut, and files without text.
-func clean(in []Sample) (out []Sample) {
+// joined returns all texts of samples as one.
+func joined(samples []Sample) Sample {
+	if len(samples) == 1 && len(samples[0].More) == 0 {
+		return samples[0]
+	}
+	all := Sample{Path: samples[0].Path}
+	for _, s := range samples {
+		for _, text := range append([][]byte{s.Text}, s.More...) {
+			if all.Text = append(all.Text, text...); !bytes.HasSuffix(text, []byte{'\n'}) {
+				all.Text = append(all.Text, '\n')
+			}
+		}
+	}
+	return all
+}
+
+// finish sets the properties that all inferred tables of text have.
+func (g *Guess) finish(o Options) *Guess {
+	if o.Encoding != "" {
+		g.set(property.Encoding.Key, o.Encoding)
+	} else {
+		g.detect = append(g.detect, property.DetectEncoding)
+	}
+	g.setTable(property.Exact.Key, "true")
+	if len(g.detect) > 0 {
+		g.setTable(property.Detect.Key, strings.Join(g.detect, ","))
+	}
+	return g
+}
+
+// clean returns the samples in UTF-8, without byte order marks, last lines that are cut, and files without text. recoded reports text that is not
+// UTF-8 though no encoding is stated.
+func clean(in []Sample, encoding string) (out []Sample, recoded bool) {
+	charset, known := textfile.LookupCharset(encoding)
+	if encoding == "" || !known {
+		charset = textfile.Guessed
+	}
+	asUTF8 := func(text []byte) []byte {
+		if charset.IsUTF8() || charset.IsUTF16() || charset == textfile.Guessed && utf8.Valid(text) { // UTF-16 is converted when a file is opened
+			return text
+		}
+		recoded = encoding == ""
+		text, _ = textfile.NewConverter(charset).UTF8(text)
+		return text
+	}
 	for _, s := range in {
 		s.Text = bytes.TrimPrefix(s.Text, []byte("\xef\xbb\xbf"))
-		if !bytes.Contains(s.Text, []byte{'\n'}) {
-			s.Text = bytes.ReplaceAll(s.Text, []byte{'\r'}, []byte{'\n'}) // as Excel for Mac ends lines
+		if end := bytes.LastIndexAny(s.Text, "\r\n"); end > 0 && !s.Whole {
+			s.Text = s.Text[:end+1]
+		} else if !s.Whole {
+			s.Text = wholeRunes(s.Text)
 		}
-		if !s.Whole {
-			if end := bytes.LastIndexByte(s.Text, '\n'); end > 0 {
-				s.Text = s.Text[:end+1]
-			}
+		s.Text, s.More = withNewlines(asUTF8(s.Text)), slices.Clone(s.More)
+		for i, text := range s.More {
+			s.More[i] = withNewlines(asUTF8(text))
 		}
 		if len(bytes.TrimSpace(s.Text)) > 0 {
 			out = append(out, s)
 		}
 	}
-	return out
+	return out, recoded
+}
+
+// withNewlines returns text with a newline in the place of each CR that ends a line alone.
+func withNewlines(text []byte) []byte {
+	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
+		return text
+	}
+	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 }
 
 // lines returns the table of a text without any form that is known.
@@ -175,85 +237,7 @@ func wholeRunes(b []byte) []byte {
 	return b
 }
 
-// charset sets the encoding if some text is not UTF-8.
-func (g *Guess) charset(samples []Sample) {
-	for _, s := range samples {
-		if !utf8.Valid(wholeRunes(s.Text)) {
-			g.set("serialization.encoding", "windows-1252")
-			g.Notes = append(g.Notes, "the text is not UTF-8; it might be of another encoding than windows-1252")
-			return
-		}
-	}
-}
-
-// widen changes the types of g so that they also fit o, another file with the same shape.
-func (g *Guess) widen(o judgement) {
-	g.Records += o.guess.Records
-	g.totals = g.totals || o.guess.totals
-	for _, of := range o.guess.Columns {
-		i := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == of.Name })
-		if i < 0 {
-			g.Columns = append(g.Columns, of) // of JSON, whose records need not have all keys
-			continue
-		}
-		c := &g.Columns[i]
-		switch empty := func(c Column) bool { return c.Sure == 0 }; {
-		case c.Type == of.Type || empty(of):
-		case empty(*c):
-			*c = of
-		case isNumber(c.Type) && isNumber(of.Type):
-			c.Type = wider(c.Type, of.Type)
-		case isTime(c.Type) && isTime(of.Type):
-			c.Type = "timestamp"
-		case strings.HasPrefix(c.Type, "struct<") && strings.HasPrefix(of.Type, "struct<"):
-			if len(of.Type) > len(c.Type) {
-				c.Type = of.Type
-			}
-		default:
-			c.Note = fmt.Sprintf("unsure: it looks like %s here and like %s in %s", c.Type, of.Type, o.Path)
-			c.Type = "string"
-		}
-	}
-	g.Props, g.Table = withMissing(g.Props, o.guess.Props), withMissing(g.Table, o.guess.Table)
-}
-
-// withMissing returns props with those of more whose keys it lacks.
-func withMissing(props, more []Prop) []Prop {
-	for _, p := range more {
-		if !slices.ContainsFunc(props, func(have Prop) bool { return have.Key == p.Key }) {
-			props = append(props, p)
-		}
-	}
-	return props
-}
-
 func isTime(t string) bool { return t == "date" || t == "timestamp" }
-
-func isNumber(t string) bool {
-	return t == "int" || t == "bigint" || t == "double" || strings.HasPrefix(t, "decimal")
-}
-
-// wider returns the number type that has the values of both.
-func wider(a, b string) string {
-	for _, t := range []string{"double", "decimal(38,0)", "bigint"} {
-		if a == t || b == t {
-			return t
-		}
-	}
-	return a
-}
-
-// shape returns the properties that all files of a table have in common. The keys of JSON records can differ.
-func (g *Guess) shape() string {
-	if g.SerDe == jsonSerDe {
-		return g.SerDe
-	}
-	names := make([]string, len(g.Columns))
-	for i, c := range g.Columns {
-		names[i] = c.Name
-	}
-	return fmt.Sprint(g.Log, "|", g.SerDe, "|", g.skip, names)
-}
 
 // line is one line of a sample, or one entry of several lines.
 type line struct {

@@ -28,7 +28,7 @@ func TestInfer(t *testing.T) {
 		for i := 0; i+1 < len(a.Files); i += 2 {
 			text, want := a.Files[i], &a.Files[i+1]
 			t.Run(text.Name, func(t *testing.T) {
-				g := Infer([]Sample{{Path: text.Name, Text: text.Data, Whole: true}})
+				g := Infer([]Sample{{Path: text.Name, Text: text.Data, Whole: true}}, Options{})
 				var b strings.Builder
 				b.WriteString(g.What + "\n")
 				for _, c := range g.Columns {
@@ -76,7 +76,7 @@ func FuzzInfer(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		g := Infer([]Sample{{Path: "f", Text: text, Whole: true}})
+		g := Infer([]Sample{{Path: "f", Text: text, Whole: true}}, Options{})
 		if len(g.Columns) == 0 || !strings.Contains(g.DDL("t", "/f", true), "create external table t") {
 			t.Errorf("no table of %q", text)
 		}

@@ -62,24 +62,17 @@ func jsonValues(s Sample) *Guess {
 	if bad > 0 {
 		g.Notes = append(g.Notes, "unsure: not all of the text is JSON")
 	}
-	var patterns []string
 	for _, name := range top.names {
 		c := Column{Name: name, Sure: 100}
 		f := top.fields[name]
 		if f.onlyTexts() {
-			var pattern string
-			if c, pattern = typed(name, f.texts); !isTime(c.Type) {
+			if c = typed(name, f.texts); !isTime(c.Type) {
 				c = Column{Name: name, Type: "string", Sure: 100} // what stands in quotes is meant as text
-			} else if pattern != "" {
-				patterns = append(patterns, pattern)
 			}
 		} else {
 			c.Type, c.Note = f.sql()
 		}
 		g.Columns = append(g.Columns, c)
-	}
-	if len(patterns) > 0 {
-		g.set("timestamp.formats", strings.Join(patterns, ","))
 	}
 	return g
 }

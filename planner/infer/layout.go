@@ -79,7 +79,7 @@ func columnOf(rows []row, i int) []cell {
 
 // hasValues reports whether a column has numbers, times or booleans, in whatever notation.
 func hasValues(cells []cell) bool {
-	if c, _ := typed("", cells); c.Type != "string" {
+	if typed("", cells).Type != "string" {
 		return true
 	}
 	cells = present(cells)
@@ -102,7 +102,7 @@ func isHeader(first row, data []row) (header, sure bool) {
 		case isValue(name), slices.ContainsFunc(below, func(c cell) bool { return c.text == f }):
 			return false, false
 		}
-		sure = sure || !nothing[strings.ToLower(name)] && hasValues(below)
+		sure = sure || !textvalue.IsMissing([]byte(name)) && hasValues(below)
 		named = named && !seen[name] && len(f) < 64 && !strings.ContainsAny(f, `/\:@`)
 		seen[name] = true
 	}
@@ -114,11 +114,7 @@ func isHeader(first row, data []row) (header, sure bool) {
 
 // isValue reports whether a text is a number, a time or a boolean, which is not a name.
 func isValue(s string) bool {
-	if realNumber().MatchString(s) || isTrueFalse(s) {
-		return true
-	}
-	j := judgeTime([]cell{{s, 0}})
-	return j.typ != "string" || j.note != "" && !withUnit().MatchString(s) // 5xx is a name
+	return typed("", []cell{{s, 0}}).Type != "string"
 }
 
 // isUnits reports whether r, the row below a header, has units or dashes: it has no value, and texts above columns of values. A single such text
@@ -129,7 +125,7 @@ func isUnits(r row, data []row) bool {
 	}
 	words := 0
 	for i, f := range r.fields {
-		if !nothing[strings.ToLower(strings.TrimSpace(f))] && hasValues(columnOf(data, i)) {
+		if !textvalue.IsMissing([]byte(strings.TrimSpace(f))) && hasValues(columnOf(data, i)) {
 			words++
 		}
 	}

@@ -374,7 +374,7 @@ func (g *Guess) further(l *Log, rests []string) {
 	g.What += " with further fields"
 	for i, values := range columns {
 		name := fmt.Sprintf("extra%d", i+1)
-		c, _ := typed(name, values)
+		c := typed(name, values)
 		if c.Type != "double" && c.Type != "bigint" {
 			c = Column{Name: name, Type: "string", Sure: 100}
 		}

@@ -1,88 +1,165 @@
 package infer
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textvalue"
-	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// plainNumber returns text in Java's notation; ok is false unless it is a number whose decimal mark is point.
-func plainNumber(text string, point byte) (plain string, ok bool) {
-	if _, err := netip.ParseAddr(text); err == nil || phoneNumber().MatchString(text) { // 192.168.100.200 has no thousands
-		return text, false
-	}
-	plain = string(new(textvalue.Parser).PlainNumber([]byte(text), point))
-	if !realNumber().MatchString(plain) || leadingZero().MatchString(plain) || point == ',' && plain == text && strings.Contains(text, ".") {
-		return text, false
-	}
-	return plain, true
-}
+var (
+	compactDate = lazyregexp.New(`^(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])$`)
+	// writtenNumber is a number as people write it: 1.234,50 or $1,234.50 or 12.5%.
+	writtenNumber = lazyregexp.New(`^-?[$€£]? ?[+-]?(0|[1-9]\d{0,2}([.,' ]?\d{3})*)([.,]\d+)? ?[%€$£]?$`)
+	withUnit      = lazyregexp.New(`^[+-]?\d[\d.,]* ?[\pL°/]{1,4}$`)
+	codeName      = lazyregexp.New(`(^|_)(id|ids|code|zip|zipcode|plz|postcode|account|phone|tel|fax|fips|ean|isbn)(_|$)`)
+	timeName      = lazyregexp.New(`(^|_)(time|timestamp|ts|start|end|date|at|epoch)(_|$)`)
+	versionName   = lazyregexp.New(`version|(^|_)(ver|release|chapter|section|code|icd\d*)(_|$)`)
+)
 
-// numbersBy reports whether a column has numbers whose decimal mark is point.
-func numbersBy(values []cell, point byte) bool {
-	return len(values) > 0 && most(values, func(s string) bool { _, ok := plainNumber(s, point); return ok })
-}
-
-// decimalMark returns the decimal mark of a table that has numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing says
-// whether 1,234 is more than a thousand. sep separates the fields: where that is the comma, people write a decimal point.
-func decimalMark(columns [][]cell, sep rune) byte {
-	var written, marked, onlyPoint, onlyComma bool
-	for _, cells := range columns {
-		values := present(cells)
-		point, comma := numbersBy(values, '.'), numbersBy(values, ',')
-		if !point && !comma {
-			continue
-		}
-		for _, v := range values {
-			_, byPoint := plainNumber(v.text, '.')
-			_, byComma := plainNumber(v.text, ',')
-			onlyPoint, onlyComma = onlyPoint || point && byPoint && !byComma, onlyComma || comma && byComma && !byPoint
-			written = written || (point && byPoint || comma && byComma) && !realNumber().MatchString(v.text)
-			marked = marked || strings.ContainsAny(v.text, ".,")
-		}
-	}
-	switch {
-	case !written || onlyPoint && onlyComma:
-		return 0
-	case onlyComma:
-		return ','
-	case onlyPoint || !marked || sep == ',':
-		return '.'
-	}
-	return 0
-}
-
-// readNumbers sets the decimal mark of g if it needs one, and rewrites the columns of numbers as the table will read them. Columns whose names say
-// that they are codes stay as they are.
-func (g *Guess) readNumbers(names []string, columns [][]cell, sep rune) {
-	var amounts [][]cell
-	for i, cells := range columns {
-		if !codeName().MatchString(names[i]) {
-			amounts = append(amounts, cells)
-		}
-	}
-	point := decimalMark(amounts, sep)
-	if point == 0 {
-		if sep == ';' && slices.ContainsFunc(amounts, mayHaveThousands) {
-			g.Notes = append(g.Notes, "unsure: the point in numbers such as 1.234 is read as a decimal point; 'decimal.separator'=',' makes them thousands")
-		}
-		return
-	}
-	g.set(property.DecimalSeparator.Key, string(point))
-	for _, cells := range amounts {
-		if numbersBy(present(cells), point) {
-			for i, c := range cells {
-				cells[i].text, _ = plainNumber(strings.TrimSpace(c.text), point)
+// numberColumn returns a column of the narrowest type that has all values. ok is false if they are not all numbers.
+func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) {
+	var widest textvalue.Number
+	widest.Whole = true
+	var written []cell // with thousands separators, a decimal comma or a currency
+	var parser textvalue.Parser
+	var text []byte
+	for _, p := range parts {
+		for _, v := range p.cells {
+			text = append(text[:0], v.text...)
+			plain := text
+			if p.point != 0 {
+				if plain = parser.PlainNumber(text, p.point); string(plain) != strings.TrimPrefix(v.text, "+") {
+					written = append(written, v)
+				}
 			}
+			n, ok := textvalue.ScanNumber(plain)
+			if _, isDouble := textvalue.ExactDouble(plain); !ok && !isDouble {
+				return c, false
+			}
+			widest = textvalue.Number{Whole: widest.Whole && n.Whole && ok, Before: max(widest.Before, n.Before), After: max(widest.After, n.After)}
 		}
 	}
+	if why := whyText(name, values, written, widest.Whole); why != "" {
+		return Column{Type: "string", Note: why}, true
+	}
+	decimal := &arrow.Decimal128Type{Precision: datatype.MaxPrecision, Scale: int32(min(widest.After, datatype.MaxPrecision))}
+	switch {
+	case widest.Whole && firstUnread(datatype.BigInt, nil, parts) == nil:
+		return wholeColumn(name, values), true
+	case !widest.Whole && firstUnread(datatype.Double, nil, parts) == nil:
+		return Column{Type: "double", Note: epoch(values, 10, 1)}, true
+	case firstUnread(decimal, nil, parts) == nil:
+		return Column{Type: datatype.Name(decimal)}, true
+	case widest.Before+widest.After > datatype.MaxPrecision:
+		return Column{Type: "string", Note: "numbers of more than 38 digits stay text"}, true
+	}
+	return c, false
 }
 
-// mayHaveThousands reports whether a column has points, and each could stand before thousands.
-func mayHaveThousands(cells []cell) bool {
-	values := present(cells)
-	return numbersBy(values, ',') && slices.ContainsFunc(values, func(v cell) bool { return strings.Contains(v.text, ".") })
+// whyText returns a note if values look like numbers but would lose a part of their meaning as such, or "".
+func whyText(name string, values, written []cell, whole bool) string {
+	switch {
+	case whole && all(values, func(s string) bool { return s[0] == '+' }):
+		return "unsure: might be numbers, but a plus belongs to each"
+	case !whole && areVersions(name, values):
+		return "unsure: might be numbers, but 1.1 and 1.10 may differ"
+	case len(written) == 0:
+		return ""
+	case codeName().MatchString(name), slices.ContainsFunc(written, func(v cell) bool { _, err := netip.ParseAddr(v.text); return err == nil || v.text[0] == '+' && whole }):
+		return "unsure: might be numbers, but they look like codes"
+	}
+	currency := ""
+	for _, v := range written {
+		sign := strings.Trim(v.text, "0123456789.,' \u00a0\u202f\u2019()+-\u2212")
+		if sign != "" && currency != "" && sign != currency {
+			return fmt.Sprintf("unsure: might be numbers, but they are in %s and in %s", currency, sign)
+		} else if sign != "" {
+			currency = sign
+		}
+	}
+	amount := func(v cell) bool { return strings.ContainsAny(v.text, ".,") }
+	if currency == "" && slices.ContainsFunc(written, func(v cell) bool { return v.text[0] == '(' }) &&
+		(!slices.ContainsFunc(values, amount) || all(values, func(s string) bool { return s[0] == '(' })) {
+		return "unsure: might be numbers, but parentheses need not mean a minus"
+	}
+	return ""
+}
+
+// areVersions reports whether values are like 1.9 and 1.10, in which the digits after the point are a number of their own.
+func areVersions(name string, values []cell) bool {
+	seen, tens := map[string]bool{}, []string{}
+	for _, v := range values {
+		_, after, _ := strings.Cut(v.text, ".")
+		if len(after) > 2 || len(after) == 2 && after[0] == '0' && !versionName().MatchString(name) {
+			return false
+		}
+		if seen[v.text] = true; len(after) == 2 && after[1] == '0' {
+			tens = append(tens, v.text)
+		}
+	}
+	return slices.ContainsFunc(tens, func(s string) bool { return seen[s[:len(s)-1]] || versionName().MatchString(name) })
+}
+
+func wholeColumn(name string, values []cell) Column {
+	longest, same := 0, true
+	for _, v := range values {
+		n := len(strings.TrimLeft(v.text, "+-"))
+		same = same && (longest == 0 || n == longest)
+		longest = max(longest, n)
+	}
+	c := Column{Type: "bigint"}
+	switch {
+	case all(values, func(s string) bool { return s == "0" || s == "1" }):
+		c.Type, c.Note = "int", "unsure: might be a boolean"
+	case same && longest == len("yyyyMMdd") && all(values, compactDate().MatchString):
+		c.Note = "unsure: might be dates, yyyyMMdd"
+	case timeName().MatchString(name) && epoch(values, 10, 1)+epoch(values, 13, 1000) != "":
+		c.Note = epoch(values, 10, 1) + epoch(values, 13, 1000)
+	case same && longest > 3 && codeName().MatchString(name) || longest > 3 && name == "id":
+		c.Note = "unsure: might be a code, of which leading zeros count: then it is a string"
+	}
+	return c
+}
+
+// epoch returns a note if values look like times since 1970.
+func epoch(values []cell, digits, perSecond int) string {
+	for _, v := range values {
+		whole, _, _ := strings.Cut(v.text, ".")
+		if len(whole) != digits || whole[0] != '1' {
+			return ""
+		}
+	}
+	if perSecond > 1 {
+		return "unsure: might be times, in milliseconds since 1970"
+	}
+	return "unsure: might be times, in seconds since 1970: from_unixtime reads them"
+}
+
+// numberNote returns a note if some, the first values of a column of text, look like numbers, or "".
+func numberNote(parts []part, some []cell) string {
+	numbers := 0
+	for _, v := range some {
+		if _, ok := textvalue.ScanNumber([]byte(v.text)); ok {
+			numbers++
+		}
+	}
+	odd := firstUnread(datatype.Double, nil, parts)
+	switch {
+	case odd == nil || wholeNumber().MatchString(strings.Replace(odd.text, ".", "", 1)) && odd.text[0] == '0': // a code: the zeros count
+		return ""
+	case most(some, writtenNumber().MatchString) && writtenNumber().MatchString(odd.text):
+		return "unsure: might be numbers, written with separators, a currency or a percent sign"
+	case 4*numbers >= 3*len(some):
+		return fmt.Sprintf("unsure: might be numbers, but one value is %q", shorten(odd.text))
+	case most(some, withUnit().MatchString):
+		return "unsure: might be numbers with a unit"
+	}
+	return ""
 }

@@ -44,7 +44,7 @@ func (g *Guess) Partitions(paths []string) {
 	}
 	for _, k := range keys {
 		c := Column{Name: k, Type: "string", Sure: 100}
-		if t, _ := typed(k, values[k]); t.Type == "bigint" && t.Sure == 100 {
+		if t := typed(k, values[k]); t.Type == "bigint" && t.Sure == 100 {
 			c.Type = "int"
 			if slices.ContainsFunc(values[k], func(v cell) bool { return len(v.text) > 9 }) {
 				c.Type = "bigint"

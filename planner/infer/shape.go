@@ -121,7 +121,7 @@ func contentName(cells []cell) string {
 			return c.name
 		}
 	}
-	if j := judgeTime(values); j.typ == "timestamp" {
+	if typed("", values).Type == "timestamp" {
 		return "time"
 	}
 	return ""

@@ -144,7 +144,7 @@ func (d *division) guess(text []byte) *Guess {
 	g.What = "text separated by " + d.name
 	g.serde(d.sep, quoted || slices.ContainsFunc(values, padded), across, text)
 	names = columnNames(names[:width])
-	g.readNumbers(names, values, d.sep)
+	g.delimited = true
 	g.typeColumns(names, values)
 	if l.header != nil {
 		g.What += ", with a header"
@@ -155,13 +155,12 @@ func (d *division) guess(text []byte) *Guess {
 	if l.units {
 		g.Notes = append(g.Notes, fmt.Sprintf("line %d has no values and is left out with the header", d.rows[l.skip-1].line))
 	}
-	if g.skip = l.skip; l.skip > 0 {
+	if l.skip > 0 {
 		g.setTable("skip.header.line.count", fmt.Sprint(l.skip))
 	}
 	if d.blank {
 		g.setTable("skip.blank.lines", "true")
 	}
-	g.totals = l.totals
 	return g
 }
 
@@ -208,57 +207,4 @@ func emptyEnd(rows []row, width int) bool {
 		}
 	}
 	return len(rows) > 0
-}
-
-// directives reads logs that name their columns in lines such as #Fields: date time c-ip, as W3C's extended format and Zeek's do.
-func directives(s Sample) *Guess {
-	var names []string
-	var data []line
-	sep, null := " ", "-"
-	for _, l := range linesOf(s.Text) {
-		if l.text[0] != '#' {
-			data = append(data, l)
-			continue
-		}
-		key, rest, ok := strings.Cut(strings.TrimPrefix(l.text, "#"), ":")
-		if !ok || strings.ContainsAny(key, " \t") {
-			key, rest, _ = strings.Cut(strings.TrimPrefix(l.text, "#"), "\t")
-		}
-		if strings.EqualFold(key, "fields") && names == nil {
-			names = strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' || r == ',' })
-			if strings.Contains(strings.TrimSpace(rest), ",") {
-				sep = ","
-			}
-		}
-	}
-	if names == nil || len(data) == 0 {
-		return nil
-	}
-	if strings.Contains(data[0].text, "\t") {
-		sep = "\t"
-	}
-	g := &Guess{What: "a log that names its fields", Records: len(data)}
-	values := make([][]cell, len(names))
-	for _, l := range data {
-		fields := strings.Split(l.text, sep)
-		if len(fields) != len(names) && len(g.misfits) < maxMisfits {
-			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(names))})
-		}
-		for i := range min(len(fields), len(names)) {
-			values[i] = append(values[i], cell{fields[i], l.no})
-		}
-	}
-	columns := columnNames(names)
-	switch {
-	case slices.Contains(columns, "x_edge_location"):
-		g.Log, g.What = "cloudfront", "CloudFront's access log"
-	case sep == " " && slices.Contains(columns, "cs_method"):
-		g.Log, g.What = "iis", "the web server's log in W3C's format"
-	default:
-		g.set("field.delim", sep)
-		g.set("serialization.null.format", null)
-		g.setTable("comment.prefix", "#")
-	}
-	g.typeColumns(columns, values)
-	return g
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -153,7 +154,7 @@ func TestProposeTime(t *testing.T) {
 		for _, day := range []string{"1", "2"} {
 			enginetest.Write(t, a.dir, txtar.File{Name: fmt.Sprintf("%d/dt=2031-05-0%s/a.json", i, day), Data: []byte(strings.ReplaceAll(c.row, "$", day) + "\n")})
 		}
-		found, err := sample.Infer(t.Context(), a.engine.Set, filepath.Join(a.dir, fmt.Sprint(i)))
+		found, err := sample.Infer(t.Context(), a.engine.Set, filepath.Join(a.dir, fmt.Sprint(i)), infer.Options{})
 		if err == nil {
 			err = inspect.ProposeTime(t.Context(), a.engine.Set, found)
 		}

@@ -25,7 +25,7 @@ var (
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText hold for all formats of text.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
-		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat)
+		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Exact, Stated, Detect)
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups,
@@ -55,6 +55,13 @@ const TimePrefix = "winnow.time."
 
 // PathPartitions is the value of Partitions with which the partitions are the folders in the table's location.
 const PathPartitions = "path"
+
+// The values of Detect.
+const (
+	DetectDelimiter = "delimiter"
+	DetectHeader    = "header"
+	DetectEncoding  = "encoding"
+)
 
 // Which files a table has.
 var (
@@ -102,11 +109,16 @@ const maxSkip = 1_000_000
 
 // How text becomes records and values.
 var (
-	Strict              = settings.Bool("strict", "false", "end a query at the first value or record that cannot be read")
-	BadRows             = settings.Enum("bad.rows", "null", []string{"null", "error"}, "a record without the table's format is a row of NULLs, or ends the query")
-	NullFormat          = settings.Text("serialization.null.format", `\N`, "-", "the text of NULL")
-	DecimalSeparator    = settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number").Checked("a point or a comma", "x")
-	TimestampFormats    = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "further patterns of timestamps, separated by commas")
+	Strict           = settings.Bool("strict", "false", "end a query at the first value or record that cannot be read")
+	BadRows          = settings.Enum("bad.rows", "null", []string{"null", "error"}, "a record without the table's format is a row of NULLs, or ends the query")
+	NullFormat       = settings.Text("serialization.null.format", `\N`, "-", "the text of NULL")
+	DecimalSeparator = settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number").Checked("a point or a comma", "x")
+	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "further patterns of timestamps, separated by commas")
+	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the patterns of the column *, in the place of timestamp.formats")
+	Exact            = settings.Bool("winnow.exact", "false", "a text is a number or a time only if that keeps its meaning, n/a is NULL, and quotes follow RFC 4180")
+	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that read all values of their type though winnow.exact is set")
+	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding},
+		"what is decided for each file, separated by commas; with header, columns are matched by name")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "how many lines are left out at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "how many lines are left out at the end of each file")
 	RecordStart         = settings.Text("record.start", "", "^a", "the pattern of the lines that begin a record").Checked("a regular expression", "(")

@@ -1,0 +1,285 @@
+package textvalue
+
+import (
+	"bytes"
+	"math"
+	"strconv"
+
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textscan"
+)
+
+// This file reads values for Parser.Exact. A text is a value only if that value, written back, means the same.
+
+// Notation says how the values of one column are written.
+type Notation struct {
+	Formats []TimePattern // take the place of Parser.Formats; nil: none do
+	Stated  bool          // the user has chosen the type, so Parser.Exact does not refuse values
+}
+
+// notation returns the patterns of a column, and whether its values must be exact.
+func (t *Parser) notation(c *colbuf.Column) (formats []TimePattern, exact bool) {
+	if c.Number == 0 || c.Number > len(t.Columns) {
+		return t.Formats, t.Exact
+	}
+	n := &t.Columns[c.Number-1]
+	if formats = n.Formats; formats == nil {
+		formats = t.Formats
+	}
+	return formats, t.Exact && !n.Stated
+}
+
+// IsExact reports whether the values of c must keep their meaning.
+func (t *Parser) IsExact(c *colbuf.Column) bool {
+	_, exact := t.notation(c)
+	return exact
+}
+
+// HasFormats reports whether times in c can be written by patterns.
+func (t *Parser) HasFormats(c *colbuf.Column) bool {
+	formats, _ := t.notation(c)
+	return len(formats) > 0
+}
+
+// IsMissing reports whether b, a text without blanks around it, is a word that people write for a missing value.
+func IsMissing(b []byte) bool {
+	var lower [8]byte
+	if len(b) > len(lower) || len(b) > 0 && b[0]-'0' <= 9 {
+		return false
+	}
+	for i, c := range b {
+		if lower[i] = c; c >= 'A' && c <= 'Z' {
+			lower[i] |= 0x20
+		}
+	}
+	switch string(lower[:len(b)]) {
+	case "", "-", "--", "n/a", "na", "#n/a", "<na>", "null", "(null)", "none", "nil", `\n`, "nan", "nat", "?", ".", "missing", "unknown":
+		return true
+	}
+	return false
+}
+
+// appendExact adds b to a column of numbers, times or booleans. It returns false, and adds nothing, if the value would not mean what b does.
+func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) bool {
+	switch c.Kind {
+	case colbuf.KindBool:
+		v, ok := datatype.ParseBool(b, t.Extended)
+		if ok {
+			c.AppendBool(v)
+		}
+		return ok
+	case colbuf.KindDate:
+		sec, nano, ok := exactPattern(b, formats)
+		days, rest := datatype.SplitSecond(sec)
+		if ok = ok && nano == 0 && rest == 0; !ok {
+			days, ok = exactDate(b)
+		}
+		if ok {
+			c.AppendInt32(days)
+		}
+		return ok
+	case colbuf.KindTimestamp, colbuf.KindZoned:
+		return appendExactTime(c, b, formats)
+	}
+	if t.Point != 0 {
+		plain := t.PlainNumber(b, t.Point)
+		if t.Point == ',' && &plain[0] == &b[0] && bytes.IndexByte(b, '.') >= 0 {
+			return false // the point is neither a decimal mark nor before thousands
+		}
+		b = plain
+	}
+	return appendExactNumber(c, b)
+}
+
+func appendExactNumber(c *colbuf.Column, b []byte) bool {
+	switch c.Kind {
+	case colbuf.KindFloat64:
+		v, ok := ExactDouble(b)
+		if ok {
+			c.Float64s = append(c.Float64s, v)
+			c.Added()
+		}
+		return ok
+	case colbuf.KindFloat32:
+		v, ok := ExactDouble(b)
+		var text [32]byte
+		shortest := strconv.AppendFloat(text[:0], float64(float32(v)), 'e', -1, 32)
+		if back, err := strconv.ParseFloat(colbuf.String(shortest), 64); !ok || err != nil || back != v {
+			return false
+		}
+		c.Float32s = append(c.Float32s, float32(v))
+		c.Added()
+		return true
+	case colbuf.KindDecimal:
+		v, ok := ExactDecimal(b, c.Precision, c.Scale)
+		if ok {
+			c.AppendDecimal(v)
+		}
+		return ok
+	}
+	v, ok := ExactInt(b)
+	return ok && c.AppendInt(v)
+}
+
+// Number describes the text of a number.
+type Number struct {
+	Whole       bool // there is neither a point nor an exponent
+	Before      int  // digits of the value before the point
+	After       int  // digits of the value after the point, without zeros at the end
+	Significant int  // digits from the first to the last that is not zero
+}
+
+// phoneDigits is the length from which digits after a plus are a telephone number.
+const phoneDigits = 7
+
+// ScanNumber describes b. ok is false if it is no number, or if it is more likely a code: 007, 038.9, +4930123456, 2310009E13.
+func ScanNumber(b []byte) (n Number, ok bool) {
+	plus := len(b) > 0 && b[0] == '+'
+	if plus || len(b) > 0 && b[0] == '-' {
+		b = b[1:]
+	}
+	i, digits, point, first, last := 0, 0, -1, -1, -1
+	for ; i < len(b); i++ {
+		if c := b[i]; c-'0' <= 9 {
+			if c != '0' {
+				if last = digits; first < 0 {
+					first = digits
+				}
+			}
+			digits++
+		} else if c == '.' && point < 0 {
+			point = digits
+		} else {
+			break
+		}
+	}
+	n.Whole = point < 0 && i == len(b)
+	before := point
+	if point < 0 {
+		before = digits
+	}
+	if digits == 0 || before > 1 && b[0] == '0' || plus && n.Whole && digits >= phoneDigits {
+		return n, false
+	}
+	if rest := b[i:]; len(rest) > 0 {
+		exponent, err := strconv.Atoi(colbuf.String(rest[1:]))
+		if rest[0]|0x20 != 'e' || len(rest) > 5 || err != nil || point < 0 && digits > 1 && rest[1]-'0' <= 9 {
+			return n, false
+		}
+		before += exponent
+	}
+	if first >= 0 {
+		n.Before, n.After, n.Significant = max(0, before-first), max(0, last+1-before), last+1-first
+	}
+	return n, true
+}
+
+// ExactInt parses a whole number that is no code.
+func ExactInt(b []byte) (int64, bool) {
+	if len(b) > 0 && b[0]-'1' <= 8 {
+		return textscan.Int(b)
+	}
+	if n, ok := ScanNumber(b); !ok || !n.Whole {
+		return 0, false
+	}
+	return datatype.ParseInt(b, true)
+}
+
+// Numbers of digits: a double keeps safeDigits whatever they are, and programs print at most printedDigits to name one.
+const safeDigits, printedDigits = 15, 17
+
+// ExactDouble parses a number whose digits a double keeps.
+func ExactDouble(b []byte) (float64, bool) {
+	n, ok := ScanNumber(b)
+	if !ok {
+		return infinity(b)
+	}
+	v, ok := datatype.ParseDouble(b)
+	switch {
+	case !ok || math.IsInf(v, 0) || v == 0 && n.Significant > 0:
+		return 0, false
+	case n.Significant <= safeDigits && (!n.Whole || n.Before <= safeDigits), n.Significant <= printedDigits && (n.After > 0 || bytes.ContainsAny(b, "eE")):
+		return v, true
+	}
+	// The digits must be those of the double, as they are if a program has printed it with more digits than it needs.
+	digits := n.Significant
+	if n.Whole {
+		digits = n.Before
+	}
+	var text [64]byte
+	return v, sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', digits-1, 64), n.Significant)
+}
+
+func infinity(b []byte) (float64, bool) {
+	sign := 1
+	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
+		if b[0] == '-' {
+			sign = -1
+		}
+		b = b[1:]
+	}
+	return math.Inf(sign), bytes.EqualFold(b, []byte("inf")) || bytes.EqualFold(b, []byte("infinity"))
+}
+
+// sameDigits reports whether the numbers a, which has n significant digits, and b have the same.
+func sameDigits(a, b []byte, n int) bool {
+	if m, _ := ScanNumber(b); m.Significant != n {
+		return false
+	}
+	a, b = bytes.TrimLeft(a, "+-0."), bytes.TrimLeft(b, "+-0.")
+	for ; n > 0; n-- {
+		a, b = bytes.TrimPrefix(a, []byte(".")), bytes.TrimPrefix(b, []byte("."))
+		if a[0] != b[0] {
+			return false
+		}
+		a, b = a[1:], b[1:]
+	}
+	return true
+}
+
+// ExactDecimal parses a number that needs no rounding.
+func ExactDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
+	if n, ok := ScanNumber(b); !ok || n.After > scale {
+		return decimal128.Num{}, false
+	}
+	return datatype.ParseDecimal(b, precision, scale)
+}
+
+func exactPattern(b []byte, formats []TimePattern) (sec int64, nano int32, ok bool) {
+	for _, p := range formats {
+		if sec, nano, ok = p.ParseExact(b); ok {
+			break
+		}
+	}
+	return sec, nano, ok
+}
+
+// exactDate parses yyyy-MM-dd. Month and day can have one digit in recent years; otherwise such a text is more likely a code.
+func exactDate(b []byte) (int32, bool) {
+	if days, ok := textscan.Date(b); ok {
+		return days, true
+	}
+	if len(b) < len("yyyy-M-d") || len(b) >= len("yyyy-MM-dd") || b[4] != '-' || b[len(b)-1]-'0' > 9 || bytes.Count(b, []byte("-")) != 2 ||
+		string(b[:2]) != "19" && string(b[:2]) != "20" || len(bytes.Trim(b, "0123456789-")) > 0 {
+		return 0, false
+	}
+	return datatype.ParseDate(b)
+}
+
+func appendExactTime(c *colbuf.Column, b []byte, formats []TimePattern) bool {
+	if sec, nano, ok := exactPattern(b, formats); ok {
+		c.AppendDecimal(datatype.TimestampOf(sec, nano))
+		return true
+	}
+	if len(b) > len("yyyy-MM-dd") && b[4] == '-' {
+		return appendISOTime(c, b)
+	}
+	days, ok := exactDate(b)
+	if ok {
+		c.AppendDecimal(datatype.TimestampOf(int64(days)*24*60*60, 0))
+	}
+	return ok
+}

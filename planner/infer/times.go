@@ -1,0 +1,165 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textvalue"
+)
+
+// timeFormat is a way to write times, other than ISO's: a day, which a time of day may follow.
+type timeFormat struct {
+	day     string // the pattern of the day
+	twin    string // day with the day and the month exchanged; "" if a text cannot be read both ways
+	text    string // the whole pattern, in the letters of timestamp.formats
+	pattern textvalue.TimePattern
+}
+
+// timeFormats returns all formats that are tried.
+var timeFormats = sync.OnceValue(func() (all []timeFormat) {
+	add := func(day, twin, text string) {
+		p, err := textvalue.NewTimePattern(text)
+		if err != nil {
+			panic(err) // a pattern of this package
+		}
+		all = append(all, timeFormat{day, twin, text, p})
+	}
+	clocks := []string{""}
+	for _, before := range []string{" ", "',' ", "'T'"} {
+		for _, clock := range []string{"HH:mm", "HH:mm:ss", "HH:mm:ss.SSS", "HH:mm:ss','SSS"} {
+			clocks = append(clocks, before+clock, before+clock+" Z", before+clock+"Z")
+		}
+		clocks = append(clocks, before+"h:mm a", before+"h:mm:ss a", before+"h:mm:ss.SSS a", before+"h:mma", before+"h:mm:ss a Z")
+	}
+	addDay := func(day, twin string) {
+		for _, clock := range clocks {
+			add(day, twin, day+clock)
+		}
+	}
+	for _, day := range []string{"yyyy-MM-dd", "yyyy/MM/dd", "d MMM yyyy", "d-MMM-yyyy", "d/MMM/yyyy", "d-MMM-yy", "d MMM yy", "ddMMMyyyy", "yyyy-MMM-dd",
+		"MMM d yyyy", "MMM d',' yyyy", "MMM-d-yyyy", "EEE',' d MMM yyyy", "EEE',' MMM d',' yyyy", "EEE MMM d yyyy", "EEE d MMM yyyy"} {
+		addDay(day, "")
+	}
+	for _, day := range []string{"d/M/yyyy", "d/M/yy", "d-M-yyyy", "dd-MM-yy", "d.M.yyyy", "dd.MM.yy"} {
+		twin := strings.NewReplacer("d", "M", "M", "d").Replace(day)
+		addDay(day, twin)
+		addDay(twin, day)
+	}
+	for _, text := range []string{"dd/MMM/yyyy:HH:mm:ss Z", "dd/MMM/yyyy:HH:mm:ss.SSS", "dd/MMM/yyyy:HH:mm:ss", "EEE MMM d HH:mm:ss yyyy", "EEE MMM  d HH:mm:ss yyyy",
+		"EEE MMM d HH:mm:ss.SSS yyyy", "EEE MMM d HH:mm:ss Z yyyy", "EEE MMM d HH:mm:ss yyyy Z", "yyyy.MM.dd HH:mm:ss", "yyyy.MM.dd HH:mm", "yyMMdd HH:mm:ss",
+		"yyyyMMdd HH:mm:ss", "yyyyMMdd HH:mm:ss.SSS", "yyyyMMdd'T'HHmmss'Z'", "yyyyMMdd'T'HHmmss"} {
+		add(text, "", text)
+	}
+	return all
+})
+
+// formatsOf returns the formats that read a text, one for each way to write its day.
+func formatsOf(text string) (found []timeFormat) {
+	b := []byte(text)
+	for _, f := range timeFormats() {
+		if _, _, ok := f.pattern.ParseExact(b); ok && (len(found) == 0 || found[0].twin == f.day) {
+			if found = append(found, f); f.twin == "" || len(found) == 2 {
+				break
+			}
+		}
+	}
+	return found
+}
+
+// timeColumn returns a column of dates or timestamps with its formats. ok is false if the values are not all times. The order of day and month
+// needs a value that shows it.
+func timeColumn(name string, values []cell) (c Column, ok bool) {
+	var chosen, either []timeFormat // either: pairs of formats that read the values of undecided
+	var undecided []cell
+	r := newReader(datatype.Timestamp, nil)
+	choose := func(f timeFormat) {
+		chosen, r.parser.Formats = append(chosen, f), append(r.parser.Formats, f.pattern)
+	}
+	for _, v := range values {
+		if r.reads(v.text) || readsBothWays(either, v.text) {
+			continue
+		}
+		switch found := formatsOf(v.text); len(found) {
+		case 0:
+			return Column{Type: "string", Note: timeNote(values, v), Sure: 100}, timeNote(values, v) != ""
+		case 1:
+			choose(found[0])
+		default:
+			either, undecided = append(either, found...), append(undecided, v)
+		}
+	}
+	shown := func(day string) bool {
+		return slices.ContainsFunc(chosen, func(f timeFormat) bool { return f.day == day })
+	}
+	for i := range undecided {
+		pair := either[2*i : 2*i+2]
+		at := slices.IndexFunc(pair, func(f timeFormat) bool { return shown(f.day) })
+		if at < 0 {
+			return Column{Type: "string", Note: fmt.Sprintf("unsure: dates whose month may be first or second: a %s by 'timestamp.formats'='%s' or '%s'",
+				timeType(pair), pair[1].text, pair[0].text)}, true
+		}
+		if !slices.ContainsFunc(chosen, func(f timeFormat) bool { return f.text == pair[at].text }) {
+			choose(pair[at])
+		}
+	}
+	return checkedTimes(name, values, chosen, r.parser.Formats), true
+}
+
+// readsBothWays reports whether both formats of a pair read text.
+func readsBothWays(pairs []timeFormat, text string) bool {
+	for i := 0; i < len(pairs); i += 2 {
+		_, _, one := pairs[i].pattern.ParseExact([]byte(text))
+		if _, _, other := pairs[i+1].pattern.ParseExact([]byte(text)); one && other {
+			return true
+		}
+	}
+	return false
+}
+
+// checkedTimes returns the column of values, which the formats read. It is a string if they contradict each other.
+func checkedTimes(name string, values []cell, formats []timeFormat, patterns []textvalue.TimePattern) Column {
+	c := Column{Type: "timestamp"}
+	for _, f := range formats {
+		switch {
+		case slices.ContainsFunc(formats, func(other timeFormat) bool { return other.day == f.twin }):
+			return Column{Type: "string", Note: "unsure: dates of which some have the month first and some the day"}
+		case f.twin != "" && versionName().MatchString(name) && !timeName().MatchString(name) && strings.HasSuffix(f.text, ".yy"):
+			return Column{Type: "string"}
+		case strings.Count(f.day, "y") == 2:
+			c.Note, c.Tell = fmt.Sprintf("unsure: read as %s, with years from 1970 to 2069", f.day), true
+		}
+		c.Formats = append(c.Formats, f.text)
+	}
+	if timeType(formats) == "date" && firstUnread(datatype.Date, patterns, []part{{cells: values}}) == nil {
+		c.Type = "date"
+	}
+	return c
+}
+
+func timeType(formats []timeFormat) string {
+	if slices.ContainsFunc(formats, func(f timeFormat) bool { return strings.ContainsAny(f.text, "Hh") }) {
+		return "timestamp"
+	}
+	return "date"
+}
+
+// timeNote returns a note if a column has mostly times, though odd is none, or "".
+func timeNote(values []cell, odd cell) string {
+	const looked = 8
+	some, times := values[:min(len(values), looked)], 0
+	r := newReader(datatype.Timestamp, nil)
+	for i, v := range some {
+		if r.reads(v.text) || len(formatsOf(v.text)) > 0 {
+			times++
+		} else if i > times {
+			return ""
+		}
+	}
+	if 4*times < 3*len(some) {
+		return ""
+	}
+	return fmt.Sprintf("unsure: might be times, but one value is %q", shorten(odd.text))
+}
