@@ -71,7 +71,7 @@ func (f Entries) Last(b []byte) int {
 }
 
 // Count implements Framing.
-func (f Entries) Count(b []byte) int { return countRecords(f, b) }
+func (f Entries) Count(b []byte) int { return CountRecords(f, b) }
 
 // Overlap implements Framing: the end of a line alone does not end a record.
 func (f Entries) Overlap() int { return -1 }

@@ -47,8 +47,8 @@ func (AnyLine) Next(b []byte, final bool) ([]byte, int) {
 	return b[:cr], cr + 1
 }
 
-// lastRecord is Framing.Last for framings that must go through all records of b.
-func lastRecord(f Framing, b []byte) int {
+// LastRecord is Framing.Last for framings that must go through all records of b.
+func LastRecord(f Framing, b []byte) int {
 	at := 0
 	for {
 		_, n := f.Next(b[at:], false)
@@ -59,8 +59,8 @@ func lastRecord(f Framing, b []byte) int {
 	}
 }
 
-// countRecords is Framing.Count for framings that must go through all records of b.
-func countRecords(f Framing, b []byte) int {
+// CountRecords is Framing.Count for framings that must go through all records of b.
+func CountRecords(f Framing, b []byte) int {
 	n := 0
 	for len(b) > 0 {
 		_, adv := f.Next(b, true)
@@ -159,7 +159,7 @@ func (f ExactEnd) Last(b []byte) int {
 		}
 		return 0
 	}
-	return lastRecord(f, b)
+	return LastRecord(f, b)
 }
 
 // Count implements Framing.

@@ -34,10 +34,10 @@ func (f QuotedLines) Next(b []byte, final bool) ([]byte, int) {
 }
 
 // Last implements Framing.
-func (f QuotedLines) Last(b []byte) int { return lastRecord(f, b) }
+func (f QuotedLines) Last(b []byte) int { return LastRecord(f, b) }
 
 // Count implements Framing.
-func (f QuotedLines) Count(b []byte) int { return countRecords(f, b) }
+func (f QuotedLines) Count(b []byte) int { return CountRecords(f, b) }
 
 // Overlap implements Framing: all quotes before a line end decide whether it is data.
 func (f QuotedLines) Overlap() int { return -1 }

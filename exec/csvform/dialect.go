@@ -1,0 +1,248 @@
+// Package csvform finds out how a file of delimited text is written: its delimiter and quotes, the lines above its data, the names in its header and
+// its decimal mark. Inference uses it for samples, and the scan for each file of a table with the property winnow.detect. It also cuts records
+// into fields by RFC 4180, so that both read the same.
+//
+// Read Form first.
+package csvform
+
+import (
+	"bytes"
+
+	"github.com/winnowdb/winnow/exec/textfile"
+)
+
+// Dialect says how records are cut into fields. A quote counts only at the start of a field, and stands for itself within quotes if it is doubled.
+type Dialect struct {
+	Sep    byte
+	Quote  byte // 0: fields have none
+	Escape byte // within quotes, the quote or escape after it is data; 0: none
+	// Padded: blanks around fields do not belong to them. If Sep is the blank, a run of blanks is one separator.
+	Padded bool
+}
+
+// Cutter returns the fields of records. It allocates nothing per record.
+type Cutter struct {
+	Dialect
+	// Counts of fields since Reset: in quotes, with quotes that RFC 4180 does not allow, and with an opening quote that nothing closes.
+	Quoted, Stray, Unclosed int
+
+	rest []byte
+	done bool
+	buf  []byte
+}
+
+// Reset begins a record, which is without its end.
+func (c *Cutter) Reset(rec []byte) {
+	if c.Padded && c.Sep == ' ' {
+		rec = bytes.TrimRight(rec, " \t")
+	}
+	c.rest, c.done, c.Quoted, c.Stray, c.Unclosed = rec, false, 0, 0, 0
+}
+
+// Next returns the next field, which is valid until the next call. ok is false after the last.
+func (c *Cutter) Next() (field []byte, ok bool) {
+	if c.done {
+		return nil, false
+	}
+	b, from := c.rest[c.blanks(c.rest, 0):], 0
+	if len(b) > 0 && b[0] == c.Quote && c.Quote != 0 {
+		at, how := c.closing(b)
+		switch from = at; how {
+		case closed, closedLoosely:
+			if c.Quoted++; how == closedLoosely {
+				c.Stray++
+			}
+			c.advance(b, at)
+			return c.unquote(b[1:at]), true
+		case literal:
+			c.Stray++
+		default:
+			c.Unclosed++
+		}
+	}
+	field = b[:c.advance(b, from)]
+	for n := len(field); c.Padded && n > 0 && (field[n-1] == ' ' || field[n-1] == '\t'); n-- {
+		field = field[:n-1]
+	}
+	return field, true
+}
+
+// advance goes past the first separator of b at or after from, and returns its index, or len(b).
+func (c *Cutter) advance(b []byte, from int) int {
+	i := bytes.IndexByte(b[from:], c.Sep)
+	if i < 0 {
+		c.done = true
+		return len(b)
+	}
+	c.rest = b[from+i+1:]
+	return from + i
+}
+
+// blanks returns the index after the padding of b that begins at i.
+func (d Dialect) blanks(b []byte, i int) int {
+	for d.Padded && i < len(b) && (b[i] == ' ' || b[i] == '\t' && d.Sep != '\t') {
+		i++
+	}
+	return i
+}
+
+// unquote returns the value of the text between a field's quotes. Its line ends become newlines.
+func (c *Cutter) unquote(b []byte) []byte {
+	if bytes.IndexByte(b, c.Quote) < 0 && bytes.IndexByte(b, '\r') < 0 && (c.Escape == 0 || bytes.IndexByte(b, c.Escape) < 0) {
+		return b
+	}
+	c.buf = c.buf[:0]
+	for i := 0; i < len(b); i++ {
+		x, more := b[i], i+1 < len(b)
+		switch {
+		case more && (x == c.Quote && b[i+1] == x || x == c.Escape && x != 0 && (b[i+1] == c.Quote || b[i+1] == x)), more && x == '\r' && b[i+1] == '\n':
+			i++
+			x = b[i]
+		case x == '\r':
+			x = '\n'
+		}
+		c.buf = append(c.buf, x)
+	}
+	return c.buf
+}
+
+// ending says what the quote at the start of a field turns out to be.
+type ending uint8
+
+const (
+	closed        ending = iota // by the rules
+	closedLoosely               // around quotes that are not doubled: "a "b" c"
+	literal                     // text follows the closing quote, so both are data: "a" b
+	unmatched                   // it is data, since the next quote belongs to another field
+	open                        // no quote follows
+)
+
+// closing finds the end of a field that begins with a quote. b can go on beyond the record. at is the index of the closing quote, or 0 without one.
+func (d Dialect) closing(b []byte) (at int, how ending) {
+	for i := 1; ; {
+		n := bytes.IndexByte(b[i:], d.Quote)
+		if n < 0 {
+			return 0, open
+		}
+		switch i += n; {
+		case d.escaped(b, i):
+			i++
+		case i+1 < len(b) && b[i+1] == d.Quote:
+			i += 2
+		case d.endsField(b, i+1):
+			return i, closed
+		default:
+			return d.afterStray(b, i)
+		}
+	}
+}
+
+// escaped reports whether an odd number of escapes stands before b[i].
+func (d Dialect) escaped(b []byte, i int) bool {
+	n := 0
+	for d.Escape != 0 && i-n > 1 && b[i-n-1] == d.Escape {
+		n++
+	}
+	return n%2 == 1
+}
+
+// endsField reports whether only blanks stand between b[i] and the next separator or line end.
+func (d Dialect) endsField(b []byte, i int) bool {
+	for i < len(b) && b[i] == ' ' && d.Sep != ' ' {
+		i++
+	}
+	return i == len(b) || b[i] == d.Sep || b[i] == '\n' || b[i] == '\r'
+}
+
+// afterStray is closing for a field in which text follows the quote at stray. It looks no further than the end of that line.
+func (d Dialect) afterStray(b []byte, stray int) (at int, how ending) {
+	before := bytes.TrimRight(b[:stray], " ")
+	sameLine := !bytes.ContainsAny(b[:stray], "\r\n")
+	opens := b[stray-1] == d.Sep && d.Sep != ' ' || before[len(before)-1] == '\n' || before[len(before)-1] == '\r'
+	inner, first, separated := 1, 0, false
+	for i := stray + 1; i < len(b) && b[i] != '\n' && b[i] != '\r'; i++ {
+		if b[i] != d.Quote {
+			separated = separated || b[i] == d.Sep
+			continue
+		}
+		if ends := d.endsField(b, i+1); ends && inner%2 == 0 && !opens {
+			return i, closedLoosely
+		} else if ends && first == 0 && !separated {
+			first = i
+		} else if !ends && b[i-1] == d.Sep && d.Sep != ' ' {
+			break // the next field in quotes
+		}
+		inner++
+	}
+	switch {
+	case opens || !sameLine:
+		return 0, unmatched
+	case first > 0: // "48" round"
+		return first, closedLoosely
+	}
+	return stray, literal
+}
+
+// Lines is the framing of a dialect whose fields can have line ends within quotes.
+type Lines struct{ Dialect }
+
+// Next implements textfile.Framing.
+func (f Lines) Next(b []byte, final bool) ([]byte, int) {
+	for at := 0; ; {
+		line, n := textfile.AnyLine{}.Next(b[at:], final)
+		if n == 0 && !final {
+			return nil, 0
+		}
+		end := at + len(line)
+		for at < end {
+			q := bytes.IndexByte(b[at:end], f.Quote)
+			if q < 0 || f.Quote == 0 {
+				at = end
+				break
+			}
+			if q += at; !f.beginsField(b, q) {
+				at = q + 1
+				continue
+			}
+			closing, how := f.closing(b[q:])
+			if !final && (how == open || how == unmatched && !f.decided(b[q:])) {
+				return nil, 0
+			}
+			at = q + closing + 1
+		}
+		if at == end {
+			return b[:end], end + n - len(line)
+		}
+	}
+}
+
+// decided reports whether b, which begins with an unmatched quote, has the whole line of the next quote.
+func (f Lines) decided(b []byte) bool {
+	_, how := f.closing(b[:bytes.LastIndexAny(b, "\r\n")+1])
+	return how == unmatched
+}
+
+// beginsField reports whether b[i] is the first byte of a field, provided that it is not within quotes.
+func (d Dialect) beginsField(b []byte, i int) bool {
+	for d.Padded && i > 0 && b[i-1] != d.Sep && (b[i-1] == ' ' || b[i-1] == '\t') {
+		i--
+	}
+	return i == 0 || b[i-1] == d.Sep
+}
+
+// Last implements textfile.Framing.
+func (f Lines) Last(b []byte) int {
+	if bytes.IndexByte(b, f.Quote) < 0 {
+		return textfile.AnyLine{}.Last(b)
+	}
+	return textfile.LastRecord(f, b)
+}
+
+// Count implements textfile.Framing.
+func (f Lines) Count(b []byte) int { return textfile.CountRecords(f, b) }
+
+// Overlap implements textfile.Framing: all quotes before a line end decide whether it is data.
+func (f Lines) Overlap() int { return -1 }
+
+// End implements textfile.Framing.
+func (f Lines) End() []byte { return nil }

@@ -1,0 +1,185 @@
+package csvform
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
+// HeadBytes is how much of a file's text decides its form, unless its first lines are longer.
+const HeadBytes = 64 << 10
+
+// Form says how one file is written.
+type Form struct {
+	Dialect
+	Layout
+	// Names has the name of each field. It is nil without a header: then the fields are the columns of the table in their order.
+	Names     []string
+	Width     int  // fields of most rows, or of the header
+	Trailing  bool // a separator follows the last field of the rows
+	Multiline bool // fields have line ends
+	Point     byte // the decimal mark, as in textvalue.Parser
+}
+
+// Detector finds the forms of the files of one table. It takes the table's own form for a file that fits it, which is quick to see.
+type Detector struct {
+	Dialect   Dialect
+	Skip      int // rows above the data
+	Point     byte
+	Comment   string
+	Columns   []string // as headers name them
+	Delimiter bool     // the dialect and the decimal mark of a file can differ from those of the table
+	Header    bool     // the rows above the data and the order of the fields can
+
+	known map[string]bool
+}
+
+// fittedRows is the number of rows that must have the table's form.
+const fittedRows = 6
+
+// Form returns the form of the file that begins with head.
+func (d *Detector) Form(file string, head []byte, whole bool) Form {
+	if len(d.known) != len(d.Columns) {
+		d.known = map[string]bool{}
+		for _, name := range d.Columns {
+			d.known[name] = true
+		}
+	}
+	t := Text{Bytes: head, Whole: whole, Comment: d.Comment}
+	f := Form{Dialect: d.Dialect, Point: d.Point}
+	rows, _ := f.Rows(t, d.Skip+fittedRows)
+	if len(rows) == 0 {
+		return f
+	}
+	if l, ok := d.fits(rows, head); ok {
+		return d.complete(f, l, rows)
+	}
+	hints := HintsOf(file)
+	if hints.Tabular = hints.Tabular || d.Skip > 0; d.Delimiter {
+		hints.Likely = d.Dialect.Sep
+		if found := Sniff(t, hints); d.prefers(found, t) {
+			f.Dialect = found.Dialect
+		}
+	}
+	rows, _ = f.Rows(t, sniffedRows)
+	if len(rows) == 0 {
+		return f
+	}
+	l := d.layout(rows, hints.Tabular)
+	if f.Sep != d.Dialect.Sep {
+		f.Point, _ = DecimalMark(rows[min(l.Skip(), len(rows)):], f.Sep)
+	}
+	return d.complete(f, l, rows)
+}
+
+// prefers reports whether found reads t better than the dialect of the table does.
+func (d *Detector) prefers(found Found, t Text) bool {
+	if len(d.Columns) == 1 { // its values may have any character
+		return found.Width > 1 && slices.ContainsFunc(found.rows[0].Fields, func(f string) bool { return d.known[Name(f)] })
+	}
+	usual := try(t, d.Dialect)
+	quoted, flaws := found.quotes()
+	usualQuoted, usualFlaws := usual.quotes()
+	if found.Sep != d.Dialect.Sep {
+		return found.Width > 1
+	}
+	return try(t, found.Dialect).score > usual.score || flaws < usualFlaws && d.Dialect.Escape == 0 && found.Quote != 0 || usualQuoted == 0 && quoted > 0 && flaws == 0 ||
+		found.Padded && !usual.Padded
+}
+
+// fits returns the layout of rows if they have the dialect of the table and nothing unusual above the data.
+func (d *Detector) fits(rows []Row, head []byte) (Layout, bool) {
+	data := rows[min(d.Skip, len(rows)):]
+	if d.Header && d.Skip > 1 || len(data) == 0 {
+		return Layout{}, false
+	}
+	width := len(data[0].Fields)
+	if slices.ContainsFunc(data, func(r Row) bool { return len(r.Fields) != width || r.Flaws > 0 }) || width == 1 && len(d.Columns) > 1 ||
+		d.Delimiter && d.hasOtherQuotes(rows, head) {
+		return Layout{}, false
+	}
+	switch {
+	case !d.Header:
+		return Layout{Titles: d.Skip, Sure: true}, width == len(d.Columns) || !d.Delimiter
+	case d.Skip == 1:
+		units := len(data) > 1 && !slices.ContainsFunc(data[0].Fields, isValue) && slices.ContainsFunc(data[1].Fields, isValue)
+		return Layout{Header: rows[0].Fields, Sure: true}, len(rows[0].Fields) == width && d.named(rows[0]) == width && !units
+	}
+	alike := len(data) > 1 && slices.ContainsFunc(data[0].Fields, isValue) &&
+		slices.EqualFunc(data[0].Fields, data[1].Fields, func(a, b string) bool { return kindOf(a) != word || !isValue(b) })
+	return Layout{Sure: true}, width == len(d.Columns) && alike && d.named(rows[0]) == 0
+}
+
+// hasOtherQuotes reports whether the text seems to have quotes or escapes that the dialect of the table does not know.
+func (d *Detector) hasOtherQuotes(rows []Row, head []byte) bool {
+	if d.Dialect.Quote != 0 && d.Dialect.Escape == 0 && bytes.Contains(head, []byte{'\\', d.Dialect.Quote}) {
+		return true
+	}
+	return slices.ContainsFunc(rows, func(r Row) bool {
+		return slices.ContainsFunc(r.Fields, func(f string) bool {
+			f = strings.TrimLeft(f, " ")
+			return r.Quoted == 0 && len(f) > 1 && (f[0] == '"' || f[0] == '\'') && f[len(f)-1] == f[0]
+		})
+	})
+}
+
+// named returns the number of fields of r that name a column of the table.
+func (d *Detector) named(r Row) (n int) {
+	for _, name := range Names(r.Fields) {
+		if d.known[name] {
+			n++
+		}
+	}
+	return n
+}
+
+// layout returns the layout of rows. A row that names columns of the table is the header, whatever is below it.
+func (d *Detector) layout(rows []Row, tabular bool) Layout {
+	if !d.Header {
+		return Layout{Titles: d.Skip, Sure: true}
+	}
+	l := FindLayout(rows, tabular)
+	matches := func(r Row) int {
+		r.Fields = slices.DeleteFunc(slices.Clone(r.Fields), func(f string) bool { return Name(f) == "" })
+		return d.named(r)
+	}
+	if l.Header != nil && matches(Row{Fields: l.Header}) > 0 {
+		l.Sure = true
+		return l
+	}
+	width := UsualWidth(rows)
+	for i, r := range rows[:min(len(rows), l.Titles+mostTitles)] {
+		if n := matches(r); n*2 > r.filled() && n*2 > min(width, len(d.Columns)) && i <= l.Titles+1 {
+			return Layout{Titles: i, Header: r.Fields, Sure: true, Units: i+1 < len(rows) && isUnits(rows[i+1], rows[i+2:])}
+		}
+	}
+	if l.Header != nil && !l.Sure && len(l.Header) == len(d.Columns) {
+		return Layout{Titles: l.Titles} // words as the table has them
+	}
+	return l
+}
+
+// complete returns f with the layout l, and what follows from rows.
+func (d *Detector) complete(f Form, l Layout, rows []Row) Form {
+	data := rows[min(l.Skip(), len(rows)):]
+	f.Layout, f.Width = l, UsualWidth(data)
+	f.Multiline = slices.ContainsFunc(rows, func(r Row) bool { return r.Long })
+	columns := len(d.Columns)
+	if l.Header != nil {
+		f.Names = Names(l.Header)
+		for d.known[Unnamed(len(f.Names))] && !slices.Contains(f.Names, Unnamed(len(f.Names))) {
+			f.Names = append(f.Names, Unnamed(len(f.Names)))
+		}
+		columns = len(f.Names)
+	}
+	f.Trailing = f.Width == columns+1 && EndsEmpty(data, f.Width)
+	if l.Header != nil || f.Trailing {
+		f.Width = columns
+	}
+	return f
+}
+
+// EndsEmpty reports whether the last field is empty in all rows that have width fields.
+func EndsEmpty(rows []Row, width int) bool {
+	return len(rows) > 0 && !slices.ContainsFunc(rows, func(r Row) bool { return len(r.Fields) == width && strings.TrimSpace(r.Fields[width-1]) != "" })
+}

@@ -1,0 +1,152 @@
+package csvform
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// judgedRows is the number of rows that a possible header is compared with.
+const judgedRows = 100
+
+// evidence counts the fields of a first row by what they say about it.
+type evidence struct {
+	names   int // words above numbers, times or booleans
+	unlike  int // other fields that differ from their column
+	values  int // numbers, times and booleans above their kind
+	alike   int // words that occur below, or have the shape of their column
+	numbers []float64
+	years   int // above numbers that are no years
+}
+
+// isHeader reports whether first has the names of the columns of data, and whether that is certain. Without evidence, the first row of a file that
+// is named as a table is a header.
+func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
+	data = slices.DeleteFunc(slices.Clone(data[:min(len(data), judgedRows)]), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
+	if len(data) == 0 {
+		return !slices.ContainsFunc(first.Fields, isValue) && areNames(first), false
+	}
+	var e evidence
+	for i, f := range first.Fields {
+		e.add(strings.TrimSpace(f), columnOf(data, i))
+	}
+	corner := strings.TrimSpace(first.Fields[0]) == "" && !slices.ContainsFunc(data, func(r Row) bool { return strings.TrimSpace(r.Fields[0]) == "" })
+	series := e.isSeries(data[0], corner)
+	switch {
+	case e.names > 0 && e.values == 0, series && e.alike == 0:
+		return true, true
+	case e.names > 0 && (e.names+e.unlike >= e.values+e.alike || series):
+		return true, false
+	case e.values > 0:
+		return corner && e.alike == 0 && distinct(first) && len(data) > 2 && first.filled() == len(first.Fields)-1, e.names+e.unlike == 0 && !corner
+	case e.alike > e.unlike:
+		return false, false
+	}
+	return e.unlike > 0 || areNames(first) && (tabular || !strings.ContainsAny(strings.Join(first.Fields, ""), `/\:@`)) || tabular && distinct(first), false
+}
+
+// add compares a field of the first row with its column.
+func (e *evidence) add(f string, below column) {
+	switch k := kindOf(f); {
+	case k == missing, below.present == 0 && k == word:
+	case below.present == 0:
+		e.alike++
+	case below.kind == word && (below.counts[f] > 0 || below.shape != "" && shapeOf(f) == below.shape):
+		e.alike++
+	case below.kind == word && (k != word && below.values == 0 || below.shape != ""):
+		e.unlike++
+	case below.kind == word:
+	case k == word && (below.counts[f] > 0 || !strings.ContainsFunc(f, isNameLetter)): // ** or <5 in the place of a number
+	case k == word, k == clock && below.kind == number:
+		e.names++
+	case k != below.kind:
+		e.unlike++
+	default:
+		if e.values++; isYear(f) && !below.years {
+			e.years++
+		}
+		if v, err := strconv.ParseFloat(f, 64); err == nil {
+			e.numbers = append(e.numbers, v)
+		}
+	}
+}
+
+func isNameLetter(r rune) bool {
+	return r|0x20 >= 'a' && r|0x20 <= 'z' || r >= 0xc0 || r == '%' || r == '#'
+}
+
+// isSeries reports whether the numbers of the first row are labels, such as years or 0, 1, 2. next is the row below; corner says that the first
+// field is empty though its column never is.
+func (e *evidence) isSeries(next Row, corner bool) bool {
+	n := e.numbers
+	if len(n) != e.values || len(n) == 0 || !isMonotonic(n) {
+		return false
+	}
+	if e.years == len(n) {
+		return len(n) > 2 || e.names+e.unlike > 0 || corner || len(n) == 2 && (n[1]-n[0] == 1 || n[0]-n[1] == 1)
+	}
+	var below []float64
+	for _, f := range next.Fields[max(0, len(next.Fields)-len(n)):] {
+		if v, err := strconv.ParseFloat(strings.TrimSpace(f), 64); err == nil {
+			below = append(below, v)
+		}
+	}
+	counts := len(n) > 2 && n[len(n)-1]-n[0] == float64(len(n)-1) && n[1]-n[0] == 1
+	switch {
+	case len(below) == len(n) && len(n) > 1 && isMonotonic(below) && !corner:
+		return false
+	case e.names > 0 || corner:
+		return len(n) > 1
+	}
+	return counts && (len(n) > 4 || n[0] == 0)
+}
+
+func isMonotonic(n []float64) bool {
+	for i := 1; i < len(n); i++ {
+		if n[i] == n[i-1] || n[i] > n[i-1] != (n[1] > n[0]) {
+			return false
+		}
+	}
+	return true
+}
+
+// areNames reports whether the fields of a row are short and differ.
+func areNames(r Row) bool {
+	return distinct(r) && !slices.ContainsFunc(r.Fields, func(f string) bool { return len(f) >= 64 })
+}
+
+// distinct reports whether at least three quarters of the fields with text differ from each other.
+func distinct(r Row) bool {
+	seen := map[string]bool{"": true}
+	for _, f := range r.Fields {
+		seen[strings.TrimSpace(f)] = true
+	}
+	return (len(seen)-1)*4 >= r.filled()*3
+}
+
+// isUnits reports whether r, the row below a header, has units or dashes. It has no value and no word above a column of words, unless that is in
+// brackets, and it has a unit above a column of values.
+func isUnits(r Row, data []Row) bool {
+	if slices.ContainsFunc(r.Fields, isValue) || len(data) < 2 {
+		return false
+	}
+	data = data[:min(len(data), judgedRows)]
+	units, words := 0, 0
+	for i, f := range r.Fields {
+		if f = strings.TrimSpace(f); kindOf(f) == missing {
+			continue
+		}
+		below, line := columnOf(data, i), len(f) > 2 && strings.Trim(f, "-=_+:") == ""
+		switch {
+		case below.counts[f] > 0:
+			return false
+		case below.kind > word && (line || strings.ContainsFunc(f, isNameLetter) || strings.ContainsAny(f, "$€£°")):
+			units++
+		case below.kind > word:
+			return false
+		case !line && f[0] != '(' && f[0] != '[' && !slices.Contains([]string{"text", "string", "unit", "units"}, strings.ToLower(f)):
+			words++
+		}
+	}
+	return units > 0 && words == 0
+}

@@ -1,0 +1,157 @@
+package csvform
+
+import (
+	"strings"
+	"unicode"
+
+	"github.com/winnowdb/winnow/exec/textvalue"
+)
+
+// kind is what a field looks like. It is evidence for headers and delimiters; the types of columns are chosen by stricter rules.
+type kind uint8
+
+const (
+	missing kind = iota // empty, or a word such as n/a
+	word
+	number // in any notation, also with a currency or a percent sign
+	clock  // a date or a time
+	truth  // true or false
+)
+
+// kindOf returns the kind of a field.
+func kindOf(s string) kind {
+	s = strings.TrimSpace(s)
+	switch {
+	case textvalue.IsMissing([]byte(s)):
+		return missing
+	case strings.EqualFold(s, "true"), strings.EqualFold(s, "false"):
+		return truth
+	case len(s) > 64 || !strings.ContainsAny(s, "0123456789"):
+		return word
+	case isNumber(s):
+		return number
+	case isClock(s):
+		return clock
+	}
+	return word
+}
+
+// isValue reports whether a field is a number, a time or a boolean.
+func isValue(s string) bool { return kindOf(s) > word }
+
+func isNumber(s string) bool {
+	if _, ok := textvalue.ScanNumber([]byte(s)); ok {
+		return true
+	}
+	var p textvalue.Parser
+	for _, point := range []byte(".,") {
+		plain := p.PlainNumber([]byte(strings.TrimSuffix(s, "%")), point)
+		if rest := strings.Trim(string(plain), "-0123456789"); (rest == "" || rest == ".") && strings.LastIndexByte(string(plain), '-') <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// timeWords are the words of dates and times, or their first three letters.
+const timeWords = " t z am pm utc gmt est edt cst cdt pst pdt cet st nd rd th jan feb mar apr may jun jul aug sep oct nov dec mon tue wed thu fri sat sun "
+
+// isClock reports whether s has the parts of a date or a time, and nothing else.
+func isClock(s string) bool {
+	numbers, months := 0, 0
+	for i := 0; i < len(s); {
+		n := 1
+		switch c := s[i]; {
+		case c-'0' <= 9:
+			for i+n < len(s) && s[i+n]-'0' <= 9 {
+				n++
+			}
+			numbers++
+		case c|0x20-'a' < 26:
+			for i+n < len(s) && s[i+n]|0x20-'a' < 26 {
+				n++
+			}
+			if n > len("september") || !strings.Contains(timeWords, " "+strings.ToLower(s[i:i+min(n, 3)])+" ") {
+				return false
+			}
+			if n >= 3 {
+				months++
+			}
+		case strings.IndexByte(" -/.:,+", c) < 0:
+			return false
+		}
+		i += n
+	}
+	return numbers >= 3 || numbers == 2 && (months > 0 || strings.Contains(s, ":"))
+}
+
+// shapeOf returns the punctuation of a field, and whether it has digits. Identifiers, addresses and paths of one column have the same shape.
+func shapeOf(s string) string {
+	switch s = strings.TrimSpace(s); {
+	case strings.Contains(s, "://"):
+		return "://"
+	case strings.Contains(s, "@") && !strings.Contains(s, " "):
+		return "@"
+	case strings.HasPrefix(s, "/"):
+		return "/"
+	case strings.ContainsFunc(s, unicode.IsDigit) && !strings.Contains(s, " "):
+		return "9" + strings.Map(func(r rune) rune {
+			if unicode.IsLetter(r) || unicode.IsDigit(r) {
+				return -1
+			}
+			return r
+		}, s)
+	}
+	return ""
+}
+
+// column describes the fields of one column.
+type column struct {
+	kind    kind           // of most fields that are not missing
+	shape   string         // of nearly all words; "" if they differ or have none
+	counts  map[string]int // of each text
+	present int            // fields that are not missing
+	values  int            // fields that are no words
+	years   bool
+	longest int // in bytes
+}
+
+// columnOf describes field i of rows.
+func columnOf(rows []Row, i int) column {
+	c := column{counts: map[string]int{}, years: true}
+	var kinds [truth + 1]int
+	shapes := map[string]int{}
+	for _, r := range rows {
+		if i >= len(r.Fields) {
+			continue
+		}
+		f := strings.TrimSpace(r.Fields[i])
+		k := kindOf(f)
+		if kinds[k]++; k == missing {
+			continue
+		}
+		c.present++
+		c.counts[f]++
+		c.years, c.longest = c.years && isYear(f), max(c.longest, len(f))
+		shapes[shapeOf(f)]++
+	}
+	if c.present == 0 {
+		return c
+	}
+	c.kind, c.values = word, c.present-kinds[word]
+	for k := number; k <= truth; k++ {
+		if c.values*5 >= c.present*3 && (c.kind == word || kinds[k] > kinds[c.kind]) {
+			c.kind = k
+		}
+	}
+	for shape, n := range shapes {
+		if n*10 >= c.present*9 && (c.present > 1 || shape != "" && shape[0] != '9') {
+			c.shape = shape
+		}
+	}
+	return c
+}
+
+func isYear(s string) bool {
+	return len(s) == 4 && s >= "1700" && s <= "2199" && strings.Trim(s, "0123456789") == ""
+}

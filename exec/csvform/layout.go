@@ -1,0 +1,141 @@
+package csvform
+
+import (
+	"slices"
+	"strings"
+)
+
+// Layout says which rows of a file or a sheet are data. People write titles and comments above the header, and units below it.
+type Layout struct {
+	Titles int      // rows above the header, or above the data if there is none
+	Header []string // nil: there is none
+	Sure   bool     // the first row after the titles is certainly a header, or certainly data
+	Units  bool     // a row of units or dashes follows the header
+}
+
+// Skip returns the number of rows above the data.
+func (l Layout) Skip() int {
+	n := l.Titles
+	if l.Header != nil {
+		n++
+	}
+	if l.Units {
+		n++
+	}
+	return n
+}
+
+// mostTitles is the largest number of titles above a table, besides comments.
+const mostTitles = 40
+
+// FindLayout returns the layout of rows, of which none is blank. tabular says that the file is named as a table.
+func FindLayout(rows []Row, tabular bool) Layout {
+	if len(rows) == 0 {
+		return Layout{}
+	}
+	width := UsualWidth(rows)
+	at := firstAfterComments(rows, width)
+	first := layoutAt(rows, at, tabular)
+	if first.Header != nil && fills(rows[at], width) && (first.Sure || rows[at].filled() > 1) {
+		return first
+	}
+	fullest := 0 // of the rows that would be titles
+	for i := at + 1; i < min(len(rows), at+mostTitles); i++ {
+		r := rows[i]
+		if isData(rows[i-1], width) {
+			break
+		}
+		if fullest = max(fullest, rows[i-1].filled()); !fills(r, width) || fullest*3 > r.filled()*2 && len(rows[i-1].Fields) >= len(r.Fields) {
+			continue
+		}
+		short := !slices.ContainsFunc(rows[at:i], func(title Row) bool { return len(title.Fields) >= min(len(r.Fields), width-1) && len(title.Fields) > 1 })
+		switch l := layoutAt(rows, i, tabular); {
+		case l.Header != nil && (l.Sure || short || fullest == 1 && width > 2):
+			return l
+		case l.Header == nil && short && width > 1 && (fullest == 1 || first.Header == nil) && isEven(rows[i:], width):
+			return l
+		}
+		break
+	}
+	return first
+}
+
+// firstAfterComments returns the index of the first row that is no comment. The last comment is that row if it names the columns: # id,name.
+func firstAfterComments(rows []Row, width int) int {
+	at := slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() })
+	if at <= 0 {
+		return 0
+	}
+	wide := func(r Row) bool { return len(r.Fields) == width && r.filled()*2 > width }
+	if slices.ContainsFunc(rows[at:], func(r Row) bool { return r.isComment() && wide(r) }) || at > 1 && wide(rows[at-2]) && wide(rows[at-1]) && width > 2 {
+		return slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() || wide(r) }) // values such as #ff0000
+	}
+	if header, sure := isHeader(rows[at], rows[at+1:], false); wide(rows[at-1]) && !(header && sure) {
+		return at - 1
+	}
+	return at
+}
+
+// fills reports whether a row has as many fields with text as the header of a table has.
+func fills(r Row, width int) bool {
+	return len(r.Fields) >= width-1 && r.filled()*3 >= width*2 || len(r.Fields) > width && r.filled() >= width
+}
+
+// isData reports whether a row is wide and mostly values, unlike a title.
+func isData(r Row, width int) bool {
+	values := 0
+	for _, f := range r.Fields {
+		if isValue(f) {
+			values++
+		}
+	}
+	return len(r.Fields) >= width && values*2 >= width || len(r.Fields) == values && values > 0 && width < 3
+}
+
+// isEven reports whether nine of ten rows have width fields.
+func isEven(rows []Row, width int) bool {
+	n := 0
+	for _, r := range rows {
+		if len(r.Fields) == width {
+			n++
+		}
+	}
+	return n*10 >= len(rows)*9
+}
+
+// layoutAt returns the layout of a table that begins with rows[at].
+func layoutAt(rows []Row, at int, tabular bool) Layout {
+	l := Layout{Titles: at}
+	first, data := rows[at], rows[at+1:]
+	if len(data) > 0 && isUnits(data[0], data[1:]) {
+		l.Units, data = true, data[1:]
+	}
+	if hasRowNames(first, data) {
+		first.Fields = slices.Insert(slices.Clone(first.Fields), 0, "")
+	}
+	var header bool
+	if header, l.Sure = isHeader(first, data, tabular); header {
+		l.Header = first.Fields
+	}
+	l.Units = l.Units && header
+	return l
+}
+
+// hasRowNames reports whether each row of data begins with a name or number of its own, for which first has no field, as R writes tables.
+func hasRowNames(first Row, data []Row) bool {
+	n := len(first.Fields)
+	if len(data) < 2 || n < 2 && first.Quoted == 0 || slices.ContainsFunc(first.Fields, isValue) {
+		return false
+	}
+	seen, filled := map[string]bool{}, 0
+	for _, r := range data {
+		if len(r.Fields) != n+1 || seen[r.Fields[0]] {
+			return false
+		}
+		if seen[r.Fields[0]] = true; strings.TrimSpace(r.Fields[n]) != "" {
+			filled++
+		}
+	}
+	name := Name(first.Fields[0])
+	return filled*2 > len(data) && !strings.HasSuffix(name, "id") && (first.Quoted > 0 && data[0].Quoted > 0 || n > 2 && len(data) > 4)
+}

@@ -1,0 +1,51 @@
+package csvform
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// longestName is the most bytes of a name, without the number that a repeated one gets.
+const longestName = 120
+
+// Names makes column names from a header. Empty and repeated names get a number.
+func Names(header []string) []string {
+	out, seen := make([]string, len(header)), map[string]bool{}
+	for i, h := range header {
+		name := Name(h)
+		if name == "" {
+			name = Unnamed(i)
+		}
+		for n, base := 2, name; seen[name]; n++ {
+			name = fmt.Sprintf("%s_%d", base, n)
+		}
+		seen[name] = true
+		out[i] = name
+	}
+	return out
+}
+
+// Unnamed returns the name of field i, from 0, if no header gives it one.
+func Unnamed(i int) string { return fmt.Sprintf("column%d", i+1) }
+
+// Name returns s in lower case, with an underscore for each run of characters that are no letters or digits. It cuts a long name.
+func Name(s string) string {
+	var b strings.Builder
+	gap := false
+	for _, r := range s {
+		if !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r) {
+			gap = b.Len() > 0
+			continue
+		}
+		if b.Len() >= longestName {
+			break
+		}
+		if gap {
+			b.WriteByte('_')
+			gap = false
+		}
+		b.WriteRune(unicode.ToLower(r))
+	}
+	return b.String()
+}

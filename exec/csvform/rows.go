@@ -1,0 +1,84 @@
+package csvform
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/textfile"
+)
+
+// Row is a record with its fields.
+type Row struct {
+	Fields []string
+	Line   int  // from 1
+	Quoted int  // fields in quotes
+	Flaws  int  // fields whose quotes break the rules
+	Long   bool // it has several lines
+}
+
+// Text is a part of a file in UTF-8 that begins with a record.
+type Text struct {
+	Bytes   []byte
+	Whole   bool   // the last record is complete
+	Comment string // lines that begin with it are no rows; "": none
+}
+
+// Rows returns at most most records of t, without the blank ones, of which blank is the number that has separators.
+func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
+	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
+	width := 0
+	for b, line := t.Bytes, 1; len(b) > 0 && len(rows) < most; {
+		rec, n := Lines{d}.Next(b, t.Whole)
+		if n == 0 {
+			if len(rows) > 0 {
+				break
+			}
+			rec, n = Lines{d}.Next(b, true) // a record that is longer than the text
+		}
+		inner := bytes.Count(rec, []byte{'\n'})
+		if !ignored.Has(rec) {
+			r := Row{Fields: make([]string, 0, width), Line: line, Long: inner > 0 || bytes.IndexByte(rec, '\r') >= 0}
+			cutter.Reset(rec)
+			for field, ok := cutter.Next(); ok; field, ok = cutter.Next() {
+				r.Fields = append(r.Fields, string(field))
+			}
+			r.Quoted, r.Flaws, width = cutter.Quoted, cutter.Stray+cutter.Unclosed, len(r.Fields)
+			rows = append(rows, r)
+		} else if d.Sep != ' ' && ignored.IsBlank(rec) && bytes.IndexByte(rec, d.Sep) >= 0 {
+			blank++
+		}
+		b, line = b[n:], line+1+inner
+	}
+	return rows, blank
+}
+
+// filled returns the number of fields with text.
+func (r Row) filled() (n int) {
+	for _, f := range r.Fields {
+		if strings.TrimSpace(f) != "" {
+			n++
+		}
+	}
+	return n
+}
+
+// isComment reports whether a row begins as comments do in files of data.
+func (r Row) isComment() bool {
+	f := r.Fields[0]
+	return f != "" && (f[0] == '#' && f != "#N/A" || f[0] == '%' && len(r.Fields) == 1 || strings.HasPrefix(f, "//"))
+}
+
+// UsualWidth returns the number of fields that most rows have, the greater of two. Comments count only if there is nothing else.
+func UsualWidth(rows []Row) (width int) {
+	counts := map[int]int{}
+	for _, r := range rows {
+		n := len(r.Fields)
+		if counts[n]++; !r.isComment() {
+			counts[n] += len(rows)
+		}
+		if counts[n] > counts[width] || counts[n] == counts[width] && n > width {
+			width = n
+		}
+	}
+	return width
+}

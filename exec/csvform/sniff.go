@@ -1,0 +1,284 @@
+package csvform
+
+import (
+	"bytes"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Hints are what is known about a file before its text is looked at.
+type Hints struct {
+	Tabular bool  // its name says that it is a table
+	Likely  byte  // the separator that its name or its neighbours suggest; 0: none
+	Sep     byte  // the separator; 0: it is to be found
+	Quote   *byte // nil: it is to be found
+	Escape  *byte
+}
+
+// HintsOf returns what the name of a file says about it.
+func HintsOf(file string) Hints {
+	parts := strings.Split(strings.ToLower(path.Base(file)), ".")
+	for i := len(parts) - 1; i > 0; i-- {
+		if sep, ok := map[string]byte{"csv": ',', "tsv": '\t', "tab": '\t', "psv": '|', "tbl": '|'}[parts[i]]; ok {
+			return Hints{Tabular: true, Likely: sep}
+		}
+	}
+	return Hints{}
+}
+
+// Found is a dialect with the evidence for it.
+type Found struct {
+	Dialect
+	Width int     // fields of most rows
+	Even  float64 // the share of rows, below the titles, that have them
+	score float64
+	rows  []Row
+}
+
+// Limits of the text that Sniff tries each dialect on.
+const (
+	sniffedRows  = 200
+	sniffedBytes = 64 << 10
+)
+
+// Sniff returns the dialect that reads the start of a file most consistently. RFC 4180 wins where nothing speaks against it. Width is 1 if no
+// separator divides the text.
+func Sniff(t Text, h Hints) Found {
+	if len(t.Bytes) > sniffedBytes {
+		if end := bytes.IndexAny(t.Bytes[sniffedBytes:], "\r\n"); end >= 0 {
+			t.Bytes, t.Whole = t.Bytes[:sniffedBytes+end+1], false
+		}
+	}
+	if h.Sep != 0 {
+		return h.quoting(t, h.Sep)
+	}
+	var best Found
+	for _, sep := range separatorsIn(t.Bytes) {
+		f := h.quoting(t, sep)
+		if f.score *= h.prior(f, t.Bytes); f.score > best.score {
+			best = f
+		}
+	}
+	if best.score < oneColumn || best.isOneColumn() {
+		return h.undivided(t)
+	}
+	return best
+}
+
+// oneColumn is the score below which a text is one column.
+const oneColumn = 0.35
+
+// separatorsIn returns the bytes of text that can be separators, the more usual ones first.
+func separatorsIn(text []byte) (seps []byte) {
+	var has [256]bool
+	for _, c := range text {
+		has[c] = true
+	}
+	all := []byte("\x01\t|;,")
+	for c := byte(2); c < ' '; c++ {
+		if !strings.ContainsRune("\t\n\r\x1a\x1b", rune(c)) {
+			all = append(all, c)
+		}
+	}
+	return slices.DeleteFunc(append(all, "^~: "...), func(c byte) bool { return !has[c] })
+}
+
+// prior returns how likely the separator of f is, apart from how well it divides the text. Characters that are common in ordinary text must divide
+// it perfectly.
+func (h Hints) prior(f Found, text []byte) float64 {
+	switch {
+	case f.Sep == h.Likely:
+		return 1.05
+	case f.Sep == ' ':
+		if f.Even < 0.95 || h.Tabular && !f.hasValues(0.3) {
+			return 0
+		}
+		return 0.5
+	case f.Sep == '^', f.Sep == '~', f.Sep == ':':
+		if f.Even < 0.98 || f.Width < 3 || len(f.rows) < 3 || f.Sep == ':' && (bytes.Contains(text, []byte("://")) || hasClock(text)) {
+			return 0
+		}
+		return 0.6
+	}
+	return 1
+}
+
+// hasClock reports whether text has something like 12:34:56.
+func hasClock(text []byte) bool {
+	for i := 1; i+4 < len(text); i++ {
+		if text[i] == ':' && text[i+3] == ':' && text[i-1]-'0' <= 9 && text[i+1]-'0' <= 5 && text[i+2]-'0' <= 9 && text[i+4]-'0' <= 5 {
+			return true
+		}
+	}
+	return false
+}
+
+// hasValues reports whether that share of the fields of the last rows are numbers, times or booleans.
+func (f Found) hasValues(share float64) bool {
+	values, fields := 0, 0
+	for _, r := range f.rows[max(0, len(f.rows)-20):] {
+		for _, field := range r.Fields {
+			if fields++; isValue(field) {
+				values++
+			}
+		}
+	}
+	return float64(values) >= share*float64(fields)
+}
+
+// isOneColumn reports whether the text is one name above values that happen to have the separator: 1,5 or Lee, Ann.
+func (f Found) isOneColumn() bool {
+	if f.Sep != ',' && f.Sep != ' ' || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 {
+		return false
+	}
+	l := FindLayout(f.rows, true)
+	return (f.Width == 2 || f.Even < 0.9) && (l.Header == nil || !l.Sure) && !slices.ContainsFunc(f.rows[1:], func(r Row) bool { return r.Quoted > 0 && len(r.Fields) > 1 })
+}
+
+// undivided returns a dialect in which each record of t is one field.
+func (h Hints) undivided(t Text) (f Found) {
+	for _, sep := range []byte{h.Likely, ',', '\t', 1} {
+		if sep == 0 {
+			continue
+		}
+		if f = h.quoting(t, sep); !slices.ContainsFunc(f.rows, func(r Row) bool { return len(r.Fields) > 1 && !r.isComment() }) {
+			break
+		}
+	}
+	return f
+}
+
+// quoting returns the best dialect with a separator.
+func (h Hints) quoting(t Text, sep byte) Found {
+	d := Dialect{Sep: sep, Quote: '"', Padded: isPadded(t.Bytes, sep)}
+	if h.Quote != nil {
+		d.Quote = *h.Quote
+	}
+	if h.Escape != nil {
+		d.Escape = *h.Escape
+	}
+	best := try(t, d)
+	quoted, flaws := best.quotes()
+	if h.Escape == nil && d.Quote != 0 && bytes.Contains(t.Bytes, []byte{'\\', d.Quote}) {
+		escaped := try(t, Dialect{sep, d.Quote, '\\', d.Padded})
+		if _, n := escaped.quotes(); n < flaws && escaped.score >= best.score || escaped.score > best.score {
+			best = escaped
+			quoted, flaws = best.quotes()
+		}
+	}
+	if !d.Padded && sep != ' ' && d.Quote != 0 && bytes.Contains(t.Bytes, []byte{sep, ' ', d.Quote}) {
+		if padded := try(t, Dialect{sep, d.Quote, best.Escape, true}); padded.score > best.score {
+			best = padded
+			quoted, flaws = best.quotes()
+		}
+	}
+	if h.Quote != nil {
+		return best
+	}
+	if quoted == 0 && (bytes.Contains(t.Bytes, []byte{sep, '\''}) || bytes.Contains(t.Bytes, []byte{'\'', sep})) {
+		single := try(t, Dialect{Sep: sep, Quote: '\'', Padded: d.Padded})
+		if n, bad := single.quotes(); single.score > best.score+0.001 && n > bad || single.score >= best.score && bad == 0 && n >= len(single.rows)-1 && n > 1 {
+			return single
+		}
+	}
+	if long := slices.ContainsFunc(best.rows, func(r Row) bool { return r.Long }); flaws > 0 || long || quoted == 0 {
+		plain := try(t, Dialect{Sep: sep, Padded: best.Padded})
+		usual := sep == ',' || sep == ';' || h.Tabular
+		if quoted == 0 && flaws == 0 && !usual || plain.Even == 1 && plain.Width > 1 && (flaws > 0 && quoted <= flaws || long && quoted <= 4 && plain.score >= best.score) {
+			return plain
+		}
+	}
+	return best
+}
+
+// isPadded reports whether a blank follows nearly each separator, or several follow each other if that is the blank.
+func isPadded(text []byte, sep byte) bool {
+	if sep == ' ' {
+		return bytes.Contains(text, []byte("  ")) || bytes.Contains(text, []byte("\n ")) || bytes.Contains(text, []byte(" \n")) || bytes.Contains(text, []byte(" \r"))
+	}
+	all, padded, quoted := 0, 0, false
+	for i := 0; i+1 < len(text); i++ {
+		switch c, next := text[i], text[i+1]; {
+		case c == '"':
+			quoted = !quoted
+		case c == '\n':
+			quoted = false
+		case c == sep && !quoted && next != sep && next != '\n' && next != '\r':
+			if all++; next == ' ' {
+				padded++
+			}
+		}
+	}
+	return padded > 1 && padded*20 >= all*19
+}
+
+// quotes returns the numbers of fields in quotes, and of fields whose quotes break the rules.
+func (f Found) quotes() (quoted, flaws int) {
+	for _, r := range f.rows {
+		quoted, flaws = quoted+r.Quoted, flaws+r.Flaws
+	}
+	return quoted, flaws
+}
+
+// try scores a dialect. A row counts fully if it has the usual number of fields, and partly if it is a title or lacks the last fields of the header.
+// Fields that have another separator or stray quotes lower the score.
+func try(t Text, d Dialect) Found {
+	f := Found{Dialect: d}
+	f.rows, _ = d.Rows(t, sniffedRows)
+	rows := slices.DeleteFunc(slices.Clone(f.rows), Row.isComment)
+	if len(rows) == 0 {
+		rows = f.rows
+	}
+	if f.Width = UsualWidth(rows); f.Width < 2 && (len(rows) == 0 || len(rows[0].Fields) < 2) {
+		f.Even = 1
+		return f
+	}
+	titles := 0
+	for titles < min(mostTitles, len(rows)-1) && len(rows[titles].Fields) < max(2, f.Width-1) {
+		titles++
+	}
+	head, sum, even, fields, unclean := len(rows[titles].Fields), 0.6*float64(titles), 0, 0, 0
+	for i, r := range rows[titles:] {
+		switch n := len(r.Fields); {
+		case n == f.Width && n > 1:
+			even++
+			if sum += 0.85; head >= n-1 && head <= n {
+				sum += 0.15
+			}
+		case n == head:
+			sum += 0.9
+		case n == 1:
+			sum += 0.2
+		case n < head:
+			sum += 0.7
+		default:
+			sum += 0.45
+		}
+		if unclean += r.Flaws; i < 30 {
+			fields, unclean = fields+len(r.Fields), unclean+uncleanFields(r, d.Sep)
+		}
+	}
+	f.Even = float64(even) / float64(len(rows)-titles)
+	f.score = sum / float64(len(rows)) * (1 - 0.4*min(1, float64(unclean)/float64(fields)))
+	return f
+}
+
+// uncleanFields returns the number of fields of r that look as if they had to be cut further, or were cut within quotes.
+func uncleanFields(r Row, sep byte) (n int) {
+	for _, f := range r.Fields {
+		if f = strings.TrimSpace(f); r.Quoted == 0 && hasSeparator(f, sep) || strings.Count(f, `"`)%2 == 1 && (f[0] == '"' || f[len(f)-1] == '"') {
+			n++
+		}
+	}
+	return n
+}
+
+func hasSeparator(f string, sep byte) bool {
+	for i := range len(f) {
+		if c := f[i]; c < ' ' && c != '\n' && c != 0x1b || sep >= ' ' && (c == ';' || c == '|' || c == ',' && !isNumber(f)) && (i+1 == len(f) || f[i+1] != ' ') {
+			return true
+		}
+	}
+	return false
+}
