@@ -25,6 +25,15 @@ import (
 // ErrChanged means that an object is no longer the version that was listed.
 var ErrChanged = errors.New("object has changed since it was listed")
 
+// Stdin is the path of standard input.
+const Stdin = "/dev/stdin"
+
+// NoStdin returns the error of a server for a statement that asks for standard input.
+func NoStdin() error {
+	return diag.Errorf(diag.Unsupported, "a server cannot read the standard input of its client").
+		WithHint("run winnow sql without --server, or put the data into a file that the server can read")
+}
+
 // Object is one version of one object.
 type Object struct {
 	Path    string // with scheme, as List gave it; escaped nowhere

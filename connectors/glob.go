@@ -57,6 +57,14 @@ func Absolute(location string) (string, error) {
 	return filepath.ToSlash(abs), nil
 }
 
+// ReadPath returns the path from which a location is read: "-" is standard input.
+func ReadPath(location string) string {
+	if location == "-" {
+		return Stdin
+	}
+	return location
+}
+
 // Below reports whether a path is folder or below it.
 func Below(path, folder string) bool {
 	folder = strings.TrimSuffix(folder, "/")

@@ -2,6 +2,7 @@ package coord
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path"
@@ -29,12 +30,17 @@ const (
 )
 
 // file resolves a path in FROM. It returns the inferred table of the files, or for files and read_text one row per file.
-func (s *statement) file(ctx context.Context, how, location string) (*catalog.Table, *logical.Values, error) {
-	if how != ast.FilePath {
+func (s *statement) file(ctx context.Context, from *ast.Table) (*catalog.Table, *logical.Values, error) {
+	location := connectors.ReadPath(from.Path)
+	if how := from.Name.Name(); ast.ListsFiles(how) {
 		rows, err := s.c.listFiles(ctx, location, how == "read_text")
 		return nil, rows, err
 	}
-	found, err := s.infer(ctx, location)
+	o, err := infer.OptionsOf(from)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := s.infer(ctx, location, o)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,6 +54,10 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 	}
 	t, err := env.CreateTable(st, nil)
 	if err != nil {
+		var refused *diag.Error
+		if errors.As(err, &refused) { // its place is in the inferred definition, which the user does not see
+			refused.Span = from.Name.Span()
+		}
 		return nil, nil, err
 	}
 	t.ByPath = true
@@ -56,10 +66,13 @@ func (s *statement) file(ctx context.Context, how, location string) (*catalog.Ta
 }
 
 // infer infers a table from the files at location. Their text does not show whether backslashes are escapes, but the catalog may know.
-func (s *statement) infer(ctx context.Context, location string) (*sample.Table, error) {
-	found, err := sample.Infer(ctx, s.c.cfg.Set, location, infer.Options{})
+func (s *statement) infer(ctx context.Context, location string, o infer.Options) (*sample.Table, error) {
+	found, err := sample.Infer(ctx, s.c.cfg.Set, location, o)
 	if err != nil {
 		return nil, err
+	}
+	if found.Handler != "" {
+		return found, nil
 	}
 	escaped, err := commands.InEscapedTable(ctx, s.conn.source, location)
 	switch {
@@ -74,7 +87,8 @@ func (s *statement) infer(ctx context.Context, location string) (*sample.Table, 
 
 // likeFile adds the columns and the format of the files to CREATE TABLE … LIKE FILE 'path'. The table is external, since the files exist already.
 func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.CreateTable, error) {
-	found, err := s.infer(ctx, st.LikeFile.Path)
+	location := connectors.ReadPath(st.LikeFile.Path)
+	found, err := s.infer(ctx, location, infer.Options{})
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}
@@ -100,7 +114,7 @@ func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.Cre
 	if st.PartitionedBy != nil {
 		out.PartitionedBy = st.PartitionedBy
 	}
-	s.warned = append(s.warned, found.Summary(st.LikeFile.Path))
+	s.warned = append(s.warned, found.Summary(location))
 	return out, nil
 }
 

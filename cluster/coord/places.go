@@ -166,6 +166,9 @@ var fileHandlers = []string{"xlsx", "csv", "html"}
 
 // reaches returns an error if the user may not use a path.
 func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) error {
+	if connectors.ReadPath(p.path) == connectors.Stdin && !p.overwritten {
+		return diag.Place(connectors.NoStdin(), p.at.Span())
+	}
 	var resolver catalog.Resolver
 	at, err := resolver.Resolve(p.path)
 	if err != nil {

@@ -96,12 +96,12 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			return rows, err
 		},
 		Rows: func(n logical.Node) (*expr.Literal, error) { return s.rowsFirst(ctx, n) },
-		File: func(how, path string) (*catalog.Table, *logical.Values, error) {
-			if err := s.checkPlace(ctx, r, path); err != nil {
+		File: func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
+			if err := s.checkPlace(ctx, r, t.Path); err != nil {
 				return nil, nil, err
 			}
-			s.own = "the file " + ast.Quote(path)
-			return s.file(ctx, how, path)
+			s.own = "the file " + ast.Quote(t.Path)
+			return s.file(ctx, t)
 		},
 		Place: func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
 		Files: func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },

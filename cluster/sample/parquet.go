@@ -3,7 +3,6 @@ package sample
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -14,29 +13,9 @@ import (
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
-// isParquet reports whether a file begins like a Parquet file.
-func isParquet(ctx context.Context, store connectors.Store, o connectors.Object) (bool, error) {
-	head := make([]byte, len(parquet.Magic))
-	if o.Size < int64(len(head)) {
-		return false, nil
-	}
-	r, err := store.OpenRange(ctx, o, 0, int64(len(head)))
-	if err != nil {
-		return false, fmt.Errorf("open %s: %w", o.Path, err)
-	}
-	defer r.Close()
-	if _, err := io.ReadFull(r, head); err != nil {
-		return false, fmt.Errorf("read %s: %w", o.Path, err)
-	}
-	return string(head) == parquet.Magic, nil
-}
-
 // guessParquet returns the table of Parquet files. It reads the footers of some files, and the table has the columns of all of them, with the
-// widest of their types. The result is nil if the first file is not Parquet.
+// widest of their types.
 func guessParquet(ctx context.Context, store connectors.Store, files []connectors.Object) (*infer.Guess, error) {
-	if is, err := isParquet(ctx, store, files[0]); !is || err != nil {
-		return nil, err
-	}
 	g := infer.Parquet()
 	var types []arrow.DataType // of the columns of g
 	var untyped []int          // how many of their parts have had only NULL

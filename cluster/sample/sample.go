@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
@@ -28,6 +29,7 @@ import (
 const (
 	maxListed = 2000      // files
 	maxOpened = 5         // files
+	headBytes = 128       // of a file, which tell its format
 	maxNotes  = 3         // in a summary
 	maxRaw    = 1 << 20   // bytes of a file as stored
 	maxText   = 512 << 10 // bytes of its decompressed text
@@ -61,10 +63,19 @@ func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Op
 	if err != nil {
 		return nil, err
 	}
-	if len(files) == 0 {
+	if len(files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
 		return nil, diag.Errorf(diag.NotFound, "there is no file with data at %s", location)
 	}
-	g, err := guess(ctx, store, files, o)
+	head, err := headOf(ctx, store, files)
+	if err != nil {
+		return nil, err
+	}
+	if book, err := workbookAmong(ctx, store, files, head); err != nil {
+		return nil, err
+	} else if book != nil {
+		return workbookTable(ctx, set, store, *book, o)
+	}
+	g, err := guess(ctx, store, files, head, o)
 	if err != nil {
 		return nil, err
 	}
@@ -80,6 +91,9 @@ func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Op
 		}
 	}
 	g.Partitions(below)
+	if err := g.State(o, location); err != nil {
+		return nil, err
+	}
 	t := &Table{Guess: g, Location: location, Name: TableName(location)}
 	for _, o := range spread(files) {
 		f := File{Object: o}
@@ -125,9 +139,21 @@ func (t *Table) Summary(location string) string {
 	return strings.Join(append([]string{text}, notes...), "; ")
 }
 
-func guess(ctx context.Context, store connectors.Store, files []connectors.Object, o infer.Options) (*infer.Guess, error) {
-	if g, err := guessParquet(ctx, store, files); g != nil || err != nil {
-		return g, err
+// headOf returns the first bytes of the first file, which tell binary formats.
+func headOf(ctx context.Context, store connectors.Store, files []connectors.Object) ([]byte, error) {
+	if len(files) == 0 {
+		return nil, nil
+	}
+	head := make([]byte, min(files[0].Size, headBytes))
+	if _, err := (&objectAt{ctx, store, files[0]}).ReadAt(head, 0); err != nil {
+		return nil, fmt.Errorf("read %s: %w", files[0].Path, err)
+	}
+	return head, nil
+}
+
+func guess(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte, o infer.Options) (*infer.Guess, error) {
+	if bytes.HasPrefix(head, []byte(parquet.Magic)) {
+		return guessParquet(ctx, store, files)
 	}
 	samples, refused := sampleFiles(ctx, store, files)
 	if len(samples) == 0 && refused != nil {

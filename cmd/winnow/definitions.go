@@ -11,12 +11,14 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 )
 
 func inferCommand() *cobra.Command {
 	var f engine.Flags
+	var o infer.Options
 	name := ""
 	cmd := &cobra.Command{
 		Use:   "infer PATH",
@@ -36,7 +38,11 @@ func inferCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t, err := sample.Infer(cmd.Context(), e.Set, args[0], infer.Options{})
+			e.ReadPipes("")
+			if o.Sheet != "" {
+				o.Format = infer.FormatXLSX
+			}
+			t, err := sample.Infer(cmd.Context(), e.Set, connectors.ReadPath(args[0]), o)
 			if err != nil {
 				return err
 			}
@@ -52,6 +58,7 @@ func inferCommand() *cobra.Command {
 	}
 	f.Register(cmd.Flags())
 	cmd.Flags().StringVar(&name, "name", "", "name of the table (default: by the path)")
+	cmd.Flags().StringVar(&o.Sheet, "sheet", "", "worksheet of a workbook (default: the first visible one with data)")
 	return cmd
 }
 

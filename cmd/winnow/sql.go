@@ -137,6 +137,11 @@ func (f *sqlFlags) client(ctx context.Context) (shell.Client, error) {
 	if text := f.engine.TooMuch(); text != "" {
 		fmt.Fprintln(os.Stderr, "warning:", text)
 	}
+	if f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-") {
+		e.ReadPipes("the statements")
+	} else {
+		e.ReadPipes("")
+	}
 	return shell.Embedded{Conn: e.Connect()}, nil
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // List yields the files below prefix, or the file at prefix; see connectors.Store. Paths begin with prefix unchanged. It follows symbolic links,
-// but not in a circle, and skips dangling links, FIFOs, sockets and devices.
+// but not in a circle, and skips dangling links, FIFOs, sockets and devices. If prefix itself is a FIFO or standard input, see Pipes.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Object, error] {
 	return func(yield func(connectors.Object, error) bool) {
 		if err := s.enter(ctx); err != nil {
@@ -29,6 +29,10 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
+		if isStdin(file) {
+			yield(s.pipe(ctx, strings.TrimSuffix(prefix, "/"), file))
+			return
+		}
 		entries, err := s.readDir(file, file)
 		if err == nil {
 			s.walk(ctx, file, withSlash(file), withSlash(prefix), entries, nil, yield)
@@ -36,6 +40,10 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		}
 		if info, noFile := os.Stat(file); noFile == nil && info.Mode().IsRegular() && !strings.HasSuffix(prefix, "/") {
 			yield(object(prefix, info), nil)
+			return
+		}
+		if isPipe(file) {
+			yield(s.pipe(ctx, prefix, file))
 			return
 		}
 		if !absent(err) {

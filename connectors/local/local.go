@@ -26,6 +26,8 @@ type Store struct {
 	machine *sys.Machine
 	// Roots are the folders into which symbolic links of a listed folder may lead, besides that folder; nil: anywhere.
 	Roots []string
+	// Pipes has the copies of standard input and of named pipes; nil: they are refused.
+	Pipes *Pipes
 }
 
 // New returns the Store of m's file system. m also makes the names of temporary files and has the fault points.

@@ -76,9 +76,14 @@ func TestSpecialFiles(t *testing.T) {
 	if got := list(t, s, root); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	for _, name := range []string{"fifo", "self", "dangling"} {
+	for _, name := range []string{"self", "dangling"} {
 		if got := list(t, s, root+name); len(got) != 0 {
 			t.Errorf("list %s: got %q", name, got)
+		}
+	}
+	for _, pipe := range []string{root + "fifo", connectors.Stdin, "/dev/fd/0"} {
+		if _, err := connectors.Find(t.Context(), s, pipe); diag.KindOf(err) != diag.Unsupported {
+			t.Errorf("list %s in a store without pipes: got %v", pipe, err)
 		}
 	}
 	if _, err := s.OpenRange(t.Context(), connectors.Object{Path: root + "fifo", Size: 1}, 0, 1); err == nil {

@@ -21,7 +21,7 @@ const (
 
 // Map implements connectors.Mapper. It maps only what seems to be in the page cache, since a page fault that waits for the disk blocks its core.
 func (s *Store) Map(ctx context.Context, o connectors.Object, off, n int64) (connectors.Mapping, error) {
-	if n < minMapped {
+	if n < minMapped || s.Pipes.copyOf(o.Path) != nil {
 		return nil, nil
 	}
 	r, err := s.openRange(ctx, o, off, n)

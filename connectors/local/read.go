@@ -14,6 +14,9 @@ import (
 // OpenRange returns a reader of n bytes of o from off; see connectors.Store. A file that has only
 // grown since it was listed (a log that is still written) is read up to the listed length.
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	if c := s.Pipes.copyOf(o.Path); c != nil {
+		return c.openRange(ctx, off, n)
+	}
 	r, err := s.openRange(ctx, o, off, n)
 	if err != nil {
 		return nil, err

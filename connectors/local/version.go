@@ -55,7 +55,7 @@ func (v version) sameInode(tag string) bool {
 // tick is longer than the steps of the clocks of file systems.
 const tick = 20 * time.Millisecond
 
-// Settled implements connectors.Settler.
+// Settled implements connectors.Settler. The copy of a pipe has no time of a change, so it is never settled and enters no cache.
 func (s *Store) Settled(o connectors.Object, at time.Time) bool {
 	_, changed, _ := strings.Cut(o.ETag, changedMark)
 	n, err := strconv.ParseInt(changed, 16, 64)

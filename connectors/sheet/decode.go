@@ -20,6 +20,11 @@ func Append(b array.Builder, c Cell) bool {
 		return true
 	}
 	b.AppendNull()
+	return c.Blank()
+}
+
+// Blank reports whether the cell is empty or has only blanks.
+func (c Cell) Blank() bool {
 	return c.Kind == Empty || c.Kind == Text && strings.TrimSpace(c.Text) == ""
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Append adds rows below the rows of the worksheet. It creates the file, the worksheet and the header row if necessary. After an error the file is
@@ -27,6 +28,10 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	t, err := h.target(props)
 	if err != nil {
 		return connectors.Added{}, err
+	}
+	if t.start != nil {
+		return connectors.Added{}, diag.Errorf(diag.Unsupported, "rows are added below a header, and a table with %q has none", property.XLSXStart.Key).
+			WithHint("unset the property, and the columns are found by their headers")
 	}
 	unlock, err := h.lock(ctx, t)
 	if err != nil {

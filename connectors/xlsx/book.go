@@ -41,7 +41,10 @@ type book struct {
 }
 
 // sheetRef is a worksheet of a book.
-type sheetRef struct{ name, part string }
+type sheetRef struct {
+	name, part string
+	hidden     bool
+}
 
 // openBook copies o to a spill file, because a zip file is not read from start to end, and reads its structure. The caller closes the book.
 func (h *Handler) openBook(ctx context.Context, store connectors.Store, o connectors.Object) (*book, error) {
@@ -132,6 +135,7 @@ func (b *book) readWorkbook() error {
 		} `xml:"workbookPr"`
 		Sheets []struct {
 			Name  string     `xml:"name,attr"`
+			State string     `xml:"state,attr"`
 			Attrs []xml.Attr `xml:",any,attr"`
 		} `xml:"sheets>sheet"`
 	}
@@ -148,7 +152,7 @@ func (b *book) readWorkbook() error {
 			for _, r := range rels.Relationship {
 				// The others are chart sheets and the like.
 				if r.ID == a.Value && strings.HasSuffix(r.Type, "/worksheet") {
-					b.sheets = append(b.sheets, sheetRef{s.Name, resolve(b.workbook, r.Target)})
+					b.sheets = append(b.sheets, sheetRef{name: s.Name, part: resolve(b.workbook, r.Target), hidden: s.State != "" && s.State != "visible"})
 				}
 			}
 		}

@@ -122,7 +122,7 @@ func (b *book) addSheet(t *target, name string) (*section, error) {
 	for i := len(b.sheets) + 1; part == "" || b.part(part) != nil; i++ {
 		part = fmt.Sprintf("xl/worksheets/sheet%d.xml", i)
 	}
-	p := &section{ref: &sheetRef{name, part}, fresh: true}
+	p := &section{ref: &sheetRef{name: name, part: part}, fresh: true}
 	b.newHeader(p, t)
 	if err := b.relate(b.workbook, part, worksheetRel, worksheetType); err != nil {
 		return nil, err

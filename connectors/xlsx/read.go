@@ -58,6 +58,8 @@ type reader struct {
 	bad      []connectors.Misfit // by the column of the table
 	warnings []string            // about rows that wait
 	totals   map[int]bool        // rows of the worksheet that are no data
+	start    *start              // nil if the table has a header
+	held     []cell              // the row that has the totals if no other follows
 	record   arrow.Record
 	err      error
 }
@@ -169,7 +171,7 @@ func (s *scanner) head(columns []sheet.Column, where string, reading bool) (*hea
 // columns. It returns nil if the book has no worksheet of that name.
 func (b *book) findSheet(t *target, reading bool) (*sheetRef, error) {
 	ref := b.sheet(t.sheet)
-	if t.sheet != "" || len(b.sheets) == 1 || len(t.columns) == 0 {
+	if t.sheet != "" || t.start != nil || len(b.sheets) == 1 || len(t.columns) == 0 {
 		return ref, nil
 	}
 	var found []*sheetRef
@@ -221,7 +223,7 @@ func nextName(name string) string {
 }
 
 func newReader(ctx context.Context, b *book, t *target, limit int) (*reader, error) {
-	r := &reader{ctx: ctx, book: b, limit: limit}
+	r := &reader{ctx: ctx, book: b, limit: limit, start: t.start}
 	r.refs.Store(1)
 	if t.period.Always() {
 		ref, err := b.findSheet(t, true)
@@ -267,7 +269,9 @@ func (r *reader) openSheet(ref *sheetRef, columns []sheet.Column) error {
 		r.part.Close()
 	}
 	r.part, r.name, r.sheet, r.scan = part, ref.part, ref.name, s
-	if r.head, err = s.head(columns, r.book.where(ref), true); err != nil {
+	if r.start != nil {
+		r.head, s.shown = r.start.head(columns), r.book.styles.shown()
+	} else if r.head, err = s.head(columns, r.book.where(ref), true); err != nil {
 		part.Close()
 		if diag.KindOf(err) == diag.NotFound {
 			return err
@@ -329,7 +333,7 @@ func (r *reader) Next() bool {
 		if err != nil || cells == nil {
 			break
 		}
-		if filled(cells, r.head.Texts, r.head.computed) { // an empty row is layout, not a row of the table
+		if r.start != nil || filled(cells, r.head.Texts, r.head.computed) { // an empty row is layout, not a row of the table
 			r.append(cells)
 			n++
 		}
@@ -343,6 +347,9 @@ func (r *reader) Next() bool {
 
 // nextRow returns the cells of the next row; nil after the last one. The rows of a full worksheet continue in the next worksheet.
 func (r *reader) nextRow() ([]cell, error) {
+	if r.start != nil {
+		return r.nextFromStart()
+	}
 	for {
 		if r.head != nil {
 			if below := r.head.below; len(below) > 0 {

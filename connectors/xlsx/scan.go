@@ -18,6 +18,7 @@ type scanner struct {
 	strings  []string     // shared
 	dates    []sheet.Kind // by style: Date, DateTime or Number
 	date1904 bool         // whether the book counts its days from 1904
+	shown    []display    // by style; if it is not nil, values are those of asShown
 	formulas bool         // whether cells are to have the text of their formulas
 
 	row   int // number of the last row
@@ -39,6 +40,7 @@ type cell struct {
 	placed   bool   // its element says where it is
 	style    string // the number of its cell style; "" is the first
 	computed bool   // by a formula
+	failure  string // the error that it shows instead of a value
 	formula  formula
 	at       [2]int64 // of its element in the text
 }
@@ -196,6 +198,11 @@ func (s *scanner) readCell(t xml.StartElement, c *cell) error {
 				c.formula.text = f.String()
 				if held {
 					c.value = s.value(kind, c.style, v.String(), inline.String())
+					if kind == "e" {
+						c.failure = v.String()
+					} else if s.shown != nil {
+						c.value = s.asShown(c.value, kind, c.style, v.String())
+					}
 				}
 				return nil
 			}

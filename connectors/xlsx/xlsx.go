@@ -37,7 +37,7 @@ const (
 )
 
 // Handler reads and appends rows of worksheets. A location that does not end in .xlsx or .xlsm is a folder,
-// and the file in it is data.xlsx.
+// and the file in it is data.xlsx, unless the table has the property xlsx.start.
 type Handler struct {
 	stores   *connectors.Set
 	machine  *sys.Machine
@@ -64,6 +64,7 @@ type target struct {
 	period  sheet.Period
 	chart   string
 	columns []sheet.Column
+	start   *start // nil: the columns are found by their headers
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -71,7 +72,11 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	if path == "" {
 		return nil, diag.Errorf(diag.Config, "a table STORED BY 'xlsx' needs a LOCATION")
 	}
-	if low := strings.ToLower(path); !strings.HasSuffix(low, ".xlsx") && !strings.HasSuffix(low, ".xlsm") {
+	first, err := startOf(props)
+	if err != nil {
+		return nil, err
+	}
+	if low := strings.ToLower(path); first == nil && !strings.HasSuffix(low, ".xlsx") && !strings.HasSuffix(low, ".xlsm") {
 		path = strings.TrimSuffix(path, "/") + "/data.xlsx"
 	}
 	store, err := h.stores.Store(path)
@@ -95,7 +100,13 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	}
 	t := &target{
 		store: store, path: path, sheet: cleanName(props[property.XLSXSheet.Key]), period: period, columns: columns,
-		chart: chart,
+		chart: chart, start: first,
+	}
+	if first != nil {
+		if len(columns) == 0 {
+			return nil, diag.Errorf(diag.Config, "a table with %q needs columns, since it has no header to name them", property.XLSXStart.Key)
+		}
+		t.sheet = props[property.XLSXSheet.Key] // it exists, even if its name is not a valid one
 	}
 	if !period.Always() {
 		t.sheet = cutName(t.sheet, maxSheetName-len("2011-12-06 01.02.03 (10)"))
@@ -156,14 +167,16 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 
 // open opens the worksheet and reads its header.
 func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
-	waiting, err := t.waiting(ctx)
-	if err != nil {
-		return nil, err
-	}
 	var warnings []string
-	if len(waiting) > 0 {
-		if err := h.deliverNow(ctx, t); err != nil {
-			warnings = append(warnings, fmt.Sprintf("the rows of %d INSERTs into %s still wait: %s", len(waiting), t.path, plainError(err)))
+	if t.start == nil { // a table that is only read changes no file
+		waiting, err := t.waiting(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if len(waiting) > 0 {
+			if err := h.deliverNow(ctx, t); err != nil {
+				warnings = append(warnings, fmt.Sprintf("the rows of %d INSERTs into %s still wait: %s", len(waiting), t.path, plainError(err)))
+			}
 		}
 	}
 	o, err := connectors.Find(ctx, t.store, t.path)

@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -92,7 +93,7 @@ func (o *Opener) decompress(in *Input, path string, head []byte, warn func(strin
 		if err != nil {
 			return nil, err
 		}
-		if !hasName || named.name != c.name {
+		if hasName && named.name != c.name || !hasName && !strings.HasPrefix(path, "/dev/") { // a pipe has no name that could tell
 			warn(fmt.Sprintf("%s is %s-compressed, whatever its name", path, c.name))
 		}
 		head = d.Peek(HeadBytes)

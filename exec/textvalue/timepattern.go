@@ -28,6 +28,9 @@ const (
 	excelCount   = "excel"
 )
 
+// IsCount reports whether times are written as a number, such as seconds since 1970.
+func (p TimePattern) IsCount() bool { return p.count != "" }
+
 // timePart is a run of equal letters, or text.
 type timePart struct {
 	letter byte // 0: text

@@ -55,6 +55,8 @@ func (t *Parser) Append(c *colbuf.Column, b []byte) {
 				c.AppendBadText(b)
 			}
 			return
+		} else if c.Kind == colbuf.KindTimestamp && appendExactTime(c, b, formats) { // with all digits of its fraction
+			return
 		}
 	}
 	switch c.Kind {

@@ -307,7 +307,16 @@ func (p *printer) tableLeaf(t TableRef) {
 		case t.Name.Name() == FilePath:
 			p.str(t.Path)
 		default:
-			p.words(t.Name.Name(), "(", Quote(t.Path), ")")
+			p.words(t.Name.Name(), "(", Quote(t.Path))
+			for _, o := range t.Options {
+				p.words(", ", o.Name, " => ", string(o.Kind))
+				if o.Kind == OptionText {
+					p.str(o.Values[0])
+				} else {
+					parens(p, o.Values, p.str)
+				}
+			}
+			p.WriteByte(')')
 		}
 		p.sample(t.Sample)
 		p.alias(t.Alias, t.Columns)

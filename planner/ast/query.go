@@ -145,11 +145,50 @@ type Transform struct {
 // FilePath is the Name of a Table that is a path in quotes.
 const FilePath = "file"
 
+// The Names of a Table whose files are read in a stated format.
+const (
+	ReadCSV     = "read_csv"
+	ReadJSON    = "read_json"
+	ReadLog     = "read_log"
+	ReadParquet = "read_parquet"
+	ReadXLSX    = "read_xlsx"
+)
+
+// ListsFiles reports whether a Table of this Name has a row for each file, not the rows in the files.
+func ListsFiles(name string) bool { return name == "files" || name == "read_text" }
+
+// StdinAt returns the path of standard input if name is stdin, else nil. It is for names that no table has.
+func StdinAt(name QName) *Table {
+	if len(name.Parts) != 1 || name.Name() != "stdin" {
+		return nil
+	}
+	return &Table{Pos: name.Pos, Name: QName{Pos: name.Pos, Parts: []Ident{{Pos: name.Pos, Name: FilePath}}}, Path: "-"}
+}
+
+// FileOption is name => value in read_csv(…) and its like.
+type FileOption struct {
+	Pos
+	Name   string
+	Kind   OptionKind
+	Values []string // the text, the items of the list, or the keys and values of the map in turn
+}
+
+// OptionKind is the form of the value of a FileOption.
+type OptionKind string
+
+// The kinds of values of options. Numbers, true and false are texts.
+const (
+	OptionText OptionKind = ""
+	OptionList OptionKind = "array"
+	OptionMap  OptionKind = "map"
+)
+
 // Table is a named table, view or CTE in FROM.
 type Table struct {
 	Pos
 	Name    QName
-	Path    string  // of files that are read without a table; Name then says how: file, files or read_text
+	Path    string // of files that are read without a table; Name then says how: file, files, read_text, read_csv and its like
+	Options []FileOption
 	Sample  *Sample // nil if not written
 	Alias   Ident
 	Columns []Ident // AS t(a, b); empty if not written

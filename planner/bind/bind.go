@@ -38,9 +38,8 @@ type Env struct {
 	// Virtual returns the rows of a table that is in no catalog, such as information_schema.tables, or nil if there is no such table. The
 	// IDs in Out are ignored. Names are in lower case. Virtual may be nil.
 	Virtual func(database, table string) (*logical.Values, error)
-	// File returns the table of the files at a path, or rows for files(…) and read_text(…). how is the Name of the ast.Table. File may be
-	// nil.
-	File func(how, path string) (*catalog.Table, *logical.Values, error)
+	// File returns the table of the files at the path of t, or rows for files(…) and read_text(…). It may be nil.
+	File func(t *ast.Table) (*catalog.Table, *logical.Values, error)
 	// Place returns an error if the user with these rights may not read a file that in_file names. In a view they are the rights of its owner. It may
 	// be nil.
 	Place func(r *rights.Rights, path string) error

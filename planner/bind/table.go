@@ -78,6 +78,9 @@ func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err 
 			rel, err = b.readCTE(w, alias)
 			return rel, false, err
 		}
+		if stdin := ast.StdinAt(t.Name); stdin != nil && tab == nil && b.env.File != nil {
+			return b.file(stdin, alias)
+		}
 		return relation{}, false, err
 	}
 	if tab.Foreign && b.env.Foreign != nil {
@@ -110,7 +113,7 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	if b.env.File == nil {
 		return relation{}, false, diag.At(t.Name.Span(), diag.Unsupported, "files cannot be read by their path here")
 	}
-	tab, rows, err := b.env.File(t.Name.Name(), t.Path)
+	tab, rows, err := b.env.File(t)
 	if err != nil {
 		return relation{}, false, diag.Place(err, t.Name.Span())
 	}

@@ -64,6 +64,9 @@ func (e *Env) Describe(ctx context.Context, st *ast.Describe) (*Rows, error) {
 		return e.describeQuery(st.Query)
 	}
 	t, err := e.described(st.Name)
+	if stdin := ast.StdinAt(st.Name); stdin != nil && diag.KindOf(err) == diag.Unknown && st.Partition == nil && st.Column == nil {
+		return e.describeQuery(&ast.Query{Body: &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: stdin}})
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -102,6 +102,8 @@ func (g *Guess) format(props []Prop) string {
 			s += "with serdeproperties " + propList(props) + "\n"
 		}
 		return s
+	case g.Handler != "":
+		return "stored by " + ast.Quote(g.Handler) + "\n"
 	case g.SerDe == parquetSerDe:
 		return "stored as parquet\n"
 	case g.SerDe != "":

@@ -29,6 +29,7 @@ type Guess struct {
 	What      string // the format in words, such as "CSV with a header"
 	Log       string // the name of STORED AS LOG; "" if it is none
 	SerDe     string // the class of ROW FORMAT SERDE; "" for DELIMITED, or with Log
+	Handler   string // the name of STORED BY, in the place of a SerDe
 	Props     []Prop // of the SerDe
 	Table     []Prop // TBLPROPERTIES
 	Columns   []Column
@@ -54,6 +55,8 @@ type Column struct {
 	Sure       int      // percent of the values in the sample that are of the type
 	Note       string   // why it may be of another type; "" if nothing speaks for that
 	Misfits    []Misfit
+	values     []cell // of the sample, without words for missing ones
+	patterned  bool   // Formats begins with a pattern that the user has stated
 }
 
 // Misfit is a text that disagrees with the guess.
@@ -80,7 +83,7 @@ func Infer(samples []Sample, o Options) *Guess {
 	samples, recoded := clean(samples, o.Encoding)
 	if len(samples) == 0 {
 		g := lines(nil)
-		g.Notes = append(g.Notes, "there is no text to look at")
+		g.Notes = []string{"there is no text to look at"}
 		return g
 	}
 	alike, note := commonKind(samples, o)
@@ -135,6 +138,9 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
 func judge(samples []Sample, o Options) *Guess {
 	s := joined(samples)
+	if o.Format == FormatLog {
+		return statedLog(s, o.Log).finish(o)
+	}
 	for _, reader := range []func(Sample) *Guess{
 		jsonValues, directives, knownLog, pairs, table, fieldsLog, messageLog,
 	} {

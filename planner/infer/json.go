@@ -67,7 +67,7 @@ func jsonValues(s Sample) *Guess {
 		f := top.fields[name]
 		if f.onlyTexts() {
 			if c = typed(name, f.texts); !isTime(c.Type) {
-				c = Column{Name: name, Type: "string", Sure: 100} // what stands in quotes is meant as text
+				c = Column{Name: name, Type: "string", Sure: 100, values: c.values} // what stands in quotes is meant as text
 			}
 		} else {
 			c.Type, c.Note = f.sql()

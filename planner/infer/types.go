@@ -63,6 +63,7 @@ func typedParts(name string, parts []part) Column {
 		c.Note, c.Tell = joinNotes(fmt.Sprintf("unsure: %q is read as NULL", word), c.Note), true
 	}
 	c.Tell = c.Tell || c.Type == "string" && c.Note != "" // sums and comparisons would take its values for texts
+	c.values = values
 	return c
 }
 

@@ -356,27 +356,9 @@ func (p *parser) series(start int) ast.TableRef {
 	return f
 }
 
-// tableOrPath parses the name of a table, or a path in quotes.
-func (p *parser) tableOrPath() *ast.Table {
-	from := p.peek()
-	if from.kind != kString || isDoubleQuoted(from) {
-		return &ast.Table{Name: p.tableName()}
-	}
-	t := &ast.Table{Name: plainName(ast.Pos(from.span()), ast.FilePath), Path: p.str("a path in quotes")}
-	if t.Path == "" {
-		p.failAt(from.span(), diag.Syntax, "an empty path")
-	}
-	return t
-}
-
 // table reads a named table with its sample and alias.
 func (p *parser) table(start int) ast.TableRef {
 	t := p.tableOrPath()
-	if n := t.Name.Name(); p.at("(") && p.ahead(1).kind == kString && p.ahead(2).is(")") && (n == "files" || n == "read_text") {
-		p.next()
-		t.Path = p.str("a path in quotes")
-		p.expect(")")
-	}
 	if p.at("(") {
 		if p.err == nil && p.ahead(1).is("on") && t.Name.Name() == "matchpath" {
 			return p.matchPath(start)

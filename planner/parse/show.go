@@ -190,7 +190,7 @@ func (p *parser) describe() ast.Statement {
 		d.Name = p.functionName()
 	case beginsQuery(p.peek()) || p.at("("):
 		d.Kind, d.Query = ast.DescribeQuery, p.query()
-	case p.peek().kind == kString && !isDoubleQuoted(p.peek()):
+	case p.atPath():
 		d.Kind, d.Query = ast.DescribeQuery, p.wholeTable()
 	default:
 		d.Mode = p.acceptAny("extended", "formatted")

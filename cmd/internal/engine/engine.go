@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -15,6 +16,7 @@ import (
 	_ "time/tzdata" // a static binary knows all time zones
 
 	"github.com/spf13/pflag"
+	"golang.org/x/term"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/metastore"
@@ -275,6 +277,21 @@ func (e *Engine) attachment(ctx context.Context, kind, path string) ([]byte, err
 	_, err = handler.Append(ctx, map[string]string{"location": file}, connectors.Run{}, rows)
 	b, unread := os.ReadFile(filepath.FromSlash(file))
 	return b, errors.Join(err, unread, os.RemoveAll(filepath.FromSlash(file)))
+}
+
+// ReadPipes lets statements read named pipes and standard input. It is for an engine without other nodes and clients. taken says what else reads
+// standard input; "" if nothing does.
+func (e *Engine) ReadPipes(taken string) {
+	e.Set.Stores[""].(*local.Store).Pipes = &local.Pipes{Stdin: func() (io.Reader, error) {
+		const hint = "write it as in: cat a.csv | winnow sql -e 'select * from stdin'"
+		switch {
+		case term.IsTerminal(int(os.Stdin.Fd())):
+			return nil, diag.Errorf(diag.NotFound, "standard input is a terminal, not data").WithHint(hint)
+		case taken != "":
+			return nil, diag.Errorf(diag.Conflict, "standard input has %s, so it cannot have data too", taken).WithHint(hint)
+		}
+		return os.Stdin, nil
+	}}
 }
 
 // Connect opens a connection for the user of this process.

@@ -33,7 +33,7 @@ var (
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets hold for the tables of the handlers that OfHandler names.
-	OfSheets = settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, Chart, CSVDelimiter, CSVMark,
+	OfSheets = settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
 		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 )
 
@@ -41,7 +41,7 @@ var (
 func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
-		return settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, Chart)
+		return settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
@@ -179,6 +179,8 @@ var (
 	Period       = settings.Enum("worksheet.per", "", []string{"year", "month", "day", "run"}, "rows go to a separate worksheet for each such period")
 	XLSXSheet    = settings.Text("xlsx.sheet", "", "Other", "xlsx: the worksheet; default: the first")
 	XLSXHeaders  = settings.Text("xlsx.columns.mapping", "", "Other", "xlsx: as columns.mapping")
+	XLSXStart    = settings.Text("xlsx.start", "", "A1", "xlsx: the first cell of the data, from which the columns are read by position")
+	XLSXTotals   = settings.Bool("xlsx.totals", "false", "xlsx: the last row below xlsx.start has totals, and is left out")
 	Chart        = settings.Enum("chart", "", []string{"line", "area", "column", "bar", "pie"}, "xlsx: a chart beside the rows")
 	CSVDelimiter = settings.Text("csv.delimiter", "", "|", "csv: the character between fields; default: that of the file, or a comma")
 	CSVMark      = settings.Bool("csv.bom", "false", "csv: a new file begins with a byte order mark, by which Excel knows UTF-8")

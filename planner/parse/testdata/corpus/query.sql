@@ -93,3 +93,5 @@ select a::int, .5 from t union all by name select 1 as b;
 select * from (summarize select a from t) s, generate_series(1, a) g(n);
 describe select a from t;
 copy (select a from t) to 'out' (format parquet, partition_by (a), overwrite);
+select * from read_csv('a.csv', delim = ';', header := false, skip => 2, names => ['a', 'b'], types => {'a': 'VARCHAR'}) t;
+summarize read_json_auto('a.json', columns => map('a', 'int'));

@@ -1,0 +1,231 @@
+package sample
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/xlsx"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// How files of spreadsheet programs begin.
+const (
+	zipMagic = "PK\x03\x04"
+	xlsMagic = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+	odsMark  = "mimetypeapplication/vnd.oasis.opendocument.spreadsheet" // the name and the content of the first entry of the zip file
+)
+
+// namedAsWorkbook reports whether a file has the extension of a workbook that is a zip file.
+func namedAsWorkbook(o connectors.Object) bool {
+	return slices.Contains([]string{".xlsx", ".xlsm", ".xlsb", ".ods"}, strings.ToLower(path.Ext(o.Path)))
+}
+
+// isWorkbook reports whether a file that begins with head is a workbook. It returns an error for those that cannot be read.
+func isWorkbook(ctx context.Context, store connectors.Store, o connectors.Object, head []byte) (bool, error) {
+	const hint = "save it as .xlsx or .csv without a password, in a spreadsheet program or by: soffice --convert-to xlsx FILE"
+	switch {
+	case bytes.HasPrefix(head, []byte(xlsMagic)):
+		return false, diag.Errorf(diag.Unsupported, "%s is an old .xls workbook or has a password, which is not supported", o.Path).WithHint(hint)
+	case !bytes.HasPrefix(head, []byte(zipMagic)):
+		return false, nil
+	case bytes.Contains(head, []byte(odsMark)) || strings.EqualFold(path.Ext(o.Path), ".ods"):
+		return false, diag.Errorf(diag.Unsupported, "%s is an .ods workbook, which is not supported", o.Path).WithHint(hint)
+	case namedAsWorkbook(o):
+		return true, nil
+	}
+	z, err := zip.NewReader(&objectAt{ctx, store, o}, o.Size)
+	if errors.Is(err, zip.ErrFormat) { // the reader of texts says what is wrong with it
+		return false, nil
+	} else if err != nil {
+		return false, fmt.Errorf("read %s: %w", o.Path, err)
+	}
+	return slices.ContainsFunc(z.File, func(f *zip.File) bool { return strings.HasPrefix(strings.ToLower(f.Name), "xl/workbook") }), nil
+}
+
+// objectAt reads an object at offsets. It stores the context because ReadAt has no parameter for it.
+type objectAt struct {
+	ctx    context.Context
+	store  connectors.Store
+	object connectors.Object
+}
+
+// ReadAt implements io.ReaderAt.
+func (o *objectAt) ReadAt(p []byte, off int64) (int, error) {
+	size := min(int64(len(p)), o.object.Size-off)
+	if size <= 0 {
+		return 0, io.EOF
+	}
+	r, err := o.store.OpenRange(o.ctx, o.object, off, size)
+	if err != nil {
+		return 0, err
+	}
+	defer r.Close()
+	n, err := io.ReadFull(r, p[:size])
+	if err == nil && n < len(p) {
+		err = io.EOF
+	}
+	return n, err
+}
+
+// workbookAmong returns the workbook that files consist of, or nil if they have none. head is the start of the first file.
+func workbookAmong(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte) (*connectors.Object, error) {
+	if len(files) == 0 {
+		return nil, nil
+	}
+	first := files[0]
+	is, err := isWorkbook(ctx, store, first, head)
+	if err != nil || !is && len(files) == 1 {
+		return nil, err
+	}
+	owner := func(o connectors.Object) bool { return o != first && strings.HasPrefix(path.Base(o.Path), "~$") } // says who has a workbook open
+	files = slices.DeleteFunc(slices.Clone(files), owner)
+	book := slices.IndexFunc(files, func(o connectors.Object) bool { return is || namedAsWorkbook(o) })
+	switch {
+	case book < 0:
+		return nil, nil
+	case len(files) == 1:
+		return &first, nil
+	}
+	return nil, diag.Errorf(diag.Unsupported, "%s is a workbook among %d files, and a workbook is only read alone", files[book].Path, len(files)).
+		WithHint("name one workbook, and combine several by UNION ALL; or name the other files by a pattern such as '*.csv'")
+}
+
+// workbookTable returns the table of a workbook.
+func workbookTable(ctx context.Context, set *connectors.Set, store connectors.Store, file connectors.Object, o infer.Options) (*Table, error) {
+	g, err := guessWorkbook(ctx, set, store, file, o)
+	if err != nil {
+		return nil, err
+	}
+	return &Table{Guess: g, Location: file.Path, Name: TableName(file.Path)}, g.State(o, file.Path)
+}
+
+// guessWorkbook returns the table of one worksheet: the stated one, or else the first that is visible and has data.
+func guessWorkbook(ctx context.Context, set *connectors.Set, store connectors.Store, file connectors.Object, o infer.Options) (*infer.Guess, error) {
+	handler, ok := set.Handlers[infer.FormatXLSX].(*xlsx.Handler)
+	if !ok {
+		return nil, diag.Errorf(diag.Unsupported, "%s is a workbook, which cannot be read here", file.Path)
+	}
+	book, err := handler.Open(ctx, store, file)
+	if err != nil {
+		return nil, err
+	}
+	defer book.Close()
+	visible, hidden := book.Sheets()
+	candidates := visible
+	if o.Sheet != "" {
+		name, err := book.Find(o.Sheet)
+		if err != nil {
+			return nil, err
+		}
+		candidates = []string{name}
+	}
+	for _, name := range candidates {
+		g, err := guessSheet(ctx, book, name, o)
+		if err != nil {
+			return nil, err
+		}
+		if g == nil {
+			continue
+		}
+		others := slices.DeleteFunc(slices.Concat(visible, hidden), func(other string) bool { return other == name })
+		if len(others) > 0 && o.Sheet == "" {
+			g.Notes = slices.Insert(g.Notes, 0, "it also has the sheets "+quoted(others)+", which read_xlsx(…, sheet => 'name') reads")
+		}
+		return g, nil
+	}
+	empty := diag.Errorf(diag.NotFound, "%s has no data on the sheets %s", file.Path, quoted(candidates))
+	if len(hidden) > 0 && o.Sheet == "" {
+		return nil, empty.WithHint("read_xlsx(…, sheet => %s) reads a hidden sheet", ast.Quote(hidden[0]))
+	}
+	return nil, empty
+}
+
+func quoted(names []string) string {
+	list := make([]string, len(names))
+	for i, name := range names {
+		list[i] = ast.Quote(name)
+	}
+	return strings.Join(list, ", ")
+}
+
+// guessSheet returns the table of all cells of a worksheet, or nil if it has no data.
+func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.Options) (*infer.Guess, error) {
+	var sheet infer.Sheet
+	var failed, unsaved, zero, computed cellCount
+	var notes []string
+	for r, err := range book.Rows(ctx, name) {
+		switch {
+		case err != nil:
+			return nil, err
+		case o.Skip != nil && r.Number <= *o.Skip:
+			continue
+		case r.Totals:
+			notes = append(notes, fmt.Sprintf("row %d has the totals of a table and is left out", r.Number))
+			continue
+		}
+		row := infer.SheetRow{Number: r.Number, Cells: make([]infer.SheetCell, len(r.Cells))}
+		for i, c := range r.Cells {
+			row.Cells[i] = infer.SheetCell{Text: c.Text, Failed: c.Error != "", Computed: c.Computed}
+			failed.add(c.Error != "", i, r.Number)
+			unsaved.add(c.Unsaved, i, r.Number)
+			computed.add(c.Computed, i, r.Number)
+			zero.add(c.Computed && c.Text == "0", i, r.Number)
+		}
+		sheet.Add(row)
+	}
+	if sheet.Empty() {
+		return nil, nil
+	}
+	const calculate = "open the workbook in a spreadsheet program, and save it"
+	if unsaved.n > 0 {
+		notes = append(notes, fmt.Sprintf("formulas whose results are not in the file are NULL (%s): %s", unsaved, calculate))
+	}
+	if zero.n > 0 && zero.n == computed.n {
+		notes = append(notes, fmt.Sprintf("unsure: all formulas have the result 0 (%s), so they may not have been calculated: %s", zero, calculate))
+	}
+	if failed.n > 0 {
+		notes = append(notes, fmt.Sprintf("cells that show an error are NULL (%s)", failed))
+	}
+	g, place := sheet.Guess(o)
+	g.Handler, g.What, g.Notes = infer.FormatXLSX, "the sheet "+ast.Quote(name)+" of a workbook"+g.What, append(notes, g.Notes...)
+	g.Table = []infer.Prop{{Key: property.XLSXSheet.Key, Value: name}, {Key: property.XLSXStart.Key, Value: xlsx.CellName(place.Column, place.Row)}}
+	if place.Totals {
+		g.Table = append(g.Table, infer.Prop{Key: property.XLSXTotals.Key, Value: "true"})
+	}
+	return g, nil
+}
+
+// cellCount counts the cells of some kind.
+type cellCount struct {
+	n     int
+	first string
+}
+
+func (c *cellCount) add(is bool, column, row int) {
+	if !is {
+		return
+	}
+	if c.n++; c.n == 1 {
+		c.first = xlsx.CellName(column, row)
+	}
+}
+
+// String returns where the cells are.
+func (c cellCount) String() string {
+	if c.n == 1 {
+		return c.first
+	}
+	return c.first + " and " + strconv.Itoa(c.n-1) + " more"
+}

@@ -1,0 +1,80 @@
+package xlsx
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// start is the first cell of the data of a table that has no header, or whose header is not searched for. The columns of the table are those of the
+// worksheet from there on, and each row with a value in one of them is a row of the table.
+type start struct {
+	column, row int
+	totals      bool // the last row is left out
+}
+
+// startOf returns the start that the properties name, or nil.
+func startOf(props map[string]string) (*start, error) {
+	totals, err := property.XLSXTotals.Read(props)
+	if err != nil {
+		return nil, err
+	}
+	name := property.XLSXStart.Get(props)
+	if name == "" && totals {
+		return nil, diag.Errorf(diag.Config, "property %q needs %q", property.XLSXTotals.Key, property.XLSXStart.Key)
+	}
+	if name == "" {
+		return nil, nil
+	}
+	column, ok := columnOf(name)
+	row, err := strconv.Atoi(strings.TrimPrefix(strings.ToUpper(name), string(appendColumn(nil, max(column, 0)))))
+	if !ok || err != nil || row < 1 {
+		return nil, diag.Errorf(diag.Config, "property %q must be a cell such as A2, not %q", property.XLSXStart.Key, name)
+	}
+	for _, key := range []string{property.Headers.Key, property.XLSXHeaders.Key, property.Period.Key} {
+		if props[key] != "" {
+			return nil, diag.Errorf(diag.Config, "a table with %q reads one worksheet by position, so %q has no effect", property.XLSXStart.Key, key).
+				WithHint("leave one of them out")
+		}
+	}
+	return &start{column: column, row: row, totals: totals}, nil
+}
+
+// head returns the places of columns in the worksheet.
+func (s *start) head(columns []sheet.Column) *head {
+	h := &head{Head: &sheet.Head{Columns: columns}}
+	for i := range columns {
+		h.Positions = append(h.Positions, s.column+i)
+	}
+	return h
+}
+
+// nextFromStart returns the cells of the next row of a table with a start; nil after the last one.
+func (r *reader) nextFromStart() ([]cell, error) {
+	inTable := func(c cell) bool {
+		return c.column >= r.start.column && c.column < r.start.column+len(r.columns) && (c.failure != "" || !c.value.Blank())
+	}
+	for {
+		more, err := r.scan.next()
+		if err != nil {
+			return nil, r.book.damaged(r.name, err)
+		}
+		if !more {
+			return nil, nil
+		}
+		if r.scan.row < r.start.row || r.totals[r.scan.row] || !slices.ContainsFunc(r.scan.cells, inTable) {
+			continue
+		}
+		if !r.start.totals {
+			return r.scan.cells, nil
+		}
+		before := r.held
+		if r.held = slices.Clone(r.scan.cells); before != nil {
+			return before, nil
+		}
+	}
+}

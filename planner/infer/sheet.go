@@ -1,0 +1,292 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/textvalue"
+)
+
+// SheetRow is a row of a worksheet that is not empty.
+type SheetRow struct {
+	Number int // from 1
+	Cells  []SheetCell
+}
+
+// filled returns the columns in which r has a value or an error.
+func (r SheetRow) filled() (columns []int) {
+	for i, c := range r.Cells {
+		if c.filled() {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+func (r SheetRow) texts() []string {
+	texts := make([]string, len(r.Cells))
+	for i, c := range r.Cells {
+		texts[i] = c.Text
+	}
+	return texts
+}
+
+// SheetCell is a cell of a worksheet.
+type SheetCell struct {
+	Text     string // of its value: numbers as Go writes them, and times in ISO's form
+	Failed   bool   // it shows an error instead of a value
+	Computed bool   // by a formula
+}
+
+func (c SheetCell) filled() bool { return c.Failed || strings.TrimSpace(c.Text) != "" }
+
+// Sheet finds the table of a worksheet. It looks at all rows, and keeps only the first of them and the last two.
+type Sheet struct {
+	first        []SheetRow
+	before, last SheetRow      // the newest rows; last is not yet counted in columns, as it may have totals
+	columns      []sheetColumn // by the column of the worksheet
+	rows         int           // that are counted in columns
+}
+
+// layoutRows is the number of rows by which titles, header and units are found.
+const layoutRows = 200
+
+// Add takes the next row.
+func (s *Sheet) Add(r SheetRow) {
+	if !slices.ContainsFunc(r.Cells, SheetCell.filled) {
+		return
+	}
+	switch {
+	case s.last.Cells == nil:
+	case len(s.first) < layoutRows:
+		s.first = append(s.first, s.last)
+	default:
+		s.count(s.last)
+	}
+	s.before, s.last = s.last, r
+}
+
+// Empty reports whether no row has a value.
+func (s *Sheet) Empty() bool { return s.last.Cells == nil }
+
+// SheetPlace says where the data of a worksheet are.
+type SheetPlace struct {
+	Column, Row int  // of the first cell, from 0 and from 1
+	Totals      bool // the last row is no data
+}
+
+// Guess returns the table of a worksheet that is not empty, without its format. It is called once, after the last Add.
+func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
+	top := append(slices.Clip(s.first), s.last)
+	l := sheetLayout(top, o)
+	skip := l.Skip()
+	g, place := &Guess{}, SheetPlace{Row: top[0].Number}
+	if skip > 0 {
+		place.Row = top[skip-1].Number + 1
+	}
+	for _, r := range s.first[min(skip, len(s.first)):] {
+		s.count(r)
+	}
+	if place.Totals = skip < len(top) && s.endsInTotals(); place.Totals {
+		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals and is left out", s.last.Number))
+	} else if skip < len(top) {
+		s.count(s.last)
+	}
+	// The table has the columns from the first to the last that has a name or a value.
+	used := func(i int) bool {
+		return i < len(l.Header) && strings.TrimSpace(l.Header[i]) != "" || i < len(s.columns) && s.columns[i].filled ||
+			place.Totals && i < len(s.last.Cells) && s.last.Cells[i].filled()
+	}
+	end := max(len(l.Header), len(s.columns), len(s.last.Cells))
+	for end > 1 && !used(end-1) {
+		end--
+	}
+	for place.Column < end-1 && !used(place.Column) {
+		place.Column++
+	}
+	header := make([]string, end)
+	copy(header, l.Header)
+	s.columns = append(s.columns, make([]sheetColumn, max(0, end-len(s.columns)))...)
+	for i, name := range csvform.Names(header[place.Column:]) {
+		g.Columns = append(g.Columns, s.columns[place.Column+i].column(name))
+	}
+	if g.Records = s.rows; l.Header != nil {
+		g.What = ", with a header"
+	}
+	if l.Header != nil && !l.Sure && o.Header == nil {
+		g.Notes = append(g.Notes, "unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it")
+	}
+	if l.Units {
+		g.Notes = append(g.Notes, fmt.Sprintf("row %d has no values and is left out with the header", place.Row-1))
+	}
+	if l.Titles > 0 {
+		g.Notes = append(g.Notes, fmt.Sprintf("the rows above row %d are taken for titles and left out", top[l.Titles].Number))
+	}
+	return g, place
+}
+
+// count adds a row of data to the columns.
+func (s *Sheet) count(r SheetRow) {
+	s.rows++
+	for i, c := range r.Cells {
+		if !c.filled() {
+			continue
+		}
+		for len(s.columns) <= i {
+			s.columns = append(s.columns, sheetColumn{})
+		}
+		s.columns[i].add(c.Text, r.Number)
+	}
+}
+
+// endsInTotals reports whether the last row is called a total, and has the sum of a column or a formula below a plain value.
+func (s *Sheet) endsInTotals() bool {
+	sums, last := make([]string, len(s.columns)), s.last.texts()
+	for i, c := range s.columns {
+		sums[i] = strconv.FormatFloat(c.sum, 'f', -1, 64)
+		if i < min(len(last), len(s.before.Cells)) && s.last.Cells[i].Computed && !s.before.Cells[i].Computed && c.kinds&numberCells != 0 {
+			last[i] = sums[i] // the file need not have its result
+		}
+	}
+	return s.rows > 1 && csvform.EndsWithTotals([]csvform.Row{{Fields: sums}, {}, {Fields: last}})
+}
+
+// cellKinds is a set of kinds of values.
+type cellKinds uint8
+
+const (
+	wholeCells cellKinds = 1 << iota // that a double holds too
+	longCells                        // that only a bigint holds
+	hugeCells                        // that only a decimal holds
+	realCells
+	dateCells
+	timeCells
+	boolCells
+	textCells
+
+	numberCells = wholeCells | longCells | hugeCells | realCells
+)
+
+// kindOfCell returns the kind of a value. A text is a number only if that number is written so, so that no zero of a code or version gets lost.
+func kindOfCell(text string) (kind cellKinds, number float64) {
+	if strings.EqualFold(text, "true") || strings.EqualFold(text, "false") {
+		return boolCells, 0
+	}
+	digits := strings.TrimPrefix(text, "-")
+	if digits == "" || digits[0] < '0' || digits[0] > '9' {
+		return textCells, 0
+	}
+	if number, err := strconv.ParseFloat(text, 64); err == nil {
+		_, beyond := strconv.ParseInt(text, 10, 64)
+		switch whole := strings.Trim(digits, "0123456789") == "" && (digits[0] != '0' || len(digits) == 1); {
+		case whole && strconv.FormatFloat(number, 'f', -1, 64) == text && beyond == nil:
+			return wholeCells, number
+		case whole && beyond == nil:
+			return longCells, number
+		case whole && len(digits) <= 38:
+			return hugeCells, number
+		case strconv.FormatFloat(number, 'f', -1, 64) == text || strconv.FormatFloat(number, 'g', -1, 64) == text:
+			return realCells, number
+		}
+		return textCells, 0
+	}
+	for _, layout := range []string{time.DateOnly, time.DateTime, "2006-01-02T15:04:05", time.RFC3339} {
+		if t, err := time.Parse(layout, text); err != nil || t.Year() < 1 || t.Nanosecond()%1000 != 0 {
+			continue
+		}
+		if layout == time.DateOnly {
+			return dateCells, 0
+		}
+		return timeCells, 0
+	}
+	return textCells, 0
+}
+
+// sheetColumn describes the values in a column of a worksheet.
+type sheetColumn struct {
+	filled        bool
+	kinds         cellKinds
+	values, texts int
+	odd           Misfit // the first text
+	sum           float64
+}
+
+func (c *sheetColumn) add(text string, row int) {
+	c.filled, text = true, strings.TrimSpace(text)
+	if textvalue.IsMissing([]byte(text)) {
+		return
+	}
+	kind, number := kindOfCell(text)
+	c.kinds, c.values, c.sum = c.kinds|kind, c.values+1, c.sum+number
+	if kind == textCells {
+		if c.texts++; c.texts == 1 || row < c.odd.Line {
+			c.odd = Misfit{row, text}
+		}
+	}
+}
+
+// column returns the column of the type that has all values.
+func (c *sheetColumn) column(name string) Column {
+	out := Column{Name: name, Type: "string", Sure: 100}
+	switch only := func(kinds cellKinds) bool { return c.kinds&^kinds == 0 }; {
+	case c.kinds == 0:
+		out.Sure, out.Note = 0, "unsure: it has no value"
+	case only(boolCells):
+		out.Type = "boolean"
+	case only(wholeCells | longCells):
+		out.Type = "bigint"
+	case only(wholeCells | longCells | hugeCells):
+		out.Type = "decimal(38,0)"
+	case only(wholeCells | realCells):
+		out.Type = "double"
+	case only(dateCells):
+		out.Type = "date"
+	case only(dateCells | timeCells):
+		out.Type = "timestamp"
+	case c.texts == 0:
+		out.Note, out.Tell = "is a string, since no other type has all of its values", true
+	case 2*c.texts <= c.values:
+		out.Note, out.Tell = fmt.Sprintf("is a string, since row %d has %q", c.odd.Line, shorten(c.odd.Text)), true
+	}
+	return out
+}
+
+// sheetLayout finds titles, header and units in the first rows of a worksheet.
+func sheetLayout(top []SheetRow, o Options) csvform.Layout {
+	if o.Header != nil && !*o.Header {
+		return csvform.Layout{}
+	}
+	l := csvform.FindLayout(packed(top), true)
+	if o.Skip != nil && l.Titles > 0 {
+		l = csvform.Layout{Header: []string{}}
+	}
+	if l.Header != nil || o.Header != nil {
+		l.Header = top[l.Titles].texts()
+	}
+	return l
+}
+
+// packed returns rows as a text file would have them, without the margins of a worksheet: it leaves out the columns that have a value only in rows
+// with one value, as titles are.
+func packed(top []SheetRow) []csvform.Row {
+	var columns []int
+	for _, r := range top {
+		if filled := r.filled(); len(filled) > 1 {
+			columns = append(columns, filled...)
+		}
+	}
+	slices.Sort(columns)
+	columns = slices.Compact(columns)
+	rows := make([]csvform.Row, len(top))
+	for i, r := range top {
+		rows[i].Fields = make([]string, max(1, len(columns)))
+		for _, column := range r.filled() {
+			rows[i].Fields[max(0, slices.Index(columns, column))] = r.Cells[column].Text
+		}
+	}
+	return rows
+}
