@@ -3,9 +3,11 @@ package serde
 import (
 	"bytes"
 	"io"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -29,10 +31,27 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	switch {
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
+	case t.Format.reorders(t.spec.props):
+		in.Reader, in.Verbatim = t.fieldOrder().Reader(path, in.Reader, warn), false
 	case t.needsLines(text.Head):
 		in.Reader, in.Undivided, in.Verbatim = textfile.ObjectLines(in.Reader), true, false
 	}
 	return in, nil
+}
+
+// reorders reports whether lines in the files say which field belongs to which column.
+func (f *Format) reorders(p props) bool {
+	return p[property.LogFields.Key] != "" && f.heeds(property.LogFields.Key)
+}
+
+// fieldOrder returns the order of the fields in a table that reorders them.
+func (t *Table) fieldOrder() logfields.Order {
+	p := t.spec.props
+	o := logfields.Order{Fields: strings.Fields(p[property.LogFields.Key]), Separator: t.sep, Null: `\N`, MaxLine: t.MaxLine}
+	if p.has(property.NullFormat.Key) {
+		o.Null = p[property.NullFormat.Key]
+	}
+	return o
 }
 
 // DecompressOn has idle cores take part in decompressing long files.
@@ -92,7 +111,7 @@ func Splittable(format string, properties map[string]string, path string) bool {
 	}
 	s := &spec{props: newProps(properties)}
 	framing, err := s.framing(f)
-	if err != nil || framing.Overlap() < 0 {
+	if err != nil || framing.Overlap() < 0 || f.reorders(s.props) {
 		return false
 	}
 	if c, err := s.charset(); err != nil || c.IsUTF16() {

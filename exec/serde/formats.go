@@ -20,7 +20,8 @@ func Formats() []*Format {
 				"org.apache.hadoop.hive.serde2.DelimitedJSONSerDe",
 			},
 			keys: []string{property.FieldDelimiter.Key, property.ItemDelimiter.Key, property.ItemDelimiter.Older, property.MapKeyDelimiter.Key, property.Escape.Key,
-				EscapeLineEndsProperty, property.TakesRest.Key, property.ExtendNesting.Key, property.ExtendNestingMore.Key, property.ExtendedBooleans.Key},
+				EscapeLineEndsProperty, property.TakesRest.Key, property.ExtendNesting.Key, property.ExtendNestingMore.Key, property.ExtendedBooleans.Key,
+				property.LogFields.Key},
 			check: checkDelimited, decoder: newDelimited, encoder: newDelimitedEncoder, where: true,
 		},
 		{
@@ -38,7 +39,7 @@ func Formats() []*Format {
 		{
 			Name:    "regex",
 			Classes: []string{"org.apache.hadoop.hive.serde2.RegexSerDe", "org.apache.hadoop.hive.contrib.serde2.RegexSerDe"},
-			keys:    []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key},
+			keys:    []string{property.Regex.Key, property.RegexAnyCase.Key, property.RegexGroups.Key, property.RegexFurther.Key},
 			check:   checkRegex, decoder: newRegex, where: true,
 		},
 		{

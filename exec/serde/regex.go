@@ -3,12 +3,14 @@ package serde
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -21,12 +23,21 @@ type regex struct {
 	*textRow
 	re   *javaregex.Searcher
 	find bool // the pattern can match a part of the record
+	// further has the columns beyond the groups, whose fields are in the last group; nil if the scan needs none of them.
+	further *keyedColumns
 }
 
-func compileRegex(s *spec) (*javaregex.Regexp, error) {
+// FurtherFields follows a pattern whose records may have further fields.
+const FurtherFields = `(?:[ \t](.*))?`
+
+// compileRegex returns the pattern of the table, followed by more.
+func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 	pattern, ok := s.props.first(property.Regex.Key)
 	if !ok {
 		return nil, diag.Errorf(diag.Config, "RegexSerDe wants the property %q", property.Regex.Key)
+	}
+	if more != "" {
+		pattern = "(?:" + pattern + ")" + more
 	}
 	flags := javaregex.DotAll
 	if property.RegexAnyCase.Get(s.props) {
@@ -37,6 +48,16 @@ func compileRegex(s *spec) (*javaregex.Regexp, error) {
 		return nil, patternError(property.Regex.Key, err, regexHint)
 	}
 	return re, nil
+}
+
+// NameDecides reports whether the name of a column, given by its index, decides which values it has in a table with these properties.
+func (f *Format) NameDecides(properties map[string]string, column int) bool {
+	s := &spec{props: newProps(properties)}
+	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
+		return f.ByName
+	}
+	re, err := compileRegex(s, "")
+	return err != nil || column >= re.NumGroups()
 }
 
 // patternError returns err, of a pattern in the property key, as an error of the table's definition. hint is for errors without one.
@@ -53,12 +74,12 @@ func patternError(key string, err error, hint string) error {
 }
 
 func checkRegex(s *spec) error {
-	re, err := compileRegex(s)
+	re, err := compileRegex(s, "")
 	if err != nil {
 		return err
 	}
-	n := re.NumGroups()
-	if property.RegexGroups.Get(s.props) != "any" && (n < len(s.Columns) || n > len(s.Columns) && !takesRest(re.String())) {
+	n, further := re.NumGroups(), property.RegexFurther.Get(s.props) != ""
+	if property.RegexGroups.Get(s.props) != "any" && (n < len(s.Columns) && !further || n > len(s.Columns) && !takesRest(re.String())) {
 		return diag.Errorf(diag.Config, "input.regex has %d groups and the table has %d columns", n, len(s.Columns)).
 			WithHint("write (?:…) for a group that is not a column")
 	}
@@ -82,7 +103,11 @@ func checkPrimitive(s *spec, name string) error {
 }
 
 func newRegex(s *spec, need Need) (Decoder, error) {
-	re, err := compileRegex(s)
+	further, more, style := property.RegexFurther.Get(s.props), "", logfields.Dropped
+	if further == property.FurtherFields {
+		more, style = FurtherFields, logfields.Numbered
+	}
+	re, err := compileRegex(s, more)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +116,18 @@ func newRegex(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	r.texts.Null = ""
-	return newRegexChunk(s, &regex{textRow: r, re: re.Searcher()})
+	d := &regex{textRow: r, re: re.Searcher()}
+	first := re.NumGroups()
+	if more != "" {
+		first--
+	}
+	if further != "" && first <= len(s.Columns) {
+		k := newKeyedColumns(s, need, r, style, first)
+		if k.complete || slices.ContainsFunc(need.Columns, func(c int) bool { return c >= first }) {
+			d.further = k
+		}
+	}
+	return newRegexChunk(s, d)
 }
 
 // Decode implements Decoder. A record that does not match, or on which the pattern takes too long, is a row of NULLs.
@@ -117,8 +153,23 @@ func (d *regex) decode(rec []byte, out *colbuf.Columns) error {
 		}
 		return err
 	}
-	d.add(rec, m, out)
+	d.addMatch(rec, m, out)
 	return nil
+}
+
+// addMatch adds the row of a match in b.
+func (d *regex) addMatch(b []byte, m []int, out *colbuf.Columns) {
+	k, from, to := d.further, m[len(m)-2], m[len(m)-1]
+	if k == nil || from < 0 && len(k.Names) == 0 {
+		d.add(b, m, out)
+		return
+	}
+	start := m[0]
+	for i, at := range m[:2*k.first+2] {
+		d.group[i] = max(at-start, -1)
+	}
+	k.set(b[start:m[1]], max(from-start, 0), max(to-start, 0), out)
+	d.add(k.Text, d.group, out)
 }
 
 // regexChunk decodes many records at once by a javaregex.Matcher. Records that the matcher cannot decide are matched one by one.
@@ -153,6 +204,9 @@ func newRegexChunk(s *spec, d *regex) (Decoder, error) {
 			}
 		}
 	}
+	if d.further != nil {
+		needed[len(needed)-1] = true
+	}
 	m := d.re.Matcher(!d.find, func(g int) bool { return needed[g] })
 	if m == nil {
 		return d, nil
@@ -182,7 +236,7 @@ func (d *regexChunk) piece(b []byte, out *colbuf.Columns) error {
 		to, next := d.cutter.next(b, from)
 		switch d.matcher.Match(d.groups, from, to) {
 		case javaregex.Matched:
-			d.add(b, d.groups, out)
+			d.addMatch(b, d.groups, out)
 		case javaregex.NotMatched:
 			out.AddUnread(b[from:to])
 		default:

@@ -43,9 +43,6 @@ func (r *textRow) begin(out *colbuf.Columns) {
 // set says that the value of a column of the table is b[from:to] in the text of end.
 func (r *textRow) set(column, from, to int) { r.group[2*column+2], r.group[2*column+3] = from, to }
 
-// isSet reports whether a column has a value since begin.
-func (r *textRow) isSet(column int) bool { return r.group[2*column+2] >= 0 }
-
 // end adds the row with values from b. If ok is false, the record does not have the format, and end adds a row of NULLs that is counted.
 func (r *textRow) end(b []byte, ok bool, out *colbuf.Columns) {
 	if ok {
@@ -105,8 +102,12 @@ func (r *textRow) groupOf(col int, m []int) int {
 }
 
 // value adds a value that is not a string. As in Java's valueOf, which RegexSerDe uses, an integer has no fraction, and a boolean is false
-// unless its text is true.
+// unless its text is true. An exact table has the parser's own rules.
 func (r *textRow) value(c *colbuf.Column, b []byte) {
+	if r.texts.Exact {
+		r.texts.Append(c, b)
+		return
+	}
 	switch c.Kind {
 	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:
 		if bytes.IndexByte(b, '.') >= 0 {

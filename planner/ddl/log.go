@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // logOf returns the format of STORED AS LOG, or nil for other tables.
@@ -39,6 +40,9 @@ func describeLog(t *catalog.Table, l *infer.Log) error {
 	}
 	if len(t.Columns) > 0 {
 		return nil
+	}
+	if fields := l.Fields(); fields != "" {
+		t.Format.Props[property.LogFields.Key] = fields
 	}
 	for _, c := range l.Columns {
 		typ, err := datatype.Parse(c.Type)

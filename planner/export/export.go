@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -81,6 +82,14 @@ func decisiveProps(t *catalog.Table) map[string]string {
 			if key = strings.ToLower(key); decisive[key] || strings.HasPrefix(key, "mapping.") || strings.HasPrefix(key, "projection.") {
 				out[key] = value
 			}
+		}
+	}
+	if further := property.RegexFurther.Get(t.Properties()); further != "" {
+		pattern := out[property.Regex.Key]
+		if re, err := javaregex.Compile(pattern, 0); err != nil || re.NumGroups() < len(t.Columns) {
+			out[property.RegexFurther.Key] = further
+		} else if further == property.FurtherFields { // no column has them, so the pattern can pass them over
+			out[property.Regex.Key] = "(?:" + pattern + `)(?:[ \t].*)?`
 		}
 	}
 	if serde.IsParquet(t.Format.Reader()) && parquet.ByPosition(t.Properties()) {

@@ -4,57 +4,63 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/exec/logfields"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// directives reads logs that name their columns in lines such as #Fields: date time c-ip, as W3C's extended format and Zeek's do.
+// directives reads logs that name their columns in lines such as #Fields: date time c-ip, as W3C's extended format and Zeek's do. The table has
+// the fields of all such lines.
 func directives(s Sample) *Guess {
 	var names []string
-	var data []line
-	sep, null := " ", "-"
+	var places []int // of the fields that the last directive names
+	var values [][]cell
+	g, sep := &Guess{What: "a log that names its fields"}, " "
 	for _, l := range linesOf(s.Text) {
-		if l.text[0] != '#' {
-			data = append(data, l)
+		if l.text[0] == '#' {
+			if named := logfields.Directive(l.text); named != nil {
+				if names == nil && strings.Contains(l.text, ",") {
+					sep = ","
+				}
+				places, names = logfields.Places(names, named)
+				values = append(values, make([][]cell, len(names)-len(values))...)
+			}
 			continue
 		}
-		key, rest, ok := strings.Cut(strings.TrimPrefix(l.text, "#"), ":")
-		if !ok || strings.ContainsAny(key, " \t") {
-			key, rest, _ = strings.Cut(strings.TrimPrefix(l.text, "#"), "\t")
+		if names == nil {
+			continue
 		}
-		if strings.EqualFold(key, "fields") && names == nil {
-			names = strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' || r == ',' })
-			if strings.Contains(strings.TrimSpace(rest), ",") {
-				sep = ","
-			}
+		if g.Records++; g.Records == 1 && strings.Contains(l.text, "\t") {
+			sep = "\t"
 		}
-	}
-	if names == nil || len(data) == 0 {
-		return nil
-	}
-	if strings.Contains(data[0].text, "\t") {
-		sep = "\t"
-	}
-	g := &Guess{What: "a log that names its fields", Records: len(data)}
-	values := make([][]cell, len(names))
-	for _, l := range data {
 		fields := strings.Split(l.text, sep)
-		if len(fields) != len(names) && len(g.misfits) < maxMisfits {
-			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(names))})
+		ordered := len(fields) != len(places) && len(fields) >= len(names) // a part that a scan has brought into the table's order
+		if len(fields) != len(places) && len(fields) != len(names) && len(g.misfits) < maxMisfits {
+			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(places))})
 		}
-		for i := range min(len(fields), len(names)) {
-			values[i] = append(values[i], cell{fields[i], l.no})
+		for i, f := range fields[:min(len(fields), len(names))] {
+			if !ordered && i < len(places) {
+				i = places[i]
+			}
+			values[i] = append(values[i], cell{f, l.no})
 		}
+	}
+	if g.Records == 0 {
+		return nil
 	}
 	columns := columnNames(names)
 	switch {
-	case slices.Contains(columns, "x_edge_location"):
+	case sep == "\t" && slices.Contains(columns, "x_edge_location"):
 		g.Log, g.What = "cloudfront", "CloudFront's access log"
 	case sep == " " && slices.Contains(columns, "cs_method"):
 		g.Log, g.What = "iis", "the web server's log in W3C's format"
 	default:
-		g.set("field.delim", sep)
-		g.set("serialization.null.format", null)
-		g.setTable("comment.prefix", "#")
+		g.set(property.FieldDelimiter.Key, sep)
+		g.set(property.NullFormat.Key, "-")
+		g.setTable(property.CommentPrefix.Key, "#")
 	}
+	g.set(property.LogFields.Key, strings.Join(names, " "))
+	g.skipBlankLines(s.Text)
 	g.typeColumns(columns, values)
 	return g
 }

@@ -101,6 +101,8 @@ func (g *Guess) Kind() string {
 		return "delimited"
 	case g.SerDe == jsonSerDe:
 		return "JSON"
+	case g.Log != "":
+		return g.Log
 	}
 	kind, _, _ := strings.Cut(g.What, " with ")
 	return kind
@@ -142,7 +144,7 @@ func judge(samples []Sample, o Options) *Guess {
 		return statedLog(s, o.Log).finish(o)
 	}
 	for _, reader := range []func(Sample) *Guess{
-		jsonValues, directives, knownLog, pairs, table, fieldsLog, messageLog,
+		jsonValues, directives, knownLog, pairs, plainLog, table, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return g.finish(o)

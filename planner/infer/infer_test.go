@@ -59,7 +59,7 @@ func TestLogPatterns(t *testing.T) {
 		if l.pattern == "" {
 			continue
 		}
-		re, err := regexp.Compile(l.pattern)
+		re, err := regexp.Compile(l.complete().Props[0].Value)
 		if err != nil {
 			t.Errorf("%s: %s", l.Names[0], err)
 			continue

@@ -1,12 +1,18 @@
 package infer
 
 import (
-	"fmt"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Log is a log format that STORED AS LOG knows by name.
@@ -18,7 +24,11 @@ type Log struct {
 	Props   []Prop
 	Table   []Prop
 	pattern string // of an entry; its groups are the columns
-	start   string // how an entry begins, if it may have several lines
+	// head is set if the last column is a message. An entry is then head, pattern and the message, which takes over where an entry differs.
+	head   string
+	unlike func() *regexp.Regexp // finds entries of other logs that the pattern would match
+	sign   func() *regexp.Regexp // finds a line of an entry, if the pattern needs several lines
+	start  string                // how an entry begins, if it may have several lines
 	// open logs may have further fields at the end of a line, as people add them to the usual ones.
 	open bool
 }
@@ -28,10 +38,12 @@ type LogColumn struct{ Name, Type string }
 
 // Pieces of patterns.
 const (
-	quotedText = `"((?:[^"\\]|\\.)*)"`
-	request    = `"([A-Z]*) ?((?:[^"\\]|\\.)*?)(?: (HTTP/[0-9.]+))?"`
-	clfTime    = `\[([^\]]*)\]`
-	isoStamp   = `\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`
+	quotedText = `"([^"\\]*(?:\\.[^"\\]*)*)"`
+	// untilNext is the shortest text in quotes before what follows. Like quotedText it repeats runs, which is several times faster than characters.
+	untilNext = `([^"\\]*?(?:\\.[^"\\]*?)*?)`
+	request   = `"([A-Z]*) ?` + untilNext + `(?: (HTTP/[0-9.]+))?"`
+	clfTime   = `\[([^\]]*)\]`
+	isoStamp  = `\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`
 )
 
 const clfPattern = "dd/MMM/yyyy:HH:mm:ss Z"
@@ -45,14 +57,14 @@ var logFormats = []Log{
 			"response_cookie string, termination_state string, actconn int, feconn int, beconn int, srvconn int, retries string, srv_queue int, " +
 			"backend_queue int, headers string, method string, path string, protocol string"),
 		pattern: `(?:(\S+ +\d+ [\d:]+|\d{4}-\S+) (\S+) )?([^\s\[]+)\[(\d+)\]: (\S+):(\d+) \[([^\]]+)\] (\S+) ([^/\s]+)/(\S+) ` +
-			`(-?\d+)/(-?\d+)/(-?\d+)/(-?\d+)/\+?(-?\d+) (-?\d+) \+?(\d+) (\S+) (\S+) (\S{4}) (\d+)/(\d+)/(\d+)/(\d+)/(\+?\d+) (\d+)/(\d+) ?(\{.*\})? ` + request + `.*`,
-		Props: []Prop{{"timestamp.formats", "dd/MMM/yyyy:HH:mm:ss.SSS"}},
+			`(-?\d+)/(-?\d+)/(-?\d+)/(-?\d+)/\+?(-?\d+) (-?\d+) \+?(\d+) (\S+) (\S+) (\S{4}) (\d+)/(\d+)/(\d+)/(\d+)/(\+?\d+) (\d+)/(\d+) ?(\{.*\})? ` + request + `\S*`,
+		Props: []Prop{{"timestamp.formats", "dd/MMM/yyyy:HH:mm:ss.SSS"}}, open: true,
 	},
 	{
 		Names: []string{"traefik"}, What: "Traefik's access log",
 		Columns: append(combined("client_ip"), columnsOf("request_count bigint, router string, server_url string, duration_ms bigint")...),
 		pattern: `(\S+) (\S+) (\S+) ` + clfTime + ` ` + request + ` (\S+) (\S+) ` + quotedText + ` ` + quotedText + ` (\d+) ` + quotedText + ` ` + quotedText + ` (\d+)ms`,
-		Props:   []Prop{{"timestamp.formats", clfPattern}},
+		Props:   []Prop{{"timestamp.formats", clfPattern}}, open: true,
 	},
 	{
 		Names: []string{"s3access"}, What: "S3's server access log",
@@ -77,14 +89,15 @@ var logFormats = []Log{
 	{
 		Names: []string{"apache_error"}, What: "Apache's error log",
 		Columns: columnsOf("time timestamp, module string, level string, pid bigint, tid string, client string, message string"),
-		pattern: `\[(\w{3} \w{3} +\d+ [\d:.]+ \d{4})\] \[(?:([^:\]]*):)?(\w+)\](?: \[pid (\d+)(?::tid (\d+))?\])?(?: \[client ([^\]]*)\])? ?(.*)`,
+		head:    `\[(\w{3} \w{3} +\d+ [\d:.]+ \d{4})\] `,
+		pattern: `\[(?:([^:\]]*):)?(\w+)\](?: \[pid (\d+)(?::tid (\d+))?\])?(?: \[client ([^\]]*)\])? ?`,
 		start:   `\[\w{3} \w{3} +\d+ [\d:.]+ \d{4}\] `,
 		Props:   []Prop{{"timestamp.formats", "EEE MMM dd HH:mm:ss.SSS yyyy,EEE MMM dd HH:mm:ss yyyy"}},
 	},
 	{
 		Names: []string{"nginx_error"}, What: "nginx's error log",
 		Columns: columnsOf("time timestamp, level string, pid bigint, tid string, connection bigint, message string"),
-		pattern: `(\d{4}/\d\d/\d\d [\d:]{8}) \[(\w+)\] (\d+)#(\d+): (?:\*(\d+) )?(.*)`, start: `\d{4}/\d\d/\d\d [\d:]{8} \[`,
+		head:    `(\d{4}/\d\d/\d\d [\d:]{8}) \[(\w+)\] `, pattern: `(\d+)#(\d+): (?:\*(\d+) )?`, start: `\d{4}/\d\d/\d\d [\d:]{8} \[`,
 		Props: []Prop{{"timestamp.formats", "yyyy/MM/dd HH:mm:ss"}},
 	},
 	{
@@ -103,7 +116,7 @@ var logFormats = []Log{
 			"target_group_arn string, trace_id string, domain_name string, chosen_cert_arn string, matched_rule_priority string, request_creation_time timestamp, " +
 			"actions_executed string, redirect_url string, error_reason string, rest string"),
 		pattern: `(https?|h2|grpcs|wss?) (\S+) (\S+) (\S+):(\d+) (\S+?)(?::(\d+))? (-?[\d.]+) (-?[\d.]+) (-?[\d.]+) (\S+) (\S+) (\S+) (\S+) ` +
-			`"(\S*) ((?:[^"\\]|\\.)*?) ([^" ]*)" ` + quotedText + ` (\S+) (\S+) (\S+) ` + quotedText + ` ` + quotedText + ` ` + quotedText + ` (\S+) (\S+) ` +
+			`"(\S*) ` + untilNext + ` ([^" ]*)" ` + quotedText + ` (\S+) (\S+) (\S+) ` + quotedText + ` ` + quotedText + ` ` + quotedText + ` (\S+) (\S+) ` +
 			quotedText + ` ` + quotedText + ` ` + quotedText + `(?: (.*))?`,
 	},
 	{
@@ -112,76 +125,86 @@ var logFormats = []Log{
 			"backend_processing_time double, response_processing_time double, elb_status_code int, backend_status_code string, received_bytes bigint, " +
 			"sent_bytes bigint, method string, url string, protocol string, user_agent string, ssl_cipher string, ssl_protocol string"),
 		pattern: `(` + isoStamp + `\S*) (\S+) (\S+):(\d+) (\S+?)(?::(\d+))? (-?[\d.]+) (-?[\d.]+) (-?[\d.]+) (\S+) (\S+) (\S+) (\S+) ` +
-			`"(\S*) ((?:[^"\\]|\\.)*?) ([^"]*)"(?: ` + quotedText + ` (\S+) (\S+))?`,
+			`"(\S*) ` + untilNext + ` ([^"]*)"(?: ` + quotedText + ` (\S+) (\S+))?`,
+		open: true,
 	},
 	{
 		Names: []string{"squid"}, What: "Squid's access log",
 		Columns: columnsOf("time double, duration_ms bigint, client_ip string, result string, status int, bytes bigint, method string, url string, user string, " +
 			"hierarchy string, peer string, content_type string"),
-		pattern: `(\d+\.\d+) +(\d+) (\S+) (\w+)/(\d+) (\d+) (\w+) (\S+) (\S+) (\w+)/(\S+) (\S+)`,
+		pattern: `(\d+\.\d+) +(\d+) (\S+) (\w+)/(\d+) (\d+) (\w+) (\S+) (\S+) (\w+)/(\S+) (\S+)`, open: true,
 	},
 	{
 		Names: []string{"uwsgi"}, What: "uWSGI's request log",
 		Columns: columnsOf("pid bigint, app int, request_number bigint, client_ip string, user string, vars int, time timestamp, method string, path string, " +
 			"generated bigint, duration bigint, duration_unit string, protocol string, status int, headers int, header_bytes bigint, switches int, core int"),
 		pattern: `\[pid: (\d+)\|app: (-?\d+)\|req: (-?\d+)/\d+\] (\S+) \(([^)]*)\) \{(\d+) vars in \d+ bytes\} \[([^\]]+)\] (\S+) (\S+) => generated (\d+) bytes in (\d+) (\w+) ` +
-			`\((\S+) (\d+)\) (\d+) headers in (\d+) bytes \((\d+) switches on core (\d+)\).*`,
+			`\((\S+) (\d+)\) (\d+) headers in (\d+) bytes \((\d+) switches on core (\d+)\)\S*`, open: true,
 		Props: []Prop{{"timestamp.formats", "EEE MMM dd HH:mm:ss yyyy,EEE MMM  d HH:mm:ss yyyy"}},
 	},
 	{
 		Names: []string{"cri"}, What: "a container's log", Columns: columnsOf("time timestamp, stream string, tag string, message string"),
-		pattern: `(` + isoStamp + `\S*) (stdout|stderr) ([PF]) ?(.*)`,
+		head: `(` + isoStamp + `\S*) `, pattern: `(stdout|stderr) ([PF]) ?`,
 	},
 	{
 		Names: []string{"syslog5424"}, What: "syslog by RFC 5424",
 		Columns: columnsOf("priority int, version int, time timestamp, host string, program string, pid string, message_id string, data string, message string"),
-		pattern: `<(\d+)>(\d+) (\S+) (\S+) (\S+) (\S+) (\S+) (-|(?:\[(?:[^"\]]|"(?:[^"\\]|\\.)*")*\])+) ?(.*)`, start: `<\d+>\d+ `,
+		head:    `<(\d+)>(\d+) (\S+) `, pattern: `(\S+) (\S+) (\S+) (\S+) (-|(?:\[(?:[^"\]]|"(?:[^"\\]|\\.)*")*\])+) ?`, start: `<\d+>\d+ `,
 	},
 	{
 		Names: []string{"mysql_slow"}, What: "MySQL's log of slow queries",
 		Columns: columnsOf("time string, user string, host string, id bigint, query_time double, lock_time double, rows_sent bigint, rows_examined bigint, query string"),
-		pattern: `(?:# Time: ([^\n]*)\r?\n)?# User@Host: (\S*)\[[^\]]*\] @ ([^\[]*\[[^\]]*\])(?: +Id: +(\d+))?[^\n]*\n(?:#[^\n]*\n)*?# Query_time: ([\d.]+) +Lock_time: ([\d.]+) +Rows_sent: (\d+) +` +
-			`Rows_examined: (\d+)[^\n]*(?:\n#[^\n]*)*\n?(.*)`,
-		start: `# Time: `,
+		head:    `(?:# Time: ([^\n]*)\r?\n)?`,
+		pattern: `# User@Host: (\S*)\[[^\]]*\] @ ([^\[]*\[[^\]]*\])(?: +Id: +(\d+))?[^\n]*\n(?:#[^\n]*\n)*?# Query_time: ([\d.]+) +Lock_time: ([\d.]+) +Rows_sent: (\d+) +` +
+			`Rows_examined: (\d+)[^\n]*(?:\n#[^\n]*)*\n?`,
+		start: `# Time: `, sign: lazyregexp.New(`^# Query_time: `),
 	},
 	{
 		Names: []string{"mysql_error"}, What: "MySQL's error log",
 		Columns: columnsOf("time timestamp, thread bigint, level string, code string, subsystem string, message string"),
-		pattern: `(` + isoStamp + `\S*) (\d+) \[(\w+)\](?: \[([^\]]*)\] \[([^\]]*)\])? (.*)`, start: isoStamp + `\S* \d+ \[`,
+		head:    `(` + isoStamp + `\S*) `, pattern: `(\d+) \[(\w+)\](?: \[([^\]]*)\] \[([^\]]*)\])? `, start: isoStamp + `\S* \d+ \[`,
+		unlike: lazyregexp.New(`^[^\]]*\] +\[?(?:` + levels + `)\b`),
 	},
 	{
 		Names: []string{"postgres"}, What: "PostgreSQL's log",
 		Columns: columnsOf("time timestamp, zone string, pid bigint, session string, level string, message string"),
-		pattern: `(` + isoStamp + `(?:\.\d+)?) ([A-Z]{2,5}|[+-]\d+) \[(\d+)\](?:: \[\d+-\d+\])? ?(.*?) ?((?:DEBUG\d?|INFO|NOTICE|WARNING|ERROR|LOG|FATAL|PANIC|STATEMENT|DETAIL|HINT|CONTEXT|QUERY|LOCATION)):  ?(.*)`,
+		head:    `(` + isoStamp + `(?:\.\d+)?) ([A-Z]{2,5}|[+-]\d+) \[(\d+)\](?:: \[\d+-\d+\])? ?`,
+		pattern: `([^\n]*?) ?((?:DEBUG\d?|INFO|NOTICE|WARNING|ERROR|LOG|FATAL|PANIC|STATEMENT|DETAIL|HINT|CONTEXT|QUERY|LOCATION)):  ?`,
 		start:   isoStamp + `(?:\.\d+)? (?:[A-Z]{2,5}|[+-]\d+) \[\d+\]`,
 	},
 	{
 		Names: []string{"redis"}, What: "Redis's log", Columns: columnsOf("pid bigint, role string, time timestamp, level string, message string"),
-		pattern: `(\d+):([A-Z]) (\d\d \w{3} \d{4} [\d:.]+) ([.*#-]) (.*)`,
-		Props:   []Prop{{"timestamp.formats", "dd MMM yyyy HH:mm:ss.SSS"}},
+		head: `(\d+):([A-Z]) (\d\d \w{3} \d{4} [\d:.]+) `, pattern: `([.*#-]) `,
+		Props: []Prop{{"timestamp.formats", "dd MMM yyyy HH:mm:ss.SSS"}},
 	},
 	{
 		Names: []string{"klog", "glog"}, What: "a log of klog", Columns: columnsOf("level string, time string, thread bigint, source string, message string"),
-		pattern: `([IWEF])(\d{4} [\d:.]+) +(\d+) ([^\]]+)\] ?(.*)`, start: `[IWEF]\d{4} \d\d:`,
+		head: `([IWEF])(\d{4} [\d:.]+) +`, pattern: `(\d+) ([^\]\n]+)\] ?`, start: `[IWEF]\d{4} \d\d:`,
 	},
 	{
 		Names: []string{"ruby", "rails"}, What: "a log of Ruby's Logger",
 		Columns: columnsOf("severity string, time timestamp, pid bigint, level string, program string, message string"),
-		pattern: `([A-Z]), \[(` + isoStamp + `\S*) +#(\d+)\] +(\w+) -- ([^:]*): ?(.*)`, start: `[A-Z], \[` + isoStamp,
+		head:    `([A-Z]), \[(` + isoStamp + `\S*) +`, pattern: `#(\d+)\] +(\w+) -- ([^:\n]*): ?`, start: `[A-Z], \[` + isoStamp,
 	},
 	{
-		Names: []string{"dmesg"}, What: "the kernel's messages", Columns: columnsOf("seconds double, message string"), pattern: `\[ *(\d+\.\d+)\] ?(.*)`,
+		Names: []string{"java"}, What: "a log of java.util.logging", Columns: columnsOf("time timestamp, logger string, method string, level string, message string"),
+		head: `(\w{3} \d\d, \d{4} [\d:]+ [AP]M) `, pattern: `(\S+)(?: (\S+))?\r?\n([A-Z]+): `, start: `\w{3} \d\d, \d{4} [\d:]+ [AP]M `,
+		sign: lazyregexp.New(`^(?:SEVERE|WARNING|INFO|CONFIG|FINE|FINER|FINEST): `), Props: []Prop{{"timestamp.formats", "MMM dd',' yyyy h:mm:ss a"}},
+	},
+	{
+		Names: []string{"dmesg"}, What: "the kernel's messages", Columns: columnsOf("seconds double, message string"), head: `\[ *(\d+\.\d+)\]`, pattern: ` ?`,
 	},
 	{
 		Names: []string{"macos"}, What: "what macOS's log show writes",
 		Columns: columnsOf("time timestamp, thread string, type string, activity string, pid bigint, ttl int, process string, message string"),
-		pattern: `(` + isoStamp + `\.\d+[+-]\d+) (\S+) +(\S+) +(\S+) +(\d+) +(\d+) +([^:]*): ?(.*)`, start: isoStamp + `\.\d+[+-]\d+ 0x`,
+		head:    `(` + isoStamp + `\.\d+[+-]\d+) `, pattern: `(\S+) +(\S+) +(\S+) +(\d+) +(\d+) +([^:\n]*): ?`, start: isoStamp + `\.\d+[+-]\d+ 0x`,
 		Props: []Prop{{"timestamp.formats", "yyyy-MM-dd HH:mm:ss.SSSZ"}}, Table: []Prop{{"comment.prefix", "Timestamp "}},
 	},
 	{
 		Names: []string{"syslog"}, What: "syslog", Columns: columnsOf("time string, host string, program string, pid bigint, message string"),
-		pattern: `(?:<\d+>)?(\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) (\S+) ([^\s:\[]+|[^:\[]+?)(?:\[(\d+)\])?: ?(.*)`,
-		start:   `(?:<\d+>)?(?:\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) `,
+		head: `(?:<\d+>)?(\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) (\S+) ?`, pattern: `([^\s:\[]+|[^:\[\n]+?)(?:\[(\d+)\])?: ?`,
+		unlike: lazyregexp.New(`^(?:\w{3} +\d+ )?\S+ +(?:\[|(?:\S+ +)?[^\s:]*\b(?:` + levels + `)\b|` + anyLevels + ` )`),
+		start:  `(?:<\d+>)?(?:\w{3} [ \d]?\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) `,
 	},
 	{
 		Names: []string{"iis", "w3c"}, What: "the log of IIS, in W3C's extended format",
@@ -266,17 +289,54 @@ func (l Log) complete() Log {
 		return l
 	}
 	l.SerDe = regexSerDe
-	l.Props = append([]Prop{{"input.regex", l.pattern}}, l.Props...)
+	pattern := l.pattern
+	if l.head != "" {
+		pattern = `(?:` + l.head + `(?:` + l.pattern + `)?)?(.*)`
+	}
+	l.Props = append([]Prop{{property.Regex.Key, pattern}}, l.Props...)
+	if l.open {
+		l.Props = append(l.Props, Prop{property.RegexFurther.Key, property.FurtherFields})
+	}
 	if l.start != "" {
 		l.Table = append([]Prop{{"record.start", l.start}}, l.Table...)
 	}
 	return l
 }
 
+// Fields returns the value of log.fields for the usual columns, or "" if the files do not name their fields.
+func (l *Log) Fields() string {
+	if l.pattern != "" || !slices.Contains(l.Table, Prop{property.CommentPrefix.Key, "#"}) {
+		return ""
+	}
+	names := make([]string, len(l.Columns))
+	for i, c := range l.Columns {
+		names[i] = c.Name
+	}
+	return strings.Join(names, " ")
+}
+
+// usualEntries has, by the name of each format with a pattern, the pattern of an entry that has all parts. Its last group is the message or has the
+// further fields.
+var usualEntries = sync.OnceValue(func() map[string]*javaregex.Regexp {
+	all := map[string]*javaregex.Regexp{}
+	for _, l := range logFormats {
+		switch {
+		case l.head != "":
+			all[l.Names[0]] = compile(l.head + l.pattern + `(.*)`)
+		case l.open:
+			all[l.Names[0]] = compile(l.pattern + serde.FurtherFields)
+		case l.pattern != "":
+			all[l.Names[0]] = compile(l.pattern)
+		}
+	}
+	return all
+})
+
 // knownLog finds the log format that most entries have.
 func knownLog(s Sample) *Guess {
+	some := someOf(unindented(linesOf(s.Text)))
 	for i := range logFormats {
-		if l := &logFormats[i]; l.pattern != "" {
+		if l := &logFormats[i]; l.pattern != "" && l.mayHave(some) {
 			if g := l.guess(s); g != nil {
 				return g
 			}
@@ -285,100 +345,99 @@ func knownLog(s Sample) *Guess {
 	return nil
 }
 
-// entriesOf cuts text into records as a table with these properties does.
-func entriesOf(text []byte, props []Prop) []line {
-	p := map[string]string{}
-	for _, of := range props {
-		p[of.Key] = of.Value
-	}
-	f, err := serde.Lookup("lines")
-	if err != nil {
-		panic(err) // it is built in
-	}
-	t, err := f.Open(serde.Spec{Columns: []serde.Column{{Name: "line", Type: textType}}, Props: p})
-	if err != nil {
-		panic(err) // properties of this package
-	}
-	var out []line
-	no := 1
-	for len(text) > 0 {
-		rec, n := t.Framing.Next(text, true)
-		if comment := p["comment.prefix"]; len(rec) > 0 && (comment == "" || !strings.HasPrefix(string(rec), comment)) {
-			out = append(out, line{string(rec), no})
+// mayHave reports whether some lines of a sample make it worth reading all of it as this format.
+func (l *Log) mayHave(lines []line) bool {
+	usual := usualEntries()[l.Names[0]].Searcher()
+	good, unlike := 0, 0
+	for i, line := range lines {
+		if l.start == "" && (i-good)*2 > len(lines) {
+			return false
 		}
-		no += strings.Count(string(text[:n]), "\n")
-		text = text[n:]
+		if l.sign != nil && l.sign().MatchString(line.text) || matches(usual, line.text) {
+			if good++; l.unlike != nil && l.unlike().MatchString(line.text) {
+				unlike++
+			}
+		}
 	}
-	return out
+	return good > 0 && unlike*2 <= good
 }
 
-// guess returns the table of s if nine of ten entries are of the format.
+// guess returns the table of s if it has the format. Where there is a column for messages, it takes the entries that differ, and a majority is enough.
+// Elsewhere they are rows of NULLs about which each query warns, and nine of ten must fit.
 func (l *Log) guess(s Sample) *Guess {
 	full := l.complete()
-	entries := entriesOf(s.Text, full.Table)
-	if len(entries) == 0 {
+	entries := entriesOf(s.Text, l.start)
+	for _, p := range l.Table {
+		if p.Key == property.CommentPrefix.Key {
+			entries = slices.DeleteFunc(entries, func(e line) bool { return strings.HasPrefix(e.text, p.Value) })
+		}
+	}
+	groups, others := groupsOf(usualEntries()[l.Names[0]], entries)
+	odd := len(others)
+	if l.head != "" && odd > 0 && others[0] == entries[0] { // a banner
+		odd--
+	}
+	if len(others) == len(entries) || odd*2 >= len(entries) || l.head == "" && odd*10 > len(entries) {
 		return nil
 	}
-	rest := ""
-	if l.open {
-		rest = `((?: .*)?)`
-	}
-	re, err := javaregex.Compile(l.pattern+rest, javaregex.DotAll)
-	if err != nil {
-		panic(fmt.Sprintf("log format %s: %s", l.Names[0], err))
-	}
-	g := &Guess{What: l.What, Log: l.Names[0], Table: full.Table, Records: len(entries)}
-	var extra []string
-	bad, searcher := 0, re.Searcher()
-	for i, e := range entries {
-		m, err := searcher.FullMatch(e.text)
-		if err != nil || m == nil {
-			if len(g.misfits) < maxMisfits {
-				g.misfits = append(g.misfits, Misfit{e.no, shorten(e.text)})
-			}
-			if bad++; bad*10 > len(entries) || bad > 20 && bad*2 > i {
-				return nil
-			}
-			continue
+	g := &Guess{What: l.What, Log: l.Names[0], Table: slices.Clone(full.Table), Records: len(entries)}
+	if l.head != "" {
+		more, _ := groupsOf(compile(full.Props[0].Value), others)
+		for i := range more {
+			groups[i] = append(groups[i], more[i]...)
 		}
-		if l.open {
-			extra = append(extra, e.text[m[len(m)-2]:m[len(m)-1]])
-		}
+		others = nil
 	}
-	for _, c := range l.Columns {
-		g.Columns = append(g.Columns, Column{Name: c.Name, Type: c.Type, Sure: (len(entries) - bad) * 100 / len(entries), Note: logNote(c)})
+	for _, e := range others[:min(len(others), maxMisfits)] {
+		g.misfits = append(g.misfits, Misfit{e.no, shorten(e.text)})
+	}
+	for i, c := range l.Columns {
+		column := l.checked(c, groups[i])
+		column.Sure = (len(entries) - len(others)) * 100 / len(entries)
+		g.Columns = append(g.Columns, column)
+	}
+	if l.start == "" || entries[0].no > 1 {
+		g.skipBlankLines(s.Text)
 	}
 	if l.open {
-		g.further(l, extra)
+		g.further(groups[len(l.Columns)])
 	}
 	return g
 }
 
-// logNote returns a note about a column of a known log format that can vary.
-func logNote(c LogColumn) string {
-	if c.Name == "time" && c.Type == "string" {
-		return "unsure: a time whose year may not be written"
+// checked returns a column of the format with its usual type if that reads all values, or else with the type that they have.
+func (l *Log) checked(c LogColumn, values []cell) Column {
+	column := Column{Name: c.Name, Type: c.Type, values: values}
+	if c.Type == "string" {
+		if c.Name == "time" {
+			column.Note, column.Tell = "unsure: a time whose year may not be written", true
+		}
+		return column
 	}
-	return ""
+	formats := ""
+	if i := slices.IndexFunc(l.Props, func(p Prop) bool { return p.Key == property.TimestampFormats.Key }); i >= 0 {
+		formats = l.Props[i].Value
+	}
+	t, err := datatype.Parse(c.Type)
+	if err != nil {
+		panic(err) // a type of this package
+	}
+	values = present(values)
+	if c.Type == "timestamp" && readsTimes(formats, values) || c.Type != "timestamp" && firstUnread(t, nil, []part{{cells: values}}) == nil {
+		return column
+	}
+	return typed(c.Name, values)
 }
 
 // further adds columns for the fields that follow the usual ones.
-func (g *Guess) further(l *Log, rests []string) {
-	pattern, columns := tokens(rests)
-	if len(columns) == 0 {
-		return
+func (g *Guess) further(rests []cell) {
+	k := newKeyed(g, logfields.Numbered)
+	for _, rest := range rests {
+		k.add(rest)
 	}
-	g.SerDe, g.Log = regexSerDe, ""
-	g.set("input.regex", l.pattern+pattern)
-	g.Props = append(g.Props, l.Props...)
-	g.What += " with further fields"
-	for i, values := range columns {
-		name := fmt.Sprintf("extra%d", i+1)
-		c := typed(name, values)
-		if c.Type != "double" && c.Type != "bigint" {
-			c = Column{Name: name, Type: "string", Sure: 100}
-		}
-		g.Columns = append(g.Columns, c)
+	if len(k.Names) > 0 {
+		g.What += " with further fields"
+		g.typeColumns(k.Names, k.values)
 	}
 }
 

@@ -1,40 +1,80 @@
 package infer
 
-import "github.com/winnowdb/winnow/exec/serde"
+import (
+	"strings"
 
-// pairs reads lines of key=value pairs, as logfmt has them.
-func pairs(s Sample) *Guess {
-	lines := linesOf(s.Text)
-	var keys []string
-	values, good := map[string][]cell{}, 0
-	for _, l := range lines {
-		n, size := 0, 0
-		for p := range serde.Pairs([]byte(l.text)) {
-			n++
-			size += len(p.Key) + p.To - p.From
-			key := columnName(string(p.Key))
-			if key == "" || len(key) > 64 {
-				continue
-			}
-			if values[key] == nil {
-				keys = append(keys, key)
-			}
-			if v := values[key]; len(v) == 0 || v[len(v)-1].line != l.no { // the first of a line counts
-				values[key] = append(v, cell{l.text[p.From:p.To], l.no})
-			}
+	"github.com/winnowdb/winnow/exec/logfields"
+)
+
+// maxKeys is the largest number of keys that a log of pairs may have.
+const maxKeys = 500
+
+// keyed collects the values of the fields that a log names itself.
+type keyed struct {
+	*logfields.Splitter
+	values [][]cell // of each of Names
+	line   []byte   // buffer
+}
+
+// newKeyed returns a collector of the columns that follow those of g.
+func newKeyed(g *Guess, style logfields.Style) *keyed {
+	taken := make([]string, len(g.Columns))
+	for i, c := range g.Columns {
+		taken[i] = c.Name
+	}
+	k := &keyed{Splitter: logfields.NewSplitter(style, nil, taken)}
+	k.Grow = true
+	return k
+}
+
+func (k *keyed) add(c cell) {
+	k.line = append(k.line[:0], c.text...)
+	k.Split(k.line, 0, len(k.line))
+	k.values = append(k.values, make([][]cell, len(k.Names)-len(k.values))...)
+	text := c.text
+	if len(k.Text) > len(text) {
+		text = string(k.Text)
+	}
+	for i := range k.Names {
+		if from := k.Spans[2*i]; from >= 0 {
+			k.values[i] = append(k.values[i], cell{text[from:k.Spans[2*i+1]], c.line})
 		}
-		if n > 1 && size*2 > len(l.text) {
+	}
+}
+
+// arePairs reports whether lines consist mainly of key=value pairs: nine of ten do, or more than half begin with one and have another.
+func arePairs(lines []line) bool {
+	k := newKeyed(&Guess{}, logfields.Dropped)
+	lines = someOf(unindented(lines))
+	good, pure := 0, 0
+	for _, l := range lines {
+		if k.add(cell{l.text, l.no}); k.Pairs > 1 && k.Paired*2 > len(l.text) {
 			good++
 		}
+		if first, _, _ := strings.Cut(l.text, "="); k.Pairs > 1 && !strings.ContainsAny(first, " \t,;|") {
+			pure++
+		}
 	}
-	if good*10 < len(lines)*9 || len(keys) < 2 || len(keys) > 500 {
+	return len(k.Names) > 1 && (good*10 >= len(lines)*9 || pure*2 > len(lines))
+}
+
+// pairs reads lines of key=value pairs, as logfmt has them. Other text in them has a column of its own.
+func pairs(s Sample) *Guess {
+	lines := linesOf(s.Text)
+	if !arePairs(lines) {
 		return nil
 	}
-	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}
-	columns := make([][]cell, len(keys))
-	for i, k := range keys {
-		columns[i] = values[k]
+	if l := findLayout(lines); l != nil && l.keyless { // a time or a level stands before the pairs
+		return l.guess(s, true)
 	}
-	g.typeColumns(keys, columns)
+	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}
+	k := newKeyed(g, logfields.Joined)
+	for _, l := range lines {
+		if k.add(cell{l.text, l.no}); len(k.Names) > maxKeys {
+			return nil
+		}
+	}
+	g.skipBlankLines(s.Text)
+	g.typeColumns(k.Names, k.values)
 	return g
 }

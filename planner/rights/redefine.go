@@ -142,13 +142,13 @@ func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) boo
 	case i >= len(old.Columns) || j >= len(next.Columns): // the values of partition columns are not in the files
 		return i-len(old.Columns) == j-len(next.Columns)
 	}
-	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next))
+	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next, j))
 }
 
-// byName reports whether a column of t may read other values under another name. A storage handler may look for it in a header.
-func byName(t *catalog.Table) bool {
+// byName reports whether column i of t may read other values under another name. A storage handler may look for it in a header.
+func byName(t *catalog.Table, i int) bool {
 	f, err := serde.Lookup(t.Format.Reader())
-	return t.Handler != "" || err != nil || f.ByName
+	return t.Handler != "" || err != nil || f.NameDecides(t.Properties(), i)
 }
 
 // position returns the index of a column in t.AllColumns, or -1.

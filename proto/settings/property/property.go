@@ -28,7 +28,7 @@ var (
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Exact, Stated, Detect)
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
-		SeparatorChar, QuoteChar, EscapeChar, Multiline, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups,
+		SeparatorChar, QuoteChar, EscapeChar, Multiline, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
 		Mapping, AnyCase, DotsInKeys, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
@@ -153,6 +153,9 @@ var (
 	Regex        = settings.Text("input.regex", "", "(.).*", "RegexSerDe: the pattern, with a group for each column").Checked("a regular expression", "(")
 	RegexAnyCase = settings.Bool("input.regex.case.insensitive", "false", "RegexSerDe: the pattern ignores the case of letters")
 	RegexGroups  = settings.Enum("input.regex.groups", "", []string{"any"}, "RegexSerDe: the pattern may have fewer or more groups than the table has columns")
+	RegexFurther = settings.Enum("input.regex.further", "", []string{FurtherFields, FurtherPairs},
+		"RegexSerDe: the columns beyond the groups are fields that follow the match, or key=value pairs in the last group")
+	LogFields = settings.Text("log.fields", "", "b a", "delimited text: the name of each column in the files' #Fields lines, which then decide the order of the fields")
 
 	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key of the column or field *")
 	AnyCase    = settings.Bool("case.insensitive", "true", "OpenX: keys are read in lower case")
@@ -191,4 +194,10 @@ var (
 	SheetHeaders    = settings.Text("gsheet.columns.mapping", "", "Other", "Google Sheets: as columns.mapping").Or("gdata.columns.mapping")
 	Credentials     = settings.Text("gsheet.credentials", "", "/etc/winnow/account.json",
 		"Google Sheets: the file of a service account; default: GOOGLE_APPLICATION_CREDENTIALS")
+)
+
+// The values of RegexFurther.
+const (
+	FurtherFields = "fields"
+	FurtherPairs  = "pairs"
 )

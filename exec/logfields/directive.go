@@ -1,0 +1,146 @@
+package logfields
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Directive returns the names in a line such as "#Fields: date time c-ip", as W3C's extended format and Zeek write it; nil for other lines.
+func Directive(line string) []string {
+	const word = "#fields"
+	if len(line) <= len(word) || !strings.EqualFold(line[:len(word)], word) || line[len(word)] != ':' && line[len(word)] != '\t' {
+		return nil
+	}
+	var names []string
+	for name := range strings.FieldsFuncSeq(line[len(word)+1:], func(r rune) bool { return r <= ' ' || r == ',' }) {
+		names = append(names, name)
+	}
+	return names
+}
+
+// Places returns the index in known of each of names, and known with those appended that it lacked. Case and punctuation do not count.
+func Places(known, names []string) (places []int, all []string) {
+	all = slices.Clip(known)
+	plain := make([]string, len(known))
+	for i, name := range known {
+		plain[i] = nameOf(name)
+	}
+	for _, name := range names {
+		i := slices.Index(plain, nameOf(name))
+		if i < 0 {
+			i, all = len(all), append(all, name)
+		} else {
+			plain[i] = "-" // a repeated name gets the next place
+		}
+		places = append(places, i)
+	}
+	return places, all
+}
+
+// Order is the order in which a table expects the fields of its records.
+type Order struct {
+	Fields    []string
+	Separator byte
+	Null      string // stands for a field that a record does not have
+	MaxLine   int
+}
+
+// Reader returns text with the fields of each record in the order o, whichever order the last directive above the record gives them.
+// Fields that o lacks follow the others, and warn names them.
+func (o Order) Reader(path string, text io.Reader, warn func(string)) io.Reader {
+	return &reordered{Order: o, path: path, warn: warn, in: bufio.NewReaderSize(text, 64<<10)}
+}
+
+type reordered struct {
+	Order
+	path   string
+	warn   func(string)
+	in     *bufio.Reader
+	out    bytes.Buffer
+	err    error
+	places []int    // of the fields of a record; nil while they are in order
+	fields [][]byte // by place
+	long   []byte   // buffer for a line that is longer than that of in
+}
+
+// Read implements io.Reader.
+func (r *reordered) Read(p []byte) (int, error) {
+	for r.err == nil && r.out.Len() < min(len(p), r.in.Size()) {
+		var line []byte
+		if line, r.err = r.line(); len(line) > 0 {
+			r.add(line)
+		}
+	}
+	if r.out.Len() == 0 {
+		return 0, r.err
+	}
+	return r.out.Read(p)
+}
+
+// line returns the next line with its end.
+func (r *reordered) line() ([]byte, error) {
+	line, err := r.in.ReadSlice('\n')
+	if !errors.Is(err, bufio.ErrBufferFull) {
+		return line, err
+	}
+	for r.long = append(r.long[:0], line...); errors.Is(err, bufio.ErrBufferFull); r.long = append(r.long, line...) {
+		if len(r.long) > r.MaxLine {
+			return nil, diag.Errorf(diag.BadFile, "%s has a line of more than %d bytes", r.path, r.MaxLine).WithHint("'max_line_bytes' raises the limit")
+		}
+		line, err = r.in.ReadSlice('\n')
+	}
+	return r.long, err
+}
+
+func (r *reordered) add(line []byte) {
+	if line[0] == '#' {
+		r.directive(string(line))
+	}
+	rest := bytes.TrimRight(line, "\r\n")
+	if r.places == nil || line[0] == '#' || len(rest) == 0 {
+		r.out.Write(line)
+		return
+	}
+	end, more := line[len(rest):], true
+	clear(r.fields)
+	for i := 0; i < len(r.places) && more; i++ {
+		r.fields[r.places[i]], rest, more = bytes.Cut(rest, []byte{r.Separator})
+	}
+	for i, f := range r.fields {
+		if i > 0 {
+			r.out.WriteByte(r.Separator)
+		}
+		if f == nil {
+			r.out.WriteString(r.Null)
+		}
+		r.out.Write(f)
+	}
+	if more {
+		r.out.WriteByte(r.Separator)
+		r.out.Write(rest)
+	}
+	r.out.Write(end)
+}
+
+// directive follows a comment if it names the fields.
+func (r *reordered) directive(line string) {
+	names := Directive(line)
+	if names == nil {
+		return
+	}
+	places, all := Places(r.Fields, names)
+	if len(all) > len(r.Fields) {
+		r.warn(fmt.Sprintf("%s has fields for which the table has no column: %s", r.path, strings.Join(all[len(r.Fields):], ", ")))
+	}
+	r.places, r.fields = places, make([][]byte, len(all))
+	if len(places) == len(all) && slices.IsSorted(places) {
+		r.places = nil
+	}
+}

@@ -1,0 +1,123 @@
+// Package logfields finds the columns of fields that a log names itself: by key=value pairs in a line, or by a line such as #Fields above the
+// records. Readers and the inference of tables share it, so that both give a field the same name.
+//
+// Read Splitter first.
+package logfields
+
+import (
+	"bytes"
+	"unicode"
+	"unicode/utf8"
+)
+
+// field is a pair or a text without a key, by its positions in a line.
+type field struct {
+	start, end int  // of all of it
+	keyEnd     int  // start if there is no key
+	from, to   int  // of the value, without quotes or brackets
+	escaped    bool // the value has backslashes that escape
+}
+
+// next returns the first field of b from position at on; its start is len(b) if there is none. If grouped is true, a text in quotes, brackets or
+// braces is one field.
+func next(b []byte, at int, grouped bool) field {
+	for at < len(b) && b[at] <= ' ' {
+		at++
+	}
+	f := field{start: at, keyEnd: at, from: at}
+	if grouped && at < len(b) {
+		if end := closing(b, at); end > 0 {
+			f.from, f.to, f.end = at+1, end, end+1
+			return f
+		}
+	}
+	for at < len(b) && b[at] > ' ' && b[at] != '=' {
+		at++
+	}
+	if at > f.start && at < len(b) && b[at] == '=' {
+		f.keyEnd = at
+		at++
+		f.from = at
+		if at < len(b) && (b[at] == '"' || b[at] == '\'') {
+			f.from = at + 1
+			f.to, f.escaped = endOfQuotes(b, at)
+			f.end = min(f.to+1, len(b))
+			return f
+		}
+	}
+	for at < len(b) && b[at] > ' ' {
+		at++
+	}
+	f.to, f.end = at, at
+	return f
+}
+
+// closing returns the position of the quote, bracket or brace that closes the one at position at, or -1.
+func closing(b []byte, at int) int {
+	switch b[at] {
+	case '"':
+		if end, _ := endOfQuotes(b, at); end < len(b) {
+			return end
+		}
+	case '[', '{':
+		if n := bytes.IndexByte(b[at:], b[at]+']'-'['); n > 0 {
+			return at + n
+		}
+	}
+	return -1
+}
+
+// endOfQuotes returns the position of the quote that closes the one at position at, or len(b).
+func endOfQuotes(b []byte, at int) (end int, escaped bool) {
+	for end = at + 1; end < len(b) && b[end] != b[at]; end++ {
+		if b[end] == '\\' && end+1 < len(b) {
+			escaped = true
+			end++
+		}
+	}
+	return end, escaped
+}
+
+// appendUnescaped appends a value in quotes. A backslash that begins no known escape stays, as in C:\dir.
+func appendUnescaped(dst, b []byte) []byte {
+	const letters, meanings = `"'\nrt`, "\"'\\\n\r\t"
+	for i := 0; i < len(b); i++ {
+		c := b[i]
+		if c == '\\' && i+1 < len(b) {
+			if n := bytes.IndexByte([]byte(letters), b[i+1]); n >= 0 {
+				c = meanings[n]
+				i++
+			}
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}
+
+// maxKey is the length of the longest key that gives a column its name.
+const maxKey = 64
+
+// isKey reports whether the text before an equals sign is a name, and not a part of a URL or of other text.
+func isKey(b []byte) bool {
+	return len(b) <= maxKey && b[0] != '/' && !bytes.ContainsAny(b, `?&"';,<>`) && !bytes.Contains(b, []byte("://"))
+}
+
+// appendName appends the name of a key's column: in lower case, with one underscore for the punctuation between words.
+func appendName(dst, key []byte) []byte {
+	start, gap := len(dst), false
+	for len(key) > 0 {
+		r, n := utf8.DecodeRune(key)
+		key = key[n:]
+		if !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r) {
+			gap = len(dst) > start
+			continue
+		}
+		if gap {
+			dst, gap = append(dst, '_'), false
+		}
+		dst = utf8.AppendRune(dst, unicode.ToLower(r))
+	}
+	return dst
+}
+
+func nameOf(key string) string { return string(appendName(nil, []byte(key))) }

@@ -1,0 +1,168 @@
+package logfields
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Style says what becomes of the fields without a key. A key that is repeated in a line is such a field, too.
+type Style uint8
+
+// The styles.
+const (
+	Joined   Style = iota // together they are the column Unnamed
+	Numbered              // they are the columns extra1, extra2, …, and those beyond the last are joined
+	Dropped               // another column has all of the text
+)
+
+// Unnamed is the column of the fields without a key.
+const Unnamed = "unnamed"
+
+const (
+	numbered    = "extra" // begins the names of numbered columns
+	maxNumbered = 32
+)
+
+// Splitter gives the fields of a line to columns. A column has the value of the first key with its name; case and punctuation do not count. It is
+// used by one goroutine.
+type Splitter struct {
+	Names []string // of the columns
+	Grow  bool     // a field without a column adds one to Names
+
+	// The result of Split.
+	Text    []byte // the line, then values that are no part of it
+	Spans   []int  // the start and the end in Text of each column's value; -1 if it has none
+	Pairs   int    // the number of fields with a key
+	Paired  int    // their bytes
+	Unknown bool   // a field has no column
+
+	style  Style
+	taken  []string
+	byName map[string]int
+	name   []byte  // buffer
+	loose  []field // buffer: the fields for Unnamed
+}
+
+// NewSplitter returns a splitter for the columns called names. taken are the names of the table's other columns: a key with such a name belongs to
+// the column NAME_2. A key with the name of a partition column belongs to NAME_in_file.
+func NewSplitter(style Style, names, taken []string) *Splitter {
+	s := &Splitter{Names: names, style: style, taken: taken, byName: map[string]int{}, Spans: make([]int, 2*len(names))}
+	for i, name := range names { // later loops win
+		if key, ok := strings.CutSuffix(name, "_in_file"); ok {
+			s.byName[key] = i
+		} else if key, ok := strings.CutSuffix(name, "_2"); ok && slices.Contains(taken, key) {
+			s.byName[key] = i
+		}
+	}
+	for i, name := range names {
+		s.byName[nameOf(name)] = i
+	}
+	for i, name := range names {
+		s.byName[name] = i
+	}
+	return s
+}
+
+// Split finds the values in line[from:to].
+func (s *Splitter) Split(line []byte, from, to int) {
+	s.Text, s.loose = append(s.Text[:0], line...), s.loose[:0]
+	s.Pairs, s.Paired, s.Unknown = 0, 0, false
+	for i := range s.Spans {
+		s.Spans[i] = -1
+	}
+	line, count := line[:to], 0
+	for f := next(line, from, s.style == Numbered); f.start < to; f = next(line, f.end, s.style == Numbered) {
+		if f.keyEnd > f.start {
+			if s.pair(line, f) {
+				s.Pairs++
+				s.Paired += f.end - f.start
+				continue
+			}
+			f.from, f.to = f.start, f.end
+		}
+		if count++; s.style == Numbered && count <= maxNumbered {
+			s.name = strconv.AppendInt(append(s.name[:0], numbered...), int64(count), 10)
+			if i := s.column(s.name); i < 0 || s.set(i, f.from, f.to) {
+				continue
+			}
+		}
+		if s.style != Dropped {
+			s.loose = append(s.loose, f)
+		}
+	}
+	if len(s.loose) > 0 {
+		s.join(line)
+	}
+}
+
+// pair gives the value of f to the column of its key. It returns false if f has to count as a field without a key.
+func (s *Splitter) pair(line []byte, f field) bool {
+	key := line[f.start:f.keyEnd]
+	i, ok := s.byName[string(key)]
+	if !ok {
+		s.name = appendName(s.name[:0], key)
+		if i, ok = s.byName[string(s.name)]; !ok {
+			if len(s.name) == 0 || !isKey(key) {
+				return false
+			}
+			if i = s.column(s.name); i < 0 {
+				return true
+			}
+		}
+	}
+	if !f.escaped {
+		return s.set(i, f.from, f.to)
+	}
+	from := len(s.Text)
+	s.Text = appendUnescaped(s.Text, line[f.from:f.to])
+	return s.set(i, from, len(s.Text))
+}
+
+// join gives the loose fields to the column Unnamed, after the value that a key of this name has given it.
+func (s *Splitter) join(line []byte) {
+	s.name = append(s.name[:0], Unnamed...)
+	i := s.column(s.name)
+	if i < 0 {
+		return
+	}
+	from := len(s.Text)
+	if s.Spans[2*i] >= 0 {
+		s.Text = append(append(s.Text, s.Text[s.Spans[2*i]:s.Spans[2*i+1]]...), ' ')
+	}
+	for _, f := range s.loose {
+		s.Text = append(append(s.Text, line[f.start:f.end]...), ' ')
+	}
+	s.Spans[2*i], s.Spans[2*i+1] = from, len(s.Text)-1
+}
+
+// column returns the index of the column for a name, or -1.
+func (s *Splitter) column(name []byte) int {
+	if i, ok := s.byName[string(name)]; ok {
+		return i
+	}
+	if !s.Grow {
+		s.Unknown = true
+		return -1
+	}
+	key, column := string(name), string(name)
+	if slices.Contains(s.taken, key) {
+		column += "_2"
+	}
+	i, ok := s.byName[column]
+	if !ok {
+		i = len(s.Names)
+		s.Names, s.Spans = append(s.Names, column), append(s.Spans, -1, -1)
+	}
+	s.byName[key], s.byName[column] = i, i
+	return i
+}
+
+// set gives a column its value, unless it has one.
+func (s *Splitter) set(i, from, to int) bool {
+	if s.Spans[2*i] >= 0 {
+		return false
+	}
+	s.Spans[2*i], s.Spans[2*i+1] = from, to
+	return true
+}

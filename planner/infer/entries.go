@@ -1,0 +1,101 @@
+package infer
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file reads the sample of a log as the scan of its table will.
+
+// entriesOf cuts text into the records that begin with the pattern start, or into lines if it is empty. It leaves out empty records.
+func entriesOf(text []byte, start string) []line {
+	if start == "" {
+		return linesOf(text)
+	}
+	framing, err := textfile.NewEntries(start)
+	if err != nil {
+		panic(err) // a pattern of this package
+	}
+	var out []line
+	for no := 1; len(text) > 0; {
+		rec, n := framing.Next(text, true)
+		if len(bytes.TrimSpace(rec)) > 0 {
+			out = append(out, line{string(rec), no})
+		}
+		no += bytes.Count(text[:n], []byte{'\n'})
+		text = text[n:]
+	}
+	return out
+}
+
+// skipBlankLines has the table leave out empty lines if text has some, since each would be a row of NULLs.
+func (g *Guess) skipBlankLines(text []byte) {
+	for l := range bytes.Lines(text) {
+		if len(bytes.TrimSpace(l)) == 0 {
+			g.setTable(property.SkipBlank.Key, "true")
+			return
+		}
+	}
+}
+
+// compile compiles a pattern of this package as RegexSerDe does.
+func compile(pattern string) *javaregex.Regexp {
+	re, err := javaregex.Compile(pattern, javaregex.DotAll)
+	if err != nil {
+		panic(fmt.Sprintf("%s: %s", pattern, err))
+	}
+	return re
+}
+
+// matches reports whether the pattern of s matches all of text.
+func matches(s *javaregex.Searcher, text string) bool {
+	m, err := s.FullMatch(text)
+	return err == nil && m != nil
+}
+
+// groupsOf returns the values of each group of re in entries, and the entries that it does not match.
+func groupsOf(re *javaregex.Regexp, entries []line) (groups [][]cell, others []line) {
+	groups = make([][]cell, re.NumGroups())
+	s := re.Searcher()
+	for _, e := range entries {
+		m, err := s.FullMatch(e.text)
+		if err != nil || m == nil {
+			others = append(others, e)
+			continue
+		}
+		for i := range groups {
+			if from := m[2*i+2]; from >= 0 {
+				if groups[i] == nil {
+					groups[i] = make([]cell, 0, len(entries))
+				}
+				groups[i] = append(groups[i], cell{e.text[from:m[2*i+3]], e.no})
+			}
+		}
+	}
+	return groups, others
+}
+
+// unindented returns the lines that can begin an entry.
+func unindented(lines []line) []line {
+	return slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.text[0] == '\t' || strings.HasPrefix(l.text, "  ") })
+}
+
+// someOf returns as many lines as show the form of a log, from all parts of lines. They are in pairs, so that no rhythm in the log hides a form.
+func someOf(lines []line) []line {
+	const places = 64
+	if len(lines) <= 2*places {
+		return lines
+	}
+	out := make([]line, 0, 2*places)
+	for i := range places {
+		at := i * len(lines) / places
+		out = append(out, lines[at], lines[at+1])
+	}
+	return out
+}

@@ -1,0 +1,132 @@
+package infer
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// This file cuts the beginning of a log's line into elements.
+
+// The kinds of elements.
+const (
+	timeKind     = 't'
+	levelKind    = 'l'
+	bracketsKind = 'b'
+	parensKind   = 'p'
+	numberKind   = 'n'
+	loggerKind   = 'w' // the name of a class, or a word before a colon or a dash
+	channelKind  = 'c' // what stands before the level in local.ERROR:
+	wordKind     = 'x' // anything else
+)
+
+const levels = `INFO|DEBUG|WARN|WARNING|ERROR|TRACE|FATAL|FINE|FINER|FINEST|CONFIG|VERBOSE|INFORMATION|NOTICE|ERR|SEVERE|CRITICAL|CRIT|ALERT|EMERG|` +
+	`EMERGENCY|PANIC|INF|DBG|WRN|TRC|FTL`
+
+// The ways to write levels, from the least to the most likely to be a part of a message.
+const (
+	upperLevels  = levels
+	anyLevels    = `(?i:` + levels + `)`
+	letterLevels = `[VDIWEF]`
+)
+
+// between separates elements; coloured is between with the codes by which terminals colour text.
+const (
+	between  = `[ \t|:,]*(?:-+ +)*`
+	colour   = `\x1b\[[\d;]*[mK]`
+	coloured = `(?:[ \t|:,]|-+ |` + colour + `)*`
+)
+
+var colourCode = lazyregexp.New(colour)
+
+// elementPatterns has a pattern with one group for each kind but times and levels.
+var elementPatterns = map[byte]string{
+	bracketsKind: `\[([^\[\]\n]*(?:\[[^\[\]\n]*\][^\[\]\n]*)*)\]`,
+	parensKind:   `\(([^)\n]*)\)`,
+	numberKind:   `(\d+)(?![^\s|:\]]|:\d)`,
+	loggerKind:   `([\w.$/@-]+(?:::[a-z_]\w*)*(?: *\[\d+\])?(?= +- | *[:|]\s|:[A-Za-z])|[A-Za-z]\w*(?:\.[\w$]+){2,}\b):?`,
+	channelKind:  `([\w-]+)\.(?=[A-Z]{4,}:)`,
+	wordKind:     `([^\s|:]+(?::\d[^\s|:]*)*)[ \t|:]`,
+}
+
+func timePattern(stamp string) string { return `[\[(<]?(` + stamp + `)[\])>]?` }
+
+func levelPattern(words string) string { return `(?:[\[(<] *)?(` + words + `)\b(?: *[\])>])?:?` }
+
+// wholeWord follows a level, so that error.log is none.
+const wholeWord = `(?<![.=])(?![.=-]\w)`
+
+// head is the beginning of a line.
+type head struct {
+	kinds string // of its elements
+	stamp string // the one of stamps that its time has
+	level string
+	text  string // up to the end of its time and its level
+	inset bool   // punctuation stands before the first element
+	mark  bool   // a bracket or a colon follows the level
+}
+
+// maxElements is the most elements that a head has.
+const maxElements = 12
+
+// elementOrder has the kinds of elementPatterns in the order in which they are tried.
+const elementOrder = string(bracketsKind) + string(parensKind) + string(numberKind) + string(channelKind) + string(loggerKind) + string(wordKind)
+
+// headPatterns has the patterns that find the first element of a text.
+var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
+	var others []string
+	for _, kind := range []byte(elementOrder) {
+		others = append(others, elementPatterns[kind])
+	}
+	all := map[string]*javaregex.Regexp{
+		"time":  compile(`^` + between + `[\[(<]?(?:(` + strings.Join(stamps, ")|(") + `))[\])>]?`),
+		"other": compile(`^` + between + `(?:` + strings.Join(others, "|") + `)`),
+	}
+	for _, words := range []string{upperLevels, anyLevels, letterLevels} {
+		all[words] = compile(`^` + between + levelPattern(words) + wholeWord)
+	}
+	return all
+})
+
+// headsOf returns the head of each line. words is the pattern of levels.
+func headsOf(lines []line, words string) []head {
+	p := headPatterns()
+	time, level, other := p["time"].Searcher(), p[words].Searcher(), p["other"].Searcher()
+	heads := make([]head, len(lines))
+	for i, l := range lines {
+		const longest = 400
+		text, h := l.text[:min(len(l.text), longest)], &heads[i]
+		if strings.Contains(text, "\x1b") {
+			text = colourCode().ReplaceAllString(text, "")
+		}
+		h.inset = strings.HasPrefix(text, "- ") || strings.IndexAny(text, "|:,") == 0
+		for rest := text; len(h.kinds) < maxElements; {
+			group, value, n := firstElement(time, rest)
+			if n > 0 && h.stamp == "" && (len(h.kinds) < 2 || stamps[group] != secondsStamp) {
+				h.kinds, h.stamp, h.text = h.kinds+string(timeKind), stamps[group], text[:len(text)-len(rest)+n]
+			} else if _, value, n = firstElement(level, rest); n > 0 && h.level == "" {
+				h.kinds, h.level, h.text = h.kinds+string(levelKind), value, text[:len(text)-len(rest)+n]
+				h.mark = !strings.HasSuffix(rest[:n], value)
+			} else if group, _, n = firstElement(other, rest); n > 0 {
+				h.kinds += elementOrder[group : group+1]
+			} else {
+				break
+			}
+			rest = rest[n:]
+		}
+	}
+	return heads
+}
+
+// firstElement returns the index and the text of the first group that has matched, and the length of the match, which is 0 if there is none.
+func firstElement(s *javaregex.Searcher, text string) (group int, value string, n int) {
+	m, err := s.Find(text)
+	for i := 2; err == nil && i < len(m); i += 2 {
+		if m[i] >= 0 {
+			return i/2 - 1, text[m[i]:m[i+1]], m[1]
+		}
+	}
+	return 0, "", 0
+}

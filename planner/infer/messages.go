@@ -1,0 +1,497 @@
+package infer
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/logfields"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file detects the logs of programs. An entry has a time or a level, perhaps a thread, a logger and similar elements, and a message that can
+// continue on further lines. Each element is optional in the pattern and the message takes the rest, so the pattern matches any text.
+
+// element is a column before the message.
+type element struct {
+	kind byte
+	rare bool // most entries do not have it
+}
+
+// entryLayout is the form of the entries of a log.
+type entryLayout struct {
+	anchor   byte      // timeKind, or levelKind in a log without times: an entry begins at each line that has it
+	before   []element // the anchor
+	toLevel  []element // from the time up to the level; an entry without a level has none of them
+	after    []element
+	stamps   []string
+	levels   string // their pattern
+	between  string
+	inset    bool // an entry may begin with punctuation
+	levelled bool // most entries have a level
+	plain    bool // only blanks and punctuation that no table has stand between the time and the level
+	keyless  bool // the time and the level are no values of key=value pairs
+}
+
+// plainLog is messageLog for texts that are no table, though they may look like one.
+func plainLog(s Sample) *Guess {
+	if ext := strings.ToLower(path.Ext(strings.TrimSuffix(s.Path, ".gz"))); ext == ".csv" || ext == ".tsv" {
+		return nil
+	}
+	lines := linesOf(s.Text)
+	l := findLayout(lines)
+	if l == nil || !l.plain || namesColumns().MatchString(lines[0].text) {
+		return nil
+	}
+	if tabs := strings.Count(lines[0].text, "\t"); tabs > 0 && !slices.ContainsFunc(lines, func(l line) bool { return strings.Count(l.text, "\t") != tabs }) {
+		return nil
+	}
+	if !l.levelled && (len(l.before) > 0 || !areSentences(someOf(unindented(lines))) || fieldsLog(s) != nil) {
+		return nil
+	}
+	return l.guess(s, false)
+}
+
+// namesColumns matches the header of a table with times or levels.
+var namesColumns = lazyregexp.New(`(?i)^\D*\b(time|timestamp|date|ts|level|severity)\b\D*$`)
+
+// areSentences reports whether lines have different numbers of words, and neither many numbers nor a delimiter in nearly all of them.
+func areSentences(lines []line) bool {
+	counts, words, numbers := map[int]bool{}, 0, 0
+	var texts []cell
+	for _, l := range lines {
+		fields := strings.Fields(l.text)
+		counts[len(fields)] = true
+		rest := fields[min(2, len(fields)):] // after the time
+		for _, f := range rest {
+			if words++; f[0] <= '9' {
+				numbers++
+			}
+		}
+		texts = append(texts, cell{text: commaFraction().ReplaceAllString(l.text, "")})
+	}
+	for _, delimiter := range []string{",", ";", "|", "\t"} {
+		if most(texts, func(s string) bool { return strings.Contains(s, delimiter) }) {
+			return false
+		}
+	}
+	return len(counts) > 1 && numbers*2 < words
+}
+
+var commaFraction = lazyregexp.New(`:\d\d,\d{3}`)
+
+// messageLog reads the logs of programs.
+func messageLog(s Sample) *Guess {
+	if l := findLayout(linesOf(s.Text)); l != nil {
+		return l.guess(s, false)
+	}
+	return nil
+}
+
+// findLayout returns the layout of the entries among lines, or nil if they are no log.
+func findLayout(lines []line) *entryLayout {
+	lines = unindented(lines)
+	some := someOf(lines)
+	var l *entryLayout
+	for _, words := range []string{upperLevels, anyLevels, letterLevels} {
+		found := layoutOf(headsOf(some, words), words)
+		if found == nil && words == anyLevels {
+			break
+		}
+		if found != nil && (found.levelled || words != letterLevels) {
+			if l = found; l.levelled {
+				break
+			}
+		}
+	}
+	if l == nil {
+		return nil
+	}
+	if slices.ContainsFunc(lines, func(l line) bool { return strings.Contains(l.text, "\x1b[") }) {
+		l.between = coloured
+	}
+	// Rare forms are among the lines that the layout does not explain.
+	whole := compile(l.pattern()).Searcher()
+	anchor, level := l.group(l.anchor), l.group(levelKind)
+	var unanchored, levelless []line
+	for _, line := range lines {
+		if m, err := whole.FullMatch(line.text); err != nil || m == nil || m[2*anchor] < 0 {
+			unanchored = append(unanchored, line)
+		} else if level == 0 || m[2*level] < 0 {
+			levelless = append(levelless, line)
+		}
+	}
+	if len(unanchored) == len(lines) { // the pattern would make one entry of all lines
+		return nil
+	}
+	l.admit(headsOf(slices.Concat(someOf(unanchored), someOf(levelless)), l.levels))
+	if l.levelled && len(l.toLevel) == 1 && l.levels == upperLevels { // directly after the time, no other word is mistaken for it
+		l.levels = anyLevels
+	}
+	return l
+}
+
+// layoutOf returns the layout that most heads have, or nil if too few of them begin an entry. words is the pattern of their levels.
+func layoutOf(heads []head, words string) *entryLayout {
+	l := &entryLayout{anchor: timeKind, levels: words, between: between}
+	entries, before := anchored(heads, timeKind)
+	if first, none := anchored(heads, levelKind); none == "" && len(first) > 2*len(entries) && words != letterLevels {
+		l.anchor, entries, before = levelKind, first, ""
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	l.before = elementsOf(before)
+	var toLevel, after []string
+	for _, h := range entries {
+		_, rest, _ := strings.Cut(h.kinds, string(l.anchor))
+		if to, _, ok := strings.Cut(rest, string(levelKind)); ok && (words == upperLevels || strings.Count(to, string(wordKind)) <= wordsBefore(words)) {
+			toLevel = append(toLevel, to)
+		}
+		l.addStamp(h.stamp)
+		l.inset = l.inset || h.inset
+	}
+	to, n := commonest(toLevel)
+	if n*2 > len(entries) || len(toLevel)*2 > len(entries) && n*3 > len(toLevel) && !strings.Contains(to, string(wordKind)) {
+		l.toLevel = elementsOf(to + string(levelKind))
+	}
+	l.levelled = l.group(levelKind) > 0
+	for _, h := range entries {
+		_, rest, _ := strings.Cut(h.kinds, string(l.anchor))
+		if l.toLevel == nil {
+			after = append(after, rest)
+		} else if _, rest, ok := strings.Cut(rest, string(levelKind)); ok {
+			after = append(after, rest)
+		}
+	}
+	l.after = elementsOf(commonStart(after))
+	if !l.isLog(entries, heads) {
+		return nil
+	}
+	l.plain = !slices.ContainsFunc(entries, func(h head) bool { return tableMark().MatchString(inBrackets().ReplaceAllString(h.text, " ")) })
+	l.keyless = !slices.ContainsFunc(entries, func(h head) bool { return strings.Contains(h.text, "=") && l.levelled }) && !strings.Contains(before, string(wordKind))
+	return l
+}
+
+// wordsBefore returns how many unknown words may stand between the time and a level that could be a word of the message.
+func wordsBefore(words string) int {
+	if words == anyLevels {
+		return 1
+	}
+	return 0
+}
+
+var (
+	inBrackets = lazyregexp.New(`\[[^\]]*\]|:\d\d,\d{3}`)
+	tableMark  = lazyregexp.New(`[;"]|,\S|\S\|\S`)
+)
+
+// isLog reports whether entries are enough among heads, those of all lines, to make the others their continuations.
+func (l *entryLayout) isLog(entries, heads []head) bool {
+	switch {
+	case l.anchor == levelKind:
+		return len(entries)*3 >= len(heads) && (len(entries) > 1 || entries[0].mark) && (l.levels == upperLevels || entries[0].mark)
+	case l.levelled:
+		return true
+	case len(l.before) > 0:
+		return len(entries) > 1 && len(entries)*2 > len(heads)
+	case l.stamps[0] == secondsStamp:
+		return len(entries)*2 > len(heads) && slices.ContainsFunc(entries, func(h head) bool { return len(h.kinds) > 1 })
+	}
+	return heads[0].kinds != "" && heads[0].kinds[0] == timeKind || len(entries) > 1 && len(entries)*10 >= len(heads)
+}
+
+// anchored returns the heads that have an element of a kind after the elements that most have before it, and the kinds of these.
+func anchored(heads []head, kind byte) (entries []head, before string) {
+	var prefixes []string
+	first := 0
+	for _, h := range heads {
+		if p, ok := h.before(kind); ok {
+			if prefixes = append(prefixes, p); p == "" {
+				first++
+			}
+		}
+	}
+	before, n := commonest(prefixes)
+	if first*4 >= n {
+		before = "" // the others are times in continuation lines
+	}
+	for _, h := range heads {
+		if p, ok := h.before(kind); ok && p == before {
+			entries = append(entries, h)
+		}
+	}
+	return entries, before
+}
+
+// before returns the kinds before an element. They become a part of record.start, which cannot look ahead, so all words are alike.
+func (h head) before(kind byte) (kinds string, ok bool) {
+	kinds, _, ok = strings.Cut(h.kinds, string(kind))
+	return strings.Map(func(r rune) rune {
+		if isWord(byte(r)) || r == channelKind {
+			return wordKind
+		}
+		return r
+	}, kinds), ok
+}
+
+func isWord(kind byte) bool { return kind == wordKind || kind == loggerKind || kind == numberKind }
+
+func elementsOf(kinds string) (out []element) {
+	for _, kind := range []byte(kinds) {
+		out = append(out, element{kind: kind})
+	}
+	return out
+}
+
+// commonest returns the text that is most often in list, and how often.
+func commonest(list []string) (best string, n int) {
+	counts := map[string]int{}
+	for _, s := range list {
+		if counts[s]++; counts[s] > n {
+			best, n = s, counts[s]
+		}
+	}
+	return best, n
+}
+
+// commonStart returns the longest beginning that nine of ten lists of kinds have, up to an unknown word.
+func commonStart(lists []string) string {
+	const longest = 6
+	best := ""
+	for len(best) < longest {
+		var longer []string
+		for _, l := range lists {
+			if len(l) > len(best) && strings.HasPrefix(l, best) {
+				longer = append(longer, l[:len(best)+1])
+			}
+		}
+		next, n := commonest(longer)
+		if n == 0 || n*10 < len(lists)*9 || next[len(best)] == wordKind || next[len(best)] == levelKind || next[len(best)] == timeKind {
+			break
+		}
+		best = next
+	}
+	return best
+}
+
+func (l *entryLayout) addStamp(stamp string) {
+	if stamp != "" && !slices.Contains(l.stamps, stamp) {
+		l.stamps = append(l.stamps, stamp)
+	}
+}
+
+// admit widens the layout for the heads that begin entries of a rare form.
+func (l *entryLayout) admit(heads []head) {
+	for _, h := range heads {
+		before, ok := h.before(l.anchor)
+		levelled := h.level != "" && (h.mark || h.level == strings.ToUpper(h.level))
+		vague := (h.stamp == clock || h.stamp == secondsStamp) && !slices.Contains(l.stamps, h.stamp)
+		unknown := strings.Count(before, string(wordKind))
+		if !ok || l.anchor != timeKind || vague && !levelled || unknown > len(l.before)+1 || !levelled && len(before) > len(l.before) {
+			continue
+		}
+		l.addStamp(h.stamp)
+		l.before = merged(l.before, before)
+		_, rest, _ := strings.Cut(h.kinds, string(timeKind))
+		to, _, ok := strings.Cut(rest, string(levelKind))
+		switch last := len(l.toLevel) - 1; {
+		case !ok || !levelled:
+		case last >= 0 && (len(to) <= last || !strings.Contains(to, string(wordKind))):
+			l.toLevel = append(merged(l.toLevel[:last:last], to), element{kind: levelKind})
+		case l.group(levelKind) == 0 && len(to) == len(l.after):
+			l.after = append(l.after, element{kind: levelKind})
+			if h.level == strings.ToUpper(h.level) {
+				l.levels = upperLevels
+			}
+		}
+	}
+}
+
+// merged returns elements with those added that a head with the given kinds needs.
+func merged(elements []element, kinds string) []element {
+	at := 0
+	for _, kind := range []byte(kinds) {
+		i := slices.IndexFunc(elements[at:], func(e element) bool { return e.kind == kind || isWord(e.kind) && isWord(kind) })
+		switch {
+		case i >= 0:
+			if at += i; elements[at].kind != kind {
+				elements[at].kind = wordKind
+			}
+		case len(elements) >= maxElements:
+			return elements
+		default:
+			elements = slices.Insert(elements, at, element{kind: kind, rare: true})
+		}
+		at++
+	}
+	return elements
+}
+
+// elements returns all elements, in the order of their groups.
+func (l *entryLayout) elements() []element {
+	return slices.Concat(l.before, []element{{kind: l.anchor}}, l.toLevel, l.after)
+}
+
+// group returns the number of the group of the time or the level, or 0.
+func (l *entryLayout) group(kind byte) int {
+	all := l.elements()
+	if i := slices.IndexFunc(all, func(e element) bool { return e.kind == kind && !e.rare }); i >= 0 {
+		return i + 1
+	}
+	return 0
+}
+
+// of returns the pattern of an element.
+func (l *entryLayout) of(kind byte) string {
+	switch kind {
+	case timeKind:
+		return timePattern(strings.Join(slices.DeleteFunc(slices.Clone(stamps), func(s string) bool { return !slices.Contains(l.stamps, s) }), "|"))
+	case levelKind:
+		return levelPattern(l.levels)
+	}
+	return elementPatterns[kind]
+}
+
+// optional returns the pattern of elements of which any can be missing, each with what separates it from the previous one.
+func (l *entryLayout) optional(elements []element) (pattern string) {
+	for _, e := range elements {
+		pattern += `(?:` + l.between + l.of(e.kind)
+		if e.kind == levelKind {
+			pattern += wholeWord
+		}
+		if pattern += `)?`; e.rare {
+			pattern += `?`
+		}
+	}
+	return pattern
+}
+
+// start returns the pattern up to the anchor.
+func (l *entryLayout) start() string {
+	start := strings.ReplaceAll(l.optional(l.before), wholeWord, "")
+	if start != "" || l.inset || l.between == coloured {
+		start += l.between
+	} else {
+		start = ` ?`
+	}
+	return start + l.of(l.anchor)
+}
+
+// pattern returns the pattern of an entry.
+func (l *entryLayout) pattern() string { return l.patternWith("") }
+
+// patternWith is pattern for entries in which mark, a pattern, stands before the message.
+func (l *entryLayout) patternWith(mark string) string {
+	head := l.start()
+	if last := len(l.toLevel) - 1; last >= 0 {
+		head += `(?:` + l.optional(l.toLevel[:last]) + l.between + l.of(levelKind) + wholeWord + `)?`
+	}
+	head += l.optional(l.after)
+	if l.between == coloured {
+		head += `(?:` + colour + `)*`
+	}
+	return `(?:` + head + `[ \t]*` + mark + `)?(.*)`
+}
+
+var leadingMark = lazyregexp.New(`^(?:[:|]+|[-,]+ )`)
+
+// mark returns the pattern of the punctuation that stands before most messages. Any other belongs to them.
+func (l *entryLayout) mark(entries []line) string {
+	groups, _ := groupsOf(compile(l.pattern()), someOf(entries))
+	var marks []string
+	for _, message := range groups[len(groups)-1] {
+		marks = append(marks, leadingMark().FindString(message.text))
+	}
+	if mark, _ := commonest(marks); mark != "" {
+		return `(?:` + regexp.QuoteMeta(mark) + ` *)?`
+	}
+	return ""
+}
+
+// guess returns the table of s. With pairs, the key=value pairs in messages are further columns.
+func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
+	entries := entriesOf(s.Text, l.start())
+	pattern := l.patternWith(l.mark(entries))
+	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries)}
+	g.set(property.Regex.Key, pattern)
+	g.setTable(property.RecordStart.Key, l.start())
+	if len(entries) > 0 && entries[0].no > 1 {
+		g.setTable(property.SkipBlank.Key, "true")
+	}
+	groups, _ := groupsOf(compile(pattern), entries)
+	elements := l.elements()
+	for i, name := range columnNames(l.names(groups)) {
+		switch {
+		case i == len(elements), elements[i].kind == levelKind, elements[i].kind == loggerKind:
+			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100})
+		case elements[i].kind == timeKind:
+			g.Columns = append(g.Columns, stampColumn(name, groups[i]))
+		default:
+			g.Columns = append(g.Columns, typed(name, groups[i]))
+		}
+	}
+	if pairs {
+		k := newKeyed(g, logfields.Dropped)
+		for _, message := range groups[len(elements)] {
+			if k.add(message); len(k.Names) > maxKeys {
+				return g
+			}
+		}
+		g.What += " with key=value pairs"
+		g.set(property.RegexFurther.Key, property.FurtherPairs)
+		g.typeColumns(k.Names, k.values)
+	} else if len(elements) == 1 && l.anchor == timeKind {
+		g.Notes = append(g.Notes, "unsure: only the time of the entries has a known format")
+	}
+	return g
+}
+
+// names returns a name for each group.
+func (l *entryLayout) names(groups [][]cell) (names []string) {
+	elements := l.elements()
+	for i, e := range elements {
+		name := elementName(elements, i, groups[i][:min(len(groups[i]), notedValues)])
+		if e.kind != timeKind && (name == "" || name == "time" || e.rare || name == "level" && e.kind != levelKind) {
+			name = fmt.Sprintf("field%d", i+1)
+		}
+		names = append(names, name)
+	}
+	return append(names, "message")
+}
+
+var threadName = lazyregexp.New(`(?i)^\s*(main|.*thread.*|.*worker.*|.*exec.*|.*pool.*|.*-\d+)\s*$`)
+
+// elementName names an element by its kind and its values; "" if they do not suggest a name.
+func elementName(elements []element, i int, values []cell) string {
+	switch elements[i].kind {
+	case timeKind:
+		return "time"
+	case levelKind:
+		return "level"
+	case numberKind:
+		return "pid"
+	case loggerKind, channelKind:
+		return "logger"
+	case wordKind:
+		return contentName(values)
+	}
+	threads := 0
+	for _, v := range values {
+		if threadName().MatchString(v.text) {
+			threads++
+		}
+	}
+	switch {
+	case most(values, func(s string) bool { return wholeNumber().MatchString(strings.TrimSpace(s)) }):
+		return "pid"
+	case threads*2 > len(values), slices.Contains(elements[i+1:], element{kind: loggerKind}):
+		return "thread"
+	case !slices.Contains(elements[:i], element{kind: bracketsKind}):
+		return "logger"
+	}
+	return ""
+}

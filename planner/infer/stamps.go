@@ -1,0 +1,92 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// Parts of stamps.
+const (
+	fraction = `(?:\.\d+|,\d{3,9}|:\d{3}\b)?`
+	clock    = `\d\d?:\d\d:\d\d` + fraction
+	zone     = `(?:Z| ?[+-]\d\d:?\d\d\b|[+-]\d\d\b| UTC\b| GMT\b| ?[AP]M\b)?`
+	month    = `(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*`
+	weekday  = `(?:[MTWFS][a-z]{2},? )?`
+)
+
+// stamps are the ways in which the time of a log's entry is written. Of two that can begin alike, the longer comes first.
+var stamps = []string{
+	`\d{4}[-/.]\d\d?[-/.]\d\d?(?:[T_-]| +| - )` + clock + zone,
+	`\d{4}-\d\d-\d\d-\d\d\.\d\d\.\d\d(?:\.\d+)?`,
+	`\d{4}[-/.]\d\d[-/.]\d\d[T ]\d\d:\d\d`,
+	weekday + `(?:\d\d?[/ -]` + month + `[/ -]\d\d(?:\d\d)?|\d{4}[ -]` + month + `[ -]\d\d?)[: ]` + clock + zone,
+	weekday + month + ` +\d\d?(?:,? \d{4})? ` + clock + zone + `(?:(?: [A-Z]{3,4})? (?:19|20)\d\d\b)?`,
+	`\d\d?[-/.]\d\d?[-/.]\d\d(?:\d\d)?(?:,? +|-)` + clock + zone,
+	`\d{6}(?:\d\d)?(?:[T.-]| +)(?:\d\d?:\d\d?:\d\d?|\d{6})` + fraction + `Z?`,
+	`\d\d[-/.]\d\d ` + clock,
+	clock,
+	secondsStamp,
+}
+
+// secondsStamp is a time in seconds or milliseconds since 1970.
+const secondsStamp = `1\d{9}(?:\.\d{3,9}|\d{3})?\b`
+
+// stampFormats are patterns of times that only logs have.
+var stampFormats = []string{
+	"yyyy-MM-dd HH:mm:ss:SSS", "yyyy-MM-dd_HH:mm:ss", "yyyy-MM-dd_HH:mm:ss.SSS", "yyyy-MM-dd-HH:mm:ss", "yyyy-MM-dd-HH.mm.ss.SSS", "yyyy/MM/dd - HH:mm:ss",
+	"yyyy/MM/dd-HH:mm:ss.SSS", "yyyy.MM.dd HH:mm:ss.SSS", "yyyyMMdd-HH:mm:ss", "yyyyMMdd-HH:mm:ss.SSS", "yyyyMMdd HHmmss", "yyyyMMdd-HHmmss",
+	"yyyyMMdd.HHmmss','SSS",
+}
+
+// shortDay is a day of three numbers with two digits, any of which may be the year.
+var shortDay = lazyregexp.New(`^\d\d([-/.]?)\d\d[-/.]?\d\d \d\d(:?)\d\d:?\d\d([.,]?)`)
+
+// stampColumn returns the column of the times of entries.
+func stampColumn(name string, values []cell) Column {
+	if len(values) > 0 && shortDay().MatchString(values[0].text) {
+		return shortDayColumn(name, values)
+	}
+	c := typed(name, values)
+	if c.Type == "string" && len(values) > 0 {
+		if i := slices.IndexFunc(stampFormats, func(f string) bool { return readsTimes(f, values) }); i >= 0 {
+			return Column{Name: name, Type: "timestamp", Formats: []string{stampFormats[i]}, Sure: 100, values: values}
+		}
+	}
+	return c
+}
+
+// shortDayColumn returns a column of times such as 24/05/16 10:00:00. They are timestamps if only one order of year, month and day reads them all.
+func shortDayColumn(name string, values []cell) Column {
+	m := shortDay().FindStringSubmatch(values[0].text)
+	time := " HH" + m[2] + "mm" + m[2] + "ss"
+	if m[3] != "" {
+		time += "'" + m[3] + "'SSS"
+	}
+	var fit []string
+	for _, order := range []string{"yy MM dd", "dd MM yy", "MM dd yy"} {
+		if f := strings.ReplaceAll(order, " ", m[1]) + time; readsTimes(f, values) {
+			fit = append(fit, f)
+		}
+	}
+	c := Column{Name: name, Type: "string", Sure: 100, values: values}
+	if len(fit) == 1 || len(fit) > 1 && m[1] == "" && m[2] != "" && fit[0][0] == 'y' { // without separators, it is MySQL's form
+		c.Type, c.Formats = "timestamp", fit[:1]
+	} else if len(fit) > 1 {
+		c.Note, c.Tell = fmt.Sprintf("unsure: times whose year may be first or last: a timestamp by 'timestamp.formats'='%s'", strings.Join(fit, "' or '")), true
+	}
+	return c
+}
+
+// readsTimes reports whether a timestamp with the given timestamp.formats reads all values.
+func readsTimes(formats string, values []cell) bool {
+	patterns, err := textvalue.TimePatterns(formats)
+	if err != nil {
+		panic(err) // patterns of this package
+	}
+	return firstUnread(datatype.Timestamp, patterns, []part{{cells: values}}) == nil
+}
