@@ -159,15 +159,16 @@ func (d *doctor) format(g *infer.Guess) {
 		have = "\x01"
 	}
 	is := prop(g.Props, "field.delim") + prop(g.Props, "separatorChar")
-	if is != "" && is != have {
+	detected := func(what string) bool { return slices.Contains(property.Detect.Get(d.t.Properties()), what) }
+	if is != "" && is != have && !detected(property.DetectDelimiter) {
 		d.find(d.set("serdeproperties", key, is), "the table separates fields by %q, the files by %q", have, is)
 	}
 	skipped := d.t.Props[property.Header.Key]
-	if n := prop(g.Table, "skip.header.line.count"); n != "" && (skipped == "" || skipped == "0") {
+	if n := prop(g.Table, "skip.header.line.count"); n != "" && (skipped == "" || skipped == "0") && !detected(property.DetectHeader) {
 		d.find(d.set("tblproperties", "skip.header.line.count", n), "the files have a header, which is read as data")
 	}
-	if e := prop(g.Props, "serialization.encoding"); e != "" && d.t.Format.Props[property.Encoding.Key] == "" {
-		d.find(d.set("serdeproperties", "serialization.encoding", e), "the text is not UTF-8")
+	if g.Recoded && d.t.Format.Props[property.Encoding.Key] == "" && !detected(property.DetectEncoding) {
+		d.find(d.set("serdeproperties", "serialization.encoding", "windows-1252"), "the text is not UTF-8")
 	}
 }
 

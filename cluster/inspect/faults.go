@@ -115,6 +115,7 @@ func newFaultFinder(spec serde.Spec, t *serde.Table) (*faultFinder, error) {
 	if err != nil {
 		return nil, err
 	}
+	texts.TakeFormOf(t)
 	if f.texts, err = texts.NewDecoder(need); err != nil {
 		return nil, err
 	}
@@ -143,6 +144,7 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 		{f.cols.Counts.ExtraFields, "the record has more fields than the table has columns"},
 		{f.cols.Counts.BadUTF8, "the text is not UTF-8"},
 		{f.cols.Counts.Unclosed, "the record ends within quotes or after an escape character"},
+		{f.cols.Counts.StrayQuotes, "the record has quotes that RFC 4180 does not allow"},
 		{f.cols.Counts.TrailingText, "there is text after the JSON value"},
 	} {
 		if of.n > 0 {

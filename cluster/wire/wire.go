@@ -93,9 +93,13 @@ func Fault(err error) *winnowpb.Fault {
 	if err != error(d) {
 		msg = err.Error()
 	}
-	return &winnowpb.Fault{
+	f := &winnowpb.Fault{
 		Kind: string(d.Kind), Message: msg, Hint: d.Hint, SpanStart: int64(d.Span.Start), SpanEnd: int64(d.Span.End),
 	}
+	if m := d.Misfit; m != nil {
+		f.Misfit = &winnowpb.Misfit{Location: m.Location, File: m.File, Records: m.Records}
+	}
+	return f
 }
 
 // Error is the inverse of Fault.
@@ -103,7 +107,11 @@ func Error(f *winnowpb.Fault) error {
 	if f == nil {
 		return nil
 	}
-	return &diag.Error{
+	err := &diag.Error{
 		Kind: diag.Kind(f.Kind), Msg: f.Message, Hint: f.Hint, Span: diag.Span{Start: int(f.SpanStart), End: int(f.SpanEnd)},
 	}
+	if m := f.Misfit; m != nil {
+		err.Misfit = &diag.Misfit{Location: m.Location, File: m.File, Records: m.Records}
+	}
+	return err
 }

@@ -32,6 +32,7 @@ type Counts struct {
 	NoDelimiter  int64 // delimited records with one field, in a table of several columns
 	FewFields    int64 // records with several fields, but fewer than the table has columns
 	Unclosed     int64 // CSV records that end within quotes, delimited records that end with the escape character
+	StrayQuotes  int64 // CSV records with quotes that RFC 4180 does not allow, which are kept as text
 	UnknownKeys  int64 // keys of records that are read whole, for which the table has no column or field
 	Recoded      int64 // records that are not UTF-8, and were read as Windows-1252
 	LeftOut      int64 // records that the filters reject

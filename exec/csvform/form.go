@@ -6,9 +6,6 @@ import (
 	"strings"
 )
 
-// HeadBytes is how much of a file's text decides its form, unless its first lines are longer.
-const HeadBytes = 64 << 10
-
 // Form says how one file is written.
 type Form struct {
 	Dialect

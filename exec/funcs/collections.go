@@ -265,7 +265,7 @@ func bindGetField(args []Arg) (Bound, error) {
 		return Bound{Type: f.Type, Kernel: fieldOfStruct(k)}, nil
 	}
 	err := diag.Errorf(diag.Unknown, "no field %q in %s", name, datatype.Name(s))
-	err.Hint = diag.DidYouMean(name, names)
+	err.Hint, err.Missing = diag.DidYouMean(name, names), name
 	return Bound{}, err
 }
 

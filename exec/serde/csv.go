@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textscan"
@@ -20,6 +21,9 @@ type csvChars struct{ sep, quote, escape byte }
 
 func newCSVChars(p props) (csvChars, error) {
 	c := csvChars{',', '"', '\\'}
+	if property.Exact.Get(p) {
+		c.escape = 0
+	}
 	for _, prop := range []struct {
 		key  string
 		byte *byte
@@ -37,7 +41,7 @@ func newCSVChars(p props) (csvChars, error) {
 		}
 		*prop.byte = text[0]
 	}
-	if csvSpark(p) && c.escape == c.quote && c.sep != c.quote { // quotes are doubled
+	if (csvSpark(p) || property.Exact.Get(p)) && c.escape == c.quote && c.sep != c.quote { // quotes are doubled
 		return c, nil
 	}
 	// Hive's reader treats '"' as escape character only as "the default", which is the backslash.
@@ -54,6 +58,9 @@ func newCSVChars(p props) (csvChars, error) {
 func checkCSV(s *spec) error {
 	if _, err := newCSVChars(s.props); err != nil {
 		return err
+	}
+	if property.Padded.Get(s.props) && !s.props.hasForms("csv") {
+		return diag.Errorf(diag.Config, "property %q needs '%s'='true'", property.Padded.Key, property.Exact.Key)
 	}
 	if !csvTyped(s.props) {
 		return nil
@@ -105,16 +112,19 @@ func csvFraming(s *spec) (textfile.Framing, error) {
 // line (testdata/serde/hive.txt, "OpenCSV").
 type csv struct {
 	csvChars
-	texts   textvalue.Parser
-	typed   bool
-	epoch   bool   // see csvEpoch
-	spark   bool   // see csvSpark
-	null    string // with spark: the text of NULL
-	place   []int
-	where   []colbuf.Condition
-	saved   colbuf.SavedCounts
-	field   []byte // the current field, without quotes
-	inField bool   // opencsv's flag of this name: escapes count
+	texts    textvalue.Parser
+	typed    bool
+	epoch    bool            // see csvEpoch
+	spark    bool            // see csvSpark
+	null     string          // with spark: the text of NULL
+	cutter   *csvform.Cutter // cuts the records of a fileForm; nil: opencsv's or Spark's rules do
+	width    int             // fields of a record; the columns after them are NULL
+	trailing bool            // see fileForm
+	place    []int
+	where    []colbuf.Condition
+	saved    colbuf.SavedCounts
+	field    []byte // the current field, without quotes
+	inField  bool   // opencsv's flag of this name: escapes count
 }
 
 func newCSV(s *spec, need Need) (Decoder, error) {
@@ -126,8 +136,12 @@ func newCSV(s *spec, need Need) (Decoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newCSVChunk(s, &csv{csvChars: chars, texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
-		spark: csvSpark(s.props), null: s.props[property.NullFormat.Key], where: colbuf.NewConditions(need.Columns, need.Where)})
+	framing, err := csvFraming(s)
+	if err != nil {
+		return nil, err
+	}
+	return newCSVChunk(framing, &csv{csvChars: chars, width: len(s.types), texts: t, typed: csvTyped(s.props), epoch: csvEpoch(s.props), place: places(len(s.types), need),
+		spark: csvSpark(s.props), null: s.props[property.NullFormat.Key], where: colbuf.NewConditions(need.Columns, need.Where)}), nil
 }
 
 // Decode implements Decoder. An empty record is a row of NULLs. A field with an unclosed quote and all fields after it are NULL.
@@ -144,6 +158,8 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 	d.saved.Save(out)
 	col := 0
 	switch {
+	case d.cutter != nil:
+		col = d.cutFields(rec, out)
 	case d.spark && len(bytes.TrimLeft(rec, " \t")) == 0:
 		return
 	case d.spark:
@@ -152,7 +168,7 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 		col = d.fields(rec, out)
 	}
 	d.countFields(col, out)
-	for ; col < len(d.place); col++ {
+	for col = min(col, d.width); col < len(d.place); col++ {
 		if o := d.place[col]; o >= 0 {
 			out.Cols[o].AppendNull()
 		}
@@ -164,10 +180,13 @@ func (d *csv) decode(rec []byte, out *colbuf.Columns) {
 
 // countFields counts a record of n fields if the table has fewer or more columns.
 func (d *csv) countFields(n int, out *colbuf.Columns) {
-	if n > len(d.place) {
+	switch {
+	case n > d.width:
 		out.Counts.ExtraFields++
-	} else if n > 1 && n < len(d.place) {
+	case n > 1 && n < d.width:
 		out.Counts.FewFields++
+	case n < d.width && d.cutter != nil:
+		out.Counts.NoDelimiter++
 	}
 }
 
@@ -260,7 +279,7 @@ func (d *csv) plain(b []byte) int {
 }
 
 func (d *csv) add(b []byte, col int, out *colbuf.Columns) {
-	if col >= len(d.place) || d.place[col] < 0 {
+	if col >= d.width || d.place[col] < 0 {
 		return
 	}
 	d.value(out.Cols[d.place[col]], b)
@@ -269,6 +288,8 @@ func (d *csv) add(b []byte, col int, out *colbuf.Columns) {
 // value adds the text of a field.
 func (d *csv) value(c *colbuf.Column, b []byte) {
 	switch {
+	case d.cutter != nil && d.texts.IsNull(b):
+		c.AppendNull()
 	case !d.typed:
 		c.AppendBytes(b)
 	case d.spark && (len(b) == 0 || string(b) == d.null):

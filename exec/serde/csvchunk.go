@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
@@ -20,34 +21,30 @@ type csvChunk struct {
 	*csv
 	classes *textscan.Classes
 	blocks  []textscan.Block
-	cutter  cutter
+	records cutter
 	late    []int // the needed columns without a condition
 	start   int   // of the current record
 	ends    []int // of the fields of the current record, with their quotes; room for the columns of the table and one more block
 }
 
 // newCSVChunk returns a ChunkDecoder of d if records are lines and all special characters are ASCII, else d.
-func newCSVChunk(s *spec, d *csv) (Decoder, error) {
-	framing, err := csvFraming(s)
-	if err != nil {
-		return nil, err
-	}
+func newCSVChunk(framing textfile.Framing, d *csv) Decoder {
 	c, ok := newCutter(framing)
 	if !ok || d.sep >= 0x80 || d.quote >= 0x80 || d.escape >= 0x80 {
-		return d, nil
+		return d
 	}
 	classes := textscan.NewClasses(func(b byte) bool { return b == d.sep }, func(b byte) bool { return b == d.quote },
 		func(b byte) bool { return b == d.escape || b == '\n' || b == '\r' })
-	return &csvChunk{csv: d, cutter: c, classes: classes, late: colbuf.Unconditional(d.place, d.where), ends: make([]int, len(d.place)+textscan.BlockSize+1)}, nil
+	return &csvChunk{csv: d, records: c, classes: classes, late: colbuf.Unconditional(d.place, d.where), ends: make([]int, len(d.place)+textscan.BlockSize+1)}
 }
 
 // DecodeChunk implements ChunkDecoder.
 func (d *csvChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	row := out.Rows()
 	d.texts.Counts = &out.Counts
-	d.cutter.begin(b)
+	d.records.begin(b)
 	for len(b) > 0 {
-		n := d.cutter.piece(b)
+		n := d.records.piece(b)
 		d.piece(b[:n], out)
 		b = b[n:]
 	}
@@ -58,8 +55,11 @@ func (d *csvChunk) DecodeChunk(b []byte, out *colbuf.Columns) error {
 func (d *csvChunk) piece(b []byte, out *colbuf.Columns) {
 	d.blocks = d.classes.Classify(d.blocks, b)
 	for from := 0; from < len(b); {
-		to, next := d.cutter.next(b, from)
+		to, next := d.records.next(b, from)
 		if n := d.split(b, from, to); n >= 0 {
+			if d.trailing && n == d.width+1 && b[to-1] == d.sep {
+				n--
+			}
 			d.row(b, n, out)
 		} else {
 			d.decode(b[from:to], out)
@@ -71,6 +71,9 @@ func (d *csvChunk) piece(b []byte, out *colbuf.Columns) {
 // split finds the fields of the record from p to end and returns their number, or -1 if the record must be decoded alone.
 func (d *csvChunk) split(b []byte, p, end int) int {
 	if d.spark && (p == end || b[p] <= ' ') { // it may be blank
+		return -1
+	}
+	if p == end && d.cutter != nil {
 		return -1
 	}
 	if p == end {
@@ -122,6 +125,7 @@ func oddBefore(x uint64) uint64 {
 // row adds the row of a record of n fields, unless a condition rejects it.
 func (d *csvChunk) row(b []byte, n int, out *colbuf.Columns) {
 	d.countFields(n, out)
+	n = min(n, d.width)
 	for i := range d.where {
 		cond := &d.where[i]
 		c := out.Cols[cond.Output]

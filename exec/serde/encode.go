@@ -233,7 +233,9 @@ func (e *csvEncoder) Encode(w io.Writer, rec arrow.Record) error {
 				case e.quote:
 					e.buf = append(e.buf, e.beforeQuote)
 				case e.escape:
-					e.buf = append(e.buf, x)
+					if x != 0 {
+						e.buf = append(e.buf, x)
+					}
 				}
 				e.buf = append(e.buf, x)
 			}

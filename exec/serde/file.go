@@ -2,10 +2,11 @@ package serde
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"strings"
 
-	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -17,18 +18,25 @@ import (
 // Input is the text of one file of a table.
 type Input struct {
 	*textfile.Input
-	Odd bool // the table's definition does not seem to fit the file; a warning said so
+	Odd     bool     // the table's definition does not seem to fit the file; a warning said so
+	Unknown []string // names in its header that are no columns, if the table matches them by name
 }
 
 // OpenInput returns the text of raw, which begins at the first byte of a file; see textfile.Opener. Its errors and warnings name path.
-// The caller closes each Input before it opens the next.
+// The caller closes each Input before it opens the next. A table with winnow.detect takes on the form of the file; see Forms.
 func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input, error) {
 	text, err := t.files.Open(path, raw, warn)
 	if err != nil {
 		return nil, err
 	}
-	in := &Input{Input: text, Odd: t.checkHead(path, text.Head, warn)}
+	in := &Input{Input: text, Odd: t.detector == nil && t.checkHead(path, text.Head, warn)}
 	switch {
+	case t.detector != nil:
+		var notes fileNotes
+		if in.Reader, notes = t.readForm(path, in.Reader); notes.warning != "" {
+			warn(notes.warning)
+		}
+		in.Head, in.Unknown, in.Undivided = nil, notes.unknown, in.Undivided || notes.undivided
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
 	case t.Format.reorders(t.spec.props):
@@ -73,14 +81,30 @@ func (t *Table) needsLines(head []byte) bool {
 	return textfile.NeedsObjectLines(head)
 }
 
-// IsUndivided reports whether a file that begins with head can be read only from its start, whatever its name.
-func (t *Table) IsUndivided(head []byte) bool {
-	return t.files.IsUndivided(head) || t.needsLines(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf")))
+// JoinFile prepares the table for a range that does not begin its file. It reports whether the file can be read only from its start, whatever its
+// name. start returns the file's bytes, of which about HeadBytes are read.
+func (t *Table) JoinFile(path string, start io.Reader) (undivided bool, err error) {
+	head := make([]byte, min(t.HeadBytes(), textfile.HeadBytes))
+	n, err := io.ReadFull(start, head)
+	if head = head[:n]; err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return false, err
+	}
+	if t.files.IsUndivided(head) || t.needsLines(bytes.TrimPrefix(head, []byte("\xef\xbb\xbf"))) {
+		return true, nil
+	}
+	if t.detector == nil {
+		return false, nil
+	}
+	_, notes := t.readForm(path, io.MultiReader(bytes.NewReader(head), start))
+	return notes.undivided, notes.err
 }
 
-// HeadBytes returns how many bytes of a file's start IsUndivided needs.
+// HeadBytes returns how many bytes of a file's start JoinFile usually reads.
 func (t *Table) HeadBytes() int64 {
-	if t.Format.JSON {
+	switch {
+	case t.detector != nil:
+		return csvform.HeadBytes
+	case t.Format.JSON || t.files.Guess:
 		return textfile.HeadBytes
 	}
 	return textfile.MagicBytes
@@ -96,7 +120,7 @@ func (t *Table) NewReader() *textfile.Reader {
 // ignored returns the records that hold no data, by properties that are winnow's own.
 func (t *Table) ignored() textfile.Ignored {
 	p := t.spec.props
-	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: property.SkipBlank.Get(p), Separator: t.sep}
+	return textfile.Ignored{Comment: []byte(p[property.CommentPrefix.Key]), Blank: t.skipsBlank, Separator: t.sep}
 }
 
 // Splittable reports whether the files of a table can be cut at byte ranges that are read apart. It is false for a file with the name of a
@@ -168,27 +192,6 @@ func unescapeDelimiter(text string) string {
 		return "\r\n"
 	}
 	return text
-}
-
-func (s *spec) charset() (textfile.Charset, error) {
-	c, ok := textfile.LookupCharset(s.props[property.Encoding.Key])
-	if !ok {
-		return c, diag.Errorf(diag.Config, "property %q names the unknown charset %q", property.Encoding.Key, s.props[property.Encoding.Key])
-	}
-	return c, nil
-}
-
-// recoder converts each record to UTF-8 before next decodes it, as Hive 4 does: delimiters are found in the converted text.
-type recoder struct {
-	converter *textfile.Converter
-	next      Decoder
-}
-
-// Decode implements Decoder.
-func (r recoder) Decode(rec []byte, out *colbuf.Columns) error {
-	text, bad := r.converter.UTF8(rec)
-	out.Counts.BadUTF8 += int64(bad)
-	return r.next.Decode(text, out)
 }
 
 // Advise returns warnings about the values of a file that did not parse; see textvalue.Advise.

@@ -21,7 +21,7 @@ func Formats() []*Format {
 			},
 			keys: []string{property.FieldDelimiter.Key, property.ItemDelimiter.Key, property.ItemDelimiter.Older, property.MapKeyDelimiter.Key, property.Escape.Key,
 				EscapeLineEndsProperty, property.TakesRest.Key, property.ExtendNesting.Key, property.ExtendNestingMore.Key, property.ExtendedBooleans.Key,
-				property.LogFields.Key},
+				property.LogFields.Key, property.Mapping.Key},
 			check: checkDelimited, decoder: newDelimited, encoder: newDelimitedEncoder, where: true,
 		},
 		{
@@ -33,8 +33,9 @@ func Formats() []*Format {
 		{
 			Name:    "csv",
 			Classes: []string{"org.apache.hadoop.hive.serde2.OpenCSVSerde", "com.bizo.hive.serde.csv.CSVSerde"},
-			keys:    []string{"separatorChar", "quoteChar", "escapeChar", property.Typed.Key, property.Multiline.Key, property.NullForInvalid.Key},
-			check:   checkCSV, types: csvTypes, decoder: newCSV, encoder: newCSVEncoder, framing: csvFraming, where: true,
+			keys: []string{"separatorChar", "quoteChar", "escapeChar", property.Typed.Key, property.Multiline.Key, property.NullForInvalid.Key,
+				property.Padded.Key, property.Mapping.Key},
+			check: checkCSV, types: csvTypes, decoder: newCSV, encoder: newCSVEncoder, framing: csvFraming, where: true,
 		},
 		{
 			Name:    "regex",

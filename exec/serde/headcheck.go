@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -95,6 +96,9 @@ func (t *Table) EndsBlank(b []byte) bool {
 // Unclosed returns the warning about records that end within quotes or after an escape character. It is a format for the file's path.
 func (t *Table) Unclosed() string {
 	w := "records of %s end within quotes or after an escape character"
+	if t.form != nil && t.form.lines {
+		return "records of %s have an opening quote that nothing closes, which is kept as text"
+	}
 	if t.Format.Name == "csv" && !property.Multiline.Get(t.spec.props) {
 		w += ": 'multiline'='true' in the SerDe's properties keeps line ends that are in quotes"
 	}
@@ -104,7 +108,7 @@ func (t *Table) Unclosed() string {
 // Lines reports whether records are lines.
 func (t *Table) Lines() bool {
 	switch t.Framing.(type) {
-	case textfile.AnyLine, textfile.Newline, textfile.QuotedLines:
+	case textfile.AnyLine, textfile.Newline, textfile.QuotedLines, csvform.Lines:
 		return t.Format.unwrap == nil
 	}
 	return false
@@ -118,12 +122,16 @@ func (t *Table) separator() byte {
 			return c.sep
 		}
 	case "delimited":
-		if text, ok := t.spec.props.first(property.FieldDelimiter.Key, property.SerializationFormat.Key); ok {
-			return delimiter(text)
-		}
-		return separatorBytes(t.spec.props)[0]
+		return delimitedSeparator(t.spec.props)
 	}
 	return 0
+}
+
+func delimitedSeparator(p props) byte {
+	if text, ok := p.first(property.FieldDelimiter.Key, property.SerializationFormat.Key); ok {
+		return delimiter(text)
+	}
+	return separatorBytes(p)[0]
 }
 
 // shown returns a separator as it is written in a statement.
@@ -437,7 +445,7 @@ func (l *headCheck) isHeader(line []byte) bool {
 // Misplaced returns a phrase about a column that has another position in the header line than in the table; "" if there is none.
 func (t *Table) Misplaced(header []byte) string {
 	l := headCheck{t: t, csv: t.Format.Name == "csv", sep: t.sep, columns: len(t.spec.Columns)}
-	if l.sep == 0 || len(header) == 0 {
+	if l.sep == 0 || len(header) == 0 || t.detector != nil && t.detector.Header {
 		return ""
 	}
 	var fields [][]byte

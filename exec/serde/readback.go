@@ -59,7 +59,7 @@ func newReadBack(t *Table) (r *readBack, err error) {
 		need.Columns = append(need.Columns, i)
 	}
 	r.cols = t.NewColumns(need)
-	r.dec, err = t.Format.decoder(t.spec, need) // without the conversion from the table's encoding: the text is still UTF-8
+	r.dec, err = t.newUTF8Decoder(need) // without the conversion from the table's encoding: the text is still UTF-8
 	return r, err
 }
 

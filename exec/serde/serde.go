@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -128,6 +129,9 @@ func (f *Format) spec(in Spec) (*spec, error) {
 			return nil, err
 		}
 	}
+	if err := checkDetect(f, s); err != nil {
+		return nil, err
+	}
 	var err error
 	if s.notations, err = notationsOf(s); err != nil {
 		return nil, err
@@ -179,9 +183,19 @@ type Table struct {
 	Header  int // records to skip at the start of each file
 	Footer  int // records to skip at its end
 	MaxLine int // bytes of the longest record; a longer record is a row of NULLs
-	spec    *spec
-	sep     byte // see separator
-	files   textfile.Opener
+	// Forms counts the changes of Framing and of the order of fields, which opening a file can cause. Readers and decoders from before a change do
+	// not fit the file.
+	Forms      int
+	spec       *spec
+	sep        byte // see separator
+	files      textfile.Opener
+	skipsBlank bool
+
+	declared, form *fileForm         // by the definition, and of the file opened last; nil unless props.hasForms
+	lineFraming    textfile.Framing  // of a form without line ends in fields
+	detector       *csvform.Detector // nil: all files have the declared form
+	head           []byte            // the start of the file opened last
+	byName         bool              // see MatchesByName
 
 	readBack *readBack // shared by the writers of files; nil before the first
 }
@@ -202,6 +216,20 @@ func (f *Format) Open(in Spec) (*Table, error) {
 	t.files.Header = t.Header
 	t.Footer = int(property.Footer.Get(s.props))
 	t.MaxLine = max(1, int(property.MaxLine.Get(s.props)))
+	t.files.Guess = s.props.detects(property.DetectEncoding) && s.props[property.Encoding.Key] == ""
+	t.skipsBlank = property.SkipBlank.Get(s.props) || s.props.detects(property.DetectHeader)
+	if !s.props.hasForms(f.Name) {
+		return t, nil
+	}
+	if t.lineFraming, err = lineFraming(s.props); err != nil {
+		return nil, err
+	}
+	if t.declared, err = declaredForm(f, s); err != nil {
+		return nil, err
+	}
+	if t.setForm(t.declared); s.props.detectsFields() {
+		t.detector = newDetector(s, t.declared)
+	}
 	return t, nil
 }
 
@@ -247,22 +275,22 @@ func (t *Table) NewColumns(need Need) *colbuf.Columns {
 
 // NewDecoder returns a decoder of the table's records. It is a ChunkDecoder if the format has one and the table's properties allow it.
 func (t *Table) NewDecoder(need Need) (Decoder, error) {
-	if CountsOnly(t.spec.props, need) {
+	if CountsOnly(t.Format.Name, t.spec.props, need) {
 		return rowCounter{t.Framing}, nil
 	}
-	d, err := t.Format.decoder(t.spec, need)
-	if c := t.NewConverter(); err == nil && c != nil {
-		d = recoder{c, d}
+	d, err := t.newUTF8Decoder(need)
+	if err != nil || len(need.Columns) == 0 && t.files.Guess {
+		return d, err
 	}
-	return d, err
+	return t.recoded(d), nil
 }
 
-// NewConverter returns what turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
-func (t *Table) NewConverter() *textfile.Converter {
-	if c := t.files.Charset; !c.IsUTF8() && !c.IsUTF16() {
-		return textfile.NewConverter(c)
+// newUTF8Decoder is NewDecoder for records that are UTF-8 already.
+func (t *Table) newUTF8Decoder(need Need) (Decoder, error) {
+	if t.form != nil {
+		return t.newFormDecoder(need)
 	}
-	return nil
+	return t.Format.decoder(t.spec, need)
 }
 
 // NewEncoder returns an encoder. The error is of kind UNSUPPORTED if the table is read-only.
@@ -287,8 +315,12 @@ func (t *Table) NewEncoder() (Encoder, error) {
 type rowCounter struct{ framing textfile.Framing }
 
 // CountsOnly reports whether a decoder for need does nothing but count records. The keys of the table's properties are in lower case.
-func CountsOnly(properties map[string]string, need Need) bool {
-	return len(need.Columns) == 0 && !csvSpark(properties) // there not every record is a row
+func CountsOnly(format string, properties map[string]string, need Need) bool {
+	if len(need.Columns) > 0 || csvSpark(properties) { // there not every record is a row
+		return false
+	}
+	f, err := Lookup(format)
+	return err == nil && !props(properties).hasForms(f.Name) // there quotes and the number of fields are checked
 }
 
 func (r rowCounter) Decode(_ []byte, out *colbuf.Columns) error {

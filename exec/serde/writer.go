@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Writer writes the rows of one file.
@@ -69,7 +70,11 @@ func (t *Table) header() ([]byte, error) {
 	for i, c := range t.spec.Columns {
 		columns[i] = Column{c.Name, datatype.String}
 		b := array.NewStringBuilder(memory.DefaultAllocator)
-		b.Append(c.Name)
+		name, mapped := property.Mapping.For(c.Name).Text(t.spec.props)
+		if !mapped {
+			name = c.Name
+		}
+		b.Append(name)
 		names[i] = b.NewArray()
 	}
 	defer vec.ReleaseAll(names)

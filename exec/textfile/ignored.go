@@ -17,10 +17,13 @@ func (i Ignored) Has(rec []byte) bool {
 	return len(i.Comment) > 0 && bytes.HasPrefix(rec, i.Comment) || i.Blank && i.IsBlank(rec)
 }
 
+// endOfFile is the byte that programs of DOS add to a file.
+const endOfFile = 0x1a
+
 // IsBlank reports whether rec has only blanks and separators, such as an empty row of a spreadsheet.
 func (i Ignored) IsBlank(rec []byte) bool {
 	for _, c := range rec {
-		if c != ' ' && c != '\t' && c != '\r' && c != '\n' && (c != i.Separator || i.Separator == 0) {
+		if c != ' ' && c != '\t' && c != '\r' && c != '\n' && c != endOfFile && (c != i.Separator || i.Separator == 0) {
 			return false
 		}
 	}
@@ -41,6 +44,29 @@ func (i Ignored) Count(f Framing, b []byte) (n int) {
 	return n
 }
 
+// mayHave reports whether a line of b begins as an ignored record does. It is much quicker than finding the records.
+func (i Ignored) mayHave(b []byte) bool {
+	begins := func(c byte) bool {
+		return i.Blank && (c <= ' ' || c == i.Separator) || len(i.Comment) > 0 && c == i.Comment[0]
+	}
+	if len(b) == 0 || begins(b[0]) {
+		return true
+	}
+	for _, end := range [...]byte{'\n', '\r'} {
+		for rest := b[:len(b)-1]; ; {
+			n := bytes.IndexByte(rest, end) + 1
+			if n == 0 {
+				break
+			}
+			if next := rest[:n+1][n]; begins(next) && (end == '\n' || next != '\n') {
+				return true
+			}
+			rest = rest[n:]
+		}
+	}
+	return false
+}
+
 // nextData is next without ignored records.
 func (r *Reader) nextData() (Chunk, error) {
 	for {
@@ -50,6 +76,9 @@ func (r *Reader) nextData() (Chunk, error) {
 			case err != nil:
 				return c, err
 			case !c.Single:
+				if _, other := r.framing.(ExactEnd); !other && !r.Ignored.mayHave(c.Data) {
+					return c, nil
+				}
 				r.rest = c
 			case !r.Ignored.Has(c.Data):
 				return c, nil

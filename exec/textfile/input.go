@@ -29,6 +29,7 @@ const byteOrderMark = "\xef\xbb\xbf"
 // Opener opens the files of one table. It reuses its buffers, so it is used by one goroutine, which closes each Input before it opens the next.
 type Opener struct {
 	Charset Charset
+	Guess   bool            // UTF-16 is known without a byte order mark too
 	Header  int             // lines to drop at the start of each file in an archive
 	Cores   Cores           // decompress too while they are idle; nil: none does
 	gunzip  *inflate.Reader // of a closed file, for the next one
@@ -73,9 +74,9 @@ func (o *Opener) Open(path string, raw io.Reader, warn func(string)) (*Input, er
 	in.Head = bytes.TrimPrefix(head, []byte(byteOrderMark))
 	in.Verbatim = in.Compression == ""
 	if marked := o.markedUTF16(head); marked || o.Charset.IsUTF16() {
-		in.Head, _, _ = transform.Bytes(unicode.BOMOverride(o.utf16Decoder()), head[:len(head)&^1])
+		in.Head, _, _ = transform.Bytes(unicode.BOMOverride(o.utf16Decoder(head)), head[:len(head)&^1])
 		in.Undivided, in.Verbatim = marked, false
-		in.Reader = transform.NewReader(in.Reader, unicode.BOMOverride(o.utf16Decoder()))
+		in.Reader = transform.NewReader(in.Reader, unicode.BOMOverride(o.utf16Decoder(head)))
 	}
 	return in, nil
 }
@@ -126,9 +127,28 @@ func (o *Opener) IsUndivided(head []byte) bool {
 	return packed || o.markedUTF16(head)
 }
 
-// markedUTF16 reports whether a text that begins with head is UTF-16 by its byte order mark, though the charset is UTF-8.
+// markedUTF16 reports whether a text that begins with head is UTF-16 by its byte order mark or by a guess, though the charset is UTF-8.
 func (o *Opener) markedUTF16(head []byte) bool {
-	return o.Charset.IsUTF8() && hasUTF16Mark(head)
+	_, guessed := o.guessUTF16(head)
+	return o.Charset.IsUTF8() && (hasUTF16Mark(head) || guessed)
+}
+
+// guessUTF16 reports whether a third of the characters in head have a NUL on one side, and hardly any has one on the other.
+func (o *Opener) guessUTF16(head []byte) (order unicode.Endianness, ok bool) {
+	if !o.Guess || len(head) < 4 || bytes.IndexByte(head, 0) < 0 {
+		return order, false
+	}
+	var nuls [2]int
+	for i, c := range head {
+		if c == 0 {
+			nuls[i%2]++
+		}
+	}
+	if order = unicode.BigEndian; nuls[1] > nuls[0] {
+		order = unicode.LittleEndian
+	}
+	many, few := max(nuls[0], nuls[1]), min(nuls[0], nuls[1])
+	return order, many*6 >= len(head) && few*10 < many
 }
 
 func hasUTF16Mark(head []byte) bool {
@@ -136,7 +156,10 @@ func hasUTF16Mark(head []byte) bool {
 }
 
 // utf16Decoder returns the decoder of UTF-16 without a byte order mark.
-func (o *Opener) utf16Decoder() *encoding.Decoder {
+func (o *Opener) utf16Decoder(head []byte) *encoding.Decoder {
+	if order, ok := o.guessUTF16(head); ok {
+		return unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder()
+	}
 	if o.Charset.IsUTF16() {
 		return o.Charset.enc.NewDecoder()
 	}
@@ -170,7 +193,7 @@ func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 		return diag.Errorf(diag.BadFile, "%s: "+format, append([]any{path}, args...)...).
 			WithHint("the table property 'on_bad_file'='skip' leaves such files out")
 	}
-	if hasMark(head) {
+	if _, utf16 := o.guessUTF16(head); utf16 || hasMark(head) {
 		return nil
 	}
 	for _, m := range magics {

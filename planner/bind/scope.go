@@ -149,6 +149,7 @@ func ambiguous(name []ast.Ident, found []column) error {
 // missing returns the error for an unknown name.
 func (s *scope) missing(name []ast.Ident) error {
 	err := diag.At(spanOf(name), diag.Unknown, "no column %q", text(name))
+	err.Missing = name[len(name)-1].Name
 	var tables, near []string
 	for at := s; at != nil; at = at.outer {
 		for _, c := range at.cols {
@@ -165,7 +166,7 @@ func (s *scope) missing(name []ast.Ident) error {
 	}
 	if len(name) > 1 && !slices.Contains(tables, name[len(name)-2].Name) && !slices.Contains(tables, name[0].Name) {
 		err.Msg = "no table, alias or column \"" + name[0].Name + "\" here"
-		err.Hint = diag.DidYouMean(name[0].Name, tables)
+		err.Hint, err.Missing = diag.DidYouMean(name[0].Name, tables), name[0].Name
 	}
 	if err.Hint == "" {
 		err.Hint = diag.DidYouMean(text(name), near)

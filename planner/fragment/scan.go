@@ -27,7 +27,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	s := &winnowpb.Scan{
 		ScanId: n.ID, Format: n.Table.Format.Reader(), Properties: n.Table.Properties(), Table: n.Table.FullName(),
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
-		Filters: filters, Limit: n.Limit, Strict: n.Strict,
+		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed,
 	}
 	if n.Table.ByPath {
 		s.Path = redact.Text(n.Table.Location)

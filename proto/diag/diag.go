@@ -62,6 +62,16 @@ type Error struct {
 	Msg  string // one sentence, lower case, no full stop; names quoted as typed
 	Hint string // what to do, or ""
 	Err  error  // cause, or nil
+
+	Missing string  // the name of a column or a field that is not there; "": the error is about something else
+	Misfit  *Misfit // nil unless an inferred table does not fit a file
+}
+
+// Misfit has the records that the inferred table of a query by path does not fit. With them in the sample, the query can succeed.
+type Misfit struct {
+	Location string // of the table, without secrets
+	File     string
+	Records  []byte // empty: the header of the file differs
 }
 
 // Errorf returns an Error of kind k without a span. A %w verb sets Err.

@@ -44,6 +44,9 @@ type Findings struct {
 	Odd           bool                   `protobuf:"varint,16,opt,name=odd,proto3" json:"odd,omitempty"`                                       // the table's definition does not seem to fit the file; a warning says so
 	Undivided     bool                   `protobuf:"varint,17,opt,name=undivided,proto3" json:"undivided,omitempty"`                           // the records of the file are not its lines
 	Warnings      []string               `protobuf:"bytes,18,rep,name=warnings,proto3" json:"warnings,omitempty"`                              // about the file as a whole
+	StrayQuotes   bool                   `protobuf:"varint,19,opt,name=stray_quotes,json=strayQuotes,proto3" json:"stray_quotes,omitempty"`    // a record has quotes that RFC 4180 does not allow
+	Recoded       bool                   `protobuf:"varint,20,opt,name=recoded,proto3" json:"recoded,omitempty"`                               // a record is not UTF-8, and was read as Windows-1252
+	UnknownKeys   bool                   `protobuf:"varint,21,opt,name=unknown_keys,json=unknownKeys,proto3" json:"unknown_keys,omitempty"`    // a record that was read whole has a key without a column
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,11 +207,32 @@ func (x *Findings) GetWarnings() []string {
 	return nil
 }
 
+func (x *Findings) GetStrayQuotes() bool {
+	if x != nil {
+		return x.StrayQuotes
+	}
+	return false
+}
+
+func (x *Findings) GetRecoded() bool {
+	if x != nil {
+		return x.Recoded
+	}
+	return false
+}
+
+func (x *Findings) GetUnknownKeys() bool {
+	if x != nil {
+		return x.UnknownKeys
+	}
+	return false
+}
+
 var File_cache_proto protoreflect.FileDescriptor
 
 const file_cache_proto_rawDesc = "" +
 	"\n" +
-	"\vcache.proto\x12\twinnow.v1\"\x90\x04\n" +
+	"\vcache.proto\x12\twinnow.v1\"\xf0\x04\n" +
 	"\bFindings\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x1d\n" +
 	"\n" +
@@ -232,7 +256,10 @@ const file_cache_proto_rawDesc = "" +
 	"\tmisplaced\x18\x0f \x01(\fR\tmisplaced\x12\x10\n" +
 	"\x03odd\x18\x10 \x01(\bR\x03odd\x12\x1c\n" +
 	"\tundivided\x18\x11 \x01(\bR\tundivided\x12\x1a\n" +
-	"\bwarnings\x18\x12 \x03(\tR\bwarningsB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"\bwarnings\x18\x12 \x03(\tR\bwarnings\x12!\n" +
+	"\fstray_quotes\x18\x13 \x01(\bR\vstrayQuotes\x12\x18\n" +
+	"\arecoded\x18\x14 \x01(\bR\arecoded\x12!\n" +
+	"\funknown_keys\x18\x15 \x01(\bR\vunknownKeysB+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_cache_proto_rawDescOnce sync.Once

@@ -296,6 +296,7 @@ type Fault struct {
 	Hint          string                 `protobuf:"bytes,3,opt,name=hint,proto3" json:"hint,omitempty"`
 	SpanStart     int64                  `protobuf:"varint,4,opt,name=span_start,json=spanStart,proto3" json:"span_start,omitempty"`
 	SpanEnd       int64                  `protobuf:"varint,5,opt,name=span_end,json=spanEnd,proto3" json:"span_end,omitempty"`
+	Misfit        *Misfit                `protobuf:"bytes,6,opt,name=misfit,proto3" json:"misfit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -365,6 +366,74 @@ func (x *Fault) GetSpanEnd() int64 {
 	return 0
 }
 
+func (x *Fault) GetMisfit() *Misfit {
+	if x != nil {
+		return x.Misfit
+	}
+	return nil
+}
+
+// Misfit is diag.Misfit.
+type Misfit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	File          string                 `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
+	Records       []byte                 `protobuf:"bytes,3,opt,name=records,proto3" json:"records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Misfit) Reset() {
+	*x = Misfit{}
+	mi := &file_worker_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Misfit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Misfit) ProtoMessage() {}
+
+func (x *Misfit) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Misfit.ProtoReflect.Descriptor instead.
+func (*Misfit) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Misfit) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Misfit) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Misfit) GetRecords() []byte {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
 type FetchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	QueryId       string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
@@ -377,7 +446,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -389,7 +458,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -402,7 +471,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{5}
+	return file_worker_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FetchRequest) GetQueryId() string {
@@ -441,7 +510,7 @@ type InfoRequest struct {
 
 func (x *InfoRequest) Reset() {
 	*x = InfoRequest{}
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -453,7 +522,7 @@ func (x *InfoRequest) String() string {
 func (*InfoRequest) ProtoMessage() {}
 
 func (x *InfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -466,7 +535,7 @@ func (x *InfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoRequest.ProtoReflect.Descriptor instead.
 func (*InfoRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{6}
+	return file_worker_proto_rawDescGZIP(), []int{7}
 }
 
 type InfoReply struct {
@@ -483,7 +552,7 @@ type InfoReply struct {
 
 func (x *InfoReply) Reset() {
 	*x = InfoReply{}
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -495,7 +564,7 @@ func (x *InfoReply) String() string {
 func (*InfoReply) ProtoMessage() {}
 
 func (x *InfoReply) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -508,7 +577,7 @@ func (x *InfoReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoReply.ProtoReflect.Descriptor instead.
 func (*InfoReply) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{7}
+	return file_worker_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InfoReply) GetName() string {
@@ -573,14 +642,19 @@ const file_worker_proto_rawDesc = "" +
 	"\x05fault\x18\x02 \x01(\v2\x10.winnow.v1.FaultR\x05fault\x12\x18\n" +
 	"\abatches\x18\x03 \x01(\x03R\abatches\"2\n" +
 	"\bProgress\x12&\n" +
-	"\x05stats\x18\x01 \x01(\v2\x10.winnow.v1.StatsR\x05stats\"\x83\x01\n" +
+	"\x05stats\x18\x01 \x01(\v2\x10.winnow.v1.StatsR\x05stats\"\xae\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
 	"\x04hint\x18\x03 \x01(\tR\x04hint\x12\x1d\n" +
 	"\n" +
 	"span_start\x18\x04 \x01(\x03R\tspanStart\x12\x19\n" +
-	"\bspan_end\x18\x05 \x01(\x03R\aspanEnd\"\x7f\n" +
+	"\bspan_end\x18\x05 \x01(\x03R\aspanEnd\x12)\n" +
+	"\x06misfit\x18\x06 \x01(\v2\x11.winnow.v1.MisfitR\x06misfit\"R\n" +
+	"\x06Misfit\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x12\n" +
+	"\x04file\x18\x02 \x01(\tR\x04file\x12\x18\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\x7f\n" +
 	"\fFetchRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x14\n" +
 	"\x05stage\x18\x02 \x01(\rR\x05stage\x12\x1c\n" +
@@ -615,37 +689,39 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_worker_proto_goTypes = []any{
 	(*Batch)(nil),        // 0: winnow.v1.Batch
 	(*RunReply)(nil),     // 1: winnow.v1.RunReply
 	(*Done)(nil),         // 2: winnow.v1.Done
 	(*Progress)(nil),     // 3: winnow.v1.Progress
 	(*Fault)(nil),        // 4: winnow.v1.Fault
-	(*FetchRequest)(nil), // 5: winnow.v1.FetchRequest
-	(*InfoRequest)(nil),  // 6: winnow.v1.InfoRequest
-	(*InfoReply)(nil),    // 7: winnow.v1.InfoReply
-	(*Stats)(nil),        // 8: winnow.v1.Stats
-	(*Task)(nil),         // 9: winnow.v1.Task
+	(*Misfit)(nil),       // 5: winnow.v1.Misfit
+	(*FetchRequest)(nil), // 6: winnow.v1.FetchRequest
+	(*InfoRequest)(nil),  // 7: winnow.v1.InfoRequest
+	(*InfoReply)(nil),    // 8: winnow.v1.InfoReply
+	(*Stats)(nil),        // 9: winnow.v1.Stats
+	(*Task)(nil),         // 10: winnow.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
-	0, // 0: winnow.v1.RunReply.batch:type_name -> winnow.v1.Batch
-	2, // 1: winnow.v1.RunReply.done:type_name -> winnow.v1.Done
-	3, // 2: winnow.v1.RunReply.progress:type_name -> winnow.v1.Progress
-	8, // 3: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
-	4, // 4: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
-	8, // 5: winnow.v1.Progress.stats:type_name -> winnow.v1.Stats
-	9, // 6: winnow.v1.WorkerService.Run:input_type -> winnow.v1.Task
-	6, // 7: winnow.v1.WorkerService.Info:input_type -> winnow.v1.InfoRequest
-	5, // 8: winnow.v1.ExchangeService.Fetch:input_type -> winnow.v1.FetchRequest
-	1, // 9: winnow.v1.WorkerService.Run:output_type -> winnow.v1.RunReply
-	7, // 10: winnow.v1.WorkerService.Info:output_type -> winnow.v1.InfoReply
-	0, // 11: winnow.v1.ExchangeService.Fetch:output_type -> winnow.v1.Batch
-	9, // [9:12] is the sub-list for method output_type
-	6, // [6:9] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	0,  // 0: winnow.v1.RunReply.batch:type_name -> winnow.v1.Batch
+	2,  // 1: winnow.v1.RunReply.done:type_name -> winnow.v1.Done
+	3,  // 2: winnow.v1.RunReply.progress:type_name -> winnow.v1.Progress
+	9,  // 3: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
+	4,  // 4: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
+	9,  // 5: winnow.v1.Progress.stats:type_name -> winnow.v1.Stats
+	5,  // 6: winnow.v1.Fault.misfit:type_name -> winnow.v1.Misfit
+	10, // 7: winnow.v1.WorkerService.Run:input_type -> winnow.v1.Task
+	7,  // 8: winnow.v1.WorkerService.Info:input_type -> winnow.v1.InfoRequest
+	6,  // 9: winnow.v1.ExchangeService.Fetch:input_type -> winnow.v1.FetchRequest
+	1,  // 10: winnow.v1.WorkerService.Run:output_type -> winnow.v1.RunReply
+	8,  // 11: winnow.v1.WorkerService.Info:output_type -> winnow.v1.InfoReply
+	0,  // 12: winnow.v1.ExchangeService.Fetch:output_type -> winnow.v1.Batch
+	10, // [10:13] is the sub-list for method output_type
+	7,  // [7:10] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -659,15 +735,15 @@ func file_worker_proto_init() {
 		(*RunReply_Done)(nil),
 		(*RunReply_Progress)(nil),
 	}
-	file_worker_proto_msgTypes[5].OneofWrappers = []any{}
-	file_worker_proto_msgTypes[7].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[6].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

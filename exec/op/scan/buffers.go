@@ -19,6 +19,7 @@ type buffers struct {
 	spec       *winnowpb.Scan
 	schema     *arrow.Schema
 	table      *serde.Table
+	forms      int
 	decoder    serde.Decoder
 	learning   learning
 	unfiltered unfiltered
@@ -39,7 +40,7 @@ func (s *scan) acquireBuffers() bool {
 		return false
 	}
 	s.table, s.filtering, s.decoder, s.cols, s.reader = r.table, r.decoder, r.decoder, r.cols, r.reader
-	s.learning, s.unfiltered = r.learning, r.unfiltered
+	s.forms, s.learning, s.unfiltered = r.forms, r.learning, r.unfiltered
 	s.findChunks()
 	return true
 }
@@ -50,6 +51,6 @@ func (s *scan) releaseBuffers() {
 	if joined || s.file != nil || s.cols == nil || s.cols.Rows() > 0 {
 		return
 	}
-	s.idleBuffers().Put(&buffers{s.spec, s.schema, s.table, s.filtering, s.learning, s.unfiltered, s.cols, s.reader})
+	s.idleBuffers().Put(&buffers{s.spec, s.schema, s.table, s.forms, s.filtering, s.learning, s.unfiltered, s.cols, s.reader})
 	s.cols = nil
 }

@@ -23,6 +23,7 @@ type columnCache struct {
 	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
 	// onlyCounts: the scan does not look into records, so it finds out less about them than one that decodes them.
 	onlyCounts bool
+	allColumns bool // the scan notices keys that are no columns
 
 	pack    uint64 // whose entries are open
 	entries []*cache.Entry
@@ -37,7 +38,7 @@ func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) co
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
-	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Properties, need)}
+	c := columnCache{store: store, table: CacheName(spec), allColumns: readsAllColumns(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
 	records := Identity(spec)
 	for i, column := range need.Columns {
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))

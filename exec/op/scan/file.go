@@ -98,9 +98,14 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 		return s.beginVerbatim(f, f.raw, textfile.Range{Start: rng.Offset, Offset: start, End: end})
 	}
 	f.raw.seek(0, end)
+	s.undivided = undividedCache{} // the table may take on another form
 	if err := s.openWhole(f); err != nil {
 		f.close(s.env.CPUSlots)
 		return f.located(err)
+	}
+	if err := s.checkHeader(f, f.input.Unknown); err != nil {
+		f.close(s.env.CPUSlots)
+		return err
 	}
 	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
 	if f.input.Compression != "" || f.input.Undivided || end >= rng.Size {
@@ -148,8 +153,23 @@ func (f *openFile) text(cores *op.CPUSlots) io.Reader {
 func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.env.CPUSlots.Add()
 	s.file = f
+	if err := s.followForm(); err != nil {
+		return err
+	}
 	s.reader.Reset(src, rng)
 	return s.beginLearning()
+}
+
+// followForm replaces the reader and the decoders if the table has taken on the form of another file.
+func (s *scan) followForm() (err error) {
+	if s.forms == s.table.Forms {
+		return nil
+	}
+	s.forms, s.reader, s.learning.decoder = s.table.Forms, s.table.NewReader(), nil
+	if s.filtering, err = s.table.NewDecoder(s.columns.need); err == nil {
+		s.useDecoder()
+	}
+	return err
 }
 
 // closeFile closes the open file and adds its statistics and warnings.
@@ -269,13 +289,13 @@ func (m *undividedCache) undivided(t *serde.Table, r *rangeReader) (bool, error)
 	if m.path == r.object.Path && m.etag == r.object.ETag {
 		return m.whole, nil
 	}
-	head := make([]byte, min(t.HeadBytes(), r.object.Size))
-	r.seek(0, int64(len(head)))
-	if _, err := io.ReadFull(r, head); err != nil {
+	r.seek(0, min(t.HeadBytes(), r.object.Size))
+	whole, err := t.JoinFile(r.object.Path, r)
+	if err != nil {
 		return false, err
 	}
-	m.path, m.etag, m.whole = r.object.Path, r.object.ETag, t.IsUndivided(head)
-	return m.whole, nil
+	m.path, m.etag, m.whole = r.object.Path, r.object.ETag, whole
+	return whole, nil
 }
 
 // Bytes to read beyond the end of a range: few at first, which is enough for the last record, then more.

@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -42,8 +43,24 @@ func (s *scan) reportFile(f *openFile) {
 	if found.NoDelimiter > 0 && found.NoDelimiter == found.Rows {
 		warn("no delimiter found in %d records of %s", found.NoDelimiter, path)
 	}
-	if found.FewFields > 0 && found.FewFields < found.Rows { // where all have fewer, the table got a column later
-		warn("%d of %d records of %s have fewer fields than the table has columns", found.FewFields, found.Rows, path)
+	few := found.FewFields
+	if s.table.HasForms() {
+		few += found.NoDelimiter
+	}
+	if few > 0 && few < found.Rows { // where all have fewer, the table got a column later
+		warn("%d of %d records of %s have fewer fields than the table has columns", few, found.Rows, path)
+	}
+	if found.ExtraFields > 0 && s.table.HasForms() {
+		warn("%d of %d records of %s have more fields than the table has columns: their values may be shifted, and their last fields are left out", found.ExtraFields, found.Rows, path)
+	}
+	if found.StrayQuotes {
+		warn("records of %s have quotes that RFC 4180 does not allow, which are kept as text", path)
+	}
+	if found.Recoded {
+		warn("%s is not UTF-8 and is read as Windows-1252; the option encoding or the property '%s' names another charset", path, property.Encoding.Key)
+	}
+	if found.UnknownKeys {
+		warn("records of %s have keys that the table has no columns for", path)
 	}
 	if len(found.Unread) > 0 {
 		warn("%s", s.unreadRecords(f))
@@ -140,6 +157,8 @@ func (s *scan) flushCounts() {
 	found.FewFields += c.FewFields
 	found.TrailingText = found.TrailingText || c.TrailingText > 0
 	found.Unclosed = found.Unclosed || c.Unclosed > 0
+	found.StrayQuotes, found.Recoded = found.StrayQuotes || c.StrayQuotes > 0, found.Recoded || c.Recoded > 0
+	found.UnknownKeys = found.UnknownKeys || c.UnknownKeys > 0
 	f.stats.BadUtf8 += c.BadUTF8
 	for i, name := range s.columns.names {
 		if s.cols.Cols[i].LostFractions() {

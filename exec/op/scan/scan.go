@@ -42,6 +42,7 @@ type scan struct {
 
 	format    *serde.Format
 	table     *serde.Table
+	forms     int // Forms of the table when the reader and the decoders were made
 	reader    *textfile.Reader
 	filtering serde.Decoder      // checks the predicates
 	decoder   serde.Decoder      // in use: filtering, or that of learning
@@ -151,7 +152,7 @@ func (s *scan) openTable() error {
 	if err := s.pushFilters(); err != nil {
 		return err
 	}
-	s.reader = s.table.NewReader()
+	s.forms, s.reader = s.table.Forms, s.table.NewReader()
 	return s.openDecoder()
 }
 
@@ -311,6 +312,11 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		return f.located(err)
 	}
 	c := &s.cols.Counts
+	if s.spec.Guessed {
+		if err := s.checkFit(chunk.Data, counts, int64(s.cols.Rows()-before)+c.LeftOut-counts.LeftOut); err != nil {
+			return err
+		}
+	}
 	if c.InValues > counts.InValues && s.takeBack(before, counts) {
 		return s.addChunk(chunk)
 	}

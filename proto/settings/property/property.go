@@ -28,7 +28,7 @@ var (
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Exact, Stated, Detect)
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
-		SeparatorChar, QuoteChar, EscapeChar, Multiline, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
+		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
 		Mapping, AnyCase, DotsInKeys, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
@@ -146,6 +146,7 @@ var (
 	QuoteChar     = settings.Text("quotechar", `"`, "|", "CSV: the character around fields").Checked("an ASCII character", "é")
 	EscapeChar    = settings.Text("escapechar", `\`, "^", "CSV: the escape character").Checked("an ASCII character", "é")
 	Multiline     = settings.Bool("multiline", "false", "CSV: fields in quotes may have line ends")
+	Padded        = settings.Bool("winnow.padded", "false", "CSV with winnow.exact: blanks around fields are dropped, and a run of blanks is one separator")
 	Typed         = settings.Enum("typed", "false", []string{"false", "true", "athena", "spark"},
 		"CSV: columns have their declared types, also by the rules of Athena or Spark")
 	NullForInvalid = settings.Bool("use.null.for.invalid.data", "false", "CSV: as typed=athena")
@@ -157,7 +158,7 @@ var (
 		"RegexSerDe: the columns beyond the groups are fields that follow the match, or key=value pairs in the last group")
 	LogFields = settings.Text("log.fields", "", "b a", "delimited text: the name of each column in the files' #Fields lines, which then decide the order of the fields")
 
-	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key of the column or field *")
+	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key of the column or field *; with winnow.detect: its name in headers")
 	AnyCase    = settings.Bool("case.insensitive", "true", "OpenX: keys are read in lower case")
 	DotsInKeys = settings.Bool("dots.in.keys", "false", "OpenX: an underscore in a name stands for a point in a key too")
 

@@ -1,0 +1,30 @@
+package csvform
+
+import (
+	"bytes"
+	"io"
+	"slices"
+)
+
+// The start of a file decides its form: HeadBytes of its text, or more until that has headLines lines.
+const (
+	HeadBytes   = 64 << 10
+	headLines   = 4
+	longestHead = 4 << 20
+)
+
+// ReadHead reads the start of a text into buf. err is that of r: io.EOF if head is all of the text.
+func ReadHead(r io.Reader, buf []byte) (head []byte, err error) {
+	head = buf[:0]
+	for size := HeadBytes; ; size *= 2 {
+		head = slices.Grow(head, size-len(head))
+		for len(head) < size && err == nil {
+			var n int
+			n, err = r.Read(head[len(head):size])
+			head = head[:len(head)+n]
+		}
+		if err != nil || size >= longestHead || bytes.Count(head, []byte{'\n'}) >= headLines || bytes.Count(head, []byte{'\r'}) >= headLines {
+			return head, err
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package scan
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// This file ends the scan of a table that was inferred from a sample at the first records that another definition would read better. The
+// coordinator adds them to the sample and runs the query again. Users see these errors only if that is too late.
+
+// readsAllColumns reports whether a scan reads every data column, as for SELECT *.
+func readsAllColumns(spec *winnowpb.Scan) bool {
+	read := map[uint32]bool{}
+	for _, c := range spec.Columns {
+		if c.Source == winnowpb.ScanColumn_DATA {
+			read[c.Index] = true
+		}
+	}
+	return len(read) == len(spec.DataColumns)
+}
+
+// checkHeader is called with the names in the header of a file that are no columns. They matter if the scan reads all columns.
+func (s *scan) checkHeader(f *openFile, unknown []string) error {
+	if len(unknown) == 0 {
+		return nil
+	}
+	all := readsAllColumns(s.spec)
+	if s.spec.Guessed && (all || !s.table.MatchesByName()) {
+		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need in the place of *")
+	}
+	if all && s.table.MatchesByName() {
+		f.warn(fmt.Sprintf("%s has columns that the table lacks: %s", f.rng.Path, strings.Join(unknown, ", ")))
+	}
+	return nil
+}
+
+// checkFit returns an error if the records that were decoded last do not fit. before has the counts before them, and rows is their number.
+func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error {
+	f, now := s.file, &s.cols.Counts
+	for i, name := range s.columns.names {
+		if s.cols.BadValues(i) == 0 || s.table.IsStated(s.columns.need.Columns[i]) {
+			continue
+		}
+		what := fmt.Sprintf("has a value of %s that does not fit the type %s, which the sample suggested", name, datatype.Name(s.table.Types[s.columns.need.Columns[i]]))
+		if _, texts := s.cols.Unread(i); len(texts) > 0 {
+			what += fmt.Sprintf(": %q", texts[0])
+		}
+		return s.misfit(f, records, what, s.withOption("types => '"+name+" string'"))
+	}
+	switch {
+	case now.UnknownKeys > before.UnknownKeys:
+		return s.misfit(f, records, "has a key that the sample lacked", "name the columns that you need in the place of *")
+	case s.table.MayReadBetter(records, now.Unclosed > before.Unclosed, now.StrayQuotes > before.StrayQuotes):
+		return s.misfit(f, records, "has line ends or escapes within quotes, which the sample lacked", "write the rows to a table or a file with one statement, which can begin again")
+	case s.table.HasForms() && now.ExtraFields > before.ExtraFields && (now.ExtraFields-before.ExtraFields)*2 > rows:
+		return s.misfit(f, records, "has more fields than the sample had", "write the rows to a table or a file with one statement, which can begin again")
+	}
+	return nil
+}
+
+// withOption returns a hint with the function that reads the files of the scan with an option.
+func (s *scan) withOption(option string) string {
+	function := "read_log"
+	if s.format.JSON {
+		function = "read_json"
+	} else if slices.Contains([]string{"csv", "delimited"}, s.format.Name) {
+		function = "read_csv"
+	}
+	return fmt.Sprintf("state the type: %s('%s', %s)", function, s.spec.Path, option)
+}
+
+func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {
+	err := diag.Errorf(diag.BadValue, "%s %s", f.rng.Path, what).WithHint("%s", hint)
+	err.Misfit = &diag.Misfit{Location: s.spec.Path, File: f.rng.Path, Records: bytes.Clone(records)}
+	return err
+}

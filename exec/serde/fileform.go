@@ -1,0 +1,225 @@
+package serde
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file lets a table of delimited text take on the form of each file, by the property winnow.detect.
+
+// fileForm says how the records of a file become the columns of the table.
+type fileForm struct {
+	csvform.Dialect
+	columns  []int // the column of the table for each field; -1: it has none
+	trailing bool  // a separator follows the last field
+	lines    bool  // fields have line ends
+	point    byte
+}
+
+func (f *fileForm) equal(o *fileForm) bool {
+	return f.Dialect == o.Dialect && slices.Equal(f.columns, o.columns) && f.trailing == o.trailing && f.lines == o.lines && f.point == o.point
+}
+
+// detects reports whether a table decides what for each file.
+func (p props) detects(what string) bool { return slices.Contains(property.Detect.Get(p), what) }
+
+func (p props) detectsFields() bool {
+	return p.detects(property.DetectDelimiter) || p.detects(property.DetectHeader)
+}
+
+// hasForms reports whether package csvform cuts the records of a table into fields.
+func (p props) hasForms(format string) bool {
+	return format == "csv" && property.Exact.Get(p) || p.detectsFields()
+}
+
+// checkDetect returns an error if a table cannot find the fields of each file.
+func checkDetect(f *Format, s *spec) error {
+	if !s.props.detectsFields() {
+		return nil
+	}
+	_, ownEnds := s.props.first(property.RecordStart.Key, property.RecordDelimiter.Key)
+	end, _ := s.props.first(property.LineDelimiter.Key)
+	why := ""
+	switch {
+	case f.Name != "csv" && f.Name != "delimited":
+		why = "the format " + f.Name
+	case slices.ContainsFunc(s.types, datatype.IsNested):
+		why = "arrays, maps or structs"
+	case s.props[property.Escape.Key] != "", property.TakesRest.Get(s.props):
+		why = "ESCAPED BY, or a last column that takes the rest"
+	case ownEnds || end != "" && unescapeDelimiter(end) != "\n":
+		why = "records that are not lines"
+	default:
+		return nil
+	}
+	return diag.Errorf(diag.Config, "property %q: the delimiter and the header cannot be detected for a table with %s", property.Detect.Key, why).
+		WithHint("'%s'='%s' works for all tables of text", property.Detect.Key, property.DetectEncoding)
+}
+
+// declaredForm returns the form that the definition of a table describes.
+func declaredForm(f *Format, s *spec) (*fileForm, error) {
+	form := &fileForm{columns: make([]int, len(s.Columns)), lines: property.Multiline.Get(s.props)}
+	for i := range form.columns {
+		form.columns[i] = i
+	}
+	if mark := s.props[property.DecimalSeparator.Key]; mark != "" {
+		form.point = mark[0]
+	}
+	if form.Padded = property.Padded.Get(s.props); f.Name == "delimited" {
+		form.Sep = delimitedSeparator(s.props)
+		return form, nil
+	}
+	c, err := newCSVChars(s.props)
+	if form.Sep, form.Quote = c.sep, c.quote; c.escape != c.quote {
+		form.Escape = c.escape
+	}
+	return form, err
+}
+
+// newDetector returns the detector of a table whose definition describes form.
+func newDetector(s *spec, form *fileForm) *csvform.Detector {
+	d := &csvform.Detector{
+		Dialect: form.Dialect, Skip: int(property.Header.Get(s.props)), Point: form.point, Comment: s.props[property.CommentPrefix.Key],
+		Delimiter: s.props.detects(property.DetectDelimiter), Header: s.props.detects(property.DetectHeader),
+	}
+	for _, c := range s.Columns {
+		name, ok := property.Mapping.For(c.Name).Text(s.props)
+		if !ok {
+			name = c.Name
+		}
+		d.Columns = append(d.Columns, csvform.Name(name))
+	}
+	return d
+}
+
+// fileNotes describes how a file differs from the definition of its table.
+type fileNotes struct {
+	undivided bool     // its records are found only by reading it from its start
+	unknown   []string // names in its header that are no columns
+	warning   string
+	err       error // of reading its start; the reader of the text returns it too
+}
+
+// readForm reads the start of a file's text, and makes the table take on its form. It returns a reader of all of the text.
+func (t *Table) readForm(path string, text io.Reader) (all io.Reader, notes fileNotes) {
+	var err error
+	t.head, err = csvform.ReadHead(text, t.head)
+	if err != nil {
+		text = failedReader{err}
+	}
+	head := bytes.TrimPrefix(t.head, []byte("\xef\xbb\xbf"))
+	if c := t.NewConverter(); c != nil {
+		head, _ = c.UTF8(head)
+	}
+	found := t.detector.Form(path, head, errors.Is(err, io.EOF))
+	form := &fileForm{Dialect: found.Dialect, trailing: found.Trailing, lines: t.declared.lines || found.Multiline, point: found.Point}
+	form.columns, notes = t.match(path, found)
+	if !errors.Is(err, io.EOF) {
+		notes.err = err
+	}
+	if t.Header = found.Skip(); !form.equal(t.form) {
+		t.setForm(form)
+	}
+	notes.undivided = form.lines || t.Header > 1 || t.Header == 1 && t.ignored().Has(firstLineOf(head))
+	return io.MultiReader(bytes.NewReader(t.head), text), notes
+}
+
+func firstLineOf(text []byte) []byte {
+	line, _ := textfile.AnyLine{}.Next(text, true)
+	return line
+}
+
+// failedReader repeats the error of a reader.
+type failedReader struct{ err error }
+
+// Read implements io.Reader.
+func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
+
+// match returns the column of the table for each field of a file.
+func (t *Table) match(path string, found csvform.Form) (columns []int, notes fileNotes) {
+	names, usual := t.detector.Columns, t.detector.Skip
+	t.byName = false
+	if slices.Equal(found.Names, names) {
+		columns = t.declared.columns
+	}
+	for _, name := range found.Names[len(columns):] {
+		at := slices.Index(names, name)
+		if columns = append(columns, at); at < 0 {
+			notes.unknown = append(notes.unknown, name)
+		}
+	}
+	switch {
+	case !t.detector.Header:
+		return t.declared.columns, notes
+	case found.Names == nil:
+		if found.Titles > 0 && found.Titles != usual {
+			notes.warning = fmt.Sprintf("the first %d lines of %s are left out as titles", found.Titles, path)
+		} else if found.Titles != usual && found.Width > 0 {
+			notes.warning = fmt.Sprintf("%s has no header, so its fields are taken in the order of the columns: %s", path, someNames(names))
+		}
+		return t.declared.columns, notes
+	case len(notes.unknown) == len(columns) && len(columns) == len(names):
+		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its fields are taken in their order: %s", path, someNames(notes.unknown))
+		return t.declared.columns, notes
+	case len(notes.unknown) == len(columns):
+		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its rows are NULL: %s", path, someNames(notes.unknown))
+		return columns, notes
+	case found.Skip() > 1 && found.Skip() != usual:
+		notes.warning = fmt.Sprintf("the first %d lines of %s are left out as titles and a header", found.Skip(), path)
+	}
+	t.byName = true
+	return columns, notes
+}
+
+// someNames returns the first of names for a message.
+func someNames(names []string) string {
+	const shown = 6
+	if len(names) > shown {
+		return strings.Join(names[:shown], ", ") + ", …"
+	}
+	return strings.Join(names, ", ")
+}
+
+// setForm makes form that of the readers and decoders that the table makes from now on.
+func (t *Table) setForm(form *fileForm) {
+	t.form, t.sep, t.Framing = form, form.Sep, t.lineFraming
+	if form.lines && form.Quote != 0 {
+		t.Framing = csvform.Lines{Dialect: form.Dialect}
+	}
+	t.Forms++
+}
+
+// TakeFormOf makes t read the file that other, a table with the same columns but other types, has opened last.
+func (t *Table) TakeFormOf(other *Table) {
+	if other.form != nil {
+		t.setForm(other.form)
+	}
+}
+
+// MayReadBetter reports whether another definition of a table with forms could read records that had the given oddities: one with line ends or
+// escapes within quotes.
+func (t *Table) MayReadBetter(records []byte, unclosed, stray bool) bool {
+	f := t.form
+	return f != nil && (unclosed && !f.lines || stray && f.Escape == 0 && bytes.Contains(records, []byte{'\\', f.Quote}))
+}
+
+// HasForms reports whether the table knows how many fields each record of a file should have.
+func (t *Table) HasForms() bool { return t.form != nil }
+
+// MatchesByName reports whether the header of the file that was opened last names a column of the table.
+func (t *Table) MatchesByName() bool { return t.byName }
+
+// IsStated reports whether the user has chosen the type of a column of an inferred table.
+func (t *Table) IsStated(column int) bool {
+	return t.spec.notations != nil && t.spec.notations[column].Stated
+}

@@ -1,0 +1,123 @@
+package serde
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textscan"
+	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// formDecoder decodes the records of a fileForm. For each chunk it takes the fastest decoder that reads it as csvform.Cutter does.
+type formDecoder struct {
+	*csv
+	framing textfile.Framing
+	plain   ChunkDecoder // for chunks without quotes; nil: there is none
+	quoted  ChunkDecoder // for chunks of lines; nil: there is none
+	last    []byte       // how each line ends if a separator follows the last field
+}
+
+// newFormDecoder returns the decoder of the table's present form.
+func (t *Table) newFormDecoder(need Need) (Decoder, error) {
+	form := t.form
+	s, need := form.inFileOrder(t.spec, need)
+	texts, err := newTexts(s, textvalue.Parser{})
+	if err != nil {
+		return nil, err
+	}
+	delimited := t.Format.Name == "delimited"
+	if texts.Point = form.point; !delimited && !s.props.has(property.NullFormat.Key) {
+		texts.Null = noNull
+	}
+	d := &formDecoder{framing: t.Framing, csv: &csv{
+		csvChars: csvChars{form.Sep, form.Quote, form.Escape}, cutter: &csvform.Cutter{Dialect: form.Dialect}, width: len(form.columns), trailing: form.trailing,
+		texts: texts, typed: delimited || csvTyped(s.props), epoch: csvEpoch(s.props),
+		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
+	}}
+	if form.Padded {
+		return d, nil
+	}
+	if form.Quote != 0 {
+		d.quoted, _ = newCSVChunk(t.Framing, d.csv).(ChunkDecoder)
+	}
+	if form.point != ',' && (texts.Exact || delimited) && !slices.ContainsFunc(need.Columns, func(c int) bool { return c >= d.width }) {
+		l := &lazyOptions{Parser: texts, seps: []byte{form.Sep}, types: s.types[:d.width:d.width]}
+		if form.trailing {
+			l.types, d.last = append(l.types, datatype.String), []byte{form.Sep, '\n'}
+		}
+		fields := delimitedOf(l, need)
+		d.plain, _ = newDelimitedChunk(&fields, t.lineFraming).(ChunkDecoder)
+	}
+	return d, nil
+}
+
+// noNull is the text of NULL in a table without one. Line ends within quotes become newlines, so no field has it.
+const noNull = "\r"
+
+// inFileOrder returns the table whose columns are the fields of the form, followed by the needed columns that it lacks, and need for that table.
+func (f *fileForm) inFileOrder(table *spec, need Need) (*spec, Need) {
+	columns := slices.Clone(f.columns)
+	for _, c := range need.Columns {
+		if !slices.Contains(f.columns, c) {
+			columns = append(columns, c)
+		}
+	}
+	s := &spec{props: table.props, notations: table.notations}
+	for _, c := range columns {
+		if c < 0 {
+			s.types = append(s.types, datatype.String)
+		} else {
+			s.types = append(s.types, table.types[c])
+		}
+	}
+	need.Columns, need.Where = slices.Clone(need.Columns), slices.Clone(need.Where)
+	for i, c := range need.Columns {
+		need.Columns[i] = slices.Index(columns, c)
+	}
+	for i, p := range need.Where {
+		need.Where[i].Column = slices.Index(columns, p.Column)
+	}
+	return s, need
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (d *formDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	switch {
+	case d.plain != nil && (d.quote == 0 || bytes.IndexByte(b, d.quote) < 0) && (!d.trailing || bytes.Count(b, d.last) == textscan.Count(b, '\n')):
+		return d.plain.DecodeChunk(b, out)
+	case d.quoted != nil:
+		return d.quoted.DecodeChunk(b, out)
+	}
+	row := out.Rows()
+	for len(b) > 0 {
+		rec, n := d.framing.Next(b, true)
+		d.decode(rec, out)
+		b = b[n:]
+	}
+	out.CountBadUTF8(row)
+	return nil
+}
+
+// cutFields adds the fields of rec and returns their number, without an empty one after the last separator.
+func (d *csv) cutFields(rec []byte, out *colbuf.Columns) (col int) {
+	c, empty := d.cutter, false
+	c.Reset(rec)
+	for field, ok := c.Next(); ok; field, ok = c.Next() {
+		d.add(field, col, out)
+		col, empty = col+1, len(field) == 0
+	}
+	if c.Unclosed > 0 {
+		out.Counts.Unclosed++
+	} else if c.Stray > 0 {
+		out.Counts.StrayQuotes++
+	}
+	if d.trailing && empty && col == d.width+1 {
+		col--
+	}
+	return col
+}

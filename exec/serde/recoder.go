@@ -1,0 +1,69 @@
+package serde
+
+import (
+	"github.com/winnowdb/winnow/exec/colbuf"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+func (s *spec) charset() (textfile.Charset, error) {
+	c, ok := textfile.LookupCharset(s.props[property.Encoding.Key])
+	if !ok {
+		return c, diag.Errorf(diag.Config, "property %q names the unknown charset %q", property.Encoding.Key, s.props[property.Encoding.Key])
+	}
+	return c, nil
+}
+
+// NewConverter returns what turns the table's records into UTF-8, or nil if they are UTF-8 when they are read.
+func (t *Table) NewConverter() *textfile.Converter {
+	switch c := t.files.Charset; {
+	case t.files.Guess:
+		return textfile.NewConverter(textfile.Guessed)
+	case !c.IsUTF8() && !c.IsUTF16():
+		return textfile.NewConverter(c)
+	}
+	return nil
+}
+
+// recoded returns a decoder that converts records to UTF-8 for d, if the table needs that.
+func (t *Table) recoded(d Decoder) Decoder {
+	c := t.NewConverter()
+	if c == nil {
+		return d
+	}
+	if chunks, ok := d.(ChunkDecoder); ok && t.files.Guess {
+		return chunkRecoder{recoder{c, d}, chunks}
+	}
+	return recoder{c, d}
+}
+
+// recoder converts each record to UTF-8 before next decodes it, as Hive 4 does: delimiters are found in the converted text.
+type recoder struct {
+	converter *textfile.Converter
+	next      Decoder
+}
+
+// Decode implements Decoder.
+func (r recoder) Decode(rec []byte, out *colbuf.Columns) error {
+	return r.next.Decode(r.convert(rec, out), out)
+}
+
+func (r recoder) convert(b []byte, out *colbuf.Columns) []byte {
+	text, bad := r.converter.UTF8(b)
+	out.Counts.BadUTF8 += int64(bad)
+	out.Counts.Recoded += r.converter.Recoded
+	r.converter.Recoded = 0
+	return text
+}
+
+// chunkRecoder is a recoder of whole chunks, for a charset that keeps all ASCII bytes.
+type chunkRecoder struct {
+	recoder
+	chunks ChunkDecoder
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (r chunkRecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	return r.chunks.DecodeChunk(r.convert(b, out), out)
+}
