@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -40,55 +39,44 @@ func (s *statement) file(ctx context.Context, from *ast.Table) (*catalog.Table, 
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := s.infer(ctx, location, o)
+	options, err := s.withEscapes(ctx, location, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	env, err := s.ddlEnv(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	st, err := found.Create()
-	if err != nil {
-		return nil, nil, err
-	}
-	t, err := env.CreateTable(st, nil)
-	if err != nil {
+	t, err := s.guesses.Table(ctx, s.c.cfg.Set, location, options, func(found *sample.Table) (*catalog.Table, error) {
+		env, err := s.ddlEnv(ctx)
+		if err != nil {
+			return nil, err
+		}
+		st, err := found.Create()
+		if err != nil {
+			return nil, err
+		}
+		s.warned = append(s.warned, found.Summary(location))
+		t, err := env.CreateTable(st, nil)
 		var refused *diag.Error
 		if errors.As(err, &refused) { // its place is in the inferred definition, which the user does not see
 			refused.Span = from.Name.Span()
 		}
-		return nil, nil, err
-	}
-	t.ByPath = true
-	s.warned = append(s.warned, found.Summary(location))
-	return t, nil, nil
+		return t, err
+	})
+	return t, nil, err
 }
 
-// infer infers a table from the files at location. Their text does not show whether backslashes are escapes, but the catalog may know.
-func (s *statement) infer(ctx context.Context, location string, o infer.Options) (*sample.Table, error) {
-	found, err := sample.Infer(ctx, s.c.cfg.Set, location, o)
-	if err != nil {
-		return nil, err
-	}
-	if found.Handler != "" {
-		return found, nil
-	}
-	escaped, err := commands.InEscapedTable(ctx, s.conn.source, location)
-	switch {
-	case !escaped:
-	case found.SerDe == "" && found.Log == "":
-		found.Table = append(found.Table, infer.Prop{Key: "escape.delim", Value: `\`})
-	default:
-		found.Notes = slices.Insert(found.Notes, 0, "the files belong to a table with escapes, which only that table decodes")
-	}
-	return found, err
+// withEscapes returns o for the files at location. Their text does not show whether backslashes are escapes, but the catalog may know.
+func (s *statement) withEscapes(ctx context.Context, location string, o infer.Options) (_ infer.Options, err error) {
+	o.Escaped, err = commands.InEscapedTable(ctx, s.conn.source, location)
+	return o, err
 }
 
 // likeFile adds the columns and the format of the files to CREATE TABLE … LIKE FILE 'path'. The table is external, since the files exist already.
 func (s *statement) likeFile(ctx context.Context, st *ast.CreateTable) (*ast.CreateTable, error) {
 	location := connectors.ReadPath(st.LikeFile.Path)
-	found, err := s.infer(ctx, location, infer.Options{})
+	options, err := s.withEscapes(ctx, location, infer.Options{})
+	if err != nil {
+		return nil, err
+	}
+	found, err := sample.Infer(ctx, s.c.cfg.Set, location, options)
 	if err != nil {
 		return nil, diag.Place(err, st.LikeFile.Span())
 	}

@@ -108,8 +108,10 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 		env.Shown = true
 		plan, err := bind.Query(env, q)
-		if err != nil {
-			return err
+		for ; err != nil; plan, err = bind.Query(env, q) {
+			if err := s.guesses.Correct(ctx, err); err != nil {
+				return err
+			}
 		}
 		p.Schema, p.Acts = schemaOf(plan), false
 	case *ast.Show, *ast.Describe:

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/cluster/visibility"
@@ -68,6 +69,8 @@ type statement struct {
 	more bool
 	// analyzing: the plan runs only to build statistics.
 	analyzing bool
+	// guesses has the tables that were inferred for its paths.
+	guesses sample.Guesses
 	// part: this is a copy of the statement that runs a part of its plan first, with the same listings.
 	part bool
 }
@@ -103,9 +106,10 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			s.own = "the file " + ast.Quote(t.Path)
 			return s.file(ctx, t)
 		},
-		Place: func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
-		Files: func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
-		Warn:  func(text string) { s.warned = append(s.warned, text) },
+		Place:        func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
+		Files:        func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
+		Warn:         func(text string) { s.warned = append(s.warned, text) },
+		Incomparable: s.guesses.Compared,
 	}, nil
 }
 
@@ -195,7 +199,14 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.answer(ctx, p)
+	res, err := s.answer(ctx, p)
+	if err != nil || !s.guesses.Any() {
+		return res, err
+	}
+	if err := res.holdBack(ctx); err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 // handOver asks another engine if the settings want that, and returns a plan of its rows. Else it returns n, and n's plan if the decision took one.
@@ -239,6 +250,9 @@ func (s *statement) plan(ctx context.Context, n logical.Node, each func(optimize
 func (s *statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
 	if s.foreign != nil && s.asked == nil {
 		return nil, s.foreign
+	}
+	if err := s.guesses.Check(ctx); err != nil {
+		return nil, err
 	}
 	s.planned = true
 	if s.found = map[uint32]*splits.Found{}; !s.part {

@@ -72,6 +72,14 @@ func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
+// holdBack is runningResult.holdBack, if the rows come from a running plan.
+func (r *Result) holdBack(ctx context.Context) error {
+	if running, ok := r.source.(interface{ holdBack(context.Context) error }); ok {
+		return running.holdBack(ctx)
+	}
+	return nil
+}
+
 func (r *Result) stop() {
 	if r.summary.stopped.IsZero() {
 		r.summary.stopped = r.now()

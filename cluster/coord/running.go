@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors/listing"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/planner/rights"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -37,6 +38,7 @@ type runningResult struct {
 	rows   chan arrow.Record // closed at the end of the plan
 	begun  bool              // a batch has been sent
 	ended  chan error        // has the error of the plan once rows is closed
+	held   []arrow.Record    // batches that holdBack has taken from rows
 	waited bool              // err is set
 	err    error
 	// proposals are the time columns that the user is told about if they would have saved reading.
@@ -66,7 +68,7 @@ func (r *runningResult) run(ctx context.Context) {
 	if r.s.asked != nil { // what another engine has read counts for the next query: its error says nothing of this one
 		r.s.c.read(r.s.run, r.s.asked.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
-	if !r.s.more {
+	if !r.s.more && !isMisfit(err) { // after a misfit the statement runs again, or ends at once
 		r.s.c.giveWay(r.s.run)
 	}
 	close(r.rows)
@@ -106,8 +108,66 @@ func (r *runningResult) yieldSlot() error {
 	return r.query.Load().Slow()
 }
 
+// The first rows of a query by path are held back, until they are that many bytes or the first has waited that long.
+const (
+	heldBytes = 64 << 20
+	heldTime  = 2 * time.Second
+)
+
+// holdBack waits until the plan has ended or has enough rows to send. If it has ended because an inferred table does not fit its files, holdBack
+// drops the rows and returns that error, so that the statement can begin again.
+func (r *runningResult) holdBack(ctx context.Context) error {
+	var late <-chan time.Time
+	for size := int64(0); size < heldBytes; {
+		select {
+		case rec, ok := <-r.rows:
+			if !ok {
+				return r.takeMisfit()
+			}
+			if r.held, size = append(r.held, rec), size+vec.Size(rec); late == nil && rec.NumRows() > 0 {
+				late = time.After(heldTime)
+			}
+		case <-late:
+			return nil
+		case <-ctx.Done():
+			return nil // Next reports it
+		}
+	}
+	return nil
+}
+
+// takeMisfit returns the error of a plan that has ended if it is a misfit, and otherwise leaves it for wait.
+func (r *runningResult) takeMisfit() error {
+	err := <-r.ended
+	if !isMisfit(err) {
+		r.ended <- err
+		return nil
+	}
+	r.cancel(err)
+	r.dropHeld()
+	return err
+}
+
+func isMisfit(err error) bool {
+	var d *diag.Error
+	return errors.As(err, &d) && d.Misfit != nil
+}
+
+func (r *runningResult) dropHeld() {
+	for _, rec := range r.held {
+		rec.Release()
+	}
+	r.held = nil
+}
+
 // Next implements rowSource.
 func (r *runningResult) Next(ctx context.Context) (arrow.Record, error) {
+	if len(r.held) > 0 {
+		rec := r.held[0]
+		r.held = r.held[1:]
+		defer rec.Release()
+		return dispatch.Relabel(rec, r.schema), nil
+	}
 	select {
 	case rec, ok := <-r.rows:
 		if ok {
@@ -127,6 +187,7 @@ func (r *runningResult) Next(ctx context.Context) (arrow.Record, error) {
 // Close implements rowSource.
 func (r *runningResult) Close() error {
 	r.cancel(errClosed)
+	r.dropHeld()
 	for rec := range r.rows {
 		rec.Release()
 	}

@@ -111,13 +111,22 @@ func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, para
 		return nil, err
 	}
 	s.limitTime(ctx, st)
-	for try := 1; ; try++ {
+	for try := 1; ; {
 		res, err = s.carryOut(ctx, text, st)
-		if !errors.Is(err, catalog.ErrStale) {
+		switch wrote := s.writes != nil && s.writes.Rows > 0; {
+		case err == nil:
+			return res, nil
+		case errors.Is(err, catalog.ErrStale):
+			if try++; try > maxPlans || wrote {
+				return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
+			}
+		case wrote:
 			return res, err
-		}
-		if try == maxPlans || s.writes != nil && s.writes.Rows > 0 {
-			return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
+		default:
+			if err := s.guesses.Correct(ctx, err); err != nil {
+				return res, err
+			}
+			run.rows.Store(0)
 		}
 		s.release()
 		s.warned, s.own, s.foreign, s.asked = kept, "", nil, nil

@@ -3,21 +3,18 @@ package sample
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/parquet"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -27,12 +24,20 @@ import (
 )
 
 const (
-	maxListed = 2000      // files
-	maxOpened = 5         // files
-	headBytes = 128       // of a file, which tell its format
-	maxNotes  = 3         // in a summary
-	maxRaw    = 1 << 20   // bytes of a file as stored
-	maxText   = 512 << 10 // bytes of its decompressed text
+	maxListed = 2000 // files
+	maxOpened = 5    // files
+	maxNotes  = 4    // in a summary
+	headBytes = 128  // of a file, which tell its format
+)
+
+// effort says how much is sampled: of one file alone, of each of several files, and of the newest of them.
+type effort struct{ alone, each, newest extent }
+
+var (
+	// quick is for a query by path, which corrects a wrong guess.
+	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}}
+	// thorough is for a table that stays as it is defined.
+	thorough = effort{extent{4 << 20, 512 << 10, 256 << 20}, extent{512 << 10, 128 << 10, 16 << 20}, extent{1 << 20, 512 << 10, 256 << 20}}
 )
 
 // Table is a table whose definition was inferred from its files.
@@ -41,6 +46,12 @@ type Table struct {
 	Location string
 	Name     string // a name for the table, after the folder or file
 	Files    []File // those that were sampled
+
+	store   connectors.Store
+	options infer.Options
+	samples []infer.Sample // nil: the files are not text
+	below   []string       // paths of the listed files, relative to the folder
+	notes   []string       // about the files, whatever the samples show
 }
 
 // File is a sampled file with the values of its partition.
@@ -51,6 +62,10 @@ type File struct {
 
 // Infer infers a table from the files at location, a file, a folder or a pattern.
 func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Options) (*Table, error) {
+	return inferAs(ctx, set, location, o, thorough)
+}
+
+func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.Options, e effort) (*Table, error) {
 	location, err := connectors.Absolute(location)
 	if err != nil {
 		return nil, err
@@ -59,7 +74,7 @@ func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Op
 	if err != nil {
 		return nil, err
 	}
-	files, all, err := firstFiles(ctx, store, location)
+	files, all, err := listFiles(ctx, store, location, maxListed)
 	if err != nil {
 		return nil, err
 	}
@@ -75,26 +90,29 @@ func Infer(ctx context.Context, set *connectors.Set, location string, o infer.Op
 	} else if book != nil {
 		return workbookTable(ctx, set, store, *book, o)
 	}
-	g, err := guess(ctx, store, files, head, o)
-	if err != nil {
-		return nil, err
-	}
+	t := &Table{Location: location, Name: TableName(location), store: store, options: o}
 	if !all {
-		g.Notes = append(g.Notes, fmt.Sprintf("there are more than %d files: only the first of them were read", maxListed))
+		last, err := lastFiles(ctx, store, location)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, last...)
+		t.notes = append(t.notes, fmt.Sprintf("there are more than %d files: only the first and the last of them were looked at", maxListed))
 	}
 	folder, _ := connectors.Glob(location)
 	base := strings.TrimSuffix(folder, "/") + "/"
-	var below []string
 	for _, f := range files {
 		if rest, ok := strings.CutPrefix(f.Path, base); ok {
-			below = append(below, rest)
+			t.below = append(t.below, rest)
 		}
 	}
-	g.Partitions(below)
-	if err := g.State(o, location); err != nil {
+	g, err := t.guess(ctx, files, head, e)
+	if err != nil {
 		return nil, err
 	}
-	t := &Table{Guess: g, Location: location, Name: TableName(location)}
+	if err := t.setGuess(g); err != nil {
+		return nil, err
+	}
 	for _, o := range spread(files) {
 		f := File{Object: o}
 		folders := strings.Split(strings.TrimPrefix(o.Path, base), "/")
@@ -151,23 +169,100 @@ func headOf(ctx context.Context, store connectors.Store, files []connectors.Obje
 	return head, nil
 }
 
-func guess(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte, o infer.Options) (*infer.Guess, error) {
+// guess samples some of the files.
+func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byte, e effort) (*infer.Guess, error) {
 	if bytes.HasPrefix(head, []byte(parquet.Magic)) {
-		return guessParquet(ctx, store, files)
+		return guessParquet(ctx, t.store, files)
 	}
-	samples, refused := sampleFiles(ctx, store, files)
-	if len(samples) == 0 && refused != nil {
+	var refused error
+	chosen := spread(files)
+	for _, o := range chosen {
+		size := e.each
+		if len(chosen) == 1 {
+			size = e.alone
+		} else if o.Path == newestOf(chosen).Path {
+			size = e.newest
+		}
+		s, err := sampleFile(ctx, t.store, o, t.options.Encoding, size)
+		if err != nil {
+			refused = err
+			continue
+		}
+		t.samples = append(t.samples, s)
+	}
+	if len(t.samples) == 0 && refused != nil {
 		return nil, refused
 	}
-	g := infer.Infer(samples, o)
 	if refused != nil {
-		g.Notes = append(g.Notes, "unsure: not all files can be read: "+refused.Error())
+		t.notes = append(t.notes, "unsure: not all files can be read: "+refused.Error())
 	}
-	return g, nil
+	return infer.Infer(t.samples, t.options), nil
 }
 
-// firstFiles returns the first files that are neither empty nor hidden. all reports whether there are no more.
-func firstFiles(ctx context.Context, store connectors.Store, location string) (files []connectors.Object, all bool, err error) {
+func (t *Table) setGuess(g *infer.Guess) error {
+	t.Guess, g.Notes = g, append(g.Notes, t.notes...)
+	g.Partitions(t.below)
+	return g.State(t.options, t.Location)
+}
+
+// add adds evidence to the samples and infers the table again. It reports whether that has changed the definition.
+func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err error) {
+	for _, e := range found {
+		at := slices.IndexFunc(t.samples, func(s infer.Sample) bool { return s.Path == e.path })
+		if at < 0 {
+			files, _, err := listFiles(ctx, t.store, e.path, 1)
+			if err != nil || len(files) == 0 {
+				return false, cmp.Or[error](err, diag.Errorf(diag.Changed, "%s has changed since it was listed", e.path).WithHint("run the statement again"))
+			}
+			s, err := sampleFile(ctx, t.store, files[0], t.options.Encoding, extent{start: 2 * csvform.HeadBytes})
+			if err != nil {
+				return false, err
+			}
+			at, t.samples = len(t.samples), append(t.samples, s)
+		}
+		if s := &t.samples[at]; len(e.records) > 0 && !s.Whole {
+			s.More = append(s.More, e.records)
+		}
+	}
+	if len(found) == 0 {
+		return false, nil
+	}
+	before := t.DDL("t", t.Location, false)
+	err = t.setGuess(infer.Infer(t.samples, t.options))
+	return t.DDL("t", t.Location, false) != before, err
+}
+
+// lastFiles returns the files of the last folder below location, which has the newest if folders are named by time.
+func lastFiles(ctx context.Context, store connectors.Store, location string) ([]connectors.Object, error) {
+	lister, ok := store.(connectors.DirLister)
+	folder, matches := connectors.Glob(location)
+	for ok {
+		var files []connectors.Object
+		below := ""
+		for o, err := range lister.ListDir(ctx, strings.TrimSuffix(folder, "/")+"/") {
+			switch {
+			case err != nil:
+				return nil, fmt.Errorf("list %s: %w", folder, err)
+			case connectors.Hidden(path.Base(o.Path)):
+			case strings.HasSuffix(o.Path, "/"):
+				below = max(below, o.Path)
+			case isData(o) && (matches == nil || matches(o.Path)):
+				files = append(files, o)
+			}
+		}
+		if folder = below; below == "" {
+			return files, nil
+		}
+	}
+	return nil, nil
+}
+
+func isData(o connectors.Object) bool {
+	return o.Size > 0 && !o.Archive.LeftOut(settings.ReadAll) && !strings.HasSuffix(o.Path, "/")
+}
+
+// listFiles returns the first files that are neither empty nor hidden. all reports whether there are no more.
+func listFiles(ctx context.Context, store connectors.Store, location string, most int) (files []connectors.Object, all bool, err error) {
 	folder, matches := connectors.Glob(location)
 	base := len(strings.TrimSuffix(folder, "/"))
 	for o, err := range store.List(ctx, folder) {
@@ -178,10 +273,10 @@ func firstFiles(ctx context.Context, store connectors.Store, location string) (f
 		for _, part := range strings.Split(o.Path[min(base, len(o.Path)):], "/") {
 			hidden = hidden || connectors.Hidden(part)
 		}
-		if hidden || matches != nil && !matches(o.Path) || o.Size == 0 || o.Archive.LeftOut(settings.ReadAll) || strings.HasSuffix(o.Path, "/") {
+		if hidden || matches != nil && !matches(o.Path) || !isData(o) {
 			continue
 		}
-		if len(files) == maxListed {
+		if len(files) == most {
 			return files, false, nil
 		}
 		files = append(files, o)
@@ -189,63 +284,27 @@ func firstFiles(ctx context.Context, store connectors.Store, location string) (f
 	return files, true, nil
 }
 
-// sampleFiles reads the start of some of the files, evenly chosen. refused is the error of a file that could not be read.
-func sampleFiles(ctx context.Context, store connectors.Store, files []connectors.Object) (samples []infer.Sample, refused error) {
-	for _, o := range spread(files) {
-		s, err := sampleFile(ctx, store, o)
-		if err != nil {
-			refused = err
-			continue
-		}
-		samples = append(samples, s)
-	}
-	return samples, refused
-}
-
-// spread returns the files that are opened: the first, the last and some between.
+// spread returns the files that are opened: the first, the last, some between, and the newest.
 func spread(files []connectors.Object) []connectors.Object {
 	n := min(maxOpened, len(files))
 	out := make([]connectors.Object, n)
 	for i := range out {
 		out[i] = files[i*(len(files)-1)/max(1, n-1)]
 	}
+	if n < maxOpened {
+		return out
+	}
+	if newest := newestOf(files); !slices.ContainsFunc(out, func(o connectors.Object) bool { return o.Path == newest.Path }) {
+		out = append(out, newest)
+	}
 	return out
 }
 
-func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object) (infer.Sample, error) {
-	s := infer.Sample{Path: o.Path}
-	size := min(o.Size, maxRaw)
-	r, err := store.OpenRange(ctx, o, 0, size)
-	if err != nil {
-		return s, fmt.Errorf("open %s: %w", o.Path, err)
-	}
-	raw, err := io.ReadAll(r)
-	if err = errors.Join(err, r.Close()); err != nil {
-		return s, fmt.Errorf("read %s: %w", o.Path, err)
-	}
-	f, err := serde.Lookup("lines")
-	if err != nil {
-		return s, err
-	}
-	t, err := f.Open(serde.Spec{Columns: []serde.Column{{Name: "line", Type: datatype.String}}})
-	if err != nil {
-		return s, err
-	}
-	in, err := t.OpenInput(o.Path, bytes.NewReader(raw), func(string) {})
-	if err != nil {
-		return s, err
-	}
-	defer in.Close()
-	// Only the start of a compressed file is read, so its end is an error after the text that is needed here.
-	s.Text, err = io.ReadAll(io.LimitReader(in, maxText))
-	if err != nil && len(s.Text) == 0 {
-		return s, fmt.Errorf("read %s: %w", o.Path, err)
-	}
-	if bytes.IndexByte(s.Text, 0) >= 0 && !utf8.Valid(s.Text) {
-		return s, diag.Errorf(diag.BadFile, "%s is not text", o.Path)
-	}
-	s.Whole = err == nil && len(s.Text) < maxText && size == o.Size
-	return s, nil
+// newestOf returns the file that was changed last; the last of several.
+func newestOf(files []connectors.Object) connectors.Object {
+	return slices.MaxFunc(files, func(a, b connectors.Object) int {
+		return cmp.Or(a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
+	})
 }
 
 var notInName = lazyregexp.New(`[^a-z0-9]+`)

@@ -35,7 +35,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 	}
 	width := UsualWidth(rows)
 	at := firstAfterComments(rows, width)
-	first := layoutAt(rows, at, tabular)
+	first := LayoutAt(rows, at, tabular)
 	if first.Header != nil && fills(rows[at], width) && (first.Sure || rows[at].filled() > 1) {
 		return first
 	}
@@ -49,7 +49,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 			continue
 		}
 		short := !slices.ContainsFunc(rows[at:i], func(title Row) bool { return len(title.Fields) >= min(len(r.Fields), width-1) && len(title.Fields) > 1 })
-		switch l := layoutAt(rows, i, tabular); {
+		switch l := LayoutAt(rows, i, tabular); {
 		case l.Header != nil && (l.Sure || short || fullest == 1 && width > 2):
 			return l
 		case l.Header == nil && short && width > 1 && (fullest == 1 || first.Header == nil) && isEven(rows[i:], width):
@@ -103,9 +103,12 @@ func isEven(rows []Row, width int) bool {
 	return n*10 >= len(rows)*9
 }
 
-// layoutAt returns the layout of a table that begins with rows[at].
-func layoutAt(rows []Row, at int, tabular bool) Layout {
+// LayoutAt returns the layout of a table that begins with rows[at].
+func LayoutAt(rows []Row, at int, tabular bool) Layout {
 	l := Layout{Titles: at}
+	if at >= len(rows) {
+		return l
+	}
 	first, data := rows[at], rows[at+1:]
 	if len(data) > 0 && isUnits(data[0], data[1:]) {
 		l.Units, data = true, data[1:]

@@ -14,6 +14,7 @@ type Row struct {
 	Quoted int  // fields in quotes
 	Flaws  int  // fields whose quotes break the rules
 	Long   bool // it has several lines
+	Open   bool // nothing closes one of its quotes
 }
 
 // Text is a part of a file in UTF-8 that begins with a record.
@@ -43,6 +44,7 @@ func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 				r.Fields = append(r.Fields, string(field))
 			}
 			r.Quoted, r.Flaws, width = cutter.Quoted, cutter.Stray+cutter.Unclosed, len(r.Fields)
+			r.Open = cutter.Unclosed > 0
 			rows = append(rows, r)
 		} else if d.Sep != ' ' && ignored.IsBlank(rec) && bytes.IndexByte(rec, d.Sep) >= 0 {
 			blank++
@@ -64,6 +66,9 @@ func (r Row) filled() (n int) {
 
 // isComment reports whether a row begins as comments do in files of data.
 func (r Row) isComment() bool {
+	if len(r.Fields) == 0 {
+		return false
+	}
 	f := r.Fields[0]
 	return f != "" && (f[0] == '#' && f != "#N/A" || f[0] == '%' && len(r.Fields) == 1 || strings.HasPrefix(f, "//"))
 }

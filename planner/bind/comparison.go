@@ -153,6 +153,9 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 		cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, diag.Span{})
 		if err == nil && e.Kind == ast.LitString && expr.IsNull(expr.Fold(cast, b.env.Session)) {
 			b.warn(fmt.Sprintf("%s cannot be read as %s, so it is compared as NULL", ast.Quote(e.Text), wanted(t)))
+			if b.env.Incomparable != nil {
+				b.env.Incomparable(e.Text)
+			}
 		}
 	}
 	return lit

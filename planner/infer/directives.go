@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -48,7 +49,7 @@ func directives(s Sample) *Guess {
 	if g.Records == 0 {
 		return nil
 	}
-	columns := columnNames(names)
+	columns := csvform.Names(names)
 	switch {
 	case sep == "\t" && slices.Contains(columns, "x_edge_location"):
 		g.Log, g.What = "cloudfront", "CloudFront's access log"

@@ -143,8 +143,14 @@ func judge(samples []Sample, o Options) *Guess {
 	if o.Format == FormatLog {
 		return statedLog(s, o.Log).finish(o)
 	}
+	delimited := func(Sample) *Guess { return table(samples, o) }
+	if isTabular(samples, o) && (o.Format == FormatCSV || o.Format == "" && directives(s) == nil) {
+		if g := delimited(s); g != nil && (len(g.Columns) > 1 || o.Format == FormatCSV || knownLog(s) == nil) {
+			return g.finish(o)
+		}
+	}
 	for _, reader := range []func(Sample) *Guess{
-		jsonValues, directives, knownLog, pairs, plainLog, table, fieldsLog, messageLog,
+		jsonValues, directives, knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return g.finish(o)
@@ -175,6 +181,9 @@ func (g *Guess) finish(o Options) *Guess {
 		g.set(property.Encoding.Key, o.Encoding)
 	} else {
 		g.detect = append(g.detect, property.DetectEncoding)
+	}
+	if o.Escaped && !g.delimited {
+		g.Notes = slices.Insert(g.Notes, 0, "the files belong to a table with escapes, which only that table decodes")
 	}
 	g.setTable(property.Exact.Key, "true")
 	if len(g.detect) > 0 {

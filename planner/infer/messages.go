@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -424,7 +425,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	}
 	groups, _ := groupsOf(compile(pattern), entries)
 	elements := l.elements()
-	for i, name := range columnNames(l.names(groups)) {
+	for i, name := range csvform.Names(l.names(groups)) {
 		switch {
 		case i == len(elements), elements[i].kind == levelKind, elements[i].kind == loggerKind:
 			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100})

@@ -36,6 +36,7 @@ type Options struct {
 	Comment   string
 	Encoding  string
 	Point     byte // the decimal mark
+	Escaped   bool // the files belong to a table with ESCAPED BY '\\', which their text does not show
 	Null      *string
 	Sheet     string // of a workbook
 	Log       string // a name of STORED AS LOG

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -55,6 +56,9 @@ func (g *Guess) Partitions(paths []string) {
 		for i := range g.Columns {
 			if g.Columns[i].Name == k { // a partition column hides it, so it needs a name of its own
 				g.Columns[i].Name = k + "_in_file"
+				if g.delimited {
+					g.Columns[i].Header = cmp.Or(g.Columns[i].Header, k)
+				}
 			}
 		}
 	}

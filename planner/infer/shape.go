@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -77,7 +78,7 @@ func fieldsLog(s Sample) *Guess {
 		names[i] = contentName(c[:min(len(c), notedValues)])
 	}
 	g.skipBlankLines(s.Text)
-	g.typeColumns(columnNames(names), columns)
+	g.typeColumns(csvform.Names(names), columns)
 	return g
 }
 

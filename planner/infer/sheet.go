@@ -52,9 +52,6 @@ type Sheet struct {
 	rows         int           // that are counted in columns
 }
 
-// layoutRows is the number of rows by which titles, header and units are found.
-const layoutRows = 200
-
 // Add takes the next row.
 func (s *Sheet) Add(r SheetRow) {
 	if !slices.ContainsFunc(r.Cells, SheetCell.filled) {

@@ -2,15 +2,11 @@ package infer
 
 import (
 	"bytes"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
-	"regexp"
+	"math"
 	"slices"
-	"strings"
 
-	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
@@ -20,191 +16,128 @@ const (
 	regexSerDe = "org.apache.hadoop.hive.serde2.RegexSerDe"
 )
 
-// separators are tried in this order; an earlier one wins if both divide all records alike.
-var separators = []struct {
-	sep  rune
-	name string
-}{{'\x01', "^A"}, {'\t', "tabs"}, {'|', "bars"}, {';', "semicolons"}, {',', "commas"}, {' ', "blanks"}}
-
-// row is a record cut at separators.
-type row struct {
-	fields []string
-	line   int
+// delimitedFile is a sample of delimited text with what it shows by itself.
+type delimitedFile struct {
+	Sample
+	hints  csvform.Hints
+	found  csvform.Found
+	rows   []csvform.Row // of its start
+	layout csvform.Layout
 }
 
-// division is a text cut by one separator.
-type division struct {
-	sep   rune
-	name  string
-	rows  []row // without blank ones
-	blank bool  // there are lines with only blanks and separators
-	width int   // fields of most rows
-	above int   // rows above the table: titles and notes
-	share int   // percent of the other rows that have them
+// layoutRows is the number of rows by which the layout of a file is judged.
+const layoutRows = 200
+
+// isTabular reports whether the user or the names of the files say that they are delimited text.
+func isTabular(samples []Sample, o Options) bool {
+	return o.Format == FormatCSV || !slices.ContainsFunc(samples, func(s Sample) bool { return !csvform.HintsOf(s.Path).Tabular })
 }
 
-// mostAbove is the largest number of titles above a table.
-const mostAbove = 20
-
-// table reads delimited text and CSV.
-func table(s Sample) *Guess {
-	var best division
-	for _, c := range separators {
-		if d := divide(s.Text, c.sep); d.width > 1 && d.share > best.share {
-			d.sep, d.name = c.sep, c.name
-			best = d
-		}
+// table reads delimited text. It returns nil if the samples are not named as tables and no separator divides them evenly.
+func table(samples []Sample, o Options) *Guess {
+	files := make([]delimitedFile, len(samples))
+	for i, s := range samples {
+		files[i] = sniff(s, o)
 	}
-	if best.share < 80 || best.sep == ' ' && best.share < 95 || looksLikeLog(best) {
+	usual := usualFile(files)
+	if !isTabular(samples, o) && !usual.isTable() {
 		return nil
 	}
-	if best.sep == ' ' && bytes.ContainsAny(s.Text, `"[{`) {
-		if g := fieldsLog(s); g != nil {
+	if usual.found.Sep == ' ' && o.Format == "" && bytes.ContainsAny(usual.Text, `"[{`) && (usual.layout.Header == nil || !usual.layout.Sure) {
+		if g := fieldsLog(joined(samples)); g != nil {
 			return g
 		}
 	}
-	return best.guess(s.Text)
+	t := newDelimitedTable(usual, files, o)
+	for range 2 { // a name that one file adds can make the first row of another a header
+		for _, f := range files {
+			t.unite(f)
+		}
+	}
+	for _, f := range files {
+		t.read(f)
+	}
+	return t.guess(usual)
 }
 
-// divide cuts text as CSV with this separator.
-func divide(text []byte, sep rune) division {
-	r := csv.NewReader(bytes.NewReader(text))
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord = sep, true, -1
-	d, widths := division{}, map[int]int{}
-	ignored := textfile.Ignored{Separator: byte(sep)}
-	for l := range bytes.Lines(text) {
-		d.blank = d.blank || ignored.IsBlank(l)
-	}
-	for {
-		from := r.InputOffset()
-		fields, err := r.Read()
-		if errors.Is(err, io.EOF) || len(fields) == 0 {
-			break
+// sniff looks at one sample, as far as the options leave its form open.
+func sniff(s Sample, o Options) delimitedFile {
+	f := delimitedFile{Sample: s, hints: csvform.HintsOf(s.Path)}
+	f.hints.Sep, f.hints.Quote, f.hints.Escape, f.hints.Tabular = o.Delimiter, o.Quote, o.Escape, f.hints.Tabular || o.Format == FormatCSV
+	text := csvform.Text{Bytes: s.Text, Whole: s.Whole, Comment: o.Comment}
+	f.found = csvform.Sniff(text, f.hints)
+	f.found.Dialect = csvform.Revised(f.found.Dialect, append([][]byte{s.Text}, s.More...), f.hints)
+	f.rows, _ = f.found.Rows(text, layoutRows)
+	if o.Skip == nil {
+		f.layout = csvform.FindLayout(f.rows, f.hints.Tabular)
+	} else {
+		titles := slices.IndexFunc(f.rows, func(r csvform.Row) bool { return r.Line > *o.Skip })
+		if titles < 0 {
+			f.rows, _ = f.found.Rows(text, math.MaxInt)
+			titles = len(slices.DeleteFunc(slices.Clone(f.rows), func(r csvform.Row) bool { return r.Line > *o.Skip }))
 		}
-		if ignored.IsBlank(text[from:r.InputOffset()]) {
-			continue
-		}
-		no, _ := r.FieldPos(0)
-		d.rows = append(d.rows, row{fields, no})
-		widths[len(fields)]++
+		f.layout = csvform.LayoutAt(f.rows, titles, f.hints.Tabular)
 	}
-	for w, n := range widths {
-		if n > widths[d.width] || n == widths[d.width] && w > d.width {
-			d.width = w
-		}
+	switch {
+	case o.Header == nil:
+	case !*o.Header && o.Skip == nil:
+		f.layout = csvform.Layout{Sure: true}
+	case !*o.Header:
+		f.layout = csvform.Layout{Titles: f.layout.Titles, Sure: true}
+	case f.layout.Header == nil && f.layout.Titles < len(f.rows):
+		f.layout = csvform.Layout{Titles: f.layout.Titles, Header: f.rows[f.layout.Titles].Fields, Sure: true}
+	default:
+		f.layout.Sure = true
 	}
-	for len(d.rows) > d.above && d.above < mostAbove && len(d.rows[d.above].fields) < max(2, d.width-1) {
-		d.above++
-	}
-	if rows := len(d.rows) - d.above; rows > 0 {
-		d.share = widths[d.width] * 100 / rows
-	}
-	return d
+	return f
 }
 
-// entryStart is how lines of a log begin whose time has a comma in it, or is followed by other text than a separator.
-var entryStart = lazyregexp.New(`^\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d,\d{3}[\] :]`)
+// entryStart is how lines of a log begin whose time has a comma in it.
+var entryStart = lazyregexp.New(`(?m)^\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d,\d{3}[\] :]`)
 
-// looksLikeLog reports whether the separator is only the comma in the times of a log.
-func looksLikeLog(d division) bool {
-	if len(d.rows) == 0 || d.sep != ',' {
+// isTable reports whether a file whose name does not say so is delimited text.
+func (f delimitedFile) isTable() bool {
+	if f.found.Width < 2 {
+		return f.layout.Header != nil && f.layout.Sure && f.layout.Titles == 0
+	}
+	start := f.Text[:min(len(f.Text), 4<<10)]
+	if f.found.Sep == ',' && len(entryStart().FindAllIndex(start, -1))*2 > bytes.Count(start, []byte{'\n'}) {
 		return false
 	}
-	n := 0
-	for _, r := range d.rows {
-		if entryStart().MatchString(strings.Join(r.fields, ",")) {
+	return f.found.Even >= 0.8 || f.layout.Header != nil && f.layout.Sure && f.found.Even >= 0.3
+}
+
+// usualFile returns the file whose form the definition of the table states: one with the most common header, preferably a certain one.
+func usualFile(files []delimitedFile) delimitedFile {
+	key := func(f delimitedFile) string {
+		return fmt.Sprint(f.found.Sep, f.found.Width, csvform.Names(f.layout.Header))
+	}
+	counts := map[string]int{}
+	for _, f := range files {
+		counts[key(f)]++
+	}
+	rank := func(f delimitedFile) int {
+		n := 2 * counts[key(f)]
+		if f.layout.Header != nil && (f.layout.Sure || n > 2) && len(f.rows) > f.layout.Skip() {
+			n += 4 * len(files)
+		} else if f.layout.Header != nil {
 			n++
 		}
+		return n
 	}
-	return n*2 > len(d.rows)
-}
-
-func (d *division) guess(text []byte) *Guess {
-	g := &Guess{}
-	l := d.layout()
-	rows, names := l.data, slices.Clone(l.header)
-	width := d.width
-	if emptyEnd(rows, width) && len(names) < width { // a separator ends each line
-		width--
-	}
-	for len(names) < width {
-		names = append(names, "")
-	}
-	values := make([][]cell, width)
-	for _, r := range rows {
-		if len(r.fields) != d.width && len(g.misfits) < maxMisfits {
-			g.misfits = append(g.misfits, Misfit{r.line, fmt.Sprintf("%d fields, not %d", len(r.fields), d.width)})
-		}
-		for i := range min(width, len(r.fields)) {
-			values[i] = append(values[i], cell{r.fields[i], r.line})
+	usual := files[0]
+	for _, f := range files {
+		if rank(f) > rank(usual) {
+			usual = f
 		}
 	}
-	g.Records = len(rows)
-	quoted, across := quotes(text, d.rows)
-	g.What = "text separated by " + d.name
-	g.serde(d.sep, quoted || slices.ContainsFunc(values, padded), across, text)
-	names = columnNames(names[:width])
-	g.delimited = true
-	g.typeColumns(names, values)
-	if l.header != nil {
-		g.What += ", with a header"
-		if !l.sure {
-			g.Notes = append(g.Notes, "unsure: the first line might be data, not a header")
+	for _, f := range files {
+		if d, u := f.found.Dialect, usual.found.Dialect; key(f) == key(usual) && (u.Quote == 0 && d.Quote != 0 || u.Escape == 0 && d.Escape != 0) {
+			usual = f // its quotes read the other files too
 		}
 	}
-	if l.units {
-		g.Notes = append(g.Notes, fmt.Sprintf("line %d has no values and is left out with the header", d.rows[l.skip-1].line))
+	if len(files) > 2 && !usual.hints.Tabular && !usual.layout.Sure && counts[key(usual)] == 1 {
+		usual.layout = csvform.Layout{Titles: usual.layout.Titles} // each file begins with other words
 	}
-	if l.skip > 0 {
-		g.setTable("skip.header.line.count", fmt.Sprint(l.skip))
-	}
-	if d.blank {
-		g.setTable("skip.blank.lines", "true")
-	}
-	return g
-}
-
-// padded reports whether a column has numbers, times or booleans with blanks around them. Only the SerDe of CSV reads these.
-func padded(cells []cell) bool {
-	return slices.ContainsFunc(cells, func(c cell) bool { return strings.TrimSpace(c.text) != c.text }) && hasValues(cells)
-}
-
-// serde sets the SerDe and its properties. If the separator is a comma or semicolon, future files can have quotes.
-func (g *Guess) serde(sep rune, quoted, across bool, text []byte) {
-	if sep != ',' && sep != ';' && !quoted {
-		g.set("field.delim", string(sep))
-		return
-	}
-	g.SerDe = csvSerDe
-	g.set("separatorChar", string(sep))
-	g.set("quoteChar", `"`)
-	if !bytes.Contains(text, []byte(`\"`)) {
-		g.set("escapeChar", `\u0000`) // a backslash is one
-	}
-	g.set("typed", "true")
-	if across {
-		g.set("multiline", "true")
-	}
-}
-
-// quotes reports whether fields are in quotes, and whether some of them have several lines.
-func quotes(text []byte, rows []row) (quoted, across bool) {
-	if !bytes.Contains(text, []byte{'"'}) {
-		return false, false
-	}
-	for _, r := range rows {
-		for _, f := range r.fields {
-			across = across || strings.Contains(f, "\n")
-		}
-	}
-	return regexp.MustCompile(`(?m)(^|[,;|\t\x01 ])"[^"]*"([,;|\t\x01 \r]|$)`).Match(text), across
-}
-
-func emptyEnd(rows []row, width int) bool {
-	for _, r := range rows {
-		if len(r.fields) == width && r.fields[width-1] != "" {
-			return false
-		}
-	}
-	return len(rows) > 0
+	return usual
 }

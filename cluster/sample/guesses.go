@@ -1,0 +1,175 @@
+package sample
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/redact"
+)
+
+// Guesses has the inferred tables of one statement, and corrects them when the statement finds out more than their samples showed. The zero value
+// has none.
+type Guesses struct {
+	list     []*guessed
+	rounds   int
+	searched map[string]bool // names and texts
+	compared []string        // texts that the statement compares with values of another type
+}
+
+// guessed is the table of a path with options.
+type guessed struct {
+	path    string
+	options infer.Options
+	*Table
+	bound *catalog.Table // as the statement reads it
+	final bool           // correcting it does not help, so values that do not fit are NULL and get a warning
+}
+
+// maxRounds is how often a statement begins again.
+const maxRounds = 50
+
+// Table returns the table of the files at path. define turns it into one of the catalog.
+func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o infer.Options, define func(*Table) (*catalog.Table, error)) (*catalog.Table, error) {
+	at := slices.IndexFunc(g.list, func(t *guessed) bool { return t.path == path && reflect.DeepEqual(t.options, o) })
+	if at < 0 {
+		t, err := inferAs(ctx, set, path, o, quick)
+		if err != nil {
+			return nil, err
+		}
+		at, g.list = len(g.list), append(g.list, &guessed{path: path, options: o, Table: t, final: t.samples == nil})
+	}
+	t := g.list[at]
+	bound, err := define(t.Table)
+	if err != nil {
+		return nil, err
+	}
+	bound.ByPath, bound.Guessed, t.bound = true, !t.final && g.rounds < maxRounds, bound
+	return bound, nil
+}
+
+// Any reports whether the statement may have to begin again.
+func (g *Guesses) Any() bool {
+	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
+}
+
+// Compared notes that the statement compares text with a value of a type that cannot hold it. If the files have that text, the type is wrong.
+func (g *Guesses) Compared(text string) { g.compared = append(g.compared, text) }
+
+// errCorrected says that a table has changed since the statement was bound.
+var errCorrected = errors.New("an inferred table has changed")
+
+// Check is called when the statement is bound. It returns an error for Correct if the texts that it compares are in the files, and change a type.
+func (g *Guesses) Check(ctx context.Context) error {
+	texts := g.compared
+	g.compared = nil
+	for _, text := range texts {
+		if changed, _, err := g.search(ctx, valueNeedle(text), nearSearch); err != nil {
+			return err
+		} else if changed {
+			return errCorrected
+		}
+	}
+	return nil
+}
+
+// Correct is called with the error of the statement. It returns nil if it has changed a table, so that the statement should begin again, and
+// otherwise the error for the user.
+func (g *Guesses) Correct(ctx context.Context, failed error) error {
+	var d *diag.Error
+	g.rounds++
+	g.compared = nil
+	switch {
+	case errors.Is(failed, errCorrected):
+		return nil
+	case !errors.As(failed, &d) || !g.Any():
+		return failed
+	case d.Misfit != nil:
+		return g.widen(ctx, d)
+	case d.Missing == "":
+		return failed
+	}
+	limit := farSearch
+	if d.Hint != "" { // probably a misspelling
+		limit = nearSearch
+	}
+	changed, all, err := g.search(ctx, nameNeedle(d.Missing), limit)
+	if err != nil || changed {
+		return err
+	}
+	if !all {
+		told := *d
+		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; the option types of read_json or read_log adds a key", limit>>20))
+		return &told
+	}
+	return failed
+}
+
+func joinHints(a, b string) string {
+	if a == "" {
+		return b
+	}
+	return a + "; " + b
+}
+
+// widen adds the records of a misfit to the samples of the tables that have its file.
+func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
+	m, met, changed := failed.Misfit, []*guessed{}, false
+	for _, t := range g.list {
+		if t.bound == nil || !t.bound.Guessed || redact.Text(t.bound.Location) != m.Location {
+			continue
+		}
+		found := []evidence{{path: m.File, records: m.Records}}
+		if len(m.Records) == 0 { // other files may have further columns
+			more, _, err := t.search(ctx, t.bound, anyName, nearSearch)
+			if err != nil {
+				return err
+			}
+			found = append(found, more...)
+		}
+		wider, err := t.add(ctx, found)
+		if err != nil {
+			return err
+		}
+		met, changed = append(met, t), changed || wider
+	}
+	if len(met) == 0 {
+		return failed
+	}
+	for _, t := range met {
+		t.final = !changed
+	}
+	return nil
+}
+
+// search looks for a needle in the files of all tables, once, and adds what it finds to their samples. all reports that no file was left out.
+func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
+	if g.searched[n.text] {
+		return false, true, nil
+	}
+	if g.searched == nil {
+		g.searched = map[string]bool{}
+	}
+	g.searched[n.text], all = true, true
+	for _, t := range g.list {
+		if t.bound == nil || !t.bound.Guessed {
+			continue
+		}
+		found, whole, err := t.search(ctx, t.bound, n, limit)
+		if err != nil {
+			return false, false, err
+		}
+		wider, err := t.add(ctx, found)
+		if err != nil {
+			return false, false, err
+		}
+		changed, all = changed || wider, all && whole
+	}
+	return changed, all, nil
+}

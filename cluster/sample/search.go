@@ -1,0 +1,191 @@
+package sample
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/csvform"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textsearch"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Limits of a search of the files, in bytes of their text. The near one is for names that are probably misspelt, and for texts.
+const (
+	nearSearch int64 = 256 << 20
+	farSearch  int64 = 2 << 30
+)
+
+const (
+	searchedFiles = 100_000
+	mostEvidence  = 256 << 10 // bytes of records after which a search ends
+	mostFiles     = 8         // files with such records, after which it ends
+)
+
+// evidence has records of a file that its sample lacked. Without records it stands for the header.
+type evidence struct {
+	path    string
+	records []byte
+}
+
+// needle is what a search looks for.
+type needle struct {
+	text    string
+	isName  bool
+	literal []byte         // in lower case; each record that matches has it
+	pattern *regexp.Regexp // matches such a record
+}
+
+// anyName matches each header with a name that is no column.
+var anyName = needle{isName: true}
+
+// nameNeedle looks for the headers and keys that become a column or a field called name.
+func nameNeedle(name string) needle {
+	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	if len(words) == 0 {
+		words = []string{name}
+	}
+	n := needle{text: name, isName: true, literal: []byte(slices.MaxFunc(words, func(a, b string) int { return len(a) - len(b) }))}
+	for i, w := range words {
+		words[i] = regexp.QuoteMeta(w)
+	}
+	n.pattern = regexp.MustCompile(`(?i)(^|[\s"])[^\pL\pN\s"]*` + strings.Join(words, `[^\pL\pN]+`) + `[^\pL\pN\s"]*("\s*:|=)`)
+	return n
+}
+
+// valueNeedle looks for fields that are text.
+func valueNeedle(text string) needle {
+	return needle{
+		text: "'" + text, literal: bytes.ToLower([]byte(text)),
+		pattern: regexp.MustCompile(`(^|[^\pL\pN])` + regexp.QuoteMeta(strings.ToValidUTF8(text, "?")) + `($|[^\pL\pN])`),
+	}
+}
+
+// searcher reads files as the scan of a table does.
+type searcher struct {
+	needle
+	table *serde.Table
+	left  int64 // bytes that it may still read
+	size  int   // of the records in found
+	found []evidence
+	seen  map[string]bool // names in the headers in found
+	lower []byte
+}
+
+// search looks for a needle in the files of t, the newest first. all is false if it has stopped at the limit.
+func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limit int64) (found []evidence, all bool, err error) {
+	if n.pattern != nil && len(n.literal) == 0 {
+		return nil, true, nil
+	}
+	s := searcher{needle: n, left: limit, seen: map[string]bool{}}
+	if s.table, err = openTable(bound); err != nil {
+		return nil, false, err
+	}
+	files, all, err := listFiles(ctx, t.store, t.Location, searchedFiles)
+	if err != nil {
+		return nil, false, err
+	}
+	slices.SortFunc(files, func(a, b connectors.Object) int {
+		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
+	})
+	for _, o := range files {
+		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.pattern != nil {
+			return s.found, false, nil
+		}
+		if err := s.file(ctx, t.store, o); ctx.Err() != nil {
+			return nil, false, context.Cause(ctx)
+		} else if damaged := new(*textfile.DamagedError); err != nil && diag.KindOf(err) != diag.BadFile && !errors.As(err, damaged) { // the scan reports these
+			return nil, false, err
+		}
+	}
+	return s.found, all && s.left > 0, nil
+}
+
+func openTable(t *catalog.Table) (*serde.Table, error) {
+	format, err := serde.Lookup(t.Format.Reader())
+	if err != nil {
+		return nil, err
+	}
+	spec := serde.Spec{Props: t.Properties()}
+	for _, c := range t.Columns {
+		spec.Columns = append(spec.Columns, serde.Column{Name: c.Name, Type: c.Type})
+	}
+	return format.Open(spec)
+}
+
+func (s *searcher) file(ctx context.Context, store connectors.Store, o connectors.Object) error {
+	raw := &objectReader{ctx: ctx, store: store, object: o, step: 2 * csvform.HeadBytes}
+	defer raw.Close()
+	in, err := s.table.OpenInput(o.Path, raw, func(string) {})
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	if s.isName && s.table.HasForms() || s.pattern == nil {
+		s.left -= csvform.HeadBytes
+		s.header(o.Path, in.Unknown)
+		return nil
+	}
+	r, e := s.table.NewReader(), evidence{path: o.Path}
+	r.Reset(in, textfile.Range{End: math.MaxInt64, Header: s.table.Header})
+	for s.left > 0 && s.size+len(e.records) < mostEvidence && ctx.Err() == nil {
+		var c textfile.Chunk
+		if c, err = r.Next(); err != nil {
+			break
+		}
+		if s.left -= int64(len(c.Data)); !c.Long {
+			e.records = s.appendMatches(e.records, c.Data)
+		}
+	}
+	if len(e.records) > 0 {
+		s.found, s.size = append(s.found, e), s.size+len(e.records)
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// header takes a file if its header has a wanted name that no other has shown.
+func (s *searcher) header(path string, unknown []string) {
+	if slices.ContainsFunc(unknown, func(name string) bool { return !s.seen[name] && (s.text == "" || name == strings.ToLower(s.text)) }) {
+		s.found = append(s.found, evidence{path: path})
+		for _, name := range unknown {
+			s.seen[name] = true
+		}
+	}
+}
+
+// appendMatches appends the records of a chunk that have the needle.
+func (s *searcher) appendMatches(dst, chunk []byte) []byte {
+	if !s.hasLiteral(chunk) {
+		return dst
+	}
+	for len(chunk) > 0 {
+		rec, n := s.table.Framing.Next(chunk, true)
+		if chunk = chunk[n:]; s.hasLiteral(rec) && s.pattern.Match(rec) {
+			dst = append(append(dst, rec...), '\n')
+		}
+	}
+	return dst
+}
+
+func (s *searcher) hasLiteral(b []byte) bool {
+	if slices.ContainsFunc(s.literal, func(c byte) bool { return c >= 0x80 }) {
+		return bytes.Contains(bytes.ToLower(b), s.literal)
+	}
+	s.lower = append(s.lower[:0], b...)
+	textsearch.Lower(s.lower)
+	return bytes.Contains(s.lower, s.literal)
+}

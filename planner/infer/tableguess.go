@@ -1,0 +1,123 @@
+package infer
+
+import (
+	"fmt"
+
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// guess returns the table.
+func (t *delimitedTable) guess(usual delimitedFile) *Guess {
+	g, d := &t.Guess, &t.detector
+	if len(d.Columns) == 0 {
+		return nil
+	}
+	g.delimited, g.What = true, "text separated by "+separatorName(d.Dialect.Sep)
+	if len(d.Columns) == 1 {
+		g.What = "text of one column"
+	}
+	if usual.layout.Header != nil {
+		g.What += ", with a header"
+	}
+	for _, name := range d.Columns {
+		g.Columns = append(g.Columns, typedParts(name, t.parts[name]))
+	}
+	t.setProperties()
+	t.addNotes(usual)
+	return g
+}
+
+func separatorName(sep byte) string {
+	if name, ok := map[byte]string{'\t': "tabs", '|': "bars", ';': "semicolons", ',': "commas", ' ': "blanks"}[sep]; ok {
+		return name
+	}
+	if sep < ' ' {
+		return "^" + string(rune('@'+sep))
+	}
+	return fmt.Sprintf("%q", sep)
+}
+
+// setProperties sets the SerDe and the properties. Text without quotes is read as Hive reads it.
+func (t *delimitedTable) setProperties() {
+	d, o := t.detector, t.options
+	if d.Dialect.Quote == 0 && !d.Dialect.Padded || o.Escaped {
+		t.set(property.FieldDelimiter.Key, string(rune(d.Dialect.Sep)))
+	} else {
+		t.SerDe = csvSerDe
+		t.set("separatorChar", string(rune(d.Dialect.Sep)))
+		if d.Dialect.Quote != '"' {
+			t.set("quoteChar", propertyByte(d.Dialect.Quote))
+		}
+		if d.Dialect.Escape != 0 {
+			t.set("escapeChar", propertyByte(d.Dialect.Escape))
+		}
+		t.set(property.Typed.Key, "true")
+		if t.multiline {
+			t.set(property.Multiline.Key, "true")
+		}
+		if d.Dialect.Padded {
+			t.set(property.Padded.Key, "true")
+		}
+	}
+	if o.Null != nil {
+		t.set(property.NullFormat.Key, *o.Null)
+	} else if t.SerDe == csvSerDe && d.Dialect.Sep == '\t' && t.nulls {
+		t.set(property.NullFormat.Key, `\N`)
+	}
+	if d.Point != 0 {
+		t.set(property.DecimalSeparator.Key, string(rune(d.Point)))
+	}
+	if d.Skip > 0 {
+		t.setTable(property.Header.Key, fmt.Sprint(d.Skip))
+	}
+	if t.totals && t.alone {
+		t.setTable(property.Footer.Key, "1")
+	}
+	if d.Comment != "" {
+		t.setTable(property.CommentPrefix.Key, d.Comment)
+	}
+	if o.Escaped {
+		t.setTable(property.Escape.Key, `\`)
+	}
+	if d.Delimiter {
+		t.detect = append(t.detect, property.DetectDelimiter)
+	}
+	if d.Header {
+		t.detect = append(t.detect, property.DetectHeader)
+	} else if !o.Escaped {
+		t.setTable(property.SkipBlank.Key, "true")
+	}
+}
+
+// propertyByte returns c as the value of a property.
+func propertyByte(c byte) string {
+	if c == 0 {
+		return `\u0000`
+	}
+	return string(rune(c))
+}
+
+// addNotes tells which lines are left out, and which reading was taken where another is possible.
+func (t *delimitedTable) addNotes(usual delimitedFile) {
+	note := func(when bool, format string, args ...any) {
+		if when {
+			t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+		}
+	}
+	l, rows := usual.layout, usual.rows
+	line := func(row int) int { return rows[min(row, len(rows)-1)].Line }
+	if len(rows) == 0 {
+		return
+	}
+	note(!l.Sure && l.Header != nil, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
+	note(!l.Sure && l.Header == nil, "unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
+	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are left out as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
+	note(l.Units, "line %d has no values and is left out with the header", line(l.Titles+1))
+	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
+	note(t.longer > 0, "unsure: rows have more fields than the header, which get columns of their own; their values may be shifted")
+	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
+	note(t.blank > 0, "%d rows without any value are left out", t.blank)
+	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")
+	note(t.totals && t.alone, "the last line has totals and is left out")
+	note(t.totals && !t.alone, "unsure: lines of totals are read as rows; 'skip.footer.line.count'='1' leaves out the last line of each file")
+}

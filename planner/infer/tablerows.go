@@ -1,0 +1,170 @@
+package infer
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/csvform"
+)
+
+// delimitedTable collects the columns and the values of files, as the scan will read them.
+type delimitedTable struct {
+	Guess
+	options   Options
+	detector  csvform.Detector
+	parts     map[string][]part // by column
+	multiline bool
+	totals    bool
+	alone     bool // there is one file
+	nulls     bool // a field is \N
+	// Counts of rows that are no plain data.
+	blank, repeated, longer int
+}
+
+func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *delimitedTable {
+	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}}
+	t.detector = csvform.Detector{
+		Dialect: usual.found.Dialect, Skip: usual.layout.Skip(), Point: o.Point, Comment: cmp.Or(o.Comment, usual.comment()),
+		Columns:   csvform.Names(usual.layout.Header),
+		Delimiter: o.Delimiter == 0 && o.Quote == nil && o.Escape == nil && (o.Point == 0 || len(files) > 1) && !o.Escaped,
+		Header:    o.Skip == nil && (o.Header == nil || *o.Header) && !o.Escaped,
+	}
+	if o.Comment == "" && t.detector.Comment != "" { // the reader counts no comments above the data
+		above := usual.rows[:t.detector.Skip]
+		t.detector.Skip = len(slices.DeleteFunc(slices.Clone(above), func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }))
+	}
+	var data []csvform.Row
+	for _, f := range files {
+		if f.found.Sep == usual.found.Sep {
+			rows := t.rowsOf(f, f.found.Dialect, f.layout.Skip())
+			data = append(data, slices.Concat(rows...)...)
+		}
+	}
+	if mark, doubt := csvform.DecimalMark(data, usual.found.Sep); o.Point == 0 {
+		if t.detector.Point = mark; doubt {
+			t.Notes = append(t.Notes, "unsure: the point in numbers such as 1.234 is read as a decimal point; 'decimal.separator'=',' makes them thousands")
+		}
+	}
+	if usual.layout.Header == nil {
+		t.extend(0, usual.rows[min(len(usual.rows), usual.layout.Skip()):])
+	}
+	return t
+}
+
+// comment returns # if lines among the data begin with it, and none of them has the fields of a row.
+func (f delimitedFile) comment() string {
+	rows, _ := f.found.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
+	isComment := func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }
+	data := rows[min(len(rows), f.layout.Skip()):]
+	if f.found.Width < 2 || !slices.ContainsFunc(data, isComment) || f.layout.Header != nil && isComment(rows[f.layout.Titles]) ||
+		slices.ContainsFunc(data, func(r csvform.Row) bool { return isComment(r) && len(r.Fields) >= max(2, f.found.Width-1) }) {
+		return ""
+	}
+	return "#"
+}
+
+// rowsOf returns the rows of data in each part of a file.
+func (t *delimitedTable) rowsOf(f delimitedFile, d csvform.Dialect, skip int) [][]csvform.Row {
+	start, _ := d.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: t.detector.Comment}, math.MaxInt)
+	parts := [][]csvform.Row{start[min(skip, len(start)):]}
+	for _, text := range f.More {
+		parts = append(parts, d.RowsWithin(text, t.detector.Comment, csvform.UsualWidth(parts[0])))
+	}
+	return parts
+}
+
+// form returns the form in which the scan will read a file.
+func (t *delimitedTable) form(f delimitedFile) csvform.Form {
+	head, err := csvform.ReadHead(bytes.NewReader(f.Text), nil)
+	return t.detector.Form(f.Path, head, f.Whole && err != nil)
+}
+
+// unite adds the columns of a file that the table lacks.
+func (t *delimitedTable) unite(f delimitedFile) {
+	form := t.form(f)
+	for _, name := range form.Names {
+		if !slices.Contains(t.detector.Columns, name) {
+			t.detector.Columns = append(t.detector.Columns, name)
+		}
+	}
+	have := len(form.Names)
+	if form.Names == nil {
+		have = len(t.detector.Columns)
+	}
+	for _, rows := range t.rowsOf(f, form.Dialect, form.Skip()) {
+		have = t.extend(have, rows)
+	}
+}
+
+// extend adds columns without names if many rows have more than have fields, and returns the number of fields that have columns. A few such rows
+// are mistakes, of which the scan warns, unless there is no header to tell.
+func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
+	width, longer := have, 0
+	for _, r := range rows {
+		if len(r.Fields) > have {
+			width, longer = max(width, len(r.Fields)), longer+1
+		}
+	}
+	if usual := csvform.UsualWidth(rows); have == 0 && usual > 1 && csvform.EndsEmpty(rows, usual) && usual == width {
+		width--
+	} else if have == 0 && longer > 0 {
+		return t.extend(t.addUnnamed(0, usual), rows)
+	} else if longer*5 < len(rows) || width == have+1 && usual == width && csvform.EndsEmpty(rows, width) {
+		return have
+	}
+	if have > 0 && t.detector.Skip > 0 {
+		t.longer += longer
+	}
+	return t.addUnnamed(have, width)
+}
+
+// addUnnamed adds the columns for the fields from one index to another, and returns the latter.
+func (t *delimitedTable) addUnnamed(from, to int) int {
+	for i := from; i < to; i++ {
+		if !slices.Contains(t.detector.Columns, csvform.Unnamed(i)) {
+			t.detector.Columns = append(t.detector.Columns, csvform.Unnamed(i))
+		}
+	}
+	return to
+}
+
+// read adds the values of a file to their columns. A last row of totals is left out only of a single file, since another may lack it.
+func (t *delimitedTable) read(f delimitedFile) {
+	form := t.form(f)
+	names := form.Names
+	if names == nil {
+		names = t.detector.Columns
+	}
+	parts := t.rowsOf(f, form.Dialect, form.Skip())
+	if f.Whole && csvform.EndsWithTotals(parts[0]) {
+		if t.totals = true; t.alone {
+			parts[0] = parts[0][:len(parts[0])-1]
+		}
+	}
+	_, blank := form.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
+	rows := slices.Concat(parts...)
+	t.blank, t.Records = t.blank+blank, t.Records+len(rows)
+	columns := make([][]cell, len(names))
+	for _, r := range rows {
+		t.multiline = t.multiline || form.Quote != 0 && (r.Long || r.Flaws > 0)
+		if form.Header != nil && slices.Equal(r.Fields, form.Header) {
+			t.repeated++
+		}
+		if n := len(r.Fields); n > 0 && n != len(names) && !(form.Trailing && n == len(names)+1) && len(t.misfits) < maxMisfits {
+			t.misfits = append(t.misfits, Misfit{r.Line, fmt.Sprintf("%d fields, not %d", n, len(names))})
+		}
+		for i, text := range r.Fields[:min(len(r.Fields), len(names))] {
+			if t.nulls = t.nulls || text == `\N`; t.options.Null == nil || text != *t.options.Null {
+				columns[i] = append(columns[i], cell{text, r.Line})
+			}
+		}
+	}
+	for i, name := range names {
+		t.parts[name] = append(t.parts[name], part{columns[i], form.Point})
+	}
+	t.multiline = t.multiline || form.Multiline
+}
