@@ -42,7 +42,7 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	case t.Format.reorders(t.spec.props):
 		in.Reader, in.Verbatim = t.fieldOrder().Reader(path, in.Reader, warn), false
 	case t.needsLines(text.Head):
-		in.Reader, in.Undivided, in.Verbatim = textfile.ObjectLines(in.Reader), true, false
+		in.Reader, in.Undivided, in.Verbatim = t.asLines(in.Reader), true, false
 	}
 	return in, nil
 }
@@ -75,10 +75,24 @@ func (t *Table) needsLines(head []byte) bool {
 	default:
 		return false
 	}
+	if records := property.JSONRecords.Get(t.spec.props); records != "" {
+		return records == property.RecordsAreValues
+	}
+	if property.Exact.Get(t.spec.props) {
+		return textfile.NeedsValueLines(head)
+	}
 	if len(t.Types) > 0 && datatype.IsNested(t.Types[0]) && bytes.HasPrefix(bytes.TrimSpace(head), []byte("[")) {
 		return false // a record may be an array of the columns' values, the first of them an object
 	}
 	return textfile.NeedsObjectLines(head)
+}
+
+// asLines returns the records of a text for which needsLines is true, one on each line.
+func (t *Table) asLines(text io.Reader) io.Reader {
+	if p := t.spec.props; property.Exact.Get(p) || property.JSONRecords.Get(p) != "" {
+		return textfile.ValueLines(text)
+	}
+	return textfile.ObjectLines(text)
 }
 
 // JoinFile prepares the table for a range that does not begin its file. It reports whether the file can be read only from its start, whatever its
@@ -108,6 +122,16 @@ func (t *Table) HeadBytes() int64 {
 		return textfile.HeadBytes
 	}
 	return textfile.MagicBytes
+}
+
+// LongRecord returns the error for a record of the file at path that is longer than MaxLine, or nil if such a record is a row of NULLs. In JSON
+// one record can be all the data of a file, so an exact table does not go on without it.
+func (t *Table) LongRecord(path string) error {
+	if !t.Format.JSON || !property.Exact.Get(t.spec.props) {
+		return nil
+	}
+	return diag.Errorf(diag.Limit, "%s has a JSON record of more than %d bytes", path, t.MaxLine).
+		WithHint("raise the property '%s' of a table, such as the one that winnow infer writes; or write the records one on each line", property.MaxLine.Key)
 }
 
 // NewReader returns a reader of the records of the table's files.

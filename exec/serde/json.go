@@ -2,6 +2,8 @@ package serde
 
 import (
 	"bytes"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -16,12 +18,23 @@ import (
 
 // jsonShape describes the wanted parts of a JSON value: the fields of an object, the items of an array or map.
 type jsonShape struct {
-	fields map[string]int // of a struct or the record: index of a field by its key
+	fields map[string]int // of a struct or the record: index of a field by its key; -1: it is not wanted
 	shared map[int]int    // for a field whose key an earlier one has too, by a mapping: the index of that one
-	order  []int          // index of a field by its position, for records that are arrays
-	kids   []*jsonShape
-	fold   bool // keys match whatever their case
-	dots   bool // a dot in a key matches an underscore in a name
+	// spelled has the indexes of fields whose keys differ only in case, by those keys as they are written. It is nil unless the table is exact.
+	spelled map[string]int
+	order   []int // index of a field by its position, for records that are arrays
+	kids    []*jsonShape
+	fold    bool // keys match whatever their case
+	dots    bool // a dot in a key matches an underscore in a name
+	closed  bool // all fields are wanted, and other keys are counted as unknown
+}
+
+// jsonRest is the column that takes what no other column does: see property.JSONRest.
+type jsonRest struct {
+	exists  bool
+	alone   bool   // the table has no other column
+	place   int    // among the needed columns; -1: it is not needed
+	members []byte // of the current record, each after a comma
 }
 
 // json decodes one JSON object per record in one pass. It reads the values of the needed columns, and checks the syntax of all others.
@@ -36,6 +49,8 @@ type json struct {
 	where   []colbuf.Condition
 	saved   colbuf.SavedCounts
 	lenient lenient.Rewriter
+	rest    jsonRest
+	earlier jsonScanner // see respelled
 }
 
 func checkJSON(s *spec) error {
@@ -44,8 +59,17 @@ func checkJSON(s *spec) error {
 			return diag.Errorf(diag.Unsupported, "column %q: JSON has no uniontype", c.Name).WithHint("declare it as a string, and read it with get_json_object")
 		}
 	}
+	if property.JSONRest.Get(s.props) != "" && restColumn(s) < 0 {
+		return diag.Errorf(diag.Config, "property %q names no column of the table", property.JSONRest.Key)
+	}
 	_, err := newTexts(s, textvalue.Parser{})
 	return err
+}
+
+// restColumn returns the index of the column of property.JSONRest, or -1.
+func restColumn(s *spec) int {
+	name := property.JSONRest.Get(s.props)
+	return slices.IndexFunc(s.Columns, func(c Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
 func newJSON(s *spec, need Need) (Decoder, error) {
@@ -54,6 +78,8 @@ func newJSON(s *spec, need Need) (Decoder, error) {
 		return nil, err
 	}
 	d := &json{texts: t, root: newRoot(s, need), where: colbuf.NewConditions(need.Columns, need.Where)}
+	rest := restColumn(s)
+	d.exact, d.rest = t.Exact, jsonRest{exists: rest >= 0, alone: len(s.Columns) == 1, place: slices.Index(need.Columns, rest)}
 	for _, c := range need.Columns {
 		if s.types[c].ID() == arrow.NULL {
 			return nil, diag.Errorf(diag.Type, "column %q has no type", s.Columns[c].Name)
@@ -81,12 +107,70 @@ func newOpenX(s *spec, need Need) (Decoder, error) {
 func newRoot(s *spec, need Need) *jsonShape {
 	fold := property.AnyCase.Get(s.props)
 	dots := property.DotsInKeys.Get(s.props)
+	exact, stated, rest := property.Exact.Get(s.props), property.Stated.Get(s.props), restColumn(s)
 	root := &jsonShape{fields: map[string]int{}, order: places(len(s.types), need), fold: fold, dots: dots}
+	root.closed = exact && rest < 0 && len(need.Columns) == len(s.Columns)
 	for out, c := range need.Columns {
-		root.add(root.keyOf(s.props, s.Columns[c].Name), out)
-		root.kids = append(root.kids, newShape(s.props, s.types[c], need.wantedFields(out), fold, dots))
+		name := s.Columns[c].Name
+		if c != rest {
+			root.add(root.keyOf(s.props, name), out)
+		}
+		rules := jsonShape{fold: fold, dots: dots, closed: exact && !slices.Contains(stated, name)}
+		root.kids = append(root.kids, newShape(s.props, s.types[c], need.wantedFields(out), rules))
+	}
+	names := make([]string, len(s.Columns))
+	for c := range names {
+		names[c] = s.Columns[c].Name
+		if slices.Contains(need.Columns, rest) && root.order[c] < 0 {
+			if key := root.keyOf(s.props, names[c]); !root.has(key) {
+				root.fields[key] = -1
+			}
+		}
+	}
+	if exact {
+		root.spell(s.props, names)
 	}
 	return root
+}
+
+func (s *jsonShape) has(key string) bool { _, ok := s.fields[key]; return ok }
+
+// spell gives each field its own key where keys differ only in case. names are those of all fields. The field whose key is in lower case also takes
+// the spellings that no field has.
+func (s *jsonShape) spell(p props, names []string) {
+	groups := map[string][]int{}
+	for i, name := range names {
+		key := s.keyOf(p, name)
+		groups[key] = append(groups[key], i)
+	}
+	for key, group := range groups {
+		spelled := map[string]int{}
+		for _, i := range group {
+			spelled[writtenKey(p, names[i])] = s.order[i]
+		}
+		if len(spelled) < max(2, len(group)) {
+			continue
+		}
+		if s.spelled == nil {
+			s.spelled = map[string]int{}
+		}
+		maps.Copy(s.spelled, spelled)
+		delete(s.fields, key)
+		for _, i := range group {
+			delete(s.shared, s.order[i])
+			if writtenKey(p, names[i]) == key {
+				s.fields[key] = s.order[i]
+			}
+		}
+	}
+}
+
+// writtenKey returns the key of the column or field called name, as its mapping writes it.
+func writtenKey(p props, name string) string {
+	if mapped, ok := property.Mapping.For(name).Text(p); ok {
+		return mapped
+	}
+	return name
 }
 
 // add notes that the field with index i has the value of key.
@@ -102,10 +186,7 @@ func (s *jsonShape) add(key string, i int) {
 
 // keyOf returns the key in an object of the column or field called name.
 func (s *jsonShape) keyOf(p props, name string) string {
-	if mapped, ok := property.Mapping.For(name).Text(p); ok {
-		name = mapped
-	}
-	if s.fold {
+	if name = writtenKey(p, name); s.fold {
 		name = strings.ToLower(name)
 	}
 	if s.dots { // find has no dots left in its keys, not even in mapped ones
@@ -114,17 +195,19 @@ func (s *jsonShape) keyOf(p props, name string) string {
 	return name
 }
 
-// newShape returns the shape of a type. It leaves out the fields that are not in paths.
-func newShape(p props, t arrow.DataType, paths []string, fold, dots bool) *jsonShape {
-	s := &jsonShape{fold: fold, dots: dots}
+// newShape returns the shape of a type. It leaves out the fields that are not in paths. rules has the flags of a struct that is read whole.
+func newShape(p props, t arrow.DataType, paths []string, rules jsonShape) *jsonShape {
+	s := &jsonShape{fold: rules.fold, dots: rules.dots, closed: rules.closed && len(paths) == 0}
 	switch t := t.(type) {
 	case *arrow.MapType:
-		s.kids = []*jsonShape{newShape(p, t.KeyType(), nil, fold, dots), newShape(p, t.ItemType(), nil, fold, dots)}
+		s.kids = []*jsonShape{newShape(p, t.KeyType(), nil, rules), newShape(p, t.ItemType(), nil, rules)}
 	case *arrow.ListType:
-		s.kids = []*jsonShape{newShape(p, t.Elem(), nil, fold, dots)}
+		s.kids = []*jsonShape{newShape(p, t.Elem(), nil, rules)}
 	case *arrow.StructType:
 		s.fields = map[string]int{}
+		var names []string
 		for i, f := range t.Fields() {
+			names = append(names, f.Name)
 			place := -1
 			sub, wanted := colbuf.FieldsBelow(paths, f.Name)
 			if wanted {
@@ -132,7 +215,10 @@ func newShape(p props, t arrow.DataType, paths []string, fold, dots bool) *jsonS
 				s.add(s.keyOf(p, f.Name), i)
 			}
 			s.order = append(s.order, place)
-			s.kids = append(s.kids, newShape(p, f.Type, sub, fold, dots))
+			s.kids = append(s.kids, newShape(p, f.Type, sub, rules))
+		}
+		if property.Exact.Get(p) {
+			s.spell(p, names)
 		}
 	}
 	return s
@@ -161,6 +247,9 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 	if !d.record(out, row) && !(d.openx && d.lenientRecord(rec, out, row)) {
 		d.saved.Restore(out, nil)
 		out.AddUnread(rec)
+		if d.exact && d.isOtherForm(rec) {
+			out.Counts.UnknownKeys++
+		}
 		return
 	}
 	for _, c := range out.Cols {
@@ -170,6 +259,9 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 	}
 	if d.blanks(); d.i < len(d.b) {
 		out.Counts.TrailingText++
+		if d.exact && bytes.HasPrefix(bytes.TrimLeft(d.b[d.i:], ", \t"), []byte("{")) { // a further record, which another table would find
+			out.Counts.UnknownKeys++
+		}
 	}
 	if d.saved.Meets(d.where, out) {
 		out.AddRows(1)
@@ -178,13 +270,47 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 
 // record reads the values of a record that is not blank. It returns false if the record is malformed.
 func (d *json) record(out *colbuf.Columns, row int) bool {
-	switch d.b[d.i] {
-	case '{':
-		return d.object(d.root, out.Cols, row)
-	case '[':
+	switch first := d.b[d.i]; {
+	case d.rest.exists && (first != '{' || d.rest.alone):
+		return d.restValue(out) && (first == '{' || d.atEnd())
+	case first == '{':
+		d.rest.members = d.rest.members[:0]
+		return d.object(d.root, out.Cols, row) && d.restMembers(out)
+	case d.exact:
+		return d.word("null") && d.atEnd()
+	case first == '[':
 		return d.positions(d.root, out.Cols, row)
 	}
 	return false
+}
+
+// isOtherForm reports whether another table would read a record that this one cannot: it is a value but no object, or it opens an object of
+// several lines.
+func (d *json) isOtherForm(rec []byte) bool {
+	d.reset(rec)
+	return d.skip() && d.atEnd() || string(bytes.TrimSpace(rec)) == "{"
+}
+
+// restValue reads a value into the column of the rest.
+func (d *json) restValue(out *colbuf.Columns) bool {
+	if d.rest.place < 0 {
+		return d.skip()
+	}
+	return d.value(d.root.kids[d.rest.place], out.Cols[d.rest.place])
+}
+
+// restMembers reads the members that have no column, as one object, into the column of the rest.
+func (d *json) restMembers(out *colbuf.Columns) bool {
+	if len(d.rest.members) == 0 {
+		return true
+	}
+	d.rest.members[0] = '{'
+	d.rest.members = append(d.rest.members, '}')
+	rec, end := d.b, d.i
+	d.reset(d.rest.members)
+	ok := d.restValue(out)
+	d.b, d.i = rec, end
+	return ok
 }
 
 // lenientRecord is a second attempt at a malformed record, by the syntax of OpenX's JsonSerDe.
@@ -201,6 +327,7 @@ func (d *json) lenientRecord(rec []byte, out *colbuf.Columns, row int) bool {
 
 // object reads {…} into cols. Each column gets at most one value, at index row. If a key occurs several times, the last value counts.
 func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
+	open := d.i
 	if !d.enter() {
 		return false
 	}
@@ -210,13 +337,20 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 			d.depth--
 			return n == 0
 		}
+		member := d.i
 		key, ok := d.key()
 		if !ok {
 			return false
 		}
-		i, wanted := s.find(key, &d.fold)
+		i, known := s.find(key, &d.fold)
+		wanted := known && i >= 0
+		if !known && s.closed || d.exact && wanted && cols[i].N > row && d.respelled(s, open, key, i) {
+			d.counts.UnknownKeys++
+		}
 		if !wanted {
-			ok = d.skip()
+			if ok = d.skip(); !known && s == d.root && d.rest.place >= 0 {
+				d.rest.members = append(append(d.rest.members, ','), d.b[member:d.i]...)
+			}
 		}
 		for start := d.i; wanted && ok; i, wanted = s.shared[i] {
 			d.i = start
@@ -231,6 +365,20 @@ func (d *json) object(s *jsonShape, cols []*colbuf.Column, row int) bool {
 			return d.accept('}')
 		}
 	}
+}
+
+// respelled reports whether field i has got its value from another spelling of key, in the object that begins at open. That value is then lost.
+func (d *json) respelled(s *jsonShape, open int, key []byte, i int) (other bool) {
+	e := &d.earlier
+	e.b, e.i, e.depth, e.counts = d.b, open, 0, d.counts
+	e.eachEntry(func(earlier []byte) bool {
+		if j, known := s.find(earlier, &d.fold); known && j == i {
+			other = !bytes.Equal(earlier, key)
+			return false
+		}
+		return e.skip()
+	})
+	return other
 }
 
 // positions reads […] in place of an object, as OpenX's JsonSerDe does: the items are the columns in order.
@@ -264,6 +412,11 @@ func (d *json) positions(s *jsonShape, cols []*colbuf.Column, row int) bool {
 
 // find returns the index of the field with that key. buf is a buffer.
 func (s *jsonShape) find(key []byte, buf *[]byte) (int, bool) {
+	if s.spelled != nil {
+		if i, ok := s.spelled[string(key)]; ok {
+			return i, true
+		}
+	}
 	if s.fold || s.dots {
 		lower := (*buf)[:0]
 		ascii := true
@@ -326,10 +479,10 @@ func (d *json) wrong(c *colbuf.Column) bool {
 
 func (d *json) structValue(s *jsonShape, c *colbuf.Column) bool {
 	row, ok := c.N, false
-	switch d.b[d.i] {
-	case '{':
+	switch first := d.b[d.i]; {
+	case first == '{':
 		ok = d.object(s, c.Children, row)
-	case '[':
+	case first == '[' && !d.exact:
 		ok = d.positions(s, c.Children, row)
 	default:
 		return d.wrong(c)
@@ -350,7 +503,7 @@ func (d *json) list(s *jsonShape, c *colbuf.Column) bool {
 		}
 		return d.wrong(c)
 	}
-	ok := d.items(s, c)
+	ok := d.eachItem(func() bool { return d.value(s.kids[0], c.Children[0]) })
 	c.EndNested()
 	return ok
 }
@@ -372,26 +525,6 @@ func (d *json) atBlankText() bool {
 	return ok && bytes.HasPrefix(bytes.TrimLeft(rest, " "), []byte(`"`))
 }
 
-func (d *json) items(s *jsonShape, c *colbuf.Column) bool {
-	if !d.enter() {
-		return false
-	}
-	for n := 0; ; n++ {
-		d.blanks()
-		if d.accept(']') {
-			d.depth--
-			return n == 0
-		}
-		if !d.value(s.kids[0], c.Children[0]) {
-			return false
-		}
-		if d.blanks(); !d.accept(',') {
-			d.depth--
-			return d.accept(']')
-		}
-	}
-}
-
 func (d *json) mapping(s *jsonShape, c *colbuf.Column) bool {
 	if d.b[d.i] != '{' {
 		return d.wrong(c)
@@ -411,26 +544,4 @@ func (d *json) mapping(s *jsonShape, c *colbuf.Column) bool {
 	}
 	c.EndNested()
 	return ok
-}
-
-// eachEntry calls value for each entry of an object, to read the value of the entry. It returns false if the record is malformed.
-func (d *json) eachEntry(value func(key []byte) bool) bool {
-	if !d.enter() {
-		return false
-	}
-	for n := 0; ; n++ {
-		d.blanks()
-		if d.accept('}') {
-			d.depth--
-			return n == 0
-		}
-		key, ok := d.key()
-		if !ok || !value(key) {
-			return false
-		}
-		if d.blanks(); !d.accept(',') {
-			d.depth--
-			return d.accept('}')
-		}
-	}
 }

@@ -16,6 +16,7 @@ type jsonObject struct {
 	lengths []int
 	fold    bool // keys match whatever their case
 	folds   bool // and the lower case of a character beyond ASCII is a letter of a name
+	closed  bool // see jsonShape
 }
 
 // jsonField is a needed key.
@@ -30,10 +31,10 @@ type jsonField struct {
 
 // newObject returns the object of a shape. It numbers its fields from *fields on. nil: the names cannot be found by their bytes, or fields share one.
 func newObject(shape *jsonShape, fields *int) *jsonObject {
-	o := &jsonObject{fold: shape.fold}
+	o := &jsonObject{fold: shape.fold, closed: shape.closed}
 	distances := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(shape.fields)) {
-		if shape.dots || shape.shared != nil || strings.ContainsAny(name, `"\`) || !isASCII(name) {
+		if shape.dots || shape.shared != nil || shape.spelled != nil || strings.ContainsAny(name, `"\`) || !isASCII(name) {
 			return nil
 		}
 		f := jsonField{name: name, place: shape.fields[name], index: *fields}
@@ -144,7 +145,7 @@ func newJSONChunk(s *spec, d *json) (Decoder, error) {
 		return nil, err
 	}
 	c, ok := newCutter(framing)
-	if !ok || c.end >= ' ' || c.end == '\t' || c.end == '\r' {
+	if !ok || c.end >= ' ' || c.end == '\t' || c.end == '\r' || d.rest.place >= 0 {
 		return d, nil
 	}
 	fields := 0

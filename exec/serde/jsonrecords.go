@@ -11,7 +11,7 @@ import (
 
 // jsonRecords checks the syntax of many records at once and finds the values of wanted keys. It works on the tokens and events of
 // textscan.JSON, and looks at single bytes only where an event says so. Records that are malformed, or have rare syntax such as a wanted key
-// with escapes or the same key twice, must be decoded one by one.
+// with escapes, the same key twice or a key that must be counted as unknown, must be decoded one by one.
 type jsonRecords struct {
 	tokens   *textscan.JSON
 	outlines *textscan.Outlines[metKey]
@@ -194,13 +194,14 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 		s.at[i] = -1
 	}
 	s.open = append(s.open[:0], openObject{0, s.root})
-	met, again := o.Notes[:0], true
+	met, again, unknown := o.Notes[:0], true, s.root.keysToFind(o, 0)
 	o.Notes = met
 	for _, colon := range s.colons {
 		token := s.tokens.Tokens(colon.at) - from
 		again = again && colon.name != otherName
 		var f *jsonField
-		if object := s.opened(o.In[token]); object != nil {
+		object := s.opened(o.In[token])
+		if object != nil {
 			ok := false
 			if f, ok = object.find(s.b[:colon.at], colon.name); !ok {
 				return false
@@ -215,9 +216,16 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 			return false // twice
 		}
 		s.at[f.index] = s.after(colon)
+		if object.closed {
+			unknown--
+		}
 		if f.object != nil {
 			s.open = append(s.open, openObject{int32(token + 1), f.object})
+			unknown += f.object.keysToFind(o, token+1)
 		}
+	}
+	if unknown > 0 {
+		return false
 	}
 	if o.Notes = met; !again {
 		o.Notes = met[:0] // its memory serves the next record
@@ -225,9 +233,17 @@ func (s *jsonRecords) keys(o *textscan.Outline[metKey], from int) bool {
 	return true
 }
 
+// keysToFind returns how many keys must be wanted in the value that begins with a token of outline.
+func (o *jsonObject) keysToFind(outline *textscan.Outline[metKey], token int) int32 {
+	if !o.closed {
+		return 0
+	}
+	return outline.Keys[token]
+}
+
 // keysAgain is keys for a record with the same keys as the last record of its outline. It returns false if the keys differ.
 func (s *jsonRecords) keysAgain(o *textscan.Outline[metKey], from int) bool {
-	if len(o.Notes) != len(s.colons) {
+	if len(o.Notes) != len(s.colons) || len(o.Notes) == 0 {
 		return false
 	}
 	for i := range s.at {

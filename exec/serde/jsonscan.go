@@ -28,6 +28,7 @@ type jsonScanner struct {
 	keyBuf  []byte // an unescaped key, valid while the value after it is read
 	compact []byte // see copyValue
 	openx   bool   // the rules are those of OpenX's JsonSerDe
+	exact   bool   // values are read only if they keep their meaning
 	lower   bool   // keys are returned in lower case
 }
 
@@ -422,4 +423,95 @@ func (s *jsonScanner) leaf(c byte, copied bool) bool {
 		s.compact = s.appendNumber(s.compact, t, form)
 	}
 	return form != noNumber
+}
+
+// eachEntry calls value for each entry of an object, to read the value of the entry. It returns false if the record is malformed.
+func (s *jsonScanner) eachEntry(value func(key []byte) bool) bool {
+	if !s.enter() {
+		return false
+	}
+	for n := 0; ; n++ {
+		s.blanks()
+		if s.accept('}') {
+			s.depth--
+			return n == 0
+		}
+		key, ok := s.key()
+		if !ok || !value(key) {
+			return false
+		}
+		if s.blanks(); !s.accept(',') {
+			s.depth--
+			return s.accept('}')
+		}
+	}
+}
+
+// eachItem is eachEntry for an array.
+func (s *jsonScanner) eachItem(value func() bool) bool {
+	if !s.enter() {
+		return false
+	}
+	for n := 0; ; n++ {
+		s.blanks()
+		if s.accept(']') {
+			s.depth--
+			return n == 0
+		}
+		if !value() {
+			return false
+		}
+		if s.blanks(); !s.accept(',') {
+			s.depth--
+			return s.accept(']')
+		}
+	}
+}
+
+// atEnd reports whether only blanks are left.
+func (s *jsonScanner) atEnd() bool {
+	s.blanks()
+	return s.i == len(s.b)
+}
+
+// JSONWalker goes through a record by the syntax of the JSON SerDe, for callers that have no table yet. Its methods return false if the record is
+// malformed or ends too early.
+type JSONWalker struct {
+	s      jsonScanner
+	counts colbuf.Counts
+}
+
+// Reset begins to read rec.
+func (w *JSONWalker) Reset(rec []byte) {
+	w.s.reset(rec)
+	w.s.counts = &w.counts
+}
+
+// Peek returns the first byte of the next token; 0 at the end.
+func (w *JSONWalker) Peek() byte {
+	if w.s.atEnd() {
+		return 0
+	}
+	return w.s.b[w.s.i]
+}
+
+// Offset returns the number of bytes that have been read.
+func (w *JSONWalker) Offset() int { return w.s.i }
+
+// Skip reads any value.
+func (w *JSONWalker) Skip() bool { return w.s.skip() }
+
+// Members reads an object. value must read the value of each key, which is valid until then.
+func (w *JSONWalker) Members(value func(key []byte) bool) bool { return w.s.eachEntry(value) }
+
+// Items reads an array. value must read each item.
+func (w *JSONWalker) Items(value func() bool) bool { return w.s.eachItem(value) }
+
+// Text reads a string. It is valid until the next one.
+func (w *JSONWalker) Text() ([]byte, bool) { return w.s.str() }
+
+// Number reads a number. standard is false for those that JSON does not allow but the SerDe does, such as NaN and 007.
+func (w *JSONWalker) Number() (text []byte, standard, ok bool) {
+	text, form := w.s.number()
+	return text, form > oddNumber, form != noNumber
 }

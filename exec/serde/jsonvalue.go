@@ -1,12 +1,14 @@
 package serde
 
 import (
+	"bytes"
 	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
 // scalar reads a value into a column that is not nested.
@@ -14,12 +16,14 @@ func (d *json) scalar(c *colbuf.Column) bool {
 	switch b := d.b[d.i]; {
 	case b == '"':
 		t, ok := d.str()
-		if ok {
+		if ok && d.isExact(c) {
+			d.exactText(c, t)
+		} else if ok {
 			d.fromText(c, t)
 		}
 		return ok
 	case b == '{' || b == '[':
-		if c.Kind != colbuf.KindString && c.Kind != colbuf.KindVarchar && c.Kind != colbuf.KindChar {
+		if !isText(c) {
 			return d.wrong(c)
 		}
 		d.compact = d.compact[:0]
@@ -40,7 +44,7 @@ func (d *json) scalar(c *colbuf.Column) bool {
 	case noNumber:
 		return false
 	case oddNumber:
-		if d.openx {
+		if d.exact && isText(c) || d.openx && !d.isExact(c) {
 			d.fromText(c, n)
 			return true
 		}
@@ -52,8 +56,79 @@ func (d *json) scalar(c *colbuf.Column) bool {
 		c.AppendBadText(n)
 		return true
 	}
-	d.fromNumber(c, n, form)
+	if d.isExact(c) {
+		d.exactNumber(c, n, form)
+	} else {
+		d.fromNumber(c, n, form)
+	}
 	return true
+}
+
+func isText(c *colbuf.Column) bool {
+	return c.Kind == colbuf.KindString || c.Kind == colbuf.KindVarchar || c.Kind == colbuf.KindChar
+}
+
+// isExact reports whether the values of c must keep their meaning.
+func (d *json) isExact(c *colbuf.Column) bool {
+	return d.exact && (d.texts.Columns == nil || d.texts.IsExact(c))
+}
+
+// exactText adds a string if it keeps its meaning. JSON has null, so a word such as n/a is no missing number or boolean.
+func (d *json) exactText(c *colbuf.Column, t []byte) {
+	switch {
+	case isText(c):
+		c.AppendText(t)
+	case c.Kind == colbuf.KindTimestamp || c.Kind == colbuf.KindZoned || c.Kind == colbuf.KindDate || c.Kind == colbuf.KindBinary:
+		d.texts.Append(c, t)
+	case textvalue.IsMissing(datatype.TrimBlanks(t)):
+		c.AppendBadText(t)
+	default:
+		d.texts.Append(c, t)
+	}
+}
+
+// shortNumber is the length up to which a double keeps the digits of every number in its range.
+const shortNumber = 15
+
+// isPrintedDouble is a quick test for most of the longer numbers that textvalue.ExactDouble takes: a fraction with at most 17 digits.
+func isPrintedDouble(n []byte) bool {
+	point, zeros := bytes.IndexByte(n, '.'), 0
+	for zeros < len(n) && n[zeros] <= '0' { // the sign and the point too
+		zeros++
+	}
+	digits := len(n) - zeros
+	if point >= zeros {
+		digits--
+	}
+	return point >= 0 && digits <= 17 && n[len(n)-1] != '0'
+}
+
+// exactNumber adds a number if it keeps its meaning.
+func (d *json) exactNumber(c *colbuf.Column, n []byte, form numberForm) {
+	switch c.Kind {
+	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:
+		if v, ok := datatype.ParseInt(n, true); !ok || form != wholeNumber || !c.AppendInt(v) {
+			c.AppendBadText(n)
+		}
+	case colbuf.KindFloat64:
+		v, ok := 0.0, false
+		if len(n) <= shortNumber || isPrintedDouble(n) {
+			v, ok = datatype.ParseDouble(n)
+		}
+		if !ok || v == 0 || !finite(v) {
+			v, ok = textvalue.ExactDouble(n)
+		}
+		if !ok {
+			c.AppendBadText(n)
+			return
+		}
+		c.Float64s = append(c.Float64s, v)
+		c.Added()
+	case colbuf.KindBool, colbuf.KindBinary:
+		c.AppendBadText(n)
+	default:
+		d.texts.Append(c, n)
+	}
 }
 
 func finite(v float64) bool { return v-v == 0 }
@@ -99,6 +174,10 @@ func (d *json) fromBool(c *colbuf.Column, v bool) {
 	case colbuf.KindString, colbuf.KindVarchar, colbuf.KindChar:
 		c.AppendText([]byte(word))
 	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:
+		if d.isExact(c) {
+			c.AppendBadText([]byte(word))
+			return
+		}
 		n := int64(0)
 		if v {
 			n = 1
@@ -149,7 +228,7 @@ func (d *json) fromNumber(c *colbuf.Column, n []byte, form numberForm) {
 		if d.openx && d.sinceEpoch(c, n) {
 			return
 		}
-		if len(d.texts.Formats) == 0 {
+		if !d.texts.HasFormats(c) {
 			c.AppendBadText(n)
 			return
 		}
@@ -168,10 +247,10 @@ func wholePart(n []byte) (int64, bool) {
 	return int64(v), true
 }
 
-// appendNumber appends a number as Jackson prints it: a whole number as it is, another number as a double. OpenX's JsonSerDe keeps
-// all as they are.
+// appendNumber appends a number as Jackson prints it: a whole number as it is, another number as a double. OpenX's JsonSerDe and exact
+// tables keep all as they are.
 func (s *jsonScanner) appendNumber(dst, n []byte, form numberForm) []byte {
-	if form == wholeNumber || s.openx {
+	if form == wholeNumber || s.openx || s.exact {
 		return append(dst, n...)
 	}
 	v, _ := datatype.ParseDouble(n)

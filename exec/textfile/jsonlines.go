@@ -3,6 +3,7 @@ package textfile
 import (
 	"bytes"
 	"io"
+	"strings"
 
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -19,6 +20,12 @@ func ObjectLines(src io.Reader) io.Reader {
 	return &jsonLines{src: src, buf: make([]byte, 64<<10)}
 }
 
+// ValueLines is ObjectLines that leaves nothing out: each item of an outermost array is a record, whatever its kind, and so is each line of text
+// between the values.
+func ValueLines(src io.Reader) io.Reader {
+	return &jsonLines{src: src, buf: make([]byte, 64<<10), all: true}
+}
+
 // jsonLines writes each record of a JSON text on one line. It checks only strings and brackets, because the decoder of the lines finds malformed
 // records.
 type jsonLines struct {
@@ -29,6 +36,7 @@ type jsonLines struct {
 	buf  []byte // memory of in
 	err  error  // of src
 	key  string // of the array of records; "": the records are the outermost objects, or the items of outermost arrays
+	all  bool   // values that are neither objects nor arrays are records too
 
 	depth    int    // number of open brackets
 	outside  int    // number of brackets around a record
@@ -39,6 +47,7 @@ type jsonLines struct {
 	before   byte   // the last byte that is no blank
 	fresh    bool   // nothing but blanks since the last line end
 	open     bool   // the line of the last record has no end yet: text behind the record belongs to it
+	inText   bool   // within a line of other text, which is copied
 }
 
 // Read implements io.Reader.
@@ -62,6 +71,9 @@ func (e *jsonLines) Read(b []byte) (int, error) {
 // cut appends the bytes of in that belong to records to out.
 func (e *jsonLines) cut() error {
 	for _, c := range e.in {
+		if e.all && (e.depth <= e.outside || e.fresh) && e.between(c) {
+			continue
+		}
 		if e.inString {
 			e.inside(c)
 			continue
@@ -99,6 +111,36 @@ func (e *jsonLines) cut() error {
 		}
 	}
 	return nil
+}
+
+// between processes c for ValueLines if it is outside of objects and arrays that are records, and reports whether it has done so.
+func (e *jsonLines) between(c byte) bool {
+	lineEnd := c == '\n' || c == '\r'
+	switch {
+	case e.inString && e.fresh && c == '{': // the record on the line before was cut within a string
+		e.inString, e.escaped, e.open, e.depth = false, false, true, min(e.depth, e.outside)
+		return false
+	case e.inString || e.depth > e.outside:
+		return false
+	case e.inText && !lineEnd:
+	case c == '{' || c == '[' || c == '"' && e.depth > 0:
+		return false
+	case c == ']' && e.depth > 0:
+		e.depth, e.outside = 0, 0
+		fallthrough
+	case lineEnd, c == ',':
+		e.inText = false
+		e.endLine()
+		return true
+	case c == ' ' || c == '\t' || strings.IndexByte(byteOrderMark, c) >= 0:
+		if !e.open {
+			return true
+		}
+	default:
+		e.inText = e.depth == 0 || c == '#' || c == '/'
+	}
+	e.out, e.open = append(e.out, c), true
+	return true
 }
 
 // enter updates outside after the opening bracket c, which depth already counts.
@@ -141,6 +183,7 @@ func (e *jsonLines) inside(c byte) {
 	if e.inString && e.depth == 1 && len(e.last) <= len(e.key) {
 		e.last = append(e.last, c)
 	}
+	e.fresh = e.all && c == '\n'
 	if c == '\n' { // malformed JSON; the record stays one line
 		c = ' '
 	}
@@ -152,6 +195,8 @@ func (e *jsonLines) give(c byte) {
 	switch {
 	case e.depth > e.outside && (e.key == "" || e.found):
 		e.out = append(e.out, c)
+	case e.all && (e.inString || c == '"'): // a string that is an item
+		e.out, e.open = append(e.out, c), true
 	case e.key != "" || e.depth > 0:
 	case e.fresh:
 		e.endLine()
@@ -217,6 +262,11 @@ func NeedsObjectLines(head []byte) bool {
 		before = c
 	}
 	return false
+}
+
+// NeedsValueLines is NeedsObjectLines for ValueLines, which takes every array apart.
+func NeedsValueLines(head []byte) bool {
+	return bytes.HasPrefix(bytes.TrimLeft(head, blanks), []byte("[")) || NeedsObjectLines(head)
 }
 
 // continues reports whether c may follow before, in an object or in an array.

@@ -11,6 +11,7 @@ type Outline[N any] struct {
 	kinds []Kind  // of its tokens
 	Good  bool    // the record is one well-formed object, not nested too deep
 	In    []int32 // per token: index of the token that opens the array or object around it, or -1
+	Keys  []int32 // per token: the number of keys of the object that it opens, or 0
 	Notes []N     // for the caller; empty in a new outline
 }
 
@@ -67,9 +68,11 @@ const (
 	wantsComma // or the end of the array or object
 )
 
-// judge checks the syntax, and sets Good and In.
+// judge checks the syntax, and sets Good, In and Keys.
 func (o *Outline[N]) judge() {
 	o.In = room(o.In[:0], len(o.kinds))[:len(o.kinds)]
+	o.Keys = room(o.Keys[:0], len(o.kinds))[:len(o.kinds)]
+	clear(o.Keys)
 	o.Good, o.Notes = false, o.Notes[:0]
 	state, open, depth := wantsValue, int32(-1), 0
 	for t, k := range o.kinds {
@@ -106,6 +109,7 @@ func (o *Outline[N]) judge() {
 				return
 			}
 			state = wantsValue
+			o.Keys[open]++
 		default:
 			switch {
 			case depth == 0 || state >= wantsColon:

@@ -139,6 +139,11 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
 func judge(samples []Sample, o Options) *Guess {
+	if o.Format == "" || o.Format == FormatJSON {
+		if g := jsonTable(samples, o.Format == FormatJSON); g != nil {
+			return g.finish(o)
+		}
+	}
 	s := joined(samples)
 	if o.Format == FormatLog {
 		return statedLog(s, o.Log).finish(o)
@@ -150,7 +155,7 @@ func judge(samples []Sample, o Options) *Guess {
 		}
 	}
 	for _, reader := range []func(Sample) *Guess{
-		jsonValues, directives, knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
+		directives, knownLog, pairs, plainLog, delimited, fieldsLog, messageLog,
 	} {
 		if g := reader(s); g != nil && len(g.Columns) > 0 { // objects without keys give none
 			return g.finish(o)

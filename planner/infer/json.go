@@ -2,207 +2,336 @@ package infer
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
-	"io"
+	"cmp"
+	"fmt"
+	"math/bits"
+	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// jsonType describes the values at one place of JSON records.
-type jsonType struct {
-	texts   []cell // of strings
-	whole   bool   // numbers
-	real    bool
-	boolean bool
-	item    *jsonType // of arrays
-	names   []string  // of objects, in the order met
-	fields  map[string]*jsonType
-	objects int
-	total   int // fields of all objects
-}
+// This file makes a table of JSON records. Each value of the samples fits its column, and each key has a place.
 
-// jsonValues reads files of JSON objects: one per line, one after the other, or in an array.
-func jsonValues(s Sample) *Guess {
-	text := bytes.TrimLeft(s.Text, " \t\r\n")
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
+// jsonTable returns the table of samples, or nil if they are not JSON. stated: the user says that they are.
+func jsonTable(samples []Sample, stated bool) *Guess {
+	if !stated && !slices.ContainsFunc(samples, mayBeJSON) {
 		return nil
 	}
-	top, bad := &jsonType{}, 0
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	if text[0] == '[' {
-		if _, err := d.Token(); err != nil {
-			return nil
-		}
+	files := make([]jsonFile, len(samples))
+	for i, s := range samples {
+		files[i] = readJSONFile(s)
 	}
-	for d.More() {
-		line := 1 + bytes.Count(s.Text[:min(len(s.Text), int(d.InputOffset())+1)], []byte{'\n'})
-		v := &jsonType{}
-		if err := v.read(d, line); err != nil {
-			if !errors.Is(err, io.ErrUnexpectedEOF) { // the sample ends within a value
-				bad++
-			}
-			break
-		}
-		if v.objects == 0 {
-			return nil
-		}
-		top.merge(v)
+	if !slices.ContainsFunc(files, func(f jsonFile) bool { return f.isJSON() || stated && len(f.good) > 0 }) {
+		return malformedJSON(samples[0])
 	}
-	if top.objects == 0 || bad > 0 && top.objects < 2 {
-		return nil
-	}
-	g := &Guess{What: "JSON", SerDe: jsonSerDe, Records: top.objects}
-	if records := top.fields["records"]; len(top.names) == 1 && records != nil && records.item != nil && records.item.fields["eventname"] != nil {
-		g.What, g.Log, g.SerDe, top = "CloudTrail's log", "cloudtrail", "", records.item
-		g.Records = top.objects
-	}
-	if bad > 0 {
-		g.Notes = append(g.Notes, "unsure: not all of the text is JSON")
-	}
-	for _, name := range top.names {
-		c := Column{Name: name, Sure: 100}
-		f := top.fields[name]
-		if f.onlyTexts() {
-			if c = typed(name, f.texts); !isTime(c.Type) {
-				c = Column{Name: name, Type: "string", Sure: 100, values: c.values} // what stands in quotes is meant as text
-			}
-		} else {
-			c.Type, c.Note = f.sql()
-		}
-		g.Columns = append(g.Columns, c)
+	g := &Guess{What: "JSON", SerDe: jsonSerDe}
+	t := &jsonTyper{g: g, starts: len(files)}
+	top := t.survey(files)
+	t.columns(top)
+	if g.Log == "" {
+		g.jsonForm(files)
 	}
 	return g
 }
 
-// read reads one value.
-func (t *jsonType) read(d *json.Decoder, line int) error {
-	token, err := d.Token()
-	if err != nil {
-		return err
+// malformedJSON returns a table of lines for a file that is meant as JSON by its name and its first byte, or nil.
+func malformedJSON(s Sample) *Guess {
+	if text := bytes.TrimSpace(s.Text); !hasJSONName(s.Path) || text[0] != '{' && text[0] != '[' {
+		return nil
 	}
-	switch v := token.(type) {
-	case json.Delim:
-		if v == '[' {
-			t.item = &jsonType{}
-		} else {
-			t.objects, t.fields = 1, map[string]*jsonType{}
-		}
-		for d.More() {
-			if v == '[' {
-				item := &jsonType{}
-				if err := item.read(d, line); err != nil {
-					return err
-				}
-				t.item.merge(item)
-				continue
+	g := lines(s.Text)
+	g.Notes = []string{"unsure: the text begins like JSON but is malformed; each line becomes one string"}
+	return g
+}
+
+// jsonForm sets the properties that find the records of files, and tells of text that is no record.
+func (g *Guess) jsonForm(files []jsonFile) {
+	if records := recordsProperty(files); records != "" {
+		g.set(property.JSONRecords.Key, records)
+	}
+	g.setTable(property.SkipBlank.Key, "true")
+	comment, bad := "", 0
+	for _, f := range files {
+		for _, prefix := range f.comment {
+			if comment = cmp.Or(comment, prefix); prefix != comment {
+				bad++
 			}
-			key, err := d.Token()
-			if err != nil {
-				return err
+		}
+		for _, r := range f.bad {
+			if bad++; len(g.misfits) < maxMisfits && r.line > 0 {
+				g.misfits = append(g.misfits, Misfit{r.line, shorten(string(bytes.TrimSpace(r.text)))})
 			}
-			f := &jsonType{}
-			if err := f.read(d, line); err != nil {
-				return err
+		}
+	}
+	if comment != "" {
+		g.setTable(property.CommentPrefix.Key, comment)
+		g.Notes = append(g.Notes, "lines that begin with "+comment+" are left out")
+	}
+	if bad > 0 {
+		g.Notes = append(g.Notes, fmt.Sprintf("unsure: not all of the text is JSON: each malformed record is a row of NULLs, and the sample has %d", bad))
+	}
+}
+
+// jsonTyper chooses the types and names for the places of records.
+type jsonTyper struct {
+	g       *Guess
+	starts  int               // parts of the samples from this number on are later parts
+	taken   map[string]bool   // the names of all keys at any depth, and those that were made up; nil until one is made up
+	renamed map[string]string // the made-up names by their keys
+	top     *jsonPlace
+}
+
+// survey returns the place of the records. It reads the starts of all files before their later parts.
+func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
+	var s jsonSurvey
+	top := &jsonPlace{}
+	add := func(records []jsonRecord) {
+		for _, r := range records {
+			s.add(top, r)
+		}
+		t.g.Records += len(records)
+		s.part++
+	}
+	for _, f := range files {
+		add(f.good)
+	}
+	wrapper := top.find([]byte("Records"))
+	if len(top.fields) == 1 && wrapper != nil && wrapper.item != nil &&
+		slices.ContainsFunc(wrapper.item.fields, func(f *jsonField) bool { return f.name == "eventname" }) {
+		top = wrapper.item
+		t.g.What, t.g.Log, t.g.SerDe, t.g.Records = "CloudTrail's log", "cloudtrail", "", top.objects
+	}
+	for i := range files {
+		for _, part := range files[i].More {
+			records := files[i].later(part)
+			if t.g.Log != "" { // a scan sends events
+				records = slices.DeleteFunc(records, func(r jsonRecord) bool { return bytes.HasPrefix(r.text, []byte(`{"Records"`)) })
 			}
-			t.total++
-			t.field(strings.ToLower(key.(string))).merge(f)
-		}
-		_, err = d.Token()
-		return err
-	case string:
-		t.texts = append(t.texts, cell{v, line})
-	case bool:
-		t.boolean = true
-	case json.Number:
-		t.real = t.real || !wholeNumber().MatchString(v.String())
-		t.whole = true
-	}
-	return nil
-}
-
-func (t *jsonType) field(name string) *jsonType {
-	f := t.fields[name]
-	if f == nil {
-		f = &jsonType{}
-		if t.fields == nil {
-			t.fields = map[string]*jsonType{}
-		}
-		t.fields[name] = f
-		t.names = append(t.names, name)
-	}
-	return f
-}
-
-// merge adds the observations of o.
-func (t *jsonType) merge(o *jsonType) {
-	t.texts = append(t.texts, o.texts...)
-	t.whole, t.real, t.boolean = t.whole || o.whole, t.real || o.real, t.boolean || o.boolean
-	t.objects, t.total = t.objects+o.objects, t.total+o.total
-	if o.item != nil {
-		if t.item == nil {
-			t.item = &jsonType{}
-		}
-		t.item.merge(o.item)
-	}
-	for _, name := range o.names {
-		t.field(name).merge(o.fields[name])
-	}
-}
-
-func (t *jsonType) onlyTexts() bool {
-	return len(t.texts) > 0 && !t.whole && !t.boolean && t.item == nil && t.objects == 0
-}
-
-// sql returns the type in SQL, and a note if it may be another.
-func (t *jsonType) sql() (typ, note string) {
-	kinds := 0
-	for _, is := range []bool{len(t.texts) > 0, t.whole, t.boolean, t.item != nil, t.objects > 0} {
-		if is {
-			kinds++
+			add(records)
 		}
 	}
-	switch {
-	case kinds == 0:
-		return "string", "unsure: the sample has no value"
-	case kinds > 1:
-		return "string", "unsure: values of several types"
-	case t.real:
-		return "double", ""
-	case t.whole:
-		return "bigint", ""
-	case t.boolean:
+	return top
+}
+
+// columns adds a column for each key of the records, and one for the rest if there can be any.
+func (t *jsonTyper) columns(top *jsonPlace) {
+	t.top = top
+	fields, rest := distinct(top.fields), *top
+	rest.fields, rest.byKey, rest.more, rest.kinds = nil, nil, nil, top.kinds&^jsonObject
+	if top.more != nil { // the keys are data, except those that many records have
+		rest.further().merge(top.more)
+		fields = slices.DeleteFunc(fields, func(f *jsonField) bool {
+			rare := f.count < max(2, top.objects/10)
+			if rare {
+				rest.more.merge(&f.jsonPlace)
+			}
+			return rare
+		})
+	} else if t.grows(fields) {
+		rest.more = &jsonPlace{kinds: jsonText}
+	}
+	for _, f := range fields {
+		t.g.Columns = append(t.g.Columns, t.column(t.name(f, maxColumnName), &f.jsonPlace))
+	}
+	if rest.more != nil || len(fields) == 0 && top.objects > 0 {
+		rest.kinds |= jsonObject
+	}
+	if rest.kinds == 0 && len(fields) > 0 {
+		return
+	}
+	name := "json"
+	if len(fields) > 0 {
+		name = t.unused("other")
+	}
+	c := t.column(name, &rest)
+	if len(fields) > 0 {
+		c.Note, c.Tell = "has the keys without a column, and records that are not objects", true
+	}
+	t.g.Columns = append(t.g.Columns, c)
+	t.g.set(property.JSONRest.Key, name)
+}
+
+// column returns the column of a place. What stands in quotes is meant as text, unless it is a time.
+func (t *jsonTyper) column(name string, p *jsonPlace) Column {
+	c := Column{Name: name, Sure: 100}
+	if p.kinds == jsonText && !p.words {
+		c.values = present(p.times)
+	}
+	if len(c.values) > 0 {
+		if _, ok := timeColumn(name, c.values[:min(len(c.values), notedValues)]); ok {
+			if times := typed(name, p.times); isTime(times.Type) || times.Type == "string" {
+				return times
+			}
+		}
+	}
+	c.Type, c.Note = t.typeOf(p)
+	c.Tell = c.Type == "string" && p.kinds&jsonNumber != 0 // sums and comparisons would take its values for texts
+	return c
+}
+
+// typeOf returns the type in SQL, and a note if it may be another.
+func (t *jsonTyper) typeOf(p *jsonPlace) (typ, note string) {
+	switch p.kinds {
+	case 0:
+		return "string", noValue
+	case jsonText:
+		return "string", ""
+	case jsonBoolean:
 		return "boolean", ""
-	case t.item != nil:
-		item, note := t.item.sql()
+	case jsonNumber:
+		return p.numbers.typeOf()
+	case jsonArray:
+		item, note := t.typeOf(p.item)
 		return "array<" + item + ">", note
-	case t.objects > 0:
-		return t.object()
+	case jsonObject:
+		return t.object(p)
 	}
-	return "string", ""
+	return "string", "unsure: values of several types"
 }
 
-// object returns a struct, or a map if the names are more like data: each record has a few of many.
-func (t *jsonType) object() (typ, note string) {
-	if len(t.names) == 0 {
+const noValue = "unsure: the sample has no value"
+
+func (n jsonNumbers) typeOf() (typ, note string) {
+	switch {
+	case !n.fraction && !n.noBigint:
+		return "bigint", ""
+	case n.fraction && !n.noDouble:
+		return "double", ""
+	case !n.noDecimal && n.before+n.after <= datatype.MaxPrecision:
+		return fmt.Sprintf("decimal(%d,%d)", datatype.MaxPrecision, n.after), ""
+	}
+	return "string", "unsure: numbers that no type holds exactly stay text"
+}
+
+// object returns a struct, or a map if the keys are more like data.
+func (t *jsonTyper) object(p *jsonPlace) (typ, note string) {
+	if len(p.fields) == 0 && p.more == nil {
 		return "map<string,string>", "unsure: the sample has empty objects only"
 	}
-	value := &jsonType{}
-	for _, n := range t.names {
-		value.merge(t.fields[n])
-	}
-	item, _ := value.sql()
-	if average := t.total / t.objects; len(t.names) > 3 && len(t.names) >= 3*max(1, average) && !strings.HasPrefix(item, "struct") {
+	fields := distinct(p.fields)
+	if p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || keysAreData(p, fields) {
+		values := &jsonPlace{}
+		for _, f := range fields {
+			values.merge(&f.jsonPlace)
+		}
+		values.merge(p.more)
+		item, _ := t.typeOf(values)
 		return "map<string," + item + ">", "unsure: might be a struct"
 	}
-	fields := make([]string, len(t.names))
-	for i, n := range t.names {
-		f, fnote := t.fields[n].sql()
-		if fields[i] = ast.QuoteName(n) + ":" + f; fnote != "" && note == "" && !strings.Contains(fnote, "no value") {
-			note = n + ": " + fnote
+	parts := make([]string, len(fields))
+	for i, f := range fields {
+		name := t.name(f, 0)
+		typ, own := t.typeOf(&f.jsonPlace)
+		if parts[i] = ast.QuoteName(name) + ":" + typ; note == "" && own != "" && own != noValue {
+			note = name + ": " + own
 		}
 	}
-	return "struct<" + strings.Join(fields, ",") + ">", note
+	return "struct<" + strings.Join(parts, ",") + ">", note
+}
+
+// growingParts is the number of later parts with new keys from which an object is taken to get new keys without end.
+const growingParts = 4
+
+// grows reports whether the keys of an object keep coming. A table that took one after the other would have to be inferred again and again.
+func (t *jsonTyper) grows(fields []*jsonField) bool {
+	var parts []int
+	for _, f := range fields {
+		if f.part >= t.starts && !slices.Contains(parts, f.part) {
+			parts = append(parts, f.part)
+		}
+	}
+	return len(parts) >= growingParts
+}
+
+// manyKeys is the number of keys from which objects of alike values are maps.
+const manyKeys = 100
+
+// keysAreData reports whether the keys of p, which has these distinct fields, are more like values than like names: each object has a few of many.
+// Keys that only other parts of the samples have must also look like data, since a query that names a field fails if its struct becomes a map.
+func keysAreData(p *jsonPlace, fields []*jsonField) bool {
+	var kinds jsonKinds
+	first, numbered := 0, 0
+	for _, f := range fields {
+		if kinds |= f.kinds; f.part == fields[0].part {
+			first++
+		}
+		if strings.ContainsAny(f.key, "0123456789") {
+			numbered++
+		}
+	}
+	few := func(keys int) bool { return keys > 3 && keys >= 3*max(1, p.members/p.objects) }
+	alike, allNumbered := bits.OnesCount8(uint8(kinds)) == 1, numbered == len(fields)
+	if alike && len(fields) > manyKeys && (few(len(fields)) || p.objects == 1) || allNumbered && few(len(fields)) {
+		return true
+	}
+	return few(first) && kinds != jsonObject
+}
+
+// distinct returns the fields that are kept apart: keys that differ only in case are one field, unless an object has several of them.
+func distinct(fields []*jsonField) (out []*jsonField) {
+	at := make([]int, len(fields))
+	for i, f := range fields {
+		if f.first == f || f.first.clash {
+			at[i], out = len(out), append(out, f)
+			continue
+		}
+		old := out[at[f.first.index]]
+		both := &jsonField{key: old.key, name: old.name, first: old.first, count: old.count + f.count, part: min(old.part, f.part)}
+		both.merge(&old.jsonPlace)
+		both.merge(&f.jsonPlace)
+		out[at[f.first.index]] = both
+	}
+	return out
+}
+
+// maxColumnName is the length that the name of a column may have, in bytes.
+const maxColumnName = 128
+
+// name returns the name of a field, which is its key in lower case if possible. longest is its greatest length; 0: any.
+func (t *jsonTyper) name(f *jsonField, longest int) string {
+	if f.name != "" && (longest == 0 || len(f.name) <= longest) && (!f.first.clash || f.key == f.name || f == f.first && !f.lower) {
+		return f.name
+	}
+	if name, ok := t.renamed[f.key]; ok {
+		return name
+	}
+	base := cmp.Or(f.name, "empty_key")
+	if len(base) > maxColumnName/2 {
+		base = string(wholeRunes([]byte(base[:maxColumnName/2])))
+	}
+	name := t.unused(base)
+	t.renamed[f.key] = name
+	t.g.set(property.Mapping.For(name).Key, f.key)
+	t.g.Notes = append(t.g.Notes, fmt.Sprintf("the key %q is called %s", shorten(f.key), name))
+	return name
+}
+
+// unused returns base, with a number if needed, as a name that nothing else has. A mapping holds for its name at every depth.
+func (t *jsonTyper) unused(base string) string {
+	if t.taken == nil {
+		t.taken, t.renamed = map[string]bool{}, map[string]string{}
+		t.take(t.top)
+	}
+	name := base
+	for n := 2; t.taken[name]; n++ {
+		name = fmt.Sprintf("%s_%d", base, n)
+	}
+	t.taken[name] = true
+	return name
+}
+
+// take notes the names of all keys at p and below it.
+func (t *jsonTyper) take(p *jsonPlace) {
+	if p == nil {
+		return
+	}
+	for _, f := range p.fields {
+		t.taken[f.name] = true
+		t.take(&f.jsonPlace)
+	}
+	t.take(p.item)
+	t.take(p.more)
 }

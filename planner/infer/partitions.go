@@ -52,11 +52,10 @@ func (g *Guess) Partitions(paths []string) {
 			}
 		}
 		g.Partition = append(g.Partition, c)
-		g.Columns = slices.DeleteFunc(g.Columns, func(c Column) bool { return c.Name == k && g.SerDe == jsonSerDe })
 		for i := range g.Columns {
 			if g.Columns[i].Name == k { // a partition column hides it, so it needs a name of its own
 				g.Columns[i].Name = k + "_in_file"
-				if g.delimited {
+				if g.delimited || g.SerDe == jsonSerDe {
 					g.Columns[i].Header = cmp.Or(g.Columns[i].Header, k)
 				}
 			}

@@ -191,7 +191,8 @@ func (g *Guess) stateTimes(option, pattern string, t arrow.DataType) {
 
 // statedLog returns the table of a text that the user calls a log. name is that of its format, or "".
 func statedLog(s Sample, name string) *Guess {
-	readers := []func(Sample) *Guess{jsonValues, directives, knownLog, pairs, fieldsLog, messageLog}
+	asJSON := func(s Sample) *Guess { return jsonTable([]Sample{s}, false) }
+	readers := []func(Sample) *Guess{asJSON, directives, knownLog, pairs, fieldsLog, messageLog}
 	l, _ := FindLog(name) // OptionsOf has refused other names
 	if l != nil && l.pattern != "" {
 		readers = []func(Sample) *Guess{l.guess}

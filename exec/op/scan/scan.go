@@ -358,6 +358,9 @@ func (s *scan) addRun(rows int) {
 func (s *scan) decode(c textfile.Chunk) error {
 	switch {
 	case c.Long:
+		if err := s.table.LongRecord(s.file.rng.Path); err != nil {
+			return err
+		}
 		before := s.cols.Rows()
 		s.cols.AddBadRow()
 		s.cols.Counts.LongLines++

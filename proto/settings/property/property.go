@@ -29,7 +29,7 @@ var (
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
-		Mapping, AnyCase, DotsInKeys, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
+		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets hold for the tables of the handlers that OfHandler names.
@@ -61,6 +61,12 @@ const (
 	DetectDelimiter = "delimiter"
 	DetectHeader    = "header"
 	DetectEncoding  = "encoding"
+)
+
+// The values of JSONRecords.
+const (
+	RecordsAreLines  = "lines"
+	RecordsAreValues = "values"
 )
 
 // Which files a table has.
@@ -161,6 +167,10 @@ var (
 	Mapping    = settings.Text("mapping.*", "", "other", "JSON: the key of the column or field *; with winnow.detect: its name in headers")
 	AnyCase    = settings.Bool("case.insensitive", "true", "OpenX: keys are read in lower case")
 	DotsInKeys = settings.Bool("dots.in.keys", "false", "OpenX: an underscore in a name stands for a point in a key too")
+
+	JSONRecords = settings.Enum("json.records", "", []string{RecordsAreValues, RecordsAreLines},
+		"JSON: the records of all files are their lines, or their values and the items of outermost arrays, however a file begins")
+	JSONRest = settings.Text("json.rest.column", "", "s", "JSON: the column for the keys that have no column, and for records that are not objects")
 
 	Grok         = settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern").Checked("a pattern of Grok", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: further named patterns, one in each line")

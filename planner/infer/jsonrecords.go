@@ -1,0 +1,249 @@
+package infer
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file finds the records in samples of JSON, as the reader of the table will.
+
+// jsonRecord is the text of a record with the line that it is in; 0 if that is not known.
+type jsonRecord struct {
+	text []byte
+	line int
+}
+
+// jsonLines are the lines of a text by what they are to the JSON SerDe.
+type jsonLines struct {
+	good    []jsonRecord // the last one can be cut by the end of the sample
+	bad     []jsonRecord
+	objects int      // among good
+	arrays  int      // among good
+	leading int      // objects before the first bad line
+	comment []string // how comments begin
+}
+
+// jsonFile is the start of a file of JSON.
+type jsonFile struct {
+	jsonLines
+	Sample
+	spread   bool // the records are not the lines of the file
+	detected bool // the first bytes make the reader think so
+}
+
+// readJSONLines sorts the lines of text. Unless the text is whole, its last line can be the start of a record.
+func readJSONLines(text []byte, whole bool) (l jsonLines) {
+	var w serde.JSONWalker
+	no, left := 0, len(text)
+	for rec := range bytes.Lines(text) {
+		no, left = no+1, left-len(rec)
+		w.Reset(rec)
+		first := w.Peek()
+		if len(bytes.TrimLeft(rec, " \t\r\n")) == 0 {
+			continue
+		}
+		if prefix := commentPrefix(rec); prefix != "" {
+			l.comment = append(l.comment, prefix)
+			continue
+		}
+		good := w.Skip() && len(bytes.TrimLeft(rec[w.Offset():], " \t\r\n")) == 0
+		if !good && !whole && left == 0 && !bytes.HasSuffix(rec, []byte("\n")) {
+			if rec, good = cutRecord(rec); !good {
+				continue
+			}
+		}
+		if !good {
+			l.bad = append(l.bad, jsonRecord{rec, no})
+			continue
+		}
+		l.good = append(l.good, jsonRecord{rec, no})
+		if first == '[' {
+			l.arrays++
+		} else if first == '{' {
+			if l.objects++; len(l.bad) == 0 {
+				l.leading++
+			}
+		}
+	}
+	return l
+}
+
+func commentPrefix(line []byte) string {
+	for _, prefix := range []string{"#", "//"} {
+		if bytes.HasPrefix(line, []byte(prefix)) {
+			return prefix
+		}
+	}
+	return ""
+}
+
+// cutRecord returns the start of a record without its last value, which may be incomplete. ok is false if it is malformed before its end.
+func cutRecord(rec []byte) (_ []byte, ok bool) {
+	if comma := bytes.LastIndexByte(rec, ','); comma > 0 {
+		rec = rec[:comma]
+	}
+	var w serde.JSONWalker
+	w.Reset(rec)
+	if first := w.Peek(); first != '{' && first != '[' || w.Skip() {
+		return rec, false
+	}
+	return rec, w.Peek() == 0 || w.Peek() == '"'
+}
+
+// readJSONFile finds the records at the start of a file. They are its lines unless that makes more of them malformed, or the file is made of arrays
+// whose items are the records.
+func readJSONFile(s Sample) jsonFile {
+	f := jsonFile{Sample: s, detected: textfile.NeedsValueLines(s.Text[:min(len(s.Text), textfile.HeadBytes)])}
+	f.jsonLines = readJSONLines(s.Text, s.Whole)
+	wraps := f.arrays > 0 && (len(f.good) == 1 || !slices.ContainsFunc(f.good, func(r jsonRecord) bool { return !isArrayOfObjects(r.text) }))
+	if len(f.bad) == 0 && len(f.good) > 0 && !wraps {
+		return f
+	}
+	text, _ := io.ReadAll(textfile.ValueLines(bytes.NewReader(s.Text))) // bytes are read without errors
+	values := readJSONLines(text, s.Whole)
+	if len(values.bad) < len(f.bad) && f.mends(values) || len(f.bad) == 0 {
+		f.jsonLines, f.spread = values, true
+		for _, records := range [][]jsonRecord{f.good, f.bad} {
+			for i := range records {
+				records[i].line = 0
+			}
+		}
+	}
+	return f
+}
+
+// mends reports whether values has fewer malformed records than l because it has put records together or taken them apart, and not because a record
+// that is cut has swallowed others.
+func (l jsonLines) mends(values jsonLines) bool {
+	return len(values.bad) == 0 || len(values.good) > len(l.good) || len(l.bad) > len(l.good)
+}
+
+func isArrayOfObjects(rec []byte) bool {
+	rest, ok := bytes.CutPrefix(bytes.TrimSpace(rec), []byte("["))
+	rest = bytes.TrimSpace(rest)
+	return ok && len(rest) > 0 && (rest[0] == '{' || rest[0] == ']')
+}
+
+// isJSON reports whether the file is JSON. Texts and numbers alone are that only if the name of the file says so.
+func (f jsonFile) isJSON() bool {
+	nested := f.objects + f.arrays
+	switch {
+	case len(f.bad) == 0:
+		return nested > 0 && 2*nested >= len(f.good) || f.spread && f.detected || hasJSONName(f.Path) && len(f.good) > 0
+	case hasJSONName(f.Path):
+		return nested > 0
+	}
+	cut := 0 // the first and the last line can be parts of records
+	if bytes.HasPrefix(f.Text, f.bad[0].text) && bytes.HasSuffix(bytes.TrimSpace(f.bad[0].text), []byte("}")) {
+		cut++
+	}
+	if last := f.bad[len(f.bad)-1].text; last[0] == '{' && bytes.HasSuffix(f.Text, last) {
+		cut++
+	}
+	return nested > len(f.bad) || f.objects > max(0, len(f.bad)-cut) || f.leading >= 2
+}
+
+// hasJSONName reports whether a file is called like JSON, also if it is compressed or rotated.
+func hasJSONName(path string) bool {
+	parts := strings.Split(strings.ToLower(path[strings.LastIndexByte(path, '/')+1:]), ".")[1:]
+	return slices.ContainsFunc(parts, func(p string) bool { return slices.Contains([]string{"json", "jsonl", "ndjson", "geojson"}, p) }) &&
+		!slices.Contains(parts, "csv") && !slices.Contains(parts, "tsv")
+}
+
+// mayBeJSON is a quick test that all files of JSON pass: one of the first lines begins with a bracket, or the name says so.
+func mayBeJSON(s Sample) bool {
+	left := 10
+	for l := range bytes.Lines(s.Text) {
+		if l = bytes.TrimSpace(l); len(l) == 0 || commentPrefix(l) != "" {
+			continue
+		}
+		if l[0] == '{' || l[0] == '[' {
+			return true
+		}
+		if left--; left == 0 {
+			break
+		}
+	}
+	return hasJSONName(s.Path)
+}
+
+// later returns the records in a later part of the file, and notes in f what the part shows about the form of the file.
+func (f *jsonFile) later(part []byte) []jsonRecord {
+	if f.spread {
+		return f.laterValues(part)
+	}
+	next := readJSONFile(Sample{Text: part, Whole: true})
+	if next.spread && next.objects > 0 && bytes.Contains(part, []byte("{")) && !allLinesAreValues(part) {
+		f.spread = true
+	} else if next.spread {
+		next.jsonLines = readJSONLines(part, true)
+	}
+	f.comment = append(f.comment, next.comment...)
+	for _, r := range next.bad {
+		f.bad = append(f.bad, jsonRecord{text: r.text})
+	}
+	for i := range next.good {
+		next.good[i].line = 0
+	}
+	return next.good
+}
+
+func allLinesAreValues(text []byte) bool { return len(readJSONLines(text, true).bad) == 0 }
+
+// laterValues is later for a file whose records are not its lines. A part that a scan has sent has a record on each line. In a part that was cut
+// out of the file, records are known by their indentation.
+func (f *jsonFile) laterValues(part []byte) (records []jsonRecord) {
+	lines := readJSONLines(part, true)
+	indented := func(r jsonRecord) bool { return r.text[0] == ' ' || r.text[0] == '\t' }
+	if 4*len(lines.bad) <= len(lines.good) && !slices.ContainsFunc(lines.good, indented) && !slices.ContainsFunc(lines.bad, indented) {
+		if lines.arrays == len(lines.good) && len(readJSONLines(f.Text, f.Whole).good) > 1 && f.arrays == 0 { // each line wraps records
+			return readJSONFile(Sample{Text: part, Whole: true}).good
+		}
+		return lines.good
+	}
+	opening := f.opening()
+	var w serde.JSONWalker
+	for opening != nil {
+		at := bytes.Index(part, opening)
+		if at < 0 {
+			break
+		}
+		part = part[at+len(opening)-1:]
+		if w.Reset(part); w.Skip() {
+			records = append(records, jsonRecord{text: part[:w.Offset()]})
+		}
+		part = part[w.Offset():]
+	}
+	return records
+}
+
+// opening returns the line end, the indentation and the brace with which the records of the file begin, or nil if other objects begin so too.
+func (f *jsonFile) opening() []byte {
+	brace := bytes.IndexByte(f.Text, '{')
+	if brace < 0 || f.objects < 2 {
+		return nil
+	}
+	indent := f.Text[bytes.LastIndexByte(f.Text[:brace], '\n')+1 : brace]
+	opening := slices.Concat([]byte("\n"), bytes.ReplaceAll(indent, []byte("["), nil), []byte("{"))
+	if n := bytes.Count(f.Text, opening); n < f.objects-1 || n > f.objects+1 {
+		return nil
+	}
+	return opening
+}
+
+// recordsProperty returns the value of property.JSONRecords that files need; "" if the reader finds the form of each by its first bytes.
+func recordsProperty(files []jsonFile) string {
+	switch {
+	case !slices.ContainsFunc(files, func(f jsonFile) bool { return f.spread != f.detected }):
+		return ""
+	case slices.ContainsFunc(files, func(f jsonFile) bool { return f.spread }):
+		return property.RecordsAreValues
+	}
+	return property.RecordsAreLines
+}

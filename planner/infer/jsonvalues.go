@@ -1,0 +1,258 @@
+package infer
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textvalue"
+)
+
+// This file gathers what the values at each place of JSON records are like.
+
+// jsonKinds is a set of kinds of values.
+type jsonKinds uint8
+
+const (
+	jsonText jsonKinds = 1 << iota
+	jsonNumber
+	jsonBoolean
+	jsonArray
+	jsonObject
+)
+
+// Limits of what is kept apart. Further keys are data, and deeper values stay JSON text.
+const (
+	maxJSONColumns = 4000
+	maxJSONFields  = 1000
+	maxJSONDepth   = 24
+	timesDepth     = 3 // down to which texts are kept, since they may become columns
+)
+
+// jsonPlace describes the values at one place of the records.
+type jsonPlace struct {
+	kinds   jsonKinds
+	numbers jsonNumbers
+	times   []cell // the texts, while they may all be times
+	words   bool   // a text is no time
+	item    *jsonPlace
+	objects int
+	members int // of all objects
+	fields  []*jsonField
+	byKey   map[string]*jsonField // nil while there are few fields
+	more    *jsonPlace            // the values of the keys beyond the limit
+}
+
+// jsonField is a key, as it is written, with its values.
+type jsonField struct {
+	jsonPlace
+	key    string
+	name   string     // key in lower case
+	first  *jsonField // the first field with that name
+	lower  bool       // of first: one spelling is the name itself
+	clash  bool       // of first: an object has several spellings of the name
+	object int        // of first: the number of the last object with the name
+	last   *jsonField // of first: the spelling in that object
+	index  int        // in the fields of its object
+	count  int
+	part   int // of the samples, in which it was first seen
+}
+
+// jsonNumbers describes the numbers at one place.
+type jsonNumbers struct {
+	fraction      bool // one has a point or an exponent, or is not finite
+	noBigint      bool
+	noDouble      bool
+	noDecimal     bool
+	before, after int // the most digits before and after the point
+}
+
+// jsonSurvey adds records to places.
+type jsonSurvey struct {
+	w    serde.JSONWalker
+	line int
+	part int
+}
+
+// add adds a record, of which the end can be missing.
+func (s *jsonSurvey) add(p *jsonPlace, r jsonRecord) {
+	s.w.Reset(r.text)
+	s.line = r.line
+	s.value(p, 0)
+}
+
+func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
+	switch first := s.w.Peek(); {
+	case first == 0 || first == 'n':
+		return s.w.Skip()
+	case first == 't' || first == 'f':
+		p.kinds |= jsonBoolean
+		return s.w.Skip()
+	case first == '"':
+		p.kinds |= jsonText
+		text, ok := s.w.Text()
+		if ok && !p.words {
+			if p.words = depth > timesDepth || !mayBeTime(text); !p.words {
+				p.times = append(p.times, cell{string(text), s.line})
+			}
+		}
+		return ok
+	case first != '{' && first != '[':
+		p.kinds |= jsonNumber
+		text, standard, ok := s.w.Number()
+		p.numbers.add(text, standard)
+		return ok
+	case depth == maxJSONDepth:
+		p.kinds, p.words = p.kinds|jsonText, true
+		return s.w.Skip()
+	case first == '[':
+		if p.kinds |= jsonArray; p.item == nil {
+			p.item = &jsonPlace{}
+		}
+		return s.w.Items(func() bool { return s.value(p.item, depth+1) })
+	}
+	return s.object(p, depth)
+}
+
+func (s *jsonSurvey) object(p *jsonPlace, depth int) bool {
+	p.kinds |= jsonObject
+	p.objects++
+	next, limit := 0, maxJSONFields
+	if depth == 0 {
+		limit = maxJSONColumns
+	}
+	return s.w.Members(func(key []byte) bool {
+		p.members++
+		var f *jsonField
+		if next < len(p.fields) && p.fields[next].key == string(key) { // most objects have the same order
+			f = p.fields[next]
+		} else if f = p.find(key); f == nil && len(p.fields) >= limit {
+			return s.value(p.further(), depth+1)
+		} else if f == nil {
+			f = p.newField(string(key), s.part)
+		}
+		first := f.first
+		first.clash = first.clash || first.object == p.objects && first.last != f
+		first.object, first.last, next = p.objects, f, f.index+1
+		f.count++
+		return s.value(&f.jsonPlace, depth+1)
+	})
+}
+
+// mayBeTime is a quick test that all times and all words for missing values pass.
+func mayBeTime(text []byte) bool {
+	return len(text) >= len("d/M/yy") && len(text) < 60 && bytes.ContainsAny(text, "0123456789") || textvalue.IsMissing(datatype.TrimBlanks(text))
+}
+
+// fewFields is the number of fields that are searched one by one.
+const fewFields = 8
+
+// find returns the field with a key, or nil.
+func (p *jsonPlace) find(key []byte) *jsonField {
+	if p.byKey != nil {
+		if f := p.byKey[string(key)]; f != nil && f.key == string(key) {
+			return f
+		}
+		return nil
+	}
+	for _, f := range p.fields {
+		if f.key == string(key) {
+			return f
+		}
+	}
+	return nil
+}
+
+// newField adds a field. In byKey, a name that is no key stands for a field with that name.
+func (p *jsonPlace) newField(key string, part int) *jsonField {
+	f := &jsonField{key: key, name: strings.ToLower(key), index: len(p.fields), part: part}
+	f.first = f
+	if p.byKey != nil {
+		if other := p.byKey[f.name]; other != nil {
+			f.first = other.first
+		}
+	} else if i := slices.IndexFunc(p.fields, func(other *jsonField) bool { return other.name == f.name }); i >= 0 {
+		f.first = p.fields[i]
+	}
+	p.fields, f.first.lower = append(p.fields, f), f.first.lower || key == f.name
+	unlisted := p.fields[f.index:]
+	if p.byKey == nil {
+		if len(p.fields) <= fewFields {
+			return f
+		}
+		p.byKey, unlisted = map[string]*jsonField{}, p.fields
+	}
+	for _, f := range unlisted {
+		if p.byKey[f.key] = f; p.byKey[f.name] == nil {
+			p.byKey[f.name] = f
+		}
+	}
+	return f
+}
+
+// further returns the place of the keys beyond the limit.
+func (p *jsonPlace) further() *jsonPlace {
+	if p.more == nil {
+		p.more = &jsonPlace{}
+	}
+	return p.more
+}
+
+// merge adds the values of o, which may be nil, and leaves o as it is.
+func (p *jsonPlace) merge(o *jsonPlace) {
+	if o == nil {
+		return
+	}
+	p.kinds, p.words, p.times = p.kinds|o.kinds, p.words || o.words, append(p.times, o.times...)
+	p.objects, p.members = p.objects+o.objects, p.members+o.members
+	p.numbers.merge(o.numbers)
+	if o.item != nil {
+		if p.item == nil {
+			p.item = &jsonPlace{}
+		}
+		p.item.merge(o.item)
+	}
+	if o.more != nil {
+		p.further().merge(o.more)
+	}
+	for _, of := range o.fields {
+		f := p.find([]byte(of.key))
+		if f == nil {
+			f = p.newField(of.key, of.part)
+		}
+		f.count, f.part, f.first.clash = f.count+of.count, min(f.part, of.part), f.first.clash || of.first.clash
+		f.merge(&of.jsonPlace)
+	}
+}
+
+// safeDigits is the number of digits that a double always keeps.
+const safeDigits = 15
+
+func (n *jsonNumbers) add(text []byte, standard bool) {
+	if !standard {
+		notFinite := bytes.ContainsAny(text, "NI") // NaN and the infinities
+		n.merge(jsonNumbers{fraction: true, noBigint: true, noDecimal: true, noDouble: !notFinite})
+		return
+	}
+	digits, ok := textvalue.ScanNumber(text)
+	n.fraction, n.noDecimal = n.fraction || !digits.Whole, n.noDecimal || !ok
+	n.before, n.after = max(n.before, digits.Before), max(n.after, digits.After)
+	if ok && digits.Before+digits.After <= safeDigits {
+		return
+	}
+	if !n.noBigint {
+		_, ok = textvalue.ExactInt(text)
+		n.noBigint = !ok
+	}
+	if !n.noDouble {
+		_, ok = textvalue.ExactDouble(text)
+		n.noDouble = !ok
+	}
+}
+
+func (n *jsonNumbers) merge(o jsonNumbers) {
+	*n = jsonNumbers{n.fraction || o.fraction, n.noBigint || o.noBigint, n.noDouble || o.noDouble, n.noDecimal || o.noDecimal,
+		max(n.before, o.before), max(n.after, o.after)}
+}
