@@ -114,8 +114,12 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	if g.Records = s.rows; l.Header != nil {
 		g.What = ", with a header"
 	}
-	if l.Header != nil && !l.Sure && o.Header == nil {
+	switch {
+	case l.Sure || o.Header != nil:
+	case l.Header != nil:
 		g.Notes = append(g.Notes, "unsure: the first row might be data, not a header: read_xlsx(…, header => false) reads it")
+	default:
+		g.Notes = append(g.Notes, "unsure: the first row might be a header: read_xlsx(…, header => true) takes it for one")
 	}
 	if l.Units {
 		g.Notes = append(g.Notes, fmt.Sprintf("row %d has no values and is left out with the header", place.Row-1))
