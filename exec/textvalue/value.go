@@ -55,8 +55,6 @@ func (t *Parser) Append(c *colbuf.Column, b []byte) {
 				c.AppendBadText(b)
 			}
 			return
-		} else if c.Kind == colbuf.KindTimestamp && appendExactTime(c, b, formats) { // with all digits of its fraction
-			return
 		}
 	}
 	switch c.Kind {
@@ -112,7 +110,11 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 			return
 		}
 	case colbuf.KindBool:
-		if v, ok := datatype.ParseBool(b, t.Extended); ok {
+		v, ok := datatype.ParseBool(b, t.Extended || t.Exact) // the type of the column is stated
+		if !ok && t.Exact {
+			v, ok = yesOrNo(b)
+		}
+		if ok {
 			c.AppendBool(v)
 			return
 		}
@@ -145,11 +147,21 @@ func (t *Parser) appendOther(c *colbuf.Column, b []byte) {
 	c.AppendUnparsed(b)
 }
 
+// yesOrNo parses the words for true and false that a column reads if the user has stated its type.
+func yesOrNo(b []byte) (v, ok bool) {
+	for i, word := range [...]string{"y", "n", "yes", "no", "on", "off"} {
+		if strings.EqualFold(colbuf.String(b), word) {
+			return i%2 == 0, true
+		}
+	}
+	return false, false
+}
+
 // date parses a date by the table's patterns, or in Hive's notation.
 func (t *Parser) date(c *colbuf.Column, b []byte) (int32, bool) {
 	formats, _ := t.notation(c)
 	for _, p := range formats {
-		if sec, _, ok := p.Parse(b); ok {
+		if sec, _, ok := p.parse(b, t.Exact); ok {
 			days, _ := datatype.SplitSecond(sec)
 			return days, true
 		}
@@ -199,7 +211,7 @@ func inUTC(b []byte) bool {
 func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
 	formats, _ := t.notation(c)
 	for _, p := range formats {
-		if sec, nano, ok := p.Parse(b); ok {
+		if sec, nano, ok := p.parse(b, t.Exact); ok {
 			c.AppendDecimal(datatype.TimestampOf(sec, nano))
 			return true
 		}

@@ -261,9 +261,11 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	if o.Header != nil && !*o.Header {
 		return csvform.Layout{}
 	}
-	l := csvform.FindLayout(packed(top), true)
-	if o.Skip != nil && l.Titles > 0 {
-		l = csvform.Layout{Header: []string{}}
+	var l csvform.Layout
+	if o.Skip == nil {
+		l = csvform.FindLayout(packed(top), true)
+	} else {
+		l = csvform.LayoutAt(packed(top), 0, true)
 	}
 	if l.Header != nil || o.Header != nil {
 		l.Header = top[l.Titles].texts()

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Format returns the value of Options.Format that stands for the files of g.
@@ -107,7 +108,7 @@ func (g *Guess) find(name string) *Column {
 	for _, matches := range []func(c Column) bool{
 		func(c Column) bool { return strings.EqualFold(c.Name, name) },
 		func(c Column) bool { return c.Header == name },
-		func(c Column) bool { return !g.byKey() && c.Name == csvform.Name(name) },
+		func(c Column) bool { return g.Format() != FormatJSON && c.Name == csvform.Name(name) },
 	} {
 		for _, columns := range [][]Column{g.Columns, g.Partition} {
 			if i := slices.IndexFunc(columns, matches); i >= 0 {
@@ -120,7 +121,10 @@ func (g *Guess) find(name string) *Column {
 
 // byKey reports whether each record names its values, so that there can be columns that the sample lacks.
 func (g *Guess) byKey() bool {
-	return g.Format() == FormatJSON || g.Log == "logfmt"
+	if l, err := FindLog(g.Log); err == nil && l.open {
+		return true
+	}
+	return g.Format() == FormatJSON || g.Log == "logfmt" || slices.ContainsFunc(g.Props, func(p Prop) bool { return p.Key == property.RegexFurther.Key })
 }
 
 // stateType gives a column its type.
@@ -132,7 +136,11 @@ func (g *Guess) stateType(t StatedType, o Options) error {
 	}
 	c := g.find(t.Name)
 	if c == nil && g.byKey() {
-		g.Columns = append(g.Columns, Column{Name: strings.ToLower(t.Name)})
+		name := strings.ToLower(t.Name)
+		if g.Format() != FormatJSON {
+			name = csvform.Name(name)
+		}
+		g.Columns = append(g.Columns, Column{Name: name})
 		c = &g.Columns[len(g.Columns)-1]
 	}
 	if c == nil {
@@ -192,7 +200,7 @@ func (g *Guess) stateTimes(option, pattern string, t arrow.DataType) {
 // statedLog returns the table of a text that the user calls a log. name is that of its format, or "".
 func statedLog(s Sample, name string) *Guess {
 	asJSON := func(s Sample) *Guess { return jsonTable([]Sample{s}, false) }
-	readers := []func(Sample) *Guess{asJSON, directives, knownLog, pairs, fieldsLog, messageLog}
+	readers := []func(Sample) *Guess{asJSON, directives, knownLog, pairs, plainLog, fieldsLog, messageLog}
 	l, _ := FindLog(name) // OptionsOf has refused other names
 	if l != nil && l.pattern != "" {
 		readers = []func(Sample) *Guess{l.guess}
