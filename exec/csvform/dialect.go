@@ -148,7 +148,7 @@ func (d Dialect) escaped(b []byte, i int) bool {
 
 // endsField reports whether only blanks stand between b[i] and the next separator or line end.
 func (d Dialect) endsField(b []byte, i int) bool {
-	for i < len(b) && b[i] == ' ' && d.Sep != ' ' {
+	for i < len(b) && (b[i] == ' ' || b[i] == '\t') && b[i] != d.Sep {
 		i++
 	}
 	return i == len(b) || b[i] == d.Sep || b[i] == '\n' || b[i] == '\r'

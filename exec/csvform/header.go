@@ -15,6 +15,7 @@ type evidence struct {
 	unlike  int // other fields that differ from their column
 	values  int // numbers, times and booleans above their kind
 	alike   int // words that occur below, or have the shape of their column
+	codes   int // words with the length and the capitals of all below
 	numbers []float64
 	years   int // above numbers that are no years
 }
@@ -39,7 +40,7 @@ func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 		return true, false
 	case e.values > 0:
 		return corner && e.alike == 0 && distinct(first) && len(data) > 2 && first.filled() == len(first.Fields)-1, e.names+e.unlike == 0 && !corner
-	case e.alike > e.unlike:
+	case e.alike > e.unlike, e.unlike == 0 && (e.codes > 1 || e.codes > 0 && !tabular):
 		return false, false
 	}
 	return e.unlike > 0 || areNames(first) && (tabular || !strings.ContainsAny(strings.Join(first.Fields, ""), `/\:@`)) || tabular && distinct(first), false
@@ -49,20 +50,22 @@ func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 func (e *evidence) add(f string, below column) {
 	switch k := kindOf(f); {
 	case k == missing, below.present == 0 && k == word:
-	case below.present == 0:
+	case below.present == 0 && !isYear(f):
 		e.alike++
 	case below.kind == word && (below.counts[f] > 0 || below.shape != "" && shapeOf(f) == below.shape):
 		e.alike++
-	case below.kind == word && (k != word && below.values == 0 || below.shape != ""):
+	case below.kind == word && below.mask != "" && maskOf(f) == below.mask:
+		e.codes++
+	case below.kind == word && (k != word && below.values == 0 || below.shape != "" || below.mask != ""):
 		e.unlike++
 	case below.kind == word:
 	case k == word && (below.counts[f] > 0 || !strings.ContainsFunc(f, isNameLetter)): // ** or <5 in the place of a number
 	case k == word, k == clock && below.kind == number:
 		e.names++
-	case k != below.kind:
+	case k != below.kind && below.present > 0:
 		e.unlike++
 	default:
-		if e.values++; isYear(f) && !below.years {
+		if e.values++; isYear(f) && (!below.years || below.present == 0) {
 			e.years++
 		}
 		if v, err := strconv.ParseFloat(f, 64); err == nil {

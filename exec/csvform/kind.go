@@ -109,18 +109,18 @@ func shapeOf(s string) string {
 type column struct {
 	kind    kind           // of most fields that are not missing
 	shape   string         // of nearly all words; "" if they differ or have none
+	mask    string         // of nearly all words; "" if they differ
 	counts  map[string]int // of each text
 	present int            // fields that are not missing
 	values  int            // fields that are no words
 	years   bool
-	longest int // in bytes
 }
 
 // columnOf describes field i of rows.
 func columnOf(rows []Row, i int) column {
 	c := column{counts: map[string]int{}, years: true}
 	var kinds [truth + 1]int
-	shapes := map[string]int{}
+	shapes, masks := map[string]int{}, map[string]int{}
 	for _, r := range rows {
 		if i >= len(r.Fields) {
 			continue
@@ -132,7 +132,8 @@ func columnOf(rows []Row, i int) column {
 		}
 		c.present++
 		c.counts[f]++
-		c.years, c.longest = c.years && isYear(f), max(c.longest, len(f))
+		c.years = c.years && isYear(f)
+		masks[maskOf(f)]++
 		shapes[shapeOf(f)]++
 	}
 	if c.present == 0 {
@@ -149,7 +150,28 @@ func columnOf(rows []Row, i int) column {
 			c.shape = shape
 		}
 	}
+	for mask, n := range masks {
+		if n*10 >= c.present*9 && len(c.counts) > 3 {
+			c.mask = mask
+		}
+	}
 	return c
+}
+
+// maskOf returns a short code with A for each capital or digit and a for each small letter, or "" for a long text.
+func maskOf(s string) string {
+	const longestCode = 10
+	if len(s) > longestCode {
+		return ""
+	}
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLower(r) {
+			return 'a'
+		} else if unicode.IsUpper(r) || unicode.IsDigit(r) {
+			return 'A'
+		}
+		return r
+	}, s)
 }
 
 func isYear(s string) bool {

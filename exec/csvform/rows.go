@@ -2,6 +2,7 @@ package csvform
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -73,17 +74,25 @@ func (r Row) isComment() bool {
 	return f != "" && (f[0] == '#' && f != "#N/A" || f[0] == '%' && len(r.Fields) == 1 || strings.HasPrefix(f, "//"))
 }
 
-// UsualWidth returns the number of fields that most rows have, the greater of two. Comments count only if there is nothing else.
+// UsualWidth returns the number of fields that most rows have, the greater of two. Comments count only if there is nothing else, and titles do not
+// if an even table follows them.
 func UsualWidth(rows []Row) (width int) {
-	counts := map[int]int{}
+	if slices.ContainsFunc(rows, func(r Row) bool { return !r.isComment() }) && slices.ContainsFunc(rows, Row.isComment) {
+		rows = slices.DeleteFunc(slices.Clone(rows), Row.isComment)
+	}
+	counts, fullest := map[int]int{}, 0 // the latter is the width whose rows have the most fields
 	for _, r := range rows {
 		n := len(r.Fields)
-		if counts[n]++; !r.isComment() {
-			counts[n] += len(rows)
-		}
-		if counts[n] > counts[width] || counts[n] == counts[width] && n > width {
+		if counts[n]++; counts[n] > counts[width] || counts[n] == counts[width] && n > width {
 			width = n
 		}
+		if counts[n] > 1 && counts[n]*n > counts[fullest]*fullest {
+			fullest = n
+		}
+	}
+	first := slices.IndexFunc(rows, func(r Row) bool { return len(r.Fields) == fullest })
+	if fullest >= 2*width && fullest > 2 && first <= mostTitles && counts[fullest]*10 >= (len(rows)-first)*7 {
+		return fullest
 	}
 	return width
 }

@@ -91,7 +91,7 @@ func (h Hints) prior(f Found, text []byte) float64 {
 	case f.Sep == h.Likely:
 		return 1.05
 	case f.Sep == ' ':
-		if f.Even < 0.95 || h.Tabular && !f.hasValues(0.3) {
+		if quoted, flaws := f.quotes(); f.Even < 0.95 || h.Tabular && !f.hasValues(0.3) && (quoted <= len(f.rows) || flaws > 0) {
 			return 0
 		}
 		return 0.5
@@ -114,12 +114,12 @@ func hasClock(text []byte) bool {
 	return false
 }
 
-// hasValues reports whether that share of the fields of the last rows are numbers, times or booleans.
+// hasValues reports whether that share of the fields of the last rows are no words.
 func (f Found) hasValues(share float64) bool {
 	values, fields := 0, 0
 	for _, r := range f.rows[max(0, len(f.rows)-20):] {
 		for _, field := range r.Fields {
-			if fields++; isValue(field) {
+			if fields++; field != "" && kindOf(field) != word {
 				values++
 			}
 		}
@@ -258,6 +258,9 @@ func try(t Text, d Dialect) Found {
 		if unclean += r.Flaws; i < 30 {
 			fields, unclean = fields+len(r.Fields), unclean+uncleanFields(r, d.Sep)
 		}
+	}
+	if head == f.Width-1 && even > 1 { // the header lacks the field of the names of the rows
+		even++
 	}
 	f.Even = float64(even) / float64(len(rows)-titles)
 	f.score = sum / float64(len(rows)) * (1 - 0.4*min(1, float64(unclean)/float64(fields)))
