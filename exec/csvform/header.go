@@ -141,7 +141,7 @@ func isUnits(r Row, data []Row) bool {
 		}
 		below, line := columnOf(data, i), len(f) > 2 && strings.Trim(f, "-=_+:") == ""
 		switch {
-		case below.counts[f] > 0:
+		case below.counts[f] > 0, below.kind > word && (below.values*20 < below.present*19 || f[0] >= '2' && f[0] <= '9'):
 			return false
 		case below.kind > word && (line || strings.ContainsFunc(f, isNameLetter) || strings.ContainsAny(f, "$€£°")):
 			units++

@@ -36,15 +36,16 @@ func notationOf(p *textvalue.Parser, s string) notation {
 // whether 1,234 is more than a thousand. sep separates the fields: where that is the comma, people write a decimal point. doubt reports a column
 // whose points could all stand before thousands.
 func DecimalMark(rows []Row, sep byte) (mark byte, doubt bool) {
-	var written, marked, onlyPoint, onlyComma, writtenComma bool
+	var written, marked, onlyPoint, onlyComma, writtenComma, mixed bool // mixed: a column has 917 beside 2.670
 	var parser textvalue.Parser
 	for i := range UsualWidth(rows) {
-		all := notation{point: true, comma: true}
+		all, hundreds := notation{point: true, comma: true}, false
 		for _, r := range rows {
 			if i >= len(r.Fields) || textvalue.IsMissing([]byte(strings.TrimSpace(r.Fields[i]))) {
 				continue
 			}
 			n := notationOf(&parser, strings.TrimSpace(r.Fields[i]))
+			hundreds = hundreds || !n.marked && len(strings.TrimSpace(r.Fields[i])) == 3
 			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
 				break
 			}
@@ -55,15 +56,16 @@ func DecimalMark(rows []Row, sep byte) (mark byte, doubt bool) {
 		written, marked = written || all.written, marked || all.marked
 		onlyPoint, onlyComma = onlyPoint || !all.comma, onlyComma || !all.point
 		writtenComma = writtenComma || all.written && !all.point
-		doubt = doubt || all.comma && all.marked && !all.written
+		thousands := all.comma && all.marked && !all.written
+		doubt, mixed = doubt || thousands, mixed || thousands && hundreds
 	}
 	switch {
 	case !written || onlyPoint && onlyComma:
-		return 0, doubt && !onlyPoint && sep == ';' || doubt && writtenComma
+		return 0, doubt && !onlyPoint && sep == ';' || doubt && writtenComma || mixed
 	case onlyComma:
 		return ',', false
 	case onlyPoint || !marked || sep == ',':
 		return '.', false
 	}
-	return 0, doubt && sep == ';'
+	return 0, doubt && sep == ';' || mixed
 }

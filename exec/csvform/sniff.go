@@ -91,7 +91,7 @@ func (h Hints) prior(f Found, text []byte) float64 {
 	case f.Sep == h.Likely:
 		return 1.05
 	case f.Sep == ' ':
-		if quoted, flaws := f.quotes(); f.Even < 0.95 || h.Tabular && !f.hasValues(0.3) && (quoted <= len(f.rows) || flaws > 0) {
+		if quoted, flaws := f.quotes(); f.Even < 0.95 && !f.hasValues(0.8) || h.Tabular && !f.hasValues(0.3) && (quoted <= len(f.rows) || flaws > 0) {
 			return 0
 		}
 		return 0.5

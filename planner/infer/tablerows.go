@@ -46,7 +46,7 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 	}
 	if mark, doubt := csvform.DecimalMark(data, usual.found.Sep); o.Point == 0 {
 		if t.detector.Point = mark; doubt {
-			t.Notes = append(t.Notes, "unsure: the point in numbers such as 1.234 is read as a decimal point; 'decimal.separator'=',' makes them thousands")
+			t.Notes = append(t.Notes, "unsure: the point in numbers such as 1.234 is read as a decimal point; decimal_separator => ',' in read_csv makes them thousands")
 		}
 	}
 	if usual.layout.Header == nil {
