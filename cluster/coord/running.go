@@ -244,6 +244,23 @@ func (n *Conn) Running(ctx context.Context) ([]*history.Statement, error) {
 	return out, nil
 }
 
+// Progress returns how far the statement is that the connection runs, also before Query has returned; nothing if no plan has started.
+func (n *Conn) Progress() dispatch.Progress {
+	c := n.coord
+	c.mu.Lock()
+	var progress func() dispatch.Progress
+	for _, r := range c.queries {
+		if r.conn == n && r.planned != nil && !r.closed.Load() {
+			progress = r.Progress
+		}
+	}
+	c.mu.Unlock()
+	if progress == nil {
+		return dispatch.Progress{}
+	}
+	return progress()
+}
+
 // Statement describes a statement that is running or has ended. The error is of kind NOT_FOUND if there is none that the user may see.
 func (n *Conn) Statement(ctx context.Context, id string) (*history.Statement, error) {
 	running, err := n.Running(ctx)

@@ -84,7 +84,8 @@ func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Re
 	case in.Undivided:
 		u.File = path + " does not have one record of UTF-8 on each line"
 	}
-	if t.Format.JSON || spec.Props[property.TimestampFormats.Key] != "" || spec.Props[property.Typed.Key] != "" { // such values are read, or an error, everywhere
+	if t.Format.JSON || spec.Props[property.TimestampFormats.Key] != "" || spec.Props[property.Typed.Key] != "" ||
+		slices.ContainsFunc(spec.Columns, func(c serde.Column) bool { return spec.Props[property.ColumnFormats.For(c.Name).Key] != "" }) { // such values are read, or an error, everywhere
 		return nil
 	}
 	r := t.NewReader()

@@ -223,3 +223,8 @@ func (t *Table) MatchesByName() bool { return t.byName }
 func (t *Table) IsStated(column int) bool {
 	return t.spec.notations != nil && t.spec.notations[column].Stated
 }
+
+// Lacks reports whether the file that was opened last has no field for a column.
+func (t *Table) Lacks(column int) bool {
+	return t.form != nil && !slices.Contains(t.form.columns, column)
+}

@@ -54,7 +54,7 @@ func compileRegex(s *spec, more string) (*javaregex.Regexp, error) {
 func (f *Format) NameDecides(properties map[string]string, column int) bool {
 	s := &spec{props: newProps(properties)}
 	if f.Name != "regex" || property.RegexFurther.Get(s.props) == "" {
-		return f.ByName
+		return f.ByName || s.props.detects(property.DetectHeader)
 	}
 	re, err := compileRegex(s, "")
 	return err != nil || column >= re.NumGroups()

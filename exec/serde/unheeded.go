@@ -42,7 +42,8 @@ func Heeds(name, key string) bool {
 // Splits reports whether a property decides which part of a file becomes which column in the format called name.
 func Splits(name, key string) bool {
 	key = strings.ToLower(key)
-	framing := settings.ListOf(property.SerializationFormat, property.LineDelimiter, property.RecordDelimiter, property.RecordStart, property.Encoding)
+	framing := settings.ListOf(property.SerializationFormat, property.LineDelimiter, property.RecordDelimiter, property.RecordStart, property.Encoding,
+		property.Exact, property.Detect)
 	return framing.Find(key) != nil || Heeds(name, key) && property.OfText.Find(key) == nil
 }
 

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -8,6 +9,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // This file has the forms of ALTER TABLE that change columns. Whether the files of the table can follow them is checked by package commands.
@@ -58,6 +61,7 @@ func renameColumn(t *catalog.Table, a *ast.RenameColumn) error {
 		return diag.At(a.New.Span(), diag.Limit, "a column's name is at most %d bytes long", maxName)
 	}
 	t.Columns[i].Name = a.New.Name
+	renameInProperties(t, a.Old.Name, a.New.Name)
 	timecolumn.Renamed(t, a.Old.Name, a.New.Name)
 	t.Bucketing.Columns, t.Bucketing.Sorted = slices.Clone(t.Bucketing.Columns), slices.Clone(t.Bucketing.Sorted)
 	if at := slices.Index(t.Bucketing.Columns, a.Old.Name); at >= 0 {
@@ -114,6 +118,36 @@ func addColumns(t *catalog.Table, a *ast.AddColumns) error {
 	return nil
 }
 
+// renameInProperties lets a renamed column keep its time patterns, and its name in the headers of files.
+func renameInProperties(t *catalog.Table, from, to string) {
+	if from == to {
+		return
+	}
+	t.Props, t.Format.Props = maps.Clone(t.Props), maps.Clone(t.Format.Props)
+	own := []settings.Setting[string]{property.ColumnFormats}
+	if slices.Contains(property.Detect.Get(t.Properties()), property.DetectHeader) {
+		own = append(own, property.Mapping)
+		if _, mapped := property.Mapping.For(from).Text(t.Properties()); !mapped {
+			if t.Format.Props == nil {
+				t.Format.Props = map[string]string{}
+			}
+			t.Format.Props[property.Mapping.For(from).Key] = from
+		}
+	}
+	for _, props := range []map[string]string{t.Props, t.Format.Props} {
+		for _, p := range own {
+			if value, ok := props[p.For(from).Key]; ok {
+				delete(props, p.For(from).Key)
+				props[p.For(to).Key] = value
+			}
+		}
+		if stated := property.Stated.Get(props); slices.Contains(stated, from) {
+			stated[slices.Index(stated, from)] = to
+			props[property.Stated.Key] = strings.Join(stated, ",")
+		}
+	}
+}
+
 func changeColumn(t *catalog.Table, a *ast.ChangeColumn) error {
 	i := slices.IndexFunc(t.Columns, func(c catalog.Column) bool { return strings.EqualFold(c.Name, a.Old.Name) })
 	if i < 0 {
@@ -124,6 +158,7 @@ func changeColumn(t *catalog.Table, a *ast.ChangeColumn) error {
 		return err
 	}
 	timecolumn.Renamed(t, t.Columns[i].Name, c.Name)
+	renameInProperties(t, t.Columns[i].Name, c.Name)
 	if !a.HasNote {
 		c.Comment = t.Columns[i].Comment
 	}

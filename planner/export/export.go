@@ -84,6 +84,7 @@ func decisiveProps(t *catalog.Table) map[string]string {
 			}
 		}
 	}
+	addInferredProps(t, out)
 	if further := property.RegexFurther.Get(t.Properties()); further != "" {
 		pattern := out[property.Regex.Key]
 		if re, err := javaregex.Compile(pattern, 0); err != nil || re.NumGroups() < len(t.Columns) {
@@ -96,6 +97,28 @@ func decisiveProps(t *catalog.Table) map[string]string {
 		out[property.ParquetByPosition.Key] = "true"
 	}
 	return out
+}
+
+// addInferredProps adds to out what is decisive of the properties that winnow infer writes. Detecting the encoding and reading exact values are not:
+// they change only values that are invalid.
+func addInferredProps(t *catalog.Table, out map[string]string) {
+	props := t.Properties()
+	if slices.ContainsFunc(property.Detect.Get(props), func(what string) bool { return what != property.DetectEncoding }) {
+		out[property.Detect.Key] = props[property.Detect.Key]
+	}
+	if property.Padded.Get(props) {
+		out[property.Padded.Key] = "true"
+	}
+	for _, c := range t.Columns {
+		own := property.ColumnFormats.For(c.Name)
+		switch list, ok := own.Text(props); {
+		case !ok:
+		case out[property.TimestampFormats.Key] == "" || out[property.TimestampFormats.Key] == list:
+			out[property.TimestampFormats.Key] = list
+		default:
+			out[own.Key] = list
+		}
+	}
 }
 
 // decisive are the properties by which the rows of files differ, besides those that begin with mapping. and projection.

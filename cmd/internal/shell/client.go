@@ -54,6 +54,9 @@ func (e Embedded) Query(ctx context.Context, sql string) (Rows, error) {
 	return embeddedRows{r}, nil
 }
 
+// Progress returns how far the running statement is.
+func (e Embedded) Progress() dispatch.Progress { return e.Conn.Progress() }
+
 // Price returns which files sql would read. It leaves no entry in the history.
 func (e Embedded) Price(ctx context.Context, sql string) ([]coord.Read, error) {
 	return e.Conn.Price(ctx, sql)

@@ -6,6 +6,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
 )
 
 // progress draws one line on standard error for statements that take longer than half a second.
@@ -15,12 +17,15 @@ type progress struct {
 	done chan struct{}
 }
 
+// progressor tells how far a statement is.
+type progressor interface{ Progress() dispatch.Progress }
+
 const (
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
 )
 
-func (s *Shell) startProgress(rows Rows) *progress {
+func (s *Shell) startProgress(rows progressor) *progress {
 	p := &progress{quit: make(chan struct{}), done: make(chan struct{})}
 	show := s.opts.Progress == "always" || (s.opts.Progress != "never" && isTerminal(s.opts.Err))
 	if s.opts.Quiet || !show {
@@ -40,7 +45,7 @@ func (p *progress) stop() {
 	<-p.done
 }
 
-func (p *progress) draw(w io.Writer, rows Rows) {
+func (p *progress) draw(w io.Writer, rows progressor) {
 	start := time.Now()
 	select {
 	case <-p.quit:
@@ -53,7 +58,10 @@ func (p *progress) draw(w io.Writer, rows Rows) {
 	for {
 		pr := rows.Progress()
 		elapsed := time.Since(start)
-		line := fmt.Sprintf("%s  splits %d/%d", elapsed.Round(100*time.Millisecond), pr.SplitsDone, pr.SplitsTotal)
+		line := elapsed.Round(100 * time.Millisecond).String()
+		if pr.Stats != nil {
+			line += fmt.Sprintf("  splits %d/%d", pr.SplitsDone, pr.SplitsTotal)
+		}
 		if pr.Listing {
 			line += "+"
 		}

@@ -146,6 +146,11 @@ func (s *Shell) Statement(ctx context.Context, sql string) error {
 }
 
 func (s *Shell) answer(ctx context.Context, sql string) (err error) {
+	var bar *progress
+	if early, ok := s.opts.Client.(progressor); ok { // a query by path, or a write, does its work before Query returns
+		bar = s.startProgress(early)
+		defer bar.stop()
+	}
 	rows, err := s.opts.Client.Query(ctx, sql)
 	if err != nil {
 		return err
@@ -155,7 +160,9 @@ func (s *Shell) answer(ctx context.Context, sql string) (err error) {
 			err = cerr
 		}
 	}()
-	bar := s.startProgress(rows)
+	if bar == nil {
+		bar = s.startProgress(rows)
+	}
 	err = s.print(ctx, rows, bar)
 	bar.stop()
 	if err != nil {

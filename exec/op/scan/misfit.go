@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -26,7 +27,7 @@ func readsAllColumns(spec *winnowpb.Scan) bool {
 	return len(read) == len(spec.DataColumns)
 }
 
-// checkHeader is called with the names in the header of a file that are no columns. They matter if the scan reads all columns.
+// checkHeader is called with the names in the header of a file that are no columns. They matter if the scan reads all columns, or one that the file lacks.
 func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	if len(unknown) == 0 {
 		return nil
@@ -35,7 +36,14 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	if s.spec.Guessed && (all || !s.table.MatchesByName()) {
 		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need in the place of *")
 	}
-	if all && s.table.MatchesByName() {
+	lacked := slices.IndexFunc(s.columns.need.Columns, s.table.Lacks)
+	switch {
+	case !s.table.MatchesByName():
+	case lacked >= 0 && s.spec.Path == "": // the column may have been renamed
+		name := s.columns.names[lacked]
+		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s: '%s' names a column as headers do", f.rng.Path, name,
+			strings.Join(unknown, ", "), property.Mapping.For(name).Key))
+	case all:
 		f.warn(fmt.Sprintf("%s has columns that the table lacks: %s", f.rng.Path, strings.Join(unknown, ", ")))
 	}
 	return nil
