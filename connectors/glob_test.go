@@ -9,6 +9,8 @@ func TestGlob(t *testing.T) {
 	}{
 		{"/logs/**/*.gz", "/logs/", []string{"/logs/a.gz", "/logs/x/y/a.gz"}, []string{"/logs/a.txt", "/log/a.gz"}},
 		{"/logs/day=*/x?.csv", "/logs/", []string{"/logs/day=1/x1.csv"}, []string{"/logs/day=1/b/x1.csv", "/logs/x1.csv"}},
+		{"/logs/{a.log*,b/?.csv}", "/logs/", []string{"/logs/a.log.1", "/logs/b/1.csv"}, []string{"/logs/b.log", "/logs/1.csv"}},
+		{"/logs/{a,b}/{c}", "/logs/", []string{"/logs/a/{c}", "/logs/{a,b}/{c}"}, []string{"/logs/a/c"}},
 		{"s3://b/2024-*", "s3://b/", []string{"s3://b/2024-01/a", "s3://b/2024-01"}, []string{"s3://b/2023/2024-01"}},
 	} {
 		folder, match := Glob(c.location)

@@ -81,6 +81,11 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	if len(files) == 0 && location != connectors.Stdin { // a filter before winnow may have found nothing
 		return nil, diag.Errorf(diag.NotFound, "there is no file with data at %s", location)
 	}
+	name := TableName(location)
+	location, files, leftOut, err := largestKind(ctx, store, location, files, o)
+	if err != nil {
+		return nil, err
+	}
 	head, err := headOf(ctx, store, files)
 	if err != nil {
 		return nil, err
@@ -88,9 +93,13 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 	if book, err := workbookAmong(ctx, store, files, head); err != nil {
 		return nil, err
 	} else if book != nil {
-		return workbookTable(ctx, set, store, *book, o)
+		t, err := workbookTable(ctx, set, store, *book, o)
+		if err == nil {
+			t.Notes = append(leftOut, t.Notes...)
+		}
+		return t, err
 	}
-	t := &Table{Location: location, Name: TableName(location), store: store, options: o}
+	t := &Table{Location: location, Name: name, store: store, options: o, notes: leftOut}
 	if !all {
 		last, err := lastFiles(ctx, store, location)
 		if err != nil {
@@ -200,7 +209,7 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 }
 
 func (t *Table) setGuess(g *infer.Guess) error {
-	t.Guess, g.Notes = g, append(g.Notes, t.notes...)
+	t.Guess, g.Notes = g, slices.Concat(t.notes, g.Notes)
 	g.Partitions(t.below)
 	return g.State(t.options, t.Location)
 }

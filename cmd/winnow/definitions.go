@@ -1,9 +1,12 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/redact"
 )
 
 func inferCommand() *cobra.Command {
@@ -62,7 +66,7 @@ func inferCommand() *cobra.Command {
 	return cmd
 }
 
-// askingFiles replaces winnow PATH … by winnow sql --files PATH …. An argument that is not the name of a command is taken as a file or folder.
+// askingFiles replaces winnow PATH… by winnow sql with --files for each PATH. An argument that is not the name of a command is taken as a file or folder.
 func askingFiles(root *cobra.Command, args []string) []string {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return args
@@ -72,8 +76,41 @@ func askingFiles(root *cobra.Command, args []string) []string {
 			return args
 		}
 	}
-	if _, err := os.Stat(args[0]); err != nil && !strings.ContainsAny(args[0], "/*") {
+	if _, err := os.Stat(args[0]); err != nil && !strings.ContainsAny(args[0], "/*{") {
 		return args
 	}
-	return append([]string{"sql", "--files"}, args...)
+	out := []string{"sql"}
+	for len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+		out, args = append(out, "--files", args[0]), args[1:]
+	}
+	return append(out, args...)
+}
+
+// makeTables makes a temporary table for each kind of file at paths, by passing its statement to run, and tells of them. set is nil if the
+// files are those of a server. A kind whose table cannot be made is left out, unless it is all of a path; run shows the error.
+func makeTables(ctx context.Context, set *connectors.Set, paths []string, tell io.Writer, run func(sample.Named) error) error {
+	tables, notes := sample.Unsorted(paths), []string(nil)
+	if set != nil {
+		var err error
+		if tables, notes, err = sample.Tables(ctx, set, paths); err != nil {
+			return err
+		}
+	}
+	var failed error
+	made := 0
+	for _, t := range tables {
+		if err := run(t); err == nil {
+			made++
+			fmt.Fprintf(tell, "table %s: %s\n", t.Name, redact.Text(t.Location))
+		} else if failed = err; slices.Contains(paths, t.Location) || ctx.Err() != nil {
+			return err
+		}
+	}
+	for _, note := range notes {
+		fmt.Fprintln(tell, redact.Text(note))
+	}
+	if made == 0 {
+		return failed
+	}
+	return nil
 }

@@ -84,6 +84,7 @@ func rootCommand() *cobra.Command {
 		Long: "winnow reads delimited text, CSV, JSON lines and regex logs from folders, S3 and HDFS,\n" +
 			"partitioned as year=/month=/day=/hour=, by the Hive DDL you already have.",
 		Example: "  winnow 'logs/**/*.gz'                        a shell on files as they lie\n" +
+			"  winnow /var/log/nginx orders.csv             a table for each kind of file\n" +
 			"  winnow demo                                  see it work on an archive it makes\n" +
 			"  winnow sql                                   a shell; catalog in ./warehouse\n" +
 			"  winnow sql -e 'select count(*) from logs'    one question from a script\n" +

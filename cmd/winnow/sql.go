@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/flightsql"
 	"github.com/winnowdb/winnow/cmd/internal/login"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
-	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	sessionsettings "github.com/winnowdb/winnow/proto/settings"
 )
@@ -30,7 +30,8 @@ type sqlFlags struct {
 	execute   []string
 	file      string
 	init      string
-	files     string
+	files     []string
+	set       *connectors.Set // of the engine, if it runs here
 	database  string
 	server    string
 	user      string
@@ -72,7 +73,7 @@ func sqlCommand() *cobra.Command {
 	fs.StringArrayVarP(&f.execute, "execute", "e", nil, "run these statements and end; may be repeated")
 	fs.StringVarP(&f.file, "file", "f", "", "run the statements of a file and end; - is standard input")
 	fs.StringVarP(&f.init, "init", "i", "", "run a file of statements first")
-	fs.StringVar(&f.files, "files", "", "make a temporary table of a file or folder first, as winnow PATH does")
+	fs.StringArrayVar(&f.files, "files", nil, "make a temporary table of each kind of file at a path first, as winnow PATH does; may be repeated")
 	fs.StringVarP(&f.database, "database", "d", "", "database to begin in")
 	fs.StringVarP(&f.server, "server", "s", os.Getenv("WINNOW_SERVER"), "HOST:PORT of a winnow server, grpc+tls://HOST:PORT if it has a certificate; without it the engine runs here")
 	fs.StringVarP(&f.user, "user", "u", "", "user name at the server")
@@ -142,6 +143,7 @@ func (f *sqlFlags) client(ctx context.Context) (shell.Client, error) {
 	} else {
 		e.ReadPipes("")
 	}
+	f.set = e.Set
 	return shell.Embedded{Conn: e.Connect()}, nil
 }
 
@@ -190,7 +192,7 @@ func (f *sqlFlags) serve(ctx context.Context, client shell.Client) error {
 	}
 	defer sh.Close()
 	if err := f.prepare(ctx, client, sh); err != nil {
-		return told(err)
+		return err
 	}
 	switch {
 	case f.stdioJSON:
@@ -273,13 +275,17 @@ func (f *sqlFlags) prepare(ctx context.Context, client shell.Client, sh *shell.S
 	if f.database != "" {
 		first = append(first, "use `"+f.database+"`")
 	}
-	if f.files != "" {
-		first = append(first, "create temporary table "+ast.QuoteName(sample.TableName(f.files))+" like file "+ast.Quote(f.files))
-	}
 	for _, sql := range first {
 		if err := sh.Run(ctx, sql); err != nil {
-			return err
+			return told(err)
 		}
+	}
+	tell := io.Writer(os.Stderr)
+	if f.quiet {
+		tell = io.Discard
+	}
+	if err := makeTables(ctx, f.set, f.files, tell, func(t sample.Named) error { return told(sh.Run(ctx, t.Statement())) }); err != nil {
+		return err
 	}
 	if f.init == "" {
 		return nil
@@ -288,7 +294,7 @@ func (f *sqlFlags) prepare(ctx context.Context, client shell.Client, sh *shell.S
 	if err != nil {
 		return diag.Errorf(diag.NotFound, "--init: %w", err)
 	}
-	return sh.RunFile(ctx, f.init, string(b))
+	return told(sh.RunFile(ctx, f.init, string(b)))
 }
 
 // stateFile returns the path of a file of the shell by the XDG specification; "" if there is no home folder.

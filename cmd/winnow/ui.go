@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -13,9 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/web"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -26,20 +31,22 @@ func uiCommand() *cobra.Command {
 	var f engine.Flags
 	var at string
 	cmd := &cobra.Command{
-		Use:   "ui",
+		Use:   "ui [PATH…]",
 		Short: "open the page: ask, draw and look around in a browser",
 		Long: "winnow ui serves the page of winnow to the browsers of this machine, over the warehouse at hand, and prints its\n" +
-			"address. Reports that are due run as long as it is open; Ctrl-C ends it. The page of a cluster is at the HTTP address of winnow serve.",
+			"address. Reports that are due run as long as it is open; Ctrl-C ends it. The page of a cluster is at the HTTP address of winnow serve.\n" +
+			"Each kind of file at the paths is a temporary table there.",
 		Example: "  winnow ui\n" +
+			"  winnow ui /var/log/nginx orders.csv\n" +
 			"  winnow ui --warehouse /data/warehouse --http 127.0.0.1:8091",
-		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, paths []string) error {
 			l, err := listenUI(at, cmd.Flags().Changed("http"))
 			if err != nil {
 				return err
 			}
 			defer l.Close()
-			return serveUI(cmd, &f, l)
+			return serveUI(cmd, &f, l, paths)
 		},
 	}
 	fs := cmd.Flags()
@@ -68,7 +75,7 @@ func listenUI(at string, asked bool) (net.Listener, error) {
 }
 
 // serveUI serves the page on l until the context ends.
-func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener) (err error) {
+func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener, paths []string) (err error) {
 	warehouse, err := f.Folder()
 	if err != nil {
 		return err
@@ -86,7 +93,11 @@ func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener) (err error) {
 	if err := f.BoundHeap(true); err != nil {
 		return err
 	}
-	page, err := web.New(web.Config{Coordinator: e.Coord, Machine: e.Machine, User: engine.UserName()})
+	tables, err := tablesOf(cmd, e, paths)
+	if err != nil {
+		return err
+	}
+	page, err := web.New(web.Config{Coordinator: e.Coord, Machine: e.Machine, User: engine.UserName(), Tables: tables})
 	if err != nil {
 		return err
 	}
@@ -110,4 +121,40 @@ func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener) (err error) {
 		return err
 	}
 	return nil
+}
+
+// tablesOf returns the statements that make the temporary tables of the files at paths, without looking at these again.
+func tablesOf(cmd *cobra.Command, e *engine.Engine, paths []string) (statements []string, err error) {
+	ctx, conn := cmd.Context(), e.Connect()
+	conn.SetQuiet()
+	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
+	err = makeTables(ctx, e.Set, paths, cmd.ErrOrStderr(), func(t sample.Named) error {
+		text, err := definitionOf(ctx, conn, t, cmd.ErrOrStderr())
+		if err != nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), "winnow:", describe(err))
+			return told(err)
+		}
+		statements = append(statements, text)
+		return nil
+	})
+	return statements, err
+}
+
+// definitionOf makes a table on conn, writes the warnings to tell, and returns its CREATE TABLE.
+func definitionOf(ctx context.Context, conn *coord.Conn, t sample.Named, tell io.Writer) (string, error) {
+	res, err := conn.Query(ctx, t.Statement())
+	if err != nil {
+		return "", err
+	}
+	for _, text := range res.Summary().Stats.GetWarnings() {
+		fmt.Fprintln(tell, "warning:", text)
+	}
+	if err := res.Close(); err != nil {
+		return "", err
+	}
+	snapshot, err := conn.Snapshot(ctx)
+	if err != nil {
+		return "", err
+	}
+	return ddl.Definition(snapshot.Table(catalog.DefaultDatabase, t.Name)), nil
 }

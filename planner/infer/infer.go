@@ -94,13 +94,20 @@ func Infer(samples []Sample, o Options) *Guess {
 	return g
 }
 
+// Some results of Kind.
+const (
+	DelimitedKind = "delimited"
+	JSONKind      = "JSON"
+	LinesKind     = "lines of text"
+)
+
 // Kind returns a text that is the same for files that can be one table.
 func (g *Guess) Kind() string {
 	switch {
 	case g.delimited:
-		return "delimited"
+		return DelimitedKind
 	case g.SerDe == jsonSerDe:
-		return "JSON"
+		return JSONKind
 	case g.Log != "":
 		return g.Log
 	}
@@ -240,7 +247,7 @@ func withNewlines(text []byte) []byte {
 
 // lines returns the table of a text without any form that is known.
 func lines(text []byte) *Guess {
-	g := &Guess{What: "lines of text", SerDe: "lines", Columns: []Column{{Name: "line", Type: "string", Sure: 100}}}
+	g := &Guess{What: LinesKind, SerDe: "lines", Columns: []Column{{Name: "line", Type: "string", Sure: 100}}}
 	g.Records = bytes.Count(text, []byte{'\n'})
 	g.Notes = append(g.Notes, "unsure: these lines fit no known format; each becomes one string")
 	return g

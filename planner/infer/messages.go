@@ -72,7 +72,7 @@ func areSentences(lines []line) bool {
 				numbers++
 			}
 		}
-		texts = append(texts, cell{text: commaFraction().ReplaceAllString(l.text, "")})
+		texts = append(texts, cell{text: noDelimiters().ReplaceAllString(l.text, "")})
 	}
 	for _, delimiter := range []string{",", ";", "|", "\t"} {
 		if most(texts, func(s string) bool { return strings.Contains(s, delimiter) }) {
@@ -82,7 +82,8 @@ func areSentences(lines []line) bool {
 	return len(counts) > 1 && numbers*2 < words
 }
 
-var commaFraction = lazyregexp.New(`:\d\d,\d{3}`)
+// noDelimiters matches the commas in times, and the semicolons in the codes of colours.
+var noDelimiters = lazyregexp.New(`:\d\d,\d{3}|` + colour)
 
 // messageLog reads the logs of programs.
 func messageLog(s Sample) *Guess {

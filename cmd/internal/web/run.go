@@ -148,6 +148,10 @@ func (u *run) carryOut(ctx context.Context, s *Server) {
 		fail(context.Cause(ctx))
 		return
 	}
+	if u.session.failed != nil {
+		fail(u.session.failed)
+		return
+	}
 	conn := u.session.conn
 	res, err := conn.Query(ctx, u.sql)
 	if err != nil {

@@ -45,10 +45,17 @@ type table struct {
 func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 	conn := s.cfg.Coordinator.Connect(s.user(r))
 	conn.SetQuiet()
-	defer conn.Close(context.Background()) // it has no temporary tables
+	defer conn.Close(context.Background()) // its temporary tables have no files of their own
+	name := r.PathValue("name")
+	if name == "catalog" || r.FormValue("table") != "" {
+		if err := s.makeTables(r.Context(), conn); err != nil {
+			refuse(w, err)
+			return
+		}
+	}
 	var out any
 	var err error
-	switch name := r.PathValue("name"); name {
+	switch name {
 	case "catalog":
 		out, err = catalogOf(r.Context(), conn)
 	case "ddl":

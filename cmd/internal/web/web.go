@@ -36,6 +36,7 @@ type Config struct {
 	User        string       // who asks, if nobody logs in
 	Logins      bool         // the user of each request is that of its Basic authentication, which has been checked
 	Hosts       []string     // names of this server besides localhost and plain addresses, for browsers and proxies
+	Tables      []string     // statements that make the temporary tables of each connection
 }
 
 // Server serves the page. All paths are relative, so that a proxy can put it below any prefix.
@@ -233,9 +234,10 @@ func units(text string) (n int) {
 
 // session is a tab of the page. Its settings are stored until it has been unused for a long time.
 type session struct {
-	conn *coord.Conn
-	end  *time.Timer
-	turn chan struct{} // holds a token while a statement runs: a connection carries out one at a time
+	failed error // of making its temporary tables
+	conn   *coord.Conn
+	end    *time.Timer
+	turn   chan struct{} // holds a token while a statement runs: a connection carries out one at a time
 }
 
 // idle is how long a session or a result waits for its page.
@@ -261,6 +263,7 @@ func (s *Server) session(user, id string, state coord.State) *session {
 	}
 	ss := &session{conn: s.cfg.Coordinator.Connect(user), turn: make(chan struct{}, 1)}
 	ss.conn.SetClient("page")
+	ss.failed = s.makeTables(context.Background(), ss.conn) // the session outlives the request
 	ss.conn.Resume(state)
 	ss.end = time.AfterFunc(idle, func() {
 		s.mu.Lock()
@@ -270,6 +273,20 @@ func (s *Server) session(user, id string, state coord.State) *session {
 	})
 	s.sessions[id] = ss
 	return ss
+}
+
+// makeTables gives a new connection the temporary tables of the configuration.
+func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
+	for _, sql := range s.cfg.Tables {
+		res, err := conn.Query(ctx, sql)
+		if err != nil {
+			return err
+		}
+		if err := res.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // close ends the connection after its statement.

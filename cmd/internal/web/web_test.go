@@ -28,12 +28,17 @@ func newClient(t *testing.T) client { return newClientOf(t, nil) }
 
 // newClientOf is newClient for a server with logins if there is a policy.
 func newClientOf(t *testing.T, policy *rights.Policy, change ...func(*coord.Config)) client {
+	return newClientWith(t, Config{}, policy, change...)
+}
+
+// newClientWith is newClientOf for a server with the tables of cfg.
+func newClientWith(t *testing.T, cfg Config, policy *rights.Policy, change ...func(*coord.Config)) client {
 	c, m := coordtest.New(t, append(change, func(cfg *coord.Config) {
 		if policy != nil {
 			cfg.Rights = func() *rights.Policy { return policy }
 		}
 	})...)
-	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Logins: policy != nil, Hosts: []string{"logs.example"}})
+	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Logins: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -306,5 +311,17 @@ func TestWarningsOfWrites(t *testing.T) {
 	st := newClient(t).run("create table commas row format delimited fields terminated by ',' as select 'a,b' as note")
 	if len(st.Notes) != 1 || !strings.Contains(st.Notes[0], "column note") {
 		t.Errorf("%+v", st)
+	}
+}
+
+func TestTablesOfEachConnection(t *testing.T) {
+	c := newClientWith(t, Config{Tables: []string{"create temporary external table found (s string) location '" + t.TempDir() + "'"}}, nil)
+	if st := c.run("select * from found"); st.Error != nil {
+		t.Errorf("%+v", st.Error)
+	}
+	for _, view := range []string{"catalog", "ddl?database=default&table=found"} {
+		if code, b := c.get("/ui/view/" + view); code != http.StatusOK || !bytes.Contains(b, []byte("found")) {
+			t.Errorf("%s: %d %s", view, code, b)
+		}
 	}
 }

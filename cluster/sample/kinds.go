@@ -1,0 +1,366 @@
+package sample
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// This file sorts files into kinds, each of which can be one table. Files with like names are a group; a few of each group are looked at, and groups
+// that look alike are a kind.
+
+const (
+	mostDivided = 256      // files of a group that is divided by the look of each
+	lookedBytes = 16 << 10 // of a file's text
+	atOnce      = 8        // files
+)
+
+// Classes of files that are no text; those of texts come from infer.Guess.Kind.
+const (
+	noData       = "no data"
+	workbookFile = "workbook"
+	parquetFiles = "Parquet"
+)
+
+// look is what the start of a file shows.
+type look struct {
+	class   string // "": nothing, because the file cannot be read
+	what    string
+	start   string // record.start of a log of messages
+	columns []string
+}
+
+// vague reports whether the file could be a damaged or nearly empty one of any kind.
+func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind }
+
+// kind is a set of files that look alike.
+type kind struct {
+	look
+	files []connectors.Object
+	mixed string // tells of a file that differs from the others, though its name is like theirs
+}
+
+// size estimates the bytes of text in the files.
+func (k *kind) size() (n int64) {
+	const compression = 8
+	for _, f := range k.files {
+		if textfile.HasCompressedName(f.Path) {
+			n += compression * f.Size
+		} else {
+			n += f.Size
+		}
+	}
+	return n
+}
+
+// sorter sorts the files of one folder.
+type sorter struct {
+	store    connectors.Store
+	options  infer.Options
+	most     int  // groups; with more, only the extensions of files count
+	few      int  // files of a group that are all looked at
+	families bool // files whose columns have mostly different names are different kinds
+}
+
+// kinds returns the kinds of files, the largest first, and the files that are no data. If all are such, they are one kind.
+func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []*kind, others []connectors.Object, err error) {
+	data := slices.DeleteFunc(slices.Clone(files), namedAsNoData)
+	groups := groupsOf(data, namePattern)
+	if len(groups) > s.most {
+		groups = groupsOf(data, extension)
+	}
+	looks := map[string]look{}
+	if len(data) > 1 {
+		if err := s.lookAtGroups(ctx, groups, looks); err != nil {
+			return nil, nil, err
+		}
+	}
+	var found []*kind
+	for _, g := range groups {
+		found = append(found, s.divide(g, looks)...)
+	}
+	kinds = s.merge(found)
+	if len(kinds) == 0 {
+		return []*kind{{files: files}}, nil, nil
+	}
+	kept := pathsOf(kinds)
+	return kinds, slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool {
+		return kept[o.Path] || len(kinds) == 1 && kinds[0].class == workbookFile && strings.HasPrefix(path.Base(o.Path), "~$") // says who has it open
+	}), nil
+}
+
+func pathsOf(kinds []*kind) map[string]bool {
+	paths := map[string]bool{}
+	for _, k := range kinds {
+		for _, f := range k.files {
+			paths[f.Path] = true
+		}
+	}
+	return paths
+}
+
+// groupsOf groups files by a key of their paths.
+func groupsOf(files []connectors.Object, key func(path string) string) (groups [][]connectors.Object) {
+	index := map[string]int{}
+	for _, f := range files {
+		k := key(f.Path)
+		if _, ok := index[k]; !ok {
+			index[k], groups = len(groups), append(groups, nil)
+		}
+		groups[index[k]] = append(groups[index[k]], f)
+	}
+	return groups
+}
+
+var noDataName = lazyregexp.New(`(?i)^(readme|license|licence|copying|changelog|makefile)(\.(txt|rst))?$|^~\$|^(thumbs\.db|desktop\.ini)$|` +
+	`\.(md|png|jpe?g|gif|svg|ico|webp|bmp|tiff?|pdf|docx?|pptx?|html?|css|js|py|ipynb|sh|sql|mp[34])$`)
+
+func namedAsNoData(o connectors.Object) bool {
+	name := path.Base(o.Path)
+	return !textfile.HasCompressedName(name) && noDataName().MatchString(name)
+}
+
+// divide returns a group as one kind, or as several if each file has been looked at and they differ. Rotated files stay together.
+func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kind {
+	whole := s.kindOf(group, looks)
+	unseen := slices.ContainsFunc(group, func(o connectors.Object) bool { _, seen := looks[o.Path]; return !seen })
+	if whole.class == workbookFile {
+		return s.kindsOf(groupsOf(group, func(p string) string { return p }), map[string]look{}, whole.look)
+	}
+	if whole.mixed == "" || unseen {
+		return []*kind{whole}
+	}
+	return s.kindsOf(groupsOf(group, unrotated), looks, whole.look)
+}
+
+// kindsOf returns a kind for each group. One that shows nothing looks like usual.
+func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, usual look) (kinds []*kind) {
+	for _, g := range groups {
+		k := s.kindOf(g, looks)
+		if k.vague() {
+			k.look = usual
+		}
+		kinds = append(kinds, k)
+	}
+	return kinds
+}
+
+// kindOf returns files as one kind, which looks like the largest of them that shows a format.
+func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind {
+	k, shown := &kind{files: slices.Clip(files)}, ""
+	bySize := slices.SortedStableFunc(slices.Values(files), func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
+	for _, f := range bySize {
+		l := looks[f.Path]
+		switch {
+		case l.class == "":
+		case k.class == "", k.class == noData, k.vague() && l.class != noData && !l.vague():
+			k.look, shown = l, f.Path
+		case l.vague() || l.class == noData || k.mixed != "":
+		case l.class != k.class || l.class == infer.DelimitedKind && !s.alike(k.look, l):
+			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ, but their names do not tell such files apart", shown, k.what, f.Path, l.what)
+		}
+	}
+	return k
+}
+
+// alike reports whether two files can be one table.
+func (s *sorter) alike(a, b look) bool {
+	if a.class != b.class || a.start != b.start || a.class == workbookFile {
+		return false
+	}
+	if !s.families {
+		return true
+	}
+	shared := 0
+	for _, name := range a.columns {
+		if slices.Contains(b.columns, name) {
+			shared++
+		}
+	}
+	switch a.class {
+	case infer.DelimitedKind, parquetFiles:
+		return 2*shared > max(len(a.columns), len(b.columns))
+	case infer.JSONKind: // records need not have all keys
+		return 2*shared >= min(len(a.columns), len(b.columns))
+	}
+	return true
+}
+
+// merge unites the kinds that look alike, drops those that are no data, and sorts the others by size. Files that show no format join a kind with their
+// extension, if that names a format. Those that cannot be read join the largest kind, whose queries will report them.
+func (s *sorter) merge(found []*kind) (kinds []*kind) {
+	bySize := func(a, b *kind) int { return cmp.Compare(b.size(), a.size()) }
+	slices.SortStableFunc(found, bySize)
+	for _, vague := range []bool{false, true} {
+		for _, k := range found {
+			if k.vague() != vague || k.class == noData {
+				continue
+			}
+			ext := extension(k.files[0].Path)
+			i := slices.IndexFunc(kinds, func(known *kind) bool {
+				if vague && (k.class == "" || !s.families && ext != ".log" && ext != ".txt" && ext != "") && extension(known.files[0].Path) == ext {
+					return known.class != workbookFile
+				}
+				return s.alike(known.look, k.look)
+			})
+			if i < 0 && k.class == "" {
+				i = slices.IndexFunc(kinds, func(known *kind) bool { return known.class != workbookFile })
+			}
+			if i < 0 {
+				kinds = append(kinds, k)
+			} else {
+				kinds[i].files, kinds[i].mixed = append(kinds[i].files, k.files...), cmp.Or(kinds[i].mixed, k.mixed)
+			}
+		}
+	}
+	for _, k := range kinds {
+		slices.SortFunc(k.files, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
+	}
+	slices.SortStableFunc(kinds, bySize)
+	return kinds
+}
+
+// lookAtGroups looks at all files of small groups and at the first and the last of the others. If these differ, it looks at those between too.
+func (s *sorter) lookAtGroups(ctx context.Context, groups [][]connectors.Object, looks map[string]look) error {
+	var files []connectors.Object
+	for _, g := range groups {
+		if len(g) > s.few {
+			g = []connectors.Object{g[0], g[len(g)-1]}
+		}
+		files = append(files, g...)
+	}
+	if err := s.lookAtAll(ctx, files, looks); err != nil {
+		return err
+	}
+	files = nil
+	for _, g := range groups {
+		if len(g) > s.few && len(g) <= mostDivided && s.kindOf(g, looks).mixed != "" {
+			files = append(files, g[1:len(g)-1]...)
+		}
+	}
+	return s.lookAtAll(ctx, files, looks)
+}
+
+// lookAtAll adds the look of each file to byPath.
+func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPath map[string]look) error {
+	looks := make([]look, len(files))
+	var all errgroup.Group
+	all.SetLimit(atOnce)
+	for i, f := range files {
+		all.Go(func() error {
+			looks[i] = s.lookAt(ctx, f)
+			return ctx.Err()
+		})
+	}
+	err := all.Wait()
+	for i, f := range files {
+		byPath[f.Path] = looks[i]
+	}
+	return err
+}
+
+// lookAt returns the look of a file. That of a file that cannot be read is empty: it stays in a table, whose queries report the error.
+func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
+	if namedAsWorkbook(o) || strings.EqualFold(path.Ext(o.Path), ".xls") {
+		return look{class: workbookFile, what: "a workbook"}
+	}
+	head, err := headOf(ctx, s.store, []connectors.Object{o})
+	if err != nil {
+		return look{}
+	}
+	if strings.HasPrefix(string(head), parquet.Magic) {
+		g, err := guessParquet(ctx, s.store, []connectors.Object{o})
+		if err != nil {
+			return look{}
+		}
+		return lookOf(g, parquetFiles)
+	}
+	start, err := sampleFile(ctx, s.store, o, s.options.Encoding, extent{start: lookedBytes})
+	switch {
+	case diag.KindOf(err) == diag.BadFile && slices.Contains(head, 0) && !textfile.HasCompressedName(o.Path) && !errors.As(err, new(*textfile.DamagedError)):
+		return look{class: noData}
+	case err != nil:
+		return look{}
+	}
+	g := infer.Infer([]infer.Sample{start}, s.options)
+	return lookOf(g, g.Kind())
+}
+
+func lookOf(g *infer.Guess, class string) look {
+	l := look{class: class, what: g.What}
+	for _, c := range g.Columns {
+		l.columns = append(l.columns, c.Name)
+	}
+	if i := slices.IndexFunc(g.Table, func(p infer.Prop) bool { return p.Key == property.RecordStart.Key }); i >= 0 {
+		l.start = g.Table[i].Value
+	}
+	return l
+}
+
+// largestKind returns the kind with the most data among the files at location, and a location that has only them. The notes tell what is left out.
+func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
+	at string, chosen []connectors.Object, notes []string, err error) {
+	kinds, others, err := (&sorter{store: store, options: o, most: 32, few: 6}).kinds(ctx, files)
+	if err != nil {
+		return "", nil, nil, err
+	}
+	if i := slices.IndexFunc(kinds, func(k *kind) bool { return k.class != workbookFile }); i > 0 { // the size of a workbook says little about its data
+		kinds = slices.Concat(kinds[i:i+1], kinds[:i], kinds[i+1:])
+	}
+	first := kinds[0]
+	if first.mixed != "" {
+		notes = append(notes, "unsure: "+first.mixed)
+	}
+	if len(kinds) == 1 && len(others) == 0 {
+		return location, files, notes, nil
+	}
+	if first.class == workbookFile && len(kinds) > 1 {
+		return location, files, nil, nil // no table has several, and none of them comes first
+	}
+	places, err := newLocator(ctx, store, location, files)
+	if err != nil {
+		return "", nil, nil, err
+	}
+	if at = places.of(first.files); at == "" {
+		return location, files, []string{"unsure: there are several kinds of files, and no pattern tells them apart"}, nil
+	}
+	var left []string
+	for _, k := range kinds[1:min(len(kinds), 1+maxNamed)] {
+		left = append(left, fmt.Sprintf("'%s' (%s)", cmp.Or(places.of(k.files), k.files[0].Path), k.what))
+	}
+	if more := len(kinds) - 1 - maxNamed; more > 0 {
+		left = append(left, fmt.Sprintf("%d more kinds, of which winnow PATH makes tables", more))
+	}
+	if len(others) > 0 {
+		left = append(left, someNames(others)+" (no data)")
+	}
+	return at, first.files, append(notes, fmt.Sprintf("only '%s' is read, and files of other kinds are left out: %s", at, strings.Join(left, ", "))), nil
+}
+
+// maxNamed is the most files or kinds that a message names.
+const maxNamed = 5
+
+func someNames(files []connectors.Object) string {
+	var names []string
+	for _, f := range files[:min(len(files), maxNamed)] {
+		names = append(names, path.Base(f.Path))
+	}
+	if len(files) > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(files)-maxNamed)
+	}
+	return strings.Join(names, ", ")
+}

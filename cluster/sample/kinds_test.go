@@ -1,0 +1,97 @@
+package sample
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/planner/infer"
+)
+
+func TestKindsOfFiles(t *testing.T) {
+	const (
+		access  = `192.0.2.1 - - [01/May/2024:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "curl/8"` + "\n"
+		app     = "2024-05-01 10:00:00,100 INFO started\n"
+		orders  = "id,item,price\n1,tea,2\n"
+		rates   = "currency;rate\nEUR;1\n"
+		program = "\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\xff\xfe\x00"
+	)
+	type files = map[string]string
+	mixed := files{}
+	for i := range mostDivided {
+		mixed[fmt.Sprintf("%03d.log", i)] = access
+	}
+	mixed["999.log"] = app
+	for _, c := range []struct {
+		name   string
+		files  files
+		paths  []string // nil: the folder
+		tables string   // with the notes
+		read   string   // the location that a query by the first path reads
+		note   string   // a part of its notes
+	}{
+		{name: "one kind", files: files{"access.log": access, "access.log.1": "x\n", "other.log": access}, tables: "logs=", read: ""},
+		{name: "several kinds", files: files{"access.log": access, "access.log.1": access, "app.log": app, "a.json": `{"a":1}`},
+			tables: "access=/access.log* app=/app.log a=/a.json", read: "/access.log*", note: "'/app.log' (a log of messages), '/a.json' (JSON)"},
+		{name: "no data", files: files{"a.csv": orders, "b.csv": orders, "README": "Read me\n", "core": program},
+			tables: "logs=/*.csv left out, because they are no data: README, core", read: "/*.csv", note: "README, core (no data)"},
+		{name: "families", files: files{"orders-2024-01.csv": orders, "orders-2024-02.csv": "item,id,price,tax\ntea,1,2,3\n", "rates.csv": rates},
+			tables: "orders=/orders-*.csv* rates=/rates.csv", read: ""},
+		{name: "partitions", files: files{"day=1/access.log": access, "day=2/access.log": access, "day=1/app.log": app},
+			tables: "access=/**/access.log* app=/**/app.log*", read: "/**/access.log*", note: "'/**/app.log*'"},
+		{name: "folders", files: files{"orders/day=1/part-0.csv": orders, "rates/day=1/part-0.csv": rates}, tables: "orders=/orders rates=/rates", read: ""},
+		{name: "like names", files: files{"1.log": access, "2.log": app, "3.log": access},
+			tables: "logs=/{1.log,3.log} t2=/2.log", read: "/{1.log,3.log}", note: "'/2.log'"},
+		{name: "too many like names", files: mixed, read: "", note: "do not tell such files apart",
+			tables: "logs= /000.log (the access log of a web server) and /999.log (a log of messages) differ, but their names do not tell such files apart"},
+		{name: "single files", files: files{"access.log": access, "access.log.1": access, "access.log.2": access, "app.log": app},
+			paths: []string{"/access.log", "/access.log.1", "/app.log"}, tables: "access=/{access.log,access.log.1} app=/app.log", read: "/access.log"},
+		{name: "a pattern", files: files{"a1.log": access, "a2.log": access, "a2.log.1": access, "app.log": app},
+			paths: []string{"/*.log"}, tables: "a=/{a1.log,a2.log} app=/app.log", read: "/{a1.log,a2.log}", note: "'/app.log'"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "logs")
+			for name, text := range c.files {
+				if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			paths := []string{dir}
+			if c.paths != nil {
+				paths = slices.Clone(c.paths)
+				for i := range paths {
+					paths[i] = dir + paths[i]
+				}
+			}
+			set := &connectors.Set{Stores: map[string]connectors.Store{"": local.New(sys.Host(dir))}}
+			tables, notes, err := Tables(t.Context(), set, paths)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var made []string
+			for _, n := range tables {
+				made = append(made, n.Name+"="+n.Location)
+			}
+			if got := strings.ReplaceAll(strings.Join(append(made, notes...), " "), dir, ""); got != c.tables {
+				t.Errorf("tables: got  %s\nwant %s", got, c.tables)
+			}
+			found, err := Infer(t.Context(), set, paths[0], infer.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			told := strings.ReplaceAll(strings.Join(found.Notes, "; "), dir, "")
+			if found.Location != dir+c.read || !strings.Contains(told, c.note) {
+				t.Errorf("a query reads %s and tells %q, want %s and %q", found.Location, told, dir+c.read, c.note)
+			}
+		})
+	}
+}
