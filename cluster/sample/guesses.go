@@ -125,7 +125,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 		if t.bound == nil || !t.bound.Guessed || redact.Text(t.bound.Location) != m.Location {
 			continue
 		}
-		found := []evidence{{path: m.File, records: m.Records}}
+		found := []evidence{{path: m.File, records: m.Records, misfit: true}}
 		if len(m.Records) == 0 { // other files may have further columns
 			more, _, err := t.search(ctx, t.bound, anyName, nearSearch)
 			if err != nil {

@@ -227,10 +227,15 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 			if err != nil {
 				return false, err
 			}
+			if e.misfit {
+				s.Misfits = 1
+			}
 			at, t.samples = len(t.samples), append(t.samples, s)
 		}
 		if s := &t.samples[at]; len(e.records) > 0 && !s.Whole {
-			s.More = append(s.More, e.records)
+			if s.More = append(s.More, e.records); e.misfit || s.Misfits > 0 {
+				s.Misfits++
+			}
 		}
 	}
 	if len(found) == 0 {

@@ -37,6 +37,7 @@ const (
 type evidence struct {
 	path    string
 	records []byte
+	misfit  bool // a scan could not read the records
 }
 
 // needle is what a search looks for.

@@ -242,12 +242,12 @@ func (d *json) decode(rec []byte, out *colbuf.Columns) {
 		out.AddNullRow()
 		return
 	}
-	row := out.Rows()
+	row, unknown := out.Rows(), out.Counts.UnknownKeys
 	d.saved.Save(out)
 	if !d.record(out, row) && !(d.openx && d.lenientRecord(rec, out, row)) {
 		d.saved.Restore(out, nil)
 		out.AddUnread(rec)
-		if d.exact && d.isOtherForm(rec) {
+		if out.Counts.UnknownKeys = unknown; d.exact && d.isOtherForm(rec) {
 			out.Counts.UnknownKeys++
 		}
 		return

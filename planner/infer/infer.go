@@ -22,6 +22,8 @@ type Sample struct {
 	Whole bool   // Text is all of the file
 	// More has later parts of whole lines. One that was cut out at some offset can begin and end within a record of several lines.
 	More [][]byte
+	// Misfits is the number of the last parts, of which Text is the first, that are here because a scan could not read them.
+	Misfits int
 }
 
 // Guess is the table that samples make.
@@ -146,7 +148,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
 func judge(samples []Sample, o Options) *Guess {
-	if o.Format == "" || o.Format == FormatJSON {
+	if o.Format != FormatCSV && o.Format != FormatLog {
 		if g := jsonTable(samples, o.Format == FormatJSON); g != nil {
 			return g.finish(o)
 		}

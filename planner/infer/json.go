@@ -28,7 +28,7 @@ func jsonTable(samples []Sample, stated bool) *Guess {
 		return malformedJSON(samples[0])
 	}
 	g := &Guess{What: "JSON", SerDe: jsonSerDe}
-	t := &jsonTyper{g: g, starts: len(files)}
+	t := &jsonTyper{g: g}
 	top := t.survey(files)
 	t.columns(top)
 	if g.Log == "" {
@@ -78,7 +78,7 @@ func (g *Guess) jsonForm(files []jsonFile) {
 // jsonTyper chooses the types and names for the places of records.
 type jsonTyper struct {
 	g       *Guess
-	starts  int               // parts of the samples from this number on are later parts
+	misfit  []bool            // by part of the samples: a scan could not read it
 	taken   map[string]bool   // the names of all keys at any depth, and those that were made up; nil until one is made up
 	renamed map[string]string // the made-up names by their keys
 	top     *jsonPlace
@@ -88,15 +88,16 @@ type jsonTyper struct {
 func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	var s jsonSurvey
 	top := &jsonPlace{}
-	add := func(records []jsonRecord) {
+	add := func(records []jsonRecord, misfit bool) {
 		for _, r := range records {
 			s.add(top, r)
 		}
 		t.g.Records += len(records)
+		t.misfit = append(t.misfit, misfit)
 		s.part++
 	}
 	for _, f := range files {
-		add(f.good)
+		add(f.good, f.Misfits > len(f.More))
 	}
 	wrapper := top.find([]byte("Records"))
 	if len(top.fields) == 1 && wrapper != nil && wrapper.item != nil &&
@@ -105,12 +106,12 @@ func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 		t.g.What, t.g.Log, t.g.SerDe, t.g.Records = "CloudTrail's log", "cloudtrail", "", top.objects
 	}
 	for i := range files {
-		for _, part := range files[i].More {
+		for n, part := range files[i].More {
 			records := files[i].later(part)
 			if t.g.Log != "" { // a scan sends events
 				records = slices.DeleteFunc(records, func(r jsonRecord) bool { return bytes.HasPrefix(r.text, []byte(`{"Records"`)) })
 			}
-			add(records)
+			add(records, n >= len(files[i].More)-files[i].Misfits)
 		}
 	}
 	return top
@@ -232,14 +233,14 @@ func (t *jsonTyper) object(p *jsonPlace) (typ, note string) {
 	return "struct<" + strings.Join(parts, ",") + ">", note
 }
 
-// growingParts is the number of later parts with new keys from which an object is taken to get new keys without end.
-const growingParts = 4
+// growingParts is the number of scans that end at new keys of an object, after which it is taken to get new keys without end.
+const growingParts = 5
 
 // grows reports whether the keys of an object keep coming. A table that took one after the other would have to be inferred again and again.
 func (t *jsonTyper) grows(fields []*jsonField) bool {
 	var parts []int
 	for _, f := range fields {
-		if f.part >= t.starts && !slices.Contains(parts, f.part) {
+		if t.misfit[f.part] && !slices.Contains(parts, f.part) {
 			parts = append(parts, f.part)
 		}
 	}
