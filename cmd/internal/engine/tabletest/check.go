@@ -1,0 +1,231 @@
+package tabletest
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Answer is what a reader has made of the files of a table.
+type Answer struct {
+	Names, Types []string
+	Rows         [][]*string // in the order of the files and their lines; nil is NULL
+	Warnings     string
+}
+
+// Tally counts columns that were written from one type.
+type Tally struct {
+	Columns int
+	Typed   int // not read as strings
+}
+
+// Difference is a way in which an answer is wrong.
+type Difference struct {
+	What   string // "rows", "columns" or "value"
+	Detail string
+}
+
+func (d *Difference) String() string { return d.What + ": " + d.Detail }
+
+// Check returns the first difference between t and a, or nil. Each value must come back as the text that was written or as the value that it was
+// written from. Where a file can be read in two ways, the other one passes if a warning tells of it.
+func (t *Table) Check(a *Answer, tally *Tally) *Difference {
+	d := t.compare(a, tally)
+	if f := t.files[0]; d != nil && len(t.files) == 1 && f.json == "" {
+		if !f.showsHeader() && a.warns("header") && t.otherHeader().compare(a, &Tally{}) == nil {
+			return nil
+		}
+		if len(f.columns) == 1 && len(a.Names) > 1 && !f.quoteAll && a.warns("one column") {
+			return nil
+		}
+	}
+	return d
+}
+
+// warns reports whether the warnings express a doubt that has the words.
+func (a *Answer) warns(words string) bool {
+	_, doubts, _ := strings.Cut(a.Warnings, "unsure")
+	return strings.Contains(doubts, words)
+}
+
+// showsHeader reports whether the first row of f has a typed value, as most others in its column do, and none that could be a name above such values.
+func (f *file) showsHeader() (shows bool) {
+	for _, i := range f.columns {
+		typed := 0
+		for _, row := range f.rows {
+			if row[i].sort > text {
+				typed++
+			}
+		}
+		if f.rows[0][i].odd && !f.header {
+			return false
+		}
+		shows = shows || typed*3 > len(f.rows)*2 && (f.header || f.rows[0][i].sort > text)
+	}
+	return shows
+}
+
+// otherHeader returns the table of one file whose header is taken for a row, or whose first row is taken for a header.
+func (t *Table) otherHeader() *Table {
+	f := t.files[0]
+	if f.header {
+		f.rows = slices.Insert(slices.Clone(f.rows), 0, headerRow(t.headers))
+	} else {
+		f.rows = f.rows[1:]
+	}
+	f.header = false
+	return &Table{t.headers, t.typed, []file{f}}
+}
+
+// places returns for each column of t its index in a, or -1.
+func (t *Table) places(a *Answer) []int {
+	named := slices.ContainsFunc(t.files, func(f file) bool { return f.header })
+	plain := func(name string) string { return strings.ReplaceAll(strings.ToLower(name), " ", "_") }
+	places := make([]int, len(t.headers))
+	for i, h := range t.headers {
+		if places[i] = slices.Index(t.files[0].columns, i); named || places[i] >= len(a.Names) {
+			places[i] = slices.IndexFunc(a.Names, func(name string) bool { return plain(name) == plain(h) })
+		}
+	}
+	return places
+}
+
+func (t *Table) compare(a *Answer, tally *Tally) *Difference {
+	rows := 0
+	for _, f := range t.files {
+		rows += len(f.rows)
+	}
+	if rows != len(a.Rows) {
+		return &Difference{"rows", fmt.Sprintf("%d, not %d", len(a.Rows), rows)}
+	}
+	places := t.places(a)
+	for at, name := range a.Names {
+		if !slices.Contains(places, at) && slices.ContainsFunc(a.Rows, func(row []*string) bool { return row[at] != nil && *row[at] != "" }) {
+			return &Difference{"columns", name + " was not written"}
+		}
+	}
+	for column, at := range places {
+		if d := t.compareColumn(a, column, at, tally); d != nil {
+			return d
+		}
+	}
+	return nil
+}
+
+// compareColumn compares a column of t with column at of a.
+func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Difference {
+	rows, values, odd := a.Rows, 0, false
+	for i, f := range t.files {
+		for n, row := range f.rows {
+			v, got := row[column], rows[n]
+			if !slices.Contains(f.columns, column) {
+				v = value{}
+			}
+			if odd = odd || v.odd; v.sort != null {
+				values++
+			}
+			switch {
+			case at < 0 && v.text != "":
+				return &Difference{"columns", t.headers[column] + " is missing"}
+			case at < 0, f.keeps(v, a.Types[at], got[at]), got[at] != nil && f.hasOtherReading(column, v, *got[at], a):
+				continue
+			}
+			shown := "NULL"
+			if got[at] != nil {
+				shown = strconv.Quote(*got[at])
+			}
+			return &Difference{"value", fmt.Sprintf("%s, row %d, %s: %q became the %s %s", t.name(i), n+1, t.headers[column], f.written(v), a.Types[at], shown)}
+		}
+		rows = rows[len(f.rows):]
+	}
+	if t.typed[column] && values > 0 && !odd {
+		if tally.Columns++; a.Types[at] != "string" {
+			tally.Typed++
+		}
+	}
+	return nil
+}
+
+// keeps reports whether got, a value of type typ, is v.
+func (f *file) keeps(v value, typ string, got *string) bool {
+	written := f.written(v)
+	switch {
+	case got == nil && typ == "string": // delimited text does not tell NULL from an empty text
+		return v.sort == null && written == "" || f.json == "" && (written == "" || written == `\N`)
+	case got == nil:
+		return v.sort == null || slices.Contains([]string{"", "na", "n/a", "null", "none", "-", "#n/a", `\n`}, strings.ToLower(strings.TrimSpace(written)))
+	case typ == "string" && f.json != "":
+		return v.sort != null && *got == written
+	case typ == "string": // as with the lines of a file, the kind of a line end within a value does not count
+		return *got == written || *got == strings.ReplaceAll(written, "\r\n", "\n")
+	}
+	switch v.sort {
+	case double:
+		if typ == "double" {
+			want, _ := strconv.ParseFloat(v.text, 64) // it was formatted from one
+			back, err := strconv.ParseFloat(*got, 64)
+			return err == nil && back == want
+		}
+		return sameNumber(*got, v.text)
+	case number:
+		return sameNumber(*got, v.text)
+	case boolean:
+		return strings.EqualFold(*got, v.text)
+	case moment:
+		return sameTime(*got, v.time)
+	}
+	return *got == written
+}
+
+func sameNumber(a, b string) bool {
+	x, okA := new(big.Rat).SetString(a)
+	y, okB := new(big.Rat).SetString(b)
+	return a == b || okA && okB && x.Cmp(y) == 0
+}
+
+func sameTime(got string, want time.Time) bool {
+	return slices.ContainsFunc([]string{time.DateOnly, time.DateTime}, func(layout string) bool {
+		t, err := time.Parse(layout, got)
+		return err == nil && t.Equal(want)
+	})
+}
+
+// hasOtherReading reports whether got is what v means by another convention, which no value of its column in f rules out, and a warning says so.
+func (f *file) hasOtherReading(column int, v value, got string, a *Answer) bool {
+	written := f.written(v)
+	switch {
+	case v.sort == moment && hasShortYear(v.layout): // the century is not written, and the year may be first
+		layouts := []string{v.layout}
+		if day := v.layout[:min(len(v.layout), len("06-01-02"))]; strings.HasPrefix(day, "06") {
+			layouts = append(layouts, "02"+day[2:6]+"06"+v.layout[len(day):], "01"+day[2:3]+"02"+day[5:6]+"06"+v.layout[len(day):])
+		}
+		return a.warns("years from") && slices.ContainsFunc(layouts, func(layout string) bool {
+			t, err := time.Parse(layout, written)
+			return err == nil && (sameTime(got, t) || sameTime(got, t.AddDate(100, 0, 0)))
+		})
+	case v.sort == number && hasOneGroup(written):
+		for _, row := range f.rows {
+			if other := f.written(row[column]); strings.ContainsAny(other, ".,") && !hasOneGroup(other) {
+				return false
+			}
+		}
+		whole, rest := written[:len(written)-4], written[len(written)-3:]
+		return a.warns("thousands") && (sameNumber(got, whole+rest) || sameNumber(got, whole+"."+rest))
+	case f.backslash && strings.Contains(written, `\`) && !strings.Contains(written, `"`): // by RFC 4180, this is the text that was written
+		return got == strings.NewReplacer(`\`, `\\`, "\r\n", "\n").Replace(written) &&
+			!slices.ContainsFunc(f.rows, func(row []value) bool {
+				return slices.ContainsFunc(f.fields(row), func(other value) bool { return strings.Contains(other.text, `"`) })
+			})
+	}
+	return false
+}
+
+// hasOneGroup reports whether a number is like 1.234 or 12,345, whose mark can be a decimal one or stand before thousands.
+func hasOneGroup(s string) bool {
+	s = strings.TrimPrefix(s, "-")
+	at := strings.IndexAny(s, ".,")
+	return at >= 1 && at <= 3 && at == len(s)-4 && s[0] != '0' && strings.Trim(s[:at]+s[at+1:], "0123456789") == ""
+}
