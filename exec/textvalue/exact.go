@@ -188,8 +188,8 @@ func ExactInt(b []byte) (int64, bool) {
 	return datatype.ParseInt(b, true)
 }
 
-// Numbers of digits: a double keeps safeDigits whatever they are, and programs print at most printedDigits to name one.
-const safeDigits, printedDigits = 15, 17
+// Numbers of digits: a double keeps SafeDigits whatever they are, and programs print at most printedDigits to name one.
+const SafeDigits, printedDigits = 15, 17
 
 // ExactDouble parses a number whose digits a double keeps.
 func ExactDouble(b []byte) (float64, bool) {
@@ -201,7 +201,7 @@ func ExactDouble(b []byte) (float64, bool) {
 	switch {
 	case !ok || math.IsInf(v, 0) || v == 0 && n.Significant > 0:
 		return 0, false
-	case n.Significant <= safeDigits && (!n.Whole || n.Before <= safeDigits), n.Significant <= printedDigits && (n.After > 0 || bytes.ContainsAny(b, "eE")):
+	case n.Significant <= SafeDigits && (!n.Whole || n.Before <= SafeDigits), n.Significant <= printedDigits && (isRounded(b, v, n.After) || bytes.ContainsAny(b, "eE")):
 		return v, true
 	}
 	// The digits must be those of the double, as they are if a program has printed it with more digits than it needs.
@@ -210,7 +210,32 @@ func ExactDouble(b []byte) (float64, bool) {
 		digits = n.Before
 	}
 	var text [64]byte
-	return v, sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', digits-1, 64), n.Significant)
+	return v, sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', digits-1, 64), n.Significant) || !n.Whole && IsShortest(b, v)
+}
+
+// IsShortest reports whether the number b has the digits with which v is printed.
+func IsShortest(b []byte, v float64) bool {
+	var text [32]byte
+	n, _ := ScanNumber(b)
+	return sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', -1, 64), n.Significant)
+}
+
+// isRounded reports whether b, a number of at most printedDigits digits, is v rounded to its decimal places. It is quicker than printing v, and
+// false if it cannot tell.
+func isRounded(b []byte, v float64, places int) bool {
+	const exactPowers = 22 // of ten, in a double
+	point := bytes.IndexByte(b, '.')
+	if places == 0 || places > exactPowers || point < 0 || point+places >= len(b) {
+		return false
+	}
+	var digits int64
+	for _, c := range b[:point+1+places] {
+		if c-'0' <= 9 {
+			digits = digits*10 + int64(c-'0')
+		}
+	}
+	high := float64(digits)
+	return math.Abs(math.FMA(math.Abs(v), math.Pow10(places), -high)-float64(digits-int64(high))) < 0.5
 }
 
 func infinity(b []byte) (float64, bool) {

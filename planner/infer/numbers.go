@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -23,6 +24,9 @@ var (
 	versionName   = lazyregexp.New(`version|(^|_)(ver|release|chapter|section|code|icd\d*)(_|$)`)
 )
 
+// amountPlaces is the most decimal places of an amount. Long numbers with more of them are more likely doubles that a program has printed.
+const amountPlaces = 6
+
 // numberColumn returns a column of the narrowest type that has all values. ok is false if they are not all numbers.
 func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) {
 	var widest textvalue.Number
@@ -30,6 +34,7 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	var written []cell // with thousands separators, a decimal comma or a currency
 	var parser textvalue.Parser
 	var text []byte
+	places, longer := map[int]bool{}, false // longer: a double would be shown with fewer digits than a value has
 	for _, p := range parts {
 		for _, v := range p.cells {
 			text = append(text[:0], v.text...)
@@ -40,8 +45,13 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 				}
 			}
 			n, ok := textvalue.ScanNumber(plain)
-			if _, isDouble := textvalue.ExactDouble(plain); !ok && !isDouble {
+			double, isDouble := textvalue.ExactDouble(plain)
+			if !ok && !isDouble {
 				return c, false
+			}
+			if point := bytes.IndexByte(plain, '.'); point >= 0 && !bytes.ContainsAny(plain, "eE") {
+				places[len(plain)-point] = true
+				longer = longer || n.Significant > textvalue.SafeDigits && n.After <= amountPlaces && !textvalue.IsShortest(plain, double)
 			}
 			widest = textvalue.Number{Whole: widest.Whole && n.Whole && ok, Before: max(widest.Before, n.Before), After: max(widest.After, n.After)}
 		}
@@ -53,6 +63,8 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	switch {
 	case widest.Whole && firstUnread(datatype.BigInt, nil, parts) == nil:
 		return wholeColumn(name, values), true
+	case longer && len(places) == 1 && firstUnread(decimal, nil, parts) == nil:
+		return Column{Type: datatype.Name(decimal)}, true
 	case !widest.Whole && firstUnread(datatype.Double, nil, parts) == nil:
 		return Column{Type: "double", Note: epoch(values, 10, 1)}, true
 	case firstUnread(decimal, nil, parts) == nil:

@@ -171,7 +171,11 @@ func (f *file) keeps(v value, typ string, got *string) bool {
 		}
 		return sameNumber(*got, v.text)
 	case number:
-		return sameNumber(*got, v.text)
+		back, err := strconv.ParseFloat(*got, 64)
+		_, places, _ := strings.Cut(v.text, ".")
+		places = strings.TrimRight(places, "0")
+		// A program that prints a double with more digits than it needs writes the same text.
+		return sameNumber(*got, v.text) || typ == "double" && err == nil && sameNumber(strconv.FormatFloat(back, 'f', len(places), 64), v.text)
 	case boolean:
 		return strings.EqualFold(*got, v.text)
 	case moment:
