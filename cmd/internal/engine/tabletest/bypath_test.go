@@ -31,10 +31,7 @@ func TestRandomFilesByPath(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		large := seed%largeEvery == largeEvery-1
 		table := tabletest.New(r, large)
-		if os.Getenv("NOJSON") != "" && !large && strings.Contains(table.String(), `{\"`) { // TEMP
-			continue // TEMP
-		} // TEMP
-		splits := []int{64 << 20, 300}[r.IntN(2)]
+		splits := []int{64 << 20, 64 << 20, 700}[r.IntN(3)]
 		if large {
 			splits = max(splits, 200<<10)
 		}

@@ -38,8 +38,9 @@ func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 		if !f.showsHeader() && a.warns("header") && t.otherHeader().compare(a, &Tally{}) == nil {
 			return nil
 		}
-		if len(f.columns) == 1 && len(a.Names) > 1 && !f.quoteAll && a.warns("one column") {
-			return nil
+		if f.mayHaveUnits() && strings.Contains(a.Warnings, "left out with the header") {
+			f.rows = f.rows[1:]
+			return (&Table{t.headers, t.typed, []file{f}}).compare(a, &Tally{})
 		}
 	}
 	return d
@@ -56,7 +57,7 @@ func (f *file) showsHeader() (shows bool) {
 	for _, i := range f.columns {
 		typed := 0
 		for _, row := range f.rows {
-			if row[i].sort > text {
+			if row[i].sort > text && !row[i].odd {
 				typed++
 			}
 		}
@@ -66,6 +67,12 @@ func (f *file) showsHeader() (shows bool) {
 		shows = shows || typed*3 > len(f.rows)*2 && (f.header || f.rows[0][i].sort > text)
 	}
 	return shows
+}
+
+// mayHaveUnits reports whether the row below the header of f has an odd word and no typed value, as a row of units has.
+func (f *file) mayHaveUnits() bool {
+	first := f.fields(f.rows[0])
+	return f.header && slices.ContainsFunc(first, func(v value) bool { return v.odd }) && !slices.ContainsFunc(first, func(v value) bool { return v.sort > text })
 }
 
 // otherHeader returns the table of one file whose header is taken for a row, or whose first row is taken for a header.

@@ -54,6 +54,14 @@ func newForm(r *rand.Rand, json bool, width int) form {
 	if f.sep == "\t" && oneIn(r, 2) {
 		f.extension = ".tsv"
 	}
+	if width == 1 { // without the name it is lines of text, and commas without quotes or a header are those of several columns
+		if f.extension = ".csv"; !f.header || f.sep != ";" {
+			f.sep = ","
+		}
+	}
+	if f.sep == "," && f.point == "," { // nothing would tell its 1.234 from that of most other files
+		f.thousands = " "
+	}
 	return f
 }
 
