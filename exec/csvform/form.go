@@ -64,7 +64,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 	}
 	l := d.layout(rows, hints.Tabular)
 	if f.Sep != d.Dialect.Sep {
-		f.Point, _ = DecimalMark(rows[min(l.Skip(), len(rows)):], f.Sep)
+		f.Point = DecimalMark(rows[min(l.Skip(), len(rows)):], f.Sep)
 	}
 	return d.complete(f, l, rows)
 }
@@ -110,6 +110,9 @@ func (d *Detector) fits(rows []Row, head []byte) (Layout, bool) {
 // hasOtherQuotes reports whether the text seems to have quotes or escapes that the dialect of the table does not know.
 func (d *Detector) hasOtherQuotes(rows []Row, head []byte) bool {
 	if d.Dialect.Quote != 0 && d.Dialect.Escape == 0 && bytes.Contains(head, []byte{'\\', d.Dialect.Quote}) {
+		return true
+	}
+	if d.Dialect.Quote == 0 && bytes.IndexByte(head, '"') >= 0 {
 		return true
 	}
 	return slices.ContainsFunc(rows, func(r Row) bool {

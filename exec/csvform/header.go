@@ -60,7 +60,7 @@ func (e *evidence) add(f string, below column) {
 		e.unlike++
 	case below.kind == word:
 	case k == word && (below.counts[f] > 0 || !strings.ContainsFunc(f, isNameLetter)): // ** or <5 in the place of a number
-	case k == word, k == clock && below.kind == number:
+	case k == word, k == clock && below.kind == number && below.clocks == 0:
 		e.names++
 	case k != below.kind && below.present > 0:
 		e.unlike++

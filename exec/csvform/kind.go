@@ -5,6 +5,7 @@ import (
 	"unicode"
 
 	"github.com/winnowdb/winnow/exec/textvalue"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // kind is what a field looks like. It is evidence for headers and delimiters; the types of columns are chosen by stricter rules.
@@ -46,6 +47,9 @@ func isNumber(s string) bool {
 	var p textvalue.Parser
 	for _, point := range []byte(".,") {
 		plain := p.PlainNumber([]byte(strings.TrimSuffix(s, "%")), point)
+		if _, ok := textvalue.ScanNumber(plain); ok {
+			return true
+		}
 		if rest := strings.Trim(string(plain), "-0123456789"); (rest == "" || rest == ".") && strings.LastIndexByte(string(plain), '-') <= 0 {
 			return true
 		}
@@ -85,6 +89,13 @@ func isClock(s string) bool {
 	return numbers >= 3 || numbers == 2 && (months > 0 || strings.Contains(s, ":"))
 }
 
+// oneTime is a day, a time of day with its zone, or both. A comma stands only after a part of the day, or before the fraction of a second.
+var oneTime = lazyregexp.New(`^([A-Za-z]{3,9},? )?(\w{1,4}[-/.]\w{1,3}[-/.]\d{1,4}|[A-Za-z]{3,9} +\d\d?(,? \d{4})?|\d\d? [A-Za-z]{3,9},? \d{4})?` +
+	`((^|,? |[T:])\d\d?:\d\d(:\d\d([.,]\d{3,9}|\.\d\d?)?)?( ?([A-Za-z]{1,3}|[+-]\d\d:?\d\d))*( \d{4})?)?$`)
+
+// isOneTime is a stricter isClock: s cannot be several values with commas or blanks between them.
+func isOneTime(s string) bool { return isClock(s) && oneTime().MatchString(s) }
+
 // shapeOf returns the punctuation of a field, and whether it has digits. Identifiers, addresses and paths of one column have the same shape.
 func shapeOf(s string) string {
 	switch s = strings.TrimSpace(s); {
@@ -113,6 +124,7 @@ type column struct {
 	counts  map[string]int // of each text
 	present int            // fields that are not missing
 	values  int            // fields that are no words
+	clocks  int            // dates and times
 	years   bool
 }
 
@@ -139,7 +151,7 @@ func columnOf(rows []Row, i int) column {
 	if c.present == 0 {
 		return c
 	}
-	c.kind, c.values = word, c.present-kinds[word]
+	c.kind, c.values, c.clocks = word, c.present-kinds[word], kinds[clock]
 	for k := number; k <= truth; k++ {
 		if c.values*5 >= c.present*3 && (c.kind == word || kinds[k] > kinds[c.kind]) {
 			c.kind = k

@@ -32,40 +32,76 @@ func notationOf(p *textvalue.Parser, s string) notation {
 	return n
 }
 
-// DecimalMark returns the decimal mark of rows that have numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing says
-// whether 1,234 is more than a thousand. sep separates the fields: where that is the comma, people write a decimal point. doubt reports a column
-// whose points could all stand before thousands.
-func DecimalMark(rows []Row, sep byte) (mark byte, doubt bool) {
-	var written, marked, onlyPoint, onlyComma, writtenComma, mixed bool // mixed: a column has 917 beside 2.670
+// marks is what the columns of numbers in some rows say about their decimal mark.
+type marks struct {
+	written, marked      bool // as in notation, of any column
+	onlyPoint, onlyComma bool // a column has numbers only by this mark
+	// A number such as 1.234 and one such as 1,234, each from a column that has numbers by both marks; "": there is none.
+	withPoint, withComma string
+	mixed                string // a number such as 2.670 from a column that also has one such as 917
+}
+
+func marksOf(rows []Row) (m marks) {
 	var parser textvalue.Parser
 	for i := range UsualWidth(rows) {
-		all, hundreds := notation{point: true, comma: true}, false
+		all, example, hundreds := notation{point: true, comma: true}, "", false
 		for _, r := range rows {
 			if i >= len(r.Fields) || textvalue.IsMissing([]byte(strings.TrimSpace(r.Fields[i]))) {
 				continue
 			}
-			n := notationOf(&parser, strings.TrimSpace(r.Fields[i]))
-			hundreds = hundreds || !n.marked && len(strings.TrimSpace(r.Fields[i])) == 3
+			field := strings.TrimSpace(r.Fields[i])
+			n := notationOf(&parser, field)
 			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
 				break
+			}
+			if hundreds = hundreds || !n.marked && len(field) == 3; n.marked && example == "" {
+				example = field
 			}
 		}
 		if !all.point && !all.comma {
 			continue
 		}
-		written, marked = written || all.written, marked || all.marked
-		onlyPoint, onlyComma = onlyPoint || !all.comma, onlyComma || !all.point
-		writtenComma = writtenComma || all.written && !all.point
-		thousands := all.comma && all.marked && !all.written
-		doubt, mixed = doubt || thousands, mixed || thousands && hundreds
+		m.written, m.marked = m.written || all.written, m.marked || all.marked
+		m.onlyPoint, m.onlyComma = m.onlyPoint || !all.comma, m.onlyComma || !all.point
+		if all.point && all.comma && strings.Contains(example, ",") {
+			m.withComma = example
+		} else if all.point && all.comma && example != "" {
+			if m.withPoint = example; hundreds {
+				m.mixed = example
+			}
+		}
 	}
+	return m
+}
+
+// DecimalMark returns the decimal mark of rows that have numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing says
+// whether 1,234 is more than a thousand. sep separates the fields: where that is the comma, people write a decimal point.
+func DecimalMark(rows []Row, sep byte) byte {
+	switch m := marksOf(rows); {
+	case !m.written || m.onlyPoint && m.onlyComma:
+		return 0
+	case m.onlyComma:
+		return ','
+	case m.onlyPoint || !m.marked || sep == ',':
+		return '.'
+	}
+	return 0
+}
+
+// Doubtful returns a number of rows that the decimal mark of f reads, though the other mark could be meant: 1.234 or 1,234 in a file that does not
+// show its mark. It is "" if there is none. Between commas, a point is in doubt only beside whole hundreds.
+func (f Form) Doubtful(rows []Row) string {
+	m := marksOf(rows)
 	switch {
-	case !written || onlyPoint && onlyComma:
-		return 0, doubt && !onlyPoint && sep == ';' || doubt && writtenComma || mixed
-	case onlyComma:
-		return ',', false
-	case onlyPoint || !marked || sep == ',':
-		return '.', false
+	case m.onlyComma != m.onlyPoint && m.onlyComma == (f.Point == ','):
+		if f.Point == 0 {
+			return m.mixed
+		}
+		return ""
+	case m.withComma != "" && f.Point != 0:
+		return m.withComma
+	case f.Sep == ',' && f.Point != ',' && !m.onlyComma:
+		return m.mixed
 	}
-	return 0, doubt && sep == ';' || mixed
+	return m.withPoint
 }

@@ -60,7 +60,7 @@ func Sniff(t Text, h Hints) Found {
 			best = f
 		}
 	}
-	if best.score < oneColumn || best.isOneColumn() {
+	if best.score < oneColumn || best.isOneColumn() || best.cutsTimes(h) {
 		return h.undivided(t)
 	}
 	return best
@@ -133,7 +133,22 @@ func (f Found) isOneColumn() bool {
 		return false
 	}
 	l := FindLayout(f.rows, true)
-	return (f.Width == 2 || f.Even < 0.9) && (l.Header == nil || !l.Sure) && !slices.ContainsFunc(f.rows[1:], func(r Row) bool { return r.Quoted > 0 && len(r.Fields) > 1 })
+	return (f.Width == 2 || f.Even < 0.9) && (l.Header == nil || !l.Sure || l.Titles == 0) && !slices.ContainsFunc(f.rows[1:], func(r Row) bool { return r.Quoted > 0 && len(r.Fields) > 1 })
+}
+
+// cutsTimes reports whether each row is one time that has the separator, such as May 4, 2024. A name can stand above them.
+func (f Found) cutsTimes(h Hints) bool {
+	named := len(f.rows[0].Fields) == 1
+	if f.Sep != ',' && (f.Sep != ' ' || !named && !h.Tabular) {
+		return false
+	}
+	times := 0
+	for _, r := range f.rows {
+		if r.Quoted == 0 && len(r.Fields) > 1 && isOneTime(strings.Join(r.Fields, string(rune(f.Sep)))) && (named || f.Sep == ' ' || !isClock(r.Fields[0])) {
+			times++
+		}
+	}
+	return times*2 >= len(f.rows)
 }
 
 // undivided returns a dialect in which each record of t is one field.
@@ -279,7 +294,7 @@ func uncleanFields(r Row, sep byte) (n int) {
 
 func hasSeparator(f string, sep byte) bool {
 	for i := range len(f) {
-		if c := f[i]; c < ' ' && c != '\n' && c != 0x1b || sep >= ' ' && (c == ';' || c == '|' || c == ',' && !isNumber(f)) && (i+1 == len(f) || f[i+1] != ' ') {
+		if c := f[i]; c < ' ' && c != '\n' && c != 0x1b || sep >= ' ' && (c == ';' || c == '|' || c == ',' && !isNumber(f) && !isOneTime(f)) && (i+1 == len(f) || f[i+1] != ' ') {
 			return true
 		}
 	}

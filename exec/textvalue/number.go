@@ -1,6 +1,7 @@
 package textvalue
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
@@ -33,14 +34,17 @@ func (t *Parser) PlainNumber(b []byte, point byte) []byte {
 	}
 	if i < len(body) {
 		t.scratch = append(t.scratch, '.')
-		for _, c := range body[i+1:] {
-			if c < '0' || c > '9' {
-				return b
-			}
-			t.scratch = append(t.scratch, c)
+		if rest := bytes.TrimLeft(body[i+1:], "0123456789"); len(rest) > 0 && (mark != "" || !isExponent(rest)) {
+			return b
 		}
+		t.scratch = append(t.scratch, body[i+1:]...)
 	}
 	return t.scratch
+}
+
+// isExponent reports whether b is like E+12.
+func isExponent(b []byte) bool {
+	return len(b) > 2 && b[0]|0x20 == 'e' && (b[1] == '+' || b[1] == '-') && len(bytes.TrimLeft(b[2:], "0123456789")) == 0
 }
 
 // bareNumber removes blanks, signs and a currency around the digits of b. negative reports a minus or parentheses.

@@ -2,6 +2,7 @@ package infer
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -174,4 +175,19 @@ func numberNote(parts []part, some []cell) string {
 		return "unsure: might be numbers with a unit"
 	}
 	return ""
+}
+
+// markNote says how a decimal mark reads a number such as 1.234 or 1,234, and how to choose the other reading. It is "" if number is.
+func markNote(number string, point byte) string {
+	taken, other := cmp.Or(point, '.'), ','
+	if taken == ',' {
+		other = '.'
+	}
+	switch {
+	case number == "":
+		return ""
+	case strings.IndexByte(number, taken) >= 0:
+		return fmt.Sprintf("unsure: numbers such as %s are read with decimal places; decimal_separator => '%c' in read_csv makes them thousands", number, other)
+	}
+	return fmt.Sprintf("unsure: numbers such as %s are read as thousands; decimal_separator => '%c' in read_csv gives them decimal places", number, other)
 }

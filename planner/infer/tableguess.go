@@ -115,6 +115,7 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	note(l.Units, "line %d has no values and is left out with the header", line(l.Titles+1))
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
 	note(t.longer > 0, "unsure: rows have more fields than the header, which get columns of their own; their values may be shifted")
+	note(t.doubt != "", "%s", t.doubt)
 	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
 	note(t.blank > 0, "%d rows without any value are left out", t.blank)
 	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")

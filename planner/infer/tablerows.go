@@ -19,8 +19,9 @@ type delimitedTable struct {
 	parts     map[string][]part // by column
 	multiline bool
 	totals    bool
-	alone     bool // there is one file
-	nulls     bool // a field is \N
+	alone     bool   // there is one file
+	nulls     bool   // a field is \N
+	doubt     string // a note on numbers such as 1.234
 	// Counts of rows that are no plain data.
 	blank, repeated, longer int
 }
@@ -44,10 +45,8 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 			data = append(data, slices.Concat(rows...)...)
 		}
 	}
-	if mark, doubt := csvform.DecimalMark(data, usual.found.Sep); o.Point == 0 {
-		if t.detector.Point = mark; doubt {
-			t.Notes = append(t.Notes, "unsure: the point in numbers such as 1.234 is read as a decimal point; decimal_separator => ',' in read_csv makes them thousands")
-		}
+	if o.Point == 0 {
+		t.detector.Point = csvform.DecimalMark(data, usual.found.Sep)
 	}
 	if usual.layout.Header == nil {
 		t.extend(0, usual.rows[min(len(usual.rows), usual.layout.Skip()):])
@@ -61,7 +60,9 @@ func (f delimitedFile) comment() string {
 	isComment := func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }
 	data := rows[min(len(rows), f.layout.Skip()):]
 	if f.found.Width < 2 || !slices.ContainsFunc(data, isComment) || f.layout.Header != nil && isComment(rows[f.layout.Titles]) ||
-		slices.ContainsFunc(data, func(r csvform.Row) bool { return isComment(r) && len(r.Fields) >= max(2, f.found.Width-1) }) {
+		slices.ContainsFunc(data, func(r csvform.Row) bool {
+			return isComment(r) && (len(r.Fields) >= max(2, f.found.Width-1) || r.Fields[0] == "#N/A")
+		}) {
 		return ""
 	}
 	return "#"
@@ -148,6 +149,9 @@ func (t *delimitedTable) read(f delimitedFile) {
 	_, blank := form.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
 	rows := slices.Concat(parts...)
 	t.blank, t.Records = t.blank+blank, t.Records+len(rows)
+	if t.doubt == "" && t.options.Point == 0 {
+		t.doubt = markNote(form.Doubtful(rows), form.Point)
+	}
 	columns := make([][]cell, len(names))
 	for _, r := range rows {
 		t.multiline = t.multiline || form.Quote != 0 && (r.Long || r.Flaws > 0)
