@@ -41,6 +41,7 @@ func TestKindsOfFiles(t *testing.T) {
 			tables: "access=/access.log* app=/app.log a=/a.json", read: "/access.log*", note: "'/app.log' (a log of messages), '/a.json' (JSON)"},
 		{name: "no data", files: files{"a.csv": orders, "b.csv": orders, "README": "Read me\n", "core": program},
 			tables: "logs=/*.csv left out, because they are no data: README, core", read: "/*.csv", note: "README, core (no data)"},
+		{name: "a workbook", files: files{"a.csv": orders, "b.xlsx": strings.Repeat(zipMagic, 100)}, tables: "b=/b.xlsx a=/a.csv", read: "/a.csv", note: "'/b.xlsx' (a workbook)"},
 		{name: "families", files: files{"orders-2024-01.csv": orders, "orders-2024-02.csv": "item,id,price,tax\ntea,1,2,3\n", "rates.csv": rates},
 			tables: "orders=/orders-*.csv* rates=/rates.csv", read: ""},
 		{name: "partitions", files: files{"day=1/access.log": access, "day=2/access.log": access, "day=1/app.log": app},

@@ -166,7 +166,6 @@ func TestWorkbookChoice(t *testing.T) {
 		{map[string][]byte{"a.xlsx": book}, "May", `has no worksheet "May"`},
 		{map[string][]byte{"a.xlsx": book[:200]}, "", "is damaged"},
 		{map[string][]byte{"a.xlsx": book, "b.xlsx": book}, "", "a workbook is only read alone"},
-		{map[string][]byte{"a.csv": []byte("a,b\n"), "b.xlsx": book}, "", "b.xlsx' (a workbook)"},
 		{map[string][]byte{"a": []byte(xlsMagic)}, "", "is an old .xls workbook"},
 		{map[string][]byte{"a": []byte(zipMagic + odsMark)}, "", "is an .ods workbook"},
 	} {
