@@ -141,7 +141,7 @@ func TestWorkbook(t *testing.T) {
 		{name: "no totals", sheet: "brand|qty\nEsso|1\nShell|2\nTotal|7", want: "brand,qty string:bigint\nEsso|1\nShell|2\nTotal|7"},
 		{name: "units", sheet: "city|length\n|km\na|1\nb|2", want: "city,length string:bigint\na|1\nb|2", says: "row 2 has no values"},
 		{name: "no header", sheet: "1|a\n2|b", want: "column1,column2 bigint:string\n1|a\n2|b"},
-		{name: "odd header", sheet: "a|a||b, c\n1|2|3|4", want: "a,a_2,column3,b_c bigint:bigint:bigint:bigint\n1|2|3|4"},
+		{name: "odd header", sheet: "a|a||b, c\n1|2|3|4", want: "a,a_2,column3,b_c int:bigint:bigint:bigint\n1|2|3|4"},
 		{name: "formulas", sheet: "a|b\n1|=2\n=3|=4\n#N/A|#DIV/0!", want: "a,b bigint:bigint\n1|2\n3|4\n|", says: "error are NULL (A4 and 1 more)"},
 		{name: "formulas without results", sheet: "a|b\n1|=\n2|3", want: "a,b bigint:bigint\n1|\n2|3", says: "not in the file are NULL (B2)"},
 		{name: "options", sheet: "a|b\n1|2\n'007|3", want: "x,column2 int:string\n7|3",
@@ -155,7 +155,7 @@ func TestWorkbook(t *testing.T) {
 }
 
 func TestWorkbookChoice(t *testing.T) {
-	book := workbook(t, "-a\n1", "", "b\n2", "c\n3")
+	book := workbook(t, "-a\n7", "", "b\n2", "c\n3")
 	for _, c := range []struct {
 		files       map[string][]byte
 		sheet, says string

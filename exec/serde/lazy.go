@@ -87,7 +87,7 @@ func notationsOf(s *spec) ([]textvalue.Notation, error) {
 	stated := property.Stated.Get(s.props)
 	for i, c := range s.Columns {
 		list, own := property.ColumnFormats.For(c.Name).Text(s.props)
-		n := textvalue.Notation{Stated: slices.Contains(stated, c.Name)}
+		n := textvalue.Notation{Stated: len(stated) > 0 && slices.Contains(stated, property.StatedName(c.Name))}
 		if !own && !n.Stated {
 			continue
 		}

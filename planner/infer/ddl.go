@@ -85,7 +85,7 @@ func (g *Guess) columnProps() (props []Prop) {
 			props = append(props, Prop{property.Mapping.For(c.Name).Key, c.Header})
 		}
 		if c.Stated {
-			stated = append(stated, c.Name)
+			stated = append(stated, property.StatedName(c.Name))
 		}
 	}
 	if len(stated) > 0 {

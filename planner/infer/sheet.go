@@ -210,6 +210,7 @@ func kindOfCell(text string) (kind cellKinds, number float64) {
 // sheetColumn describes the values in a column of a worksheet.
 type sheetColumn struct {
 	filled        bool
+	counts        bool // it has a value other than 0 and 1
 	kinds         cellKinds
 	values, texts int
 	odd           Misfit // the first text
@@ -223,6 +224,7 @@ func (c *sheetColumn) add(text string, row int) {
 	}
 	kind, number := kindOfCell(text)
 	c.kinds, c.values, c.sum = c.kinds|kind, c.values+1, c.sum+number
+	c.counts = c.counts || text != "0" && text != "1"
 	if kind == textCells {
 		if c.texts++; c.texts == 1 || row < c.odd.Line {
 			c.odd = Misfit{row, text}
@@ -236,6 +238,8 @@ func (c *sheetColumn) column(name string) Column {
 	switch only := func(kinds cellKinds) bool { return c.kinds&^kinds == 0 }; {
 	case c.kinds == 0:
 		out.Sure, out.Note = 0, "unsure: it has no value"
+	case !c.counts:
+		out.Type, out.Note = "int", "unsure: might be a boolean"
 	case only(boolCells):
 		out.Type = "boolean"
 	case only(wholeCells | longCells):

@@ -7,6 +7,7 @@ package property
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -48,6 +49,11 @@ func OfHandler(name string) settings.List {
 		return settings.ListOf(Headers)
 	}
 	return settings.ListOf(Headers, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
+}
+
+// StatedName returns the name of a column as Stated lists it, where blanks and commas separate names.
+func StatedName(column string) string {
+	return strings.NewReplacer(" ", "%20", ",", "%2c").Replace(column)
 }
 
 // TimePrefix begins the keys of the properties of a time column.
