@@ -99,7 +99,7 @@ func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []
 	}
 	kept := pathsOf(kinds)
 	return kinds, slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool {
-		return kept[o.Path] || len(kinds) == 1 && kinds[0].class == workbookFile && strings.HasPrefix(path.Base(o.Path), "~$") // says who has it open
+		return kept[o.Path] || len(kinds) == 1 && namedAsWorkbook(kinds[0].files[0]) && strings.HasPrefix(path.Base(o.Path), "~$") // says who has it open
 	}), nil
 }
 

@@ -233,7 +233,7 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 			at, t.samples = len(t.samples), append(t.samples, s)
 		}
 		if s := &t.samples[at]; len(e.records) > 0 && !s.Whole {
-			if s.More = append(s.More, e.records); e.misfit || s.Misfits > 0 {
+			if s.More = append(s.More, t.AsSample(e.records)); e.misfit || s.Misfits > 0 {
 				s.Misfits++
 			}
 		}

@@ -51,7 +51,10 @@ func NewSplitter(style Style, names, taken []string) *Splitter {
 	for i, name := range names { // later loops win
 		if key, ok := strings.CutSuffix(name, "_in_file"); ok {
 			s.byName[key] = i
-		} else if key, ok := strings.CutSuffix(name, "_2"); ok && slices.Contains(taken, key) {
+		}
+	}
+	for _, key := range taken {
+		if i := slices.Index(names, s.untaken(key)); i >= 0 {
 			s.byName[key] = i
 		}
 	}
@@ -145,10 +148,8 @@ func (s *Splitter) column(name []byte) int {
 		s.Unknown = true
 		return -1
 	}
-	key, column := string(name), string(name)
-	if slices.Contains(s.taken, key) {
-		column += "_2"
-	}
+	key := string(name)
+	column := s.untaken(key)
 	i, ok := s.byName[column]
 	if !ok {
 		i = len(s.Names)
@@ -156,6 +157,14 @@ func (s *Splitter) column(name []byte) int {
 	}
 	s.byName[key], s.byName[column] = i, i
 	return i
+}
+
+// untaken returns name, with a number if one of the other columns has it.
+func (s *Splitter) untaken(name string) string {
+	for n, base := 2, name; slices.Contains(s.taken, name); n++ {
+		name = base + "_" + strconv.Itoa(n)
+	}
+	return name
 }
 
 // set gives a column its value, unless it has one.

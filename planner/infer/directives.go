@@ -35,15 +35,11 @@ func directives(s Sample) *Guess {
 			sep = "\t"
 		}
 		fields := strings.Split(l.text, sep)
-		ordered := len(fields) != len(places) && len(fields) >= len(names) // a part that a scan has brought into the table's order
-		if len(fields) != len(places) && len(fields) != len(names) && len(g.misfits) < maxMisfits {
+		if len(fields) != len(places) && len(g.misfits) < maxMisfits {
 			g.misfits = append(g.misfits, Misfit{l.no, fmt.Sprintf("%d fields, not %d", len(fields), len(places))})
 		}
-		for i, f := range fields[:min(len(fields), len(names))] {
-			if !ordered && i < len(places) {
-				i = places[i]
-			}
-			values[i] = append(values[i], cell{f, l.no})
+		for i, f := range fields[:min(len(fields), len(places))] {
+			values[places[i]] = append(values[places[i]], cell{f, l.no})
 		}
 	}
 	if g.Records == 0 {
@@ -64,4 +60,14 @@ func directives(s Sample) *Guess {
 	g.skipBlankLines(s.Text)
 	g.typeColumns(columns, values)
 	return g
+}
+
+// AsSample returns records that a scan of g's table has read, as a part of a sample. If the scan has brought their fields into the order of the
+// columns, a directive before them says so.
+func (g *Guess) AsSample(records []byte) []byte {
+	i := slices.IndexFunc(g.Props, func(p Prop) bool { return p.Key == property.LogFields.Key })
+	if i < 0 {
+		return records
+	}
+	return append([]byte("#Fields: "+g.Props[i].Value+"\n"), records...)
 }
