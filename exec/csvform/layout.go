@@ -50,7 +50,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 		}
 		short := !slices.ContainsFunc(rows[at:i], func(title Row) bool { return len(title.Fields) >= min(len(r.Fields), width-1) && len(title.Fields) > 1 })
 		switch l := LayoutAt(rows, i, tabular); {
-		case l.Header != nil && (l.Sure || short || fullest == 1 && width > 2):
+		case l.Header != nil && (l.Sure || short || fullest == 1 && (width > 2 || r.Line > rows[i-1].Line+1 || rows[i-1].namesSeparator())):
 			return l
 		case l.Header == nil && short && width > 1 && (fullest == 1 || first.Header == nil) && isEven(rows[i:], width):
 			return l
@@ -75,6 +75,9 @@ func firstAfterComments(rows []Row, width int) int {
 	}
 	return at
 }
+
+// namesSeparator reports whether r is the line sep=, by which programs tell the separator to Excel.
+func (r Row) namesSeparator() bool { return r.Line == 1 && r.Fields[0] == "sep=" && r.filled() == 1 }
 
 // fills reports whether a row has as many fields with text as the header of a table has.
 func fills(r Row, width int) bool {

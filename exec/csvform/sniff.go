@@ -142,9 +142,12 @@ func (f Found) cutsTimes(h Hints) bool {
 	if f.Sep != ',' && (f.Sep != ' ' || !named && !h.Tabular) {
 		return false
 	}
-	times := 0
+	times, between := 0, string(rune(f.Sep))
+	if f.Padded && f.Sep == ',' {
+		between = ", "
+	}
 	for _, r := range f.rows {
-		if r.Quoted == 0 && len(r.Fields) > 1 && isOneTime(strings.Join(r.Fields, string(rune(f.Sep)))) && (named || f.Sep == ' ' || !isClock(r.Fields[0])) {
+		if r.Quoted == 0 && len(r.Fields) > 1 && isOneTime(strings.Join(r.Fields, between)) && (named || f.Sep == ' ' || !isClock(r.Fields[0])) {
 			times++
 		}
 	}

@@ -3,6 +3,7 @@ package infer
 import (
 	"fmt"
 
+	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -116,6 +117,9 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
 	note(t.longer > 0, "unsure: rows have more fields than the header, which get columns of their own; their values may be shifted")
 	note(t.doubt != "", "%s", t.doubt)
+	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
+		note(true, "a separator ends the header and the first rows, which makes the column %s", csvform.Unnamed(last))
+	}
 	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
 	note(t.blank > 0, "%d rows without any value are left out", t.blank)
 	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")

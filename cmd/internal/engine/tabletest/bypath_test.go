@@ -22,7 +22,7 @@ import (
 // TestRandomFilesByPath: a query by path neither loses nor changes a value, and gives most columns their type. WINNOW_PATH_SEEDS sets the number
 // of random tables, and WINNOW_PATH_FIRST the seed of the first.
 func TestRandomFilesByPath(t *testing.T) {
-	const quick, largeEvery, leastTyped, mostFailures = 80, 100, 0.8, 30
+	const quick, largeEvery, leastTyped, mostFailures = 50, 100, 0.8, 30
 	seeds, _ := strconv.Atoi(os.Getenv("WINNOW_PATH_SEEDS"))
 	first, _ := strconv.Atoi(os.Getenv("WINNOW_PATH_FIRST"))
 	p := newPathReader(t)

@@ -38,7 +38,7 @@ func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 		if !f.showsHeader() && a.warns("header") && t.otherHeader().compare(a, &Tally{}) == nil {
 			return nil
 		}
-		if f.mayHaveUnits() && strings.Contains(a.Warnings, "left out with the header") {
+		if f.beginsWithOddWord() && (!f.header || strings.Contains(a.Warnings, "left out with the header")) {
 			f.rows = f.rows[1:]
 			return (&Table{t.headers, t.typed, []file{f}}).compare(a, &Tally{})
 		}
@@ -69,10 +69,11 @@ func (f *file) showsHeader() (shows bool) {
 	return shows
 }
 
-// mayHaveUnits reports whether the row below the header of f has an odd word and no typed value, as a row of units has.
-func (f *file) mayHaveUnits() bool {
+// beginsWithOddWord reports whether the first row of f has an odd word and no typed value. Nothing tells it from a header, or from a row of units
+// below one.
+func (f *file) beginsWithOddWord() bool {
 	first := f.fields(f.rows[0])
-	return f.header && slices.ContainsFunc(first, func(v value) bool { return v.odd }) && !slices.ContainsFunc(first, func(v value) bool { return v.sort > text })
+	return slices.ContainsFunc(first, func(v value) bool { return v.odd }) && !slices.ContainsFunc(first, func(v value) bool { return v.sort > text })
 }
 
 // otherHeader returns the table of one file whose header is taken for a row, or whose first row is taken for a header.

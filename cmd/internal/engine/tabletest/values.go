@@ -251,7 +251,7 @@ func oddValue(r *rand.Rand, usual value, json bool) value {
 	switch {
 	case oneIn(r, 2):
 	case json && oneIn(r, 2):
-		v = pick(r, value{sort: nested, text: `{"a":1}`}, value{sort: nested, text: `[1,"b"]`}, value{sort: boolean, text: "true"}, value{sort: number, text: "12"})
+		v = pick(r, value{sort: nested, text: `{"a":1}`}, value{sort: nested, text: `["a","b"]`}, value{sort: boolean, text: "true"}, value{sort: number, text: "12"})
 	case usual.sort == moment:
 		v = moments(r, pick(r, time.DateTime, time.RFC3339Nano, time.DateOnly, "2 Jan 2006"))()
 	default:
