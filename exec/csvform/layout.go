@@ -67,7 +67,8 @@ func firstAfterComments(rows []Row, width int) int {
 		return 0
 	}
 	wide := func(r Row) bool { return len(r.Fields) == width && r.filled()*2 > width }
-	if slices.ContainsFunc(rows[at:], func(r Row) bool { return r.isComment() && wide(r) }) || at > 1 && wide(rows[at-2]) && wide(rows[at-1]) && width > 2 {
+	if slices.ContainsFunc(rows[at:], func(r Row) bool { return r.isComment() && wide(r) }) || wide(rows[at-1]) && isData(rows[at-1], width) ||
+		at > 1 && wide(rows[at-2]) && wide(rows[at-1]) && width > 2 {
 		return slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() || wide(r) }) // values such as #ff0000
 	}
 	if header, sure := isHeader(rows[at], rows[at+1:], false); wide(rows[at-1]) && !(header && sure) {

@@ -203,7 +203,7 @@ func (h Hints) quoting(t Text, sep byte) Found {
 	if long := slices.ContainsFunc(best.rows, func(r Row) bool { return r.Long }); flaws > 0 || long || quoted == 0 {
 		plain := try(t, Dialect{Sep: sep, Padded: best.Padded})
 		usual := sep == ',' || sep == ';' || h.Tabular
-		if quoted == 0 && flaws == 0 && !usual || plain.Even == 1 && plain.Width > 1 && (flaws > 0 && quoted <= flaws || long && quoted <= 4 && plain.score >= best.score) {
+		if quoted == 0 && flaws == 0 && !usual || plain.Even == 1 && plain.Width > 1 && (flaws > 0 && 2*quoted <= flaws && sep != ',' && sep != ';' || long && quoted <= 4 && plain.score >= best.score) {
 			return plain
 		}
 	}

@@ -79,6 +79,8 @@ func sniff(s Sample, o Options) delimitedFile {
 		f.layout = csvform.LayoutAt(f.rows, titles, f.hints.Tabular)
 	}
 	switch {
+	case o.Header == nil && f.found.Sep == ' ' && !f.hints.Tabular && !f.layout.Sure: // lines of words
+		f.layout = csvform.Layout{Sure: true}
 	case o.Header == nil:
 	case !*o.Header && o.Skip == nil:
 		f.layout = csvform.Layout{Sure: true}

@@ -98,7 +98,7 @@ func timeColumn(name string, values []cell) (c Column, ok bool) {
 		pair := either[2*i : 2*i+2]
 		at := slices.IndexFunc(pair, func(f timeFormat) bool { return shown(f.day) })
 		if at < 0 {
-			return Column{Type: "string", Note: fmt.Sprintf("unsure: dates whose month may be first or second: a %s by 'timestamp.formats'='%s' or '%s'",
+			return Column{Type: "string", Note: fmt.Sprintf("unsure: dates whose month may be first or second: the option %s_format, or the property timestamp.formats, can be '%s' or '%s'",
 				timeType(pair), pair[1].text, pair[0].text)}, true
 		}
 		if !slices.ContainsFunc(chosen, func(f timeFormat) bool { return f.text == pair[at].text }) {
