@@ -46,12 +46,17 @@ func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 	return e.unlike > 0 || areNames(first) && (tabular || !strings.ContainsAny(strings.Join(first.Fields, ""), `/\:@`)) || tabular && distinct(first), false
 }
 
+// usualNames are words that are much more often the name of a column than a value.
+const usualNames = " id name code type label title description category value key text url email date country city state "
+
 // add compares a field of the first row with its column.
 func (e *evidence) add(f string, below column) {
 	switch k := kindOf(f); {
 	case k == missing, below.present == 0 && k == word:
 	case below.present == 0 && !isYear(f):
 		e.alike++
+	case below.kind == word && below.counts[f] == 0 && strings.Contains(usualNames, " "+strings.ToLower(f)+" "):
+		e.unlike++
 	case below.kind == word && (below.counts[f] > 0 || below.shape != "" && shapeOf(f) == below.shape):
 		e.alike++
 	case below.kind == word && below.mask != "" && maskOf(f) == below.mask:

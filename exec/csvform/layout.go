@@ -2,6 +2,7 @@ package csvform
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -134,15 +135,16 @@ func hasRowNames(first Row, data []Row) bool {
 	if len(data) < 2 || n < 2 && first.Quoted == 0 || slices.ContainsFunc(first.Fields, isValue) {
 		return false
 	}
-	seen, filled := map[string]bool{}, 0
-	for _, r := range data {
+	seen, filled, counts := map[string]bool{}, 0, true
+	for i, r := range data {
 		if len(r.Fields) != n+1 || seen[r.Fields[0]] {
 			return false
 		}
+		counts = counts && r.Fields[0] == strconv.Itoa(i+1)
 		if seen[r.Fields[0]] = true; strings.TrimSpace(r.Fields[n]) != "" {
 			filled++
 		}
 	}
 	name := Name(first.Fields[0])
-	return filled*2 > len(data) && !strings.HasSuffix(name, "id") && (first.Quoted > 0 && data[0].Quoted > 0 || n > 2 && len(data) > 4)
+	return filled*2 > len(data) && name != "id" && (counts || !strings.HasSuffix(name, "id")) && (first.Quoted > 0 && data[0].Quoted > 0 || n > 2 && len(data) > 4)
 }

@@ -115,7 +115,7 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are left out as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
 	note(l.Units, "line %d has no values and is left out with the header", line(l.Titles+1))
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
-	note(t.longer > 0, "unsure: rows have more fields than the header, which get columns of their own; their values may be shifted")
+	note(t.longer, "unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
 	note(t.doubt != "", "%s", t.doubt)
 	if last := len(l.Header) - 1; last > 0 && l.Header[last] == "" && csvform.EndsEmpty(rows[min(l.Skip(), len(rows)):], last+1) {
 		note(true, "a separator ends the header and the first rows, which makes the column %s", csvform.Unnamed(last))

@@ -23,7 +23,8 @@ type delimitedTable struct {
 	nulls     bool   // a field is \N
 	doubt     string // a note on numbers such as 1.234
 	// Counts of rows that are no plain data.
-	blank, repeated, longer int
+	blank, repeated int
+	longer          bool // some have more fields than the header, or than most
 }
 
 func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *delimitedTable {
@@ -110,16 +111,14 @@ func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 			width, longer = max(width, len(r.Fields)), longer+1
 		}
 	}
-	if usual := csvform.UsualWidth(rows); have == 0 && usual > 1 && csvform.EndsEmpty(rows, usual) && usual == width {
-		width--
-	} else if have == 0 && longer > 0 {
-		return t.extend(t.addUnnamed(0, usual), rows)
-	} else if longer*5 < len(rows) || width == have+1 && usual == width && csvform.EndsEmpty(rows, width) {
+	usual, headed := csvform.UsualWidth(rows), t.detector.Skip > 0
+	if usual == width && usual > 1 && csvform.EndsEmpty(rows, width) && (have == 0 || width == have+1) { // a separator ends each line
+		return t.addUnnamed(have, width-1)
+	}
+	if headed && have > 0 && longer*5 < len(rows) {
 		return have
 	}
-	if have > 0 && t.detector.Skip > 0 {
-		t.longer += longer
-	}
+	t.longer = t.longer || have > 0 && longer > 0 || width > usual
 	return t.addUnnamed(have, width)
 }
 
