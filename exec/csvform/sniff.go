@@ -129,7 +129,7 @@ func (f Found) hasValues(share float64) bool {
 
 // isOneColumn reports whether the text is one name above values that happen to have the separator: 1,5 or Lee, Ann.
 func (f Found) isOneColumn() bool {
-	if f.Sep != ',' && f.Sep != ' ' || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 {
+	if f.Sep != ',' && f.Sep != ' ' && f.Even >= 0.7 || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 {
 		return false
 	}
 	l := FindLayout(f.rows, true)
@@ -196,7 +196,8 @@ func (h Hints) quoting(t Text, sep byte) Found {
 	}
 	if quoted == 0 && (bytes.Contains(t.Bytes, []byte{sep, '\''}) || bytes.Contains(t.Bytes, []byte{'\'', sep})) {
 		single := try(t, Dialect{Sep: sep, Quote: '\'', Padded: d.Padded})
-		if n, bad := single.quotes(); single.score > best.score+0.001 && n > bad || single.score >= best.score && bad == 0 && n >= len(single.rows)-1 && n > 1 {
+		if n, bad := single.quotes(); single.score > best.score+0.001 && n > bad && (single.Even > best.Even || single.Width != best.Width) ||
+			single.score >= best.score && bad == 0 && n >= len(single.rows)-1 && n > 1 {
 			return single
 		}
 	}

@@ -158,7 +158,7 @@ func judge(samples []Sample, o Options) *Guess {
 		return statedLog(s, o.Log).finish(o)
 	}
 	delimited := func(Sample) *Guess { return table(samples, o) }
-	if isTabular(samples, o) && (o.Format == FormatCSV || o.Format == "" && directives(s) == nil) {
+	if (isTabular(samples, o) || showTables(samples, o)) && (o.Format == FormatCSV || o.Format == "" && directives(s) == nil) {
 		if g := delimited(s); g != nil && (len(g.Columns) > 1 || o.Format == FormatCSV || knownLog(s) == nil) {
 			return g.finish(o)
 		}

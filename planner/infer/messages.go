@@ -44,7 +44,7 @@ func plainLog(s Sample) *Guess {
 	}
 	lines := linesOf(s.Text)
 	l := findLayout(lines)
-	if l == nil || !l.plain || namesColumns().MatchString(lines[0].text) || beginsTable(lines) {
+	if l == nil || !l.plain || namesColumns().MatchString(lines[0].text) {
 		return nil
 	}
 	if tabs := strings.Count(lines[0].text, "\t"); tabs > 0 && !slices.ContainsFunc(lines, func(l line) bool { return strings.Count(l.text, "\t") != tabs }) {
@@ -54,15 +54,6 @@ func plainLog(s Sample) *Guess {
 		return nil
 	}
 	return l.guess(s, false)
-}
-
-// beginsTable reports whether the first two lines have a delimiter equally often, and that is a control character or the first line has no digit.
-func beginsTable(lines []line) bool {
-	return len(lines) > 1 && strings.ContainsFunc(lines[0].text, func(c rune) bool {
-		control := c < ' ' && c != '\t' && c != '\x1b'
-		return (control || strings.ContainsRune("\t|;,", c) && !strings.ContainsAny(lines[0].text, "0123456789")) &&
-			strings.Count(lines[0].text, string(c)) == strings.Count(lines[1].text, string(c))
-	})
 }
 
 // namesColumns matches the header of a table with times or levels.

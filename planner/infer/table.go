@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -32,6 +33,25 @@ const layoutRows = 200
 func isTabular(samples []Sample, o Options) bool {
 	return o.Format == FormatCSV || !slices.ContainsFunc(samples, func(s Sample) bool { return !csvform.HintsOf(s.Path).Tabular })
 }
+
+// showTables reports whether each sample is a table beyond doubt, even if its rows begin with a time as the lines of a log do: a delimiter divides
+// all its first rows evenly, and that is a control character or they have a header.
+func showTables(samples []Sample, o Options) bool {
+	return !slices.ContainsFunc(samples, func(s Sample) bool {
+		if csvform.HintsOf(s.Path).Tabular {
+			return false
+		}
+		s.Text, s.Whole, s.More = s.Text[:min(len(s.Text), kindBytes)], s.Whole && len(s.Text) <= kindBytes, nil
+		f := sniff(s, o)
+		if f.found.Width < 2 || f.found.Even < 1 || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
+			return true
+		}
+		named := f.layout.Sure && f.layout.Header != nil && !slices.ContainsFunc(f.layout.Header, hasClock().MatchString)
+		return !named && (f.found.Sep >= ' ' || f.found.Sep == '\t')
+	})
+}
+
+var hasClock = lazyregexp.New(`\d:\d\d`)
 
 // table reads delimited text. It returns nil if the samples are not named as tables and no separator divides them evenly.
 func table(samples []Sample, o Options) *Guess {

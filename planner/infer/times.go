@@ -126,7 +126,7 @@ func checkedTimes(name string, values []cell, formats []timeFormat, patterns []t
 		switch {
 		case slices.ContainsFunc(formats, func(other timeFormat) bool { return other.day == f.twin }):
 			return Column{Type: "string", Note: "unsure: dates of which some have the month first and some the day"}
-		case f.twin != "" && versionName().MatchString(name) && !timeName().MatchString(name) && strings.HasSuffix(f.text, ".yy"):
+		case f.text == "MM.dd.yy", f.twin != "" && versionName().MatchString(name) && !timeName().MatchString(name) && strings.HasSuffix(f.text, ".yy"):
 			return Column{Type: "string"}
 		case strings.Count(f.day, "y") == 2:
 			c.Note, c.Tell = fmt.Sprintf("unsure: read as %s, with years from 1970 to 2069", f.day), true

@@ -53,6 +53,7 @@ func (a *Answer) warns(words string) bool {
 }
 
 // showsHeader reports whether the first row of f has a typed value, as most others in its column do, and none that could be a name above such values.
+// An empty first field could be the corner of a header.
 func (f *file) showsHeader() (shows bool) {
 	for _, i := range f.columns {
 		typed := 0
@@ -61,7 +62,7 @@ func (f *file) showsHeader() (shows bool) {
 				typed++
 			}
 		}
-		if f.rows[0][i].odd && !f.header {
+		if (f.rows[0][i].odd || f.rows[0][f.columns[0]].text == "") && !f.header {
 			return false
 		}
 		shows = shows || typed*3 > len(f.rows)*2 && (f.header || f.rows[0][i].sort > text)
@@ -218,6 +219,9 @@ func (f *file) hasOtherReading(column int, v value, got string, a *Answer) bool 
 			t, err := time.Parse(layout, written)
 			return err == nil && (sameTime(got, t) || sameTime(got, t.AddDate(100, 0, 0)))
 		})
+	case v.sort == text && a.warns("years from"): // a version such as 13.10.21
+		t, err := time.Parse("02.01.06", written)
+		return err == nil && sameTime(got, t)
 	case v.sort == number && hasOneGroup(written):
 		for _, row := range f.rows {
 			if other := f.written(row[column]); strings.ContainsAny(other, ".,") && !hasOneGroup(other) {
