@@ -23,7 +23,9 @@ type evidence struct {
 // isHeader reports whether first has the names of the columns of data, and whether that is certain. Without evidence, the first row of a file that
 // is named as a table is a header.
 func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
-	data = slices.DeleteFunc(slices.Clone(data[:min(len(data), judgedRows)]), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
+	if data = data[:min(len(data), judgedRows)]; !first.hasOnlyValues() { // a header can be repeated
+		data = slices.DeleteFunc(slices.Clone(data), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
+	}
 	if len(data) == 0 {
 		return !slices.ContainsFunc(first.Fields, isValue) && areNames(first), false
 	}

@@ -51,7 +51,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 		}
 		short := !slices.ContainsFunc(rows[at:i], func(title Row) bool { return len(title.Fields) >= min(len(r.Fields), width-1) && len(title.Fields) > 1 })
 		switch l := LayoutAt(rows, i, tabular); {
-		case l.Header != nil && (l.Sure || short || fullest == 1 && (width > 2 || r.Line > rows[i-1].Line+1 || rows[i-1].namesSeparator())):
+		case l.Header != nil && (l.Sure || short || fullest == 1 && !rows[i-1].hasOnlyValues() && (width > 2 || r.Line > rows[i-1].Line+1 || rows[i-1].namesSeparator())):
 			return l
 		case l.Header == nil && short && width > 1 && (fullest == 1 || first.Header == nil) && isEven(rows[i:], width):
 			return l

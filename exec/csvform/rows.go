@@ -65,6 +65,11 @@ func (r Row) filled() (n int) {
 	return n
 }
 
+// hasOnlyValues reports whether no field of r is a word.
+func (r Row) hasOnlyValues() bool {
+	return !slices.ContainsFunc(r.Fields, func(f string) bool { return kindOf(f) == word })
+}
+
 // isComment reports whether a row begins as comments do in files of data.
 func (r Row) isComment() bool {
 	if len(r.Fields) == 0 {

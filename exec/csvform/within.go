@@ -51,8 +51,12 @@ func beginsWithin(lines []byte, d Dialect) bool {
 	return quotes%2 == 1
 }
 
-// Revised returns d, which reads the start of a file, with backslashes as escapes if only they explain the quotes in one of its parts.
+// Revised returns d, which reads the start of a file, with quotes if only later rows have them, and with backslashes as escapes if only they
+// explain the quotes in one of its parts.
 func Revised(d Dialect, parts [][]byte, h Hints) Dialect {
+	if d.Quote == 0 && h.Quote == nil && d.Sep != ' ' && d.needsQuotes(parts) {
+		d.Quote = '"'
+	}
 	if d.Quote == 0 || d.Escape != 0 || h.Escape != nil {
 		return d
 	}
@@ -66,6 +70,25 @@ func Revised(d Dialect, parts [][]byte, h Hints) Dialect {
 		return escaped
 	}
 	return d
+}
+
+// needsQuotes reports whether parts have fields in double quotes, which d does not know, and no quotes that speak against them.
+func (d Dialect) needsQuotes(parts [][]byte) (needs bool) {
+	quoting := Dialect{d.Sep, '"', 0, d.Padded}
+	for _, text := range parts {
+		if !bytes.Contains(text, []byte{d.Sep, '"'}) && !bytes.Contains(text, []byte("\n\"")) {
+			continue
+		}
+		plain, _ := d.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
+		rows, _ := quoting.Rows(Text{Bytes: text, Whole: true}, math.MaxInt)
+		width := UsualWidth(plain)
+		even := !slices.ContainsFunc(plain, func(r Row) bool { return len(r.Fields) != width })
+		if slices.ContainsFunc(rows, func(r Row) bool { return r.Flaws > 0 || r.Long && even }) {
+			return false
+		}
+		needs = true
+	}
+	return needs
 }
 
 func (d Dialect) flaws(text []byte) (n int) {

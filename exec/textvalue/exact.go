@@ -84,7 +84,7 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 	case colbuf.KindTimestamp, colbuf.KindZoned:
 		return appendExactTime(c, b, formats)
 	}
-	if t.Point != 0 {
+	if t.Point != 0 && (b[0] != '+' || len(bytes.Trim(b[1:], "0123456789")) > 0) { // a telephone number must keep its plus to be refused
 		plain := t.PlainNumber(b, t.Point)
 		if t.Point == ',' && &plain[0] == &b[0] && bytes.IndexByte(b, '.') >= 0 {
 			return false // the point is neither a decimal mark nor before thousands

@@ -35,7 +35,7 @@ func isTabular(samples []Sample, o Options) bool {
 }
 
 // showTables reports whether each sample is a table beyond doubt, even if its rows begin with a time as the lines of a log do: a delimiter divides
-// all its first rows evenly, and that is a control character or they have a header.
+// all its first rows evenly, and that is a control character, or they have a header or fields in quotes.
 func showTables(samples []Sample, o Options) bool {
 	return !slices.ContainsFunc(samples, func(s Sample) bool {
 		if csvform.HintsOf(s.Path).Tabular {
@@ -47,7 +47,8 @@ func showTables(samples []Sample, o Options) bool {
 			return true
 		}
 		named := f.layout.Sure && f.layout.Header != nil && !slices.ContainsFunc(f.layout.Header, hasClock().MatchString)
-		return !named && (f.found.Sep >= ' ' || f.found.Sep == '\t')
+		quoted := slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Quoted > 0 }) && !slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Flaws > 0 })
+		return !named && !quoted && (f.found.Sep >= ' ' || f.found.Sep == '\t')
 	})
 }
 

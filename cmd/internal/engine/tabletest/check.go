@@ -38,6 +38,9 @@ func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 		if !f.showsHeader() && a.warns("header") && t.otherHeader().compare(a, &Tally{}) == nil {
 			return nil
 		}
+		if f.looksDivided() && len(a.Names) > 1 && strings.Contains(a.Warnings, "separated by") {
+			return nil
+		}
 		if f.beginsWithOddWord() && (!f.header || strings.Contains(a.Warnings, "left out with the header")) {
 			f.rows = f.rows[1:]
 			return (&Table{t.headers, t.typed, []file{f}}).compare(a, &Tally{})
@@ -68,6 +71,19 @@ func (f *file) showsHeader() (shows bool) {
 		shows = shows || typed*3 > len(f.rows)*2 && (f.header || f.rows[0][i].sort > text)
 	}
 	return shows
+}
+
+// looksDivided reports whether f has one column and no header, and most of its lines have the same delimiter of other files outside quotes.
+func (f *file) looksDivided() bool {
+	return len(f.columns) == 1 && !f.header && strings.ContainsFunc(";|\t:", func(sep rune) bool {
+		lines := 0
+		for _, row := range f.rows {
+			if v := row[f.columns[0]]; v.sort == text && strings.ContainsRune(v.text, sep) && f.quoted(v.text) == v.text {
+				lines++
+			}
+		}
+		return lines*2 > len(f.rows)
+	})
 }
 
 // beginsWithOddWord reports whether the first row of f has an odd word and no typed value. Nothing tells it from a header, or from a row of units
@@ -190,7 +206,8 @@ func (f *file) keeps(v value, typ string, got *string) bool {
 	case moment:
 		return sameTime(*got, v.time)
 	}
-	return *got == written
+	whole, ok := new(big.Int).SetString(written, 10)
+	return *got == written || ok && whole.String() == written && sameNumber(*got, written) // a code without leading zeros is also a number
 }
 
 func sameNumber(a, b string) bool {
@@ -219,7 +236,7 @@ func (f *file) hasOtherReading(column int, v value, got string, a *Answer) bool 
 			t, err := time.Parse(layout, written)
 			return err == nil && (sameTime(got, t) || sameTime(got, t.AddDate(100, 0, 0)))
 		})
-	case v.sort == text && a.warns("years from"): // a version such as 13.10.21
+	case v.sort == text && strings.Count(written, ".") == 2 && a.warns("years from"): // a version such as 13.10.21
 		t, err := time.Parse("02.01.06", written)
 		return err == nil && sameTime(got, t)
 	case v.sort == number && hasOneGroup(written):
