@@ -95,16 +95,20 @@ func (d *Detector) fits(rows []Row, head []byte) (Layout, bool) {
 		d.Delimiter && d.hasOtherQuotes(rows, head) {
 		return Layout{}, false
 	}
+	fields := width
+	if width > 1 && EndsEmpty(data, width) && (width == len(d.Columns)+1 || d.Skip == 1 && width == len(rows[0].Fields)+1) {
+		fields--
+	}
 	switch {
 	case !d.Header:
-		return Layout{Titles: d.Skip, Sure: true}, width == len(d.Columns) || !d.Delimiter
+		return Layout{Titles: d.Skip, Sure: true}, fields == len(d.Columns) || !d.Delimiter
 	case d.Skip == 1:
 		units := len(data) > 1 && !slices.ContainsFunc(data[0].Fields, isValue) && slices.ContainsFunc(data[1].Fields, isValue)
-		return Layout{Header: rows[0].Fields, Sure: true}, len(rows[0].Fields) == width && d.named(rows[0]) == width && !units
+		return Layout{Header: rows[0].Fields, Sure: true}, len(rows[0].Fields) == fields && d.named(rows[0]) == fields && !units
 	}
 	alike := len(data) > 1 && slices.ContainsFunc(data[0].Fields, isValue) &&
 		slices.EqualFunc(data[0].Fields, data[1].Fields, func(a, b string) bool { return kindOf(a) != word || !isValue(b) })
-	return Layout{Sure: true}, width == len(d.Columns) && alike && d.named(rows[0]) == 0
+	return Layout{Sure: true}, fields == len(d.Columns) && alike && d.named(rows[0]) == 0
 }
 
 // hasOtherQuotes reports whether the text seems to have quotes or escapes that the dialect of the table does not know.

@@ -28,7 +28,8 @@ type Text struct {
 // Rows returns at most most records of t, without the blank ones, of which blank is the number that has separators.
 func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
-	width := 0
+	var values []byte
+	var ends []int
 	for b, line := t.Bytes, 1; len(b) > 0 && len(rows) < most; {
 		rec, n := Lines{d}.Next(b, t.Whole)
 		if n == 0 {
@@ -39,12 +40,19 @@ func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 		}
 		inner := bytes.Count(rec, []byte{'\n'})
 		if !ignored.Has(rec) {
-			r := Row{Fields: make([]string, 0, width), Line: line, Long: inner > 0 || bytes.IndexByte(rec, '\r') >= 0}
+			r := Row{Line: line, Long: inner > 0 || bytes.IndexByte(rec, '\r') >= 0}
 			cutter.Reset(rec)
+			values, ends = values[:0], ends[:0]
 			for field, ok := cutter.Next(); ok; field, ok = cutter.Next() {
-				r.Fields = append(r.Fields, string(field))
+				values = append(values, field...)
+				ends = append(ends, len(values))
 			}
-			r.Quoted, r.Flaws, width = cutter.Quoted, cutter.Stray+cutter.Unclosed, len(r.Fields)
+			all, from := string(values), 0 // one allocation for all fields
+			r.Fields = make([]string, len(ends))
+			for i, end := range ends {
+				r.Fields[i], from = all[from:end], end
+			}
+			r.Quoted, r.Flaws = cutter.Quoted, cutter.Stray+cutter.Unclosed
 			r.Open = cutter.Unclosed > 0
 			rows = append(rows, r)
 		} else if d.Sep != ' ' && ignored.IsBlank(rec) && bytes.IndexByte(rec, d.Sep) >= 0 {

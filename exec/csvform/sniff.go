@@ -55,6 +55,9 @@ func Sniff(t Text, h Hints) Found {
 	}
 	var best Found
 	for _, sep := range separatorsIn(t.Bytes) {
+		if best.score >= rareMost && strings.IndexByte(rare, sep) >= 0 || best.score > 1 {
+			break
+		}
 		f := h.quoting(t, sep)
 		if f.score *= h.prior(f, t.Bytes); f.score > best.score {
 			best = f
@@ -65,6 +68,9 @@ func Sniff(t Text, h Hints) Found {
 	}
 	return best
 }
+
+// rare are the separators that are tried last, and rareMost is the highest score that they can have.
+const rare, rareMost = "^~: ", 0.6
 
 // oneColumn is the score below which a text is one column.
 const oneColumn = 0.35
@@ -81,7 +87,7 @@ func separatorsIn(text []byte) (seps []byte) {
 			all = append(all, c)
 		}
 	}
-	return slices.DeleteFunc(append(all, "^~: "...), func(c byte) bool { return !has[c] })
+	return slices.DeleteFunc(append(all, rare...), func(c byte) bool { return !has[c] })
 }
 
 // prior returns how likely the separator of f is, apart from how well it divides the text. Characters that are common in ordinary text must divide
@@ -99,7 +105,7 @@ func (h Hints) prior(f Found, text []byte) float64 {
 		if f.Even < 0.98 || f.Width < 3 || len(f.rows) < 3 || f.Sep == ':' && (bytes.Contains(text, []byte("://")) || hasClock(text)) {
 			return 0
 		}
-		return 0.6
+		return rareMost
 	}
 	return 1
 }

@@ -129,7 +129,7 @@ var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10,
 // f is allowed, so are NaN, Infinity and hexadecimal with a p exponent; 1e400 is Infinity. CAST and LazySimple agree.
 func ParseDouble(b []byte) (float64, bool) {
 	b = TrimBlanks(b)
-	if v, ok := simpleDouble(b); ok {
+	if v, ok := ParseShortDouble(b); ok {
 		return v, true
 	}
 	if len(b) == 0 || len(b) > 1100 {
@@ -181,8 +181,8 @@ func ParseFloat(b []byte) (float32, bool) {
 	return f, true
 }
 
-// simpleDouble reads [-]digits[.digits] of up to 15 digits, which one division makes exact.
-func simpleDouble(b []byte) (float64, bool) {
+// ParseShortDouble reads [-]digits[.digits] of up to 15 digits, which one division makes exact.
+func ParseShortDouble(b []byte) (float64, bool) {
 	i, neg := 0, false
 	if len(b) > 0 && b[0] == '-' {
 		i, neg = 1, true

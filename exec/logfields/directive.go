@@ -52,10 +52,22 @@ type Order struct {
 	MaxLine   int
 }
 
-// Reader returns text with the fields of each record in the order o, whichever order the last directive above the record gives them.
-// Fields that o lacks follow the others, and warn names them.
-func (o Order) Reader(path string, text io.Reader, warn func(string)) io.Reader {
-	return &reordered{Order: o, path: path, warn: warn, in: bufio.NewReaderSize(text, 64<<10)}
+// Reorderer reads the files of one table, one after the other, with the same buffers.
+type Reorderer struct{ r reordered }
+
+// NewReorderer returns a Reorderer to the order o.
+func NewReorderer(o Order) *Reorderer {
+	return &Reorderer{reordered{Order: o, in: bufio.NewReaderSize(nil, 64<<10)}}
+}
+
+// Reader returns text with the fields of each record in the table's order, whichever order the last directive above the record gives them.
+// Fields that the table lacks follow the others, and warn names them. The reader is valid until the next call.
+func (o *Reorderer) Reader(path string, text io.Reader, warn func(string)) io.Reader {
+	r := &o.r
+	r.in.Reset(text)
+	r.out.Reset()
+	r.path, r.warn, r.err, r.places = path, warn, nil, nil
+	return r
 }
 
 type reordered struct {
@@ -67,12 +79,19 @@ type reordered struct {
 	err    error
 	places []int    // of the fields of a record; nil while they are in order
 	fields [][]byte // by place
+	usual  string   // a directive that has the order of the table
 	long   []byte   // buffer for a line that is longer than that of in
 }
 
 // Read implements io.Reader.
 func (r *reordered) Read(p []byte) (int, error) {
 	for r.err == nil && r.out.Len() < min(len(p), r.in.Size()) {
+		if lines := r.inOrder(len(p)); len(lines) > 0 {
+			if r.out.Len() > 0 {
+				break
+			}
+			return r.in.Read(p[:len(lines)])
+		}
 		var line []byte
 		if line, r.err = r.line(); len(line) > 0 {
 			r.add(line)
@@ -82,6 +101,18 @@ func (r *reordered) Read(p []byte) (int, error) {
 		return 0, r.err
 	}
 	return r.out.Read(p)
+}
+
+// inOrder returns the buffered lines up to the next comment, at most most bytes, if their fields are in order.
+func (r *reordered) inOrder(most int) []byte {
+	if r.places != nil {
+		return nil
+	}
+	b, _ := r.in.Peek(min(most, r.in.Buffered())) // it has these bytes
+	if comment := bytes.IndexByte(b, '#'); comment >= 0 {
+		b = b[:comment]
+	}
+	return b[:bytes.LastIndexByte(b, '\n')+1]
 }
 
 // line returns the next line with its end.
@@ -131,6 +162,10 @@ func (r *reordered) add(line []byte) {
 
 // directive follows a comment if it names the fields.
 func (r *reordered) directive(line string) {
+	if line == r.usual { // as in most files
+		r.places = nil
+		return
+	}
 	names := Directive(line)
 	if names == nil {
 		return
@@ -142,5 +177,8 @@ func (r *reordered) directive(line string) {
 	r.places, r.fields = places, make([][]byte, len(all))
 	if len(places) == len(all) && slices.IsSorted(places) {
 		r.places = nil
+		if len(all) == len(r.Fields) {
+			r.usual = line
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package serde
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/winnowdb/winnow/exec/colbuf"
@@ -247,7 +246,7 @@ func (d *delimitedChunk) lineEnds(b []byte, marks textscan.Marks) (crlf, ok bool
 	if d.lines == lineExact || !marks.CR {
 		return false, true
 	}
-	pairs := bytes.Count(b, []byte("\r\n"))
+	pairs := textscan.CountPairs(b, '\r', '\n')
 	return pairs > 0, d.lines == lineNewline || pairs == textscan.Count(b, '\r')
 }
 

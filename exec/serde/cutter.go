@@ -63,5 +63,5 @@ func (c *cutter) otherEnds(b []byte) bool {
 	if _, any := c.framing.(textfile.AnyLine); !any || !c.hasCR {
 		return false
 	}
-	return bytes.Count(b, []byte("\r\n")) != textscan.Count(b, '\r')
+	return textscan.CountPairs(b, '\r', '\n') != textscan.Count(b, '\r')
 }

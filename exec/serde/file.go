@@ -40,7 +40,10 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	case t.Format.unwrap != nil:
 		in.Reader, in.Verbatim = t.Format.unwrap(t.spec.props, path, in.Reader), false
 	case t.Format.reorders(t.spec.props):
-		in.Reader, in.Verbatim = t.fieldOrder().Reader(path, in.Reader, warn), false
+		if t.reorderer == nil {
+			t.reorderer = logfields.NewReorderer(t.fieldOrder())
+		}
+		in.Reader, in.Verbatim = t.reorderer.Reader(path, in.Reader, warn), false
 	case t.needsLines(text.Head):
 		in.Reader, in.Undivided, in.Verbatim = t.asLines(in.Reader), true, false
 	}

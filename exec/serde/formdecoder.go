@@ -17,9 +17,9 @@ import (
 type formDecoder struct {
 	*csv
 	framing textfile.Framing
+	anyLine bool         // records without quotes end at all line ends
 	plain   ChunkDecoder // for chunks without quotes; nil: there is none
 	quoted  ChunkDecoder // for chunks of lines; nil: there is none
-	last    []byte       // how each line ends if a separator follows the last field
 }
 
 // newFormDecoder returns the decoder of the table's present form.
@@ -34,24 +34,24 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	if texts.Point = form.point; !delimited && !s.props.has(property.NullFormat.Key) {
 		texts.Null = noNull
 	}
-	d := &formDecoder{framing: t.Framing, csv: &csv{
+	d := &formDecoder{framing: t.Framing, anyLine: t.lineFraming == textfile.AnyLine{}, csv: &csv{
 		csvChars: csvChars{form.Sep, form.Quote, form.Escape}, cutter: &csvform.Cutter{Dialect: form.Dialect}, width: len(form.columns), trailing: form.trailing,
 		texts: texts, typed: delimited || csvTyped(s.props), epoch: csvEpoch(s.props),
 		place: places(len(s.types), need), where: colbuf.NewConditions(need.Columns, need.Where),
 	}}
-	if form.Padded {
-		return d, nil
-	}
-	if form.Quote != 0 {
+	if form.Quote != 0 && !form.Padded {
 		d.quoted, _ = newCSVChunk(t.Framing, d.csv).(ChunkDecoder)
 	}
-	if form.point != ',' && (texts.Exact || delimited) && !slices.ContainsFunc(need.Columns, func(c int) bool { return c >= d.width }) {
+	if form.point != ',' && !form.Padded && (texts.Exact || delimited) && !slices.ContainsFunc(need.Columns, func(c int) bool { return c >= d.width }) {
 		l := &lazyOptions{Parser: texts, seps: []byte{form.Sep}, types: s.types[:d.width:d.width]}
 		if form.trailing {
-			l.types, d.last = append(l.types, datatype.String), []byte{form.Sep, '\n'}
+			l.types = append(l.types, datatype.String)
 		}
 		fields := delimitedOf(l, need)
 		d.plain, _ = newDelimitedChunk(&fields, t.lineFraming).(ChunkDecoder)
+	}
+	if len(need.Columns) == 0 {
+		return &formCounter{formDecoder: d}, nil
 	}
 	return d, nil
 }
@@ -88,7 +88,7 @@ func (f *fileForm) inFileOrder(table *spec, need Need) (*spec, Need) {
 // DecodeChunk implements ChunkDecoder.
 func (d *formDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	switch {
-	case d.plain != nil && (d.quote == 0 || bytes.IndexByte(b, d.quote) < 0) && (!d.trailing || bytes.Count(b, d.last) == textscan.Count(b, '\n')):
+	case d.plain != nil && d.isPlain(b):
 		return d.plain.DecodeChunk(b, out)
 	case d.quoted != nil:
 		return d.quoted.DecodeChunk(b, out)
@@ -101,6 +101,48 @@ func (d *formDecoder) DecodeChunk(b []byte, out *colbuf.Columns) error {
 	}
 	out.CountBadUTF8(row)
 	return nil
+}
+
+// isPlain reports whether b has no quotes, and each line ends with a separator if the form has one there.
+func (d *formDecoder) isPlain(b []byte) bool {
+	if d.quote != 0 && bytes.IndexByte(b, d.quote) >= 0 {
+		return false
+	}
+	if !d.trailing {
+		return true
+	}
+	lines, cr := textscan.Lines(b, '\n')
+	if cr {
+		return textscan.CountPairs(b, d.sep, '\r') == textfile.AnyLine{}.Count(b)
+	}
+	return textscan.CountPairs(b, d.sep, '\n') == lines
+}
+
+// formCounter is a formDecoder of no columns. It only counts the lines of a chunk without quotes that has as many separators as it should. It
+// gives other chunks to the decoder as copies, since they may be mapped from a file and change.
+type formCounter struct {
+	*formDecoder
+	copied []byte
+}
+
+// Decode implements Decoder.
+func (c *formCounter) Decode(rec []byte, out *colbuf.Columns) error {
+	c.copied = append(c.copied[:0], rec...)
+	return c.formDecoder.Decode(c.copied, out)
+}
+
+// DecodeChunk implements ChunkDecoder.
+func (c *formCounter) DecodeChunk(b []byte, out *colbuf.Columns) error {
+	each := c.width - 1
+	if c.trailing {
+		each++
+	}
+	if lines := (textfile.AnyLine{}).Count(b); c.plain != nil && c.anyLine && textscan.Count(b, c.sep) == lines*each && c.isPlain(b) {
+		out.AddRows(lines)
+		return nil
+	}
+	c.copied = append(c.copied[:0], b...)
+	return c.formDecoder.DecodeChunk(c.copied, out)
 }
 
 // cutFields adds the fields of rec and returns their number, without an empty one after the last separator.

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -197,7 +198,8 @@ type Table struct {
 	head           []byte            // the start of the file opened last
 	byName         bool              // see MatchesByName
 
-	readBack *readBack // shared by the writers of files; nil before the first
+	reorderer *logfields.Reorderer // nil until a file needs it
+	readBack  *readBack            // shared by the writers of files; nil before the first
 }
 
 // Open checks s and returns the table.
@@ -321,6 +323,11 @@ func CountsOnly(format string, properties map[string]string, need Need) bool {
 	}
 	f, err := Lookup(format)
 	return err == nil && !props(properties).hasForms(f.Name) // there quotes and the number of fields are checked
+}
+
+// TakesMapped reports whether a decoder for need tolerates bytes that change while it reads them, as those of a mapped file can.
+func (t *Table) TakesMapped(need Need) bool {
+	return CountsOnly(t.Format.Name, t.spec.props, need) || len(need.Columns) == 0 && t.form != nil && !t.form.lines && t.files.Charset.IsUTF8()
 }
 
 func (r rowCounter) Decode(_ []byte, out *colbuf.Columns) error {

@@ -95,7 +95,7 @@ func (AnyLine) Last(b []byte) int {
 func (AnyLine) Count(b []byte) int {
 	n, cr := textscan.Lines(b, '\n')
 	if cr {
-		n += textscan.Count(b, '\r') - bytes.Count(b, []byte("\r\n"))
+		n += textscan.Count(b, '\r') - textscan.CountPairs(b, '\r', '\n')
 	}
 	return n
 }

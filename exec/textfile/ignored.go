@@ -1,6 +1,10 @@
 package textfile
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/winnowdb/winnow/exec/textscan"
+)
 
 // Ignored says which records of a file hold no data. A Reader passes them over: they are neither rows nor header nor footer lines.
 type Ignored struct {
@@ -44,27 +48,16 @@ func (i Ignored) Count(f Framing, b []byte) (n int) {
 	return n
 }
 
-// mayHave reports whether a line of b begins as an ignored record does. It is much quicker than finding the records.
+// mayHave reports whether a line of b may begin as an ignored record does. It is much quicker than finding the records.
 func (i Ignored) mayHave(b []byte) bool {
-	begins := func(c byte) bool {
-		return i.Blank && (c <= ' ' || c == i.Separator) || len(i.Comment) > 0 && c == i.Comment[0]
+	var separator, comment byte
+	if i.Blank {
+		separator = i.Separator
 	}
-	if len(b) == 0 || begins(b[0]) {
-		return true
+	if len(i.Comment) > 0 {
+		comment = i.Comment[0]
 	}
-	for _, end := range [...]byte{'\n', '\r'} {
-		for rest := b[:len(b)-1]; ; {
-			n := bytes.IndexByte(rest, end) + 1
-			if n == 0 {
-				break
-			}
-			if next := rest[:n+1][n]; begins(next) && (end == '\n' || next != '\n') {
-				return true
-			}
-			rest = rest[n:]
-		}
-	}
-	return false
+	return len(b) == 0 || b[0] <= ' ' || b[0] == separator || b[0] == comment || textscan.LineBeginsWith(b, separator, comment)
 }
 
 // nextData is next without ignored records.

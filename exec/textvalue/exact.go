@@ -193,6 +193,9 @@ const SafeDigits, printedDigits = 15, 17
 
 // ExactDouble parses a number whose digits a double keeps.
 func ExactDouble(b []byte) (float64, bool) {
+	if v, ok := datatype.ParseShortDouble(b); ok && !hasLeadingZero(b) {
+		return v, true
+	}
 	n, ok := ScanNumber(b)
 	if !ok {
 		return infinity(b)
@@ -236,6 +239,13 @@ func isRounded(b []byte, v float64, places int) bool {
 	}
 	high := float64(digits)
 	return math.Abs(math.FMA(math.Abs(v), math.Pow10(places), -high)-float64(digits-int64(high))) < 0.5
+}
+
+func hasLeadingZero(b []byte) bool {
+	if b[0] == '-' {
+		b = b[1:]
+	}
+	return len(b) > 1 && b[0] == '0' && b[1] != '.'
 }
 
 func infinity(b []byte) (float64, bool) {

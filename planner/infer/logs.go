@@ -40,7 +40,7 @@ type LogColumn struct{ Name, Type string }
 const (
 	quotedText = `"([^"\\]*(?:\\.[^"\\]*)*)"`
 	// untilNext is the shortest text in quotes before what follows. Like quotedText it repeats runs, which is several times faster than characters.
-	untilNext = `([^"\\]*?(?:\\.[^"\\]*?)*?)`
+	untilNext = `([^ "\\]*|[^"\\]*?(?:\\.[^"\\]*?)*?)`
 	request   = `"([A-Z]*) ?` + untilNext + `(?: (HTTP/[0-9.]+))?"`
 	clfTime   = `\[([^\]]*)\]`
 	isoStamp  = `\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`

@@ -121,7 +121,11 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 		note(true, "a separator ends the header and the first rows, which makes the column %s", csvform.Unnamed(last))
 	}
 	note(t.repeated > 0, "unsure: %d rows repeat the header", t.repeated)
-	note(t.blank > 0, "%d rows without any value are left out", t.blank)
+	blank := 0
+	for _, n := range t.blank {
+		blank += n
+	}
+	note(blank > 0, "%d rows without any value are left out", blank)
 	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")
 	note(t.totals && t.alone, "the last line has totals and is left out")
 	note(t.totals && !t.alone, "unsure: lines of totals are read as rows; 'skip.footer.line.count'='1' leaves out the last line of each file")

@@ -16,19 +16,28 @@ type delimitedTable struct {
 	Guess
 	options   Options
 	detector  csvform.Detector
-	parts     map[string][]part // by column
+	parts     map[string][]part           // by column
+	rows      map[reading][][]csvform.Row // results of rowsOf
 	multiline bool
 	totals    bool
 	alone     bool   // there is one file
 	nulls     bool   // a field is \N
 	doubt     string // a note on numbers such as 1.234
 	// Counts of rows that are no plain data.
-	blank, repeated int
-	longer          bool // some have more fields than the header, or than most
+	blank    map[string]int // by file
+	repeated int
+	longer   bool // some have more fields than the header, or than most
+}
+
+// reading is a way to read a file.
+type reading struct {
+	path    string
+	dialect csvform.Dialect
+	skip    int
 }
 
 func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *delimitedTable {
-	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}}
+	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}, rows: map[reading][][]csvform.Row{}, blank: map[string]int{}}
 	t.detector = csvform.Detector{
 		Dialect: usual.found.Dialect, Skip: usual.layout.Skip(), Point: o.Point, Comment: cmp.Or(o.Comment, usual.comment()),
 		Columns:   csvform.Names(usual.layout.Header),
@@ -57,6 +66,9 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 
 // comment returns # if lines among the data begin with it, and none of them has the fields of a row.
 func (f delimitedFile) comment() string {
+	if !bytes.Contains(f.Text, []byte("\n#")) {
+		return ""
+	}
 	rows, _ := f.found.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
 	isComment := func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }
 	data := rows[min(len(rows), f.layout.Skip()):]
@@ -71,11 +83,16 @@ func (f delimitedFile) comment() string {
 
 // rowsOf returns the rows of data in each part of a file.
 func (t *delimitedTable) rowsOf(f delimitedFile, d csvform.Dialect, skip int) [][]csvform.Row {
-	start, _ := d.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: t.detector.Comment}, math.MaxInt)
+	key := reading{f.Path, d, skip}
+	if parts, ok := t.rows[key]; ok {
+		return parts
+	}
+	start, blank := d.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole, Comment: t.detector.Comment}, math.MaxInt)
 	parts := [][]csvform.Row{start[min(skip, len(start)):]}
 	for _, text := range f.More {
 		parts = append(parts, d.RowsWithin(text, t.detector.Comment, csvform.UsualWidth(parts[0])))
 	}
+	t.rows[key], t.blank[f.Path] = parts, blank
 	return parts
 }
 
@@ -139,19 +156,21 @@ func (t *delimitedTable) read(f delimitedFile) {
 	if names == nil {
 		names = t.detector.Columns
 	}
-	parts := t.rowsOf(f, form.Dialect, form.Skip())
+	parts := slices.Clone(t.rowsOf(f, form.Dialect, form.Skip()))
 	if f.Whole && csvform.EndsWithTotals(parts[0]) {
 		if t.totals = true; t.alone {
 			parts[0] = parts[0][:len(parts[0])-1]
 		}
 	}
-	_, blank := form.Rows(csvform.Text{Bytes: f.Text, Whole: f.Whole}, 20*layoutRows)
 	rows := slices.Concat(parts...)
-	t.blank, t.Records = t.blank+blank, t.Records+len(rows)
+	t.Records += len(rows)
 	if t.doubt == "" && t.options.Point == 0 {
 		t.doubt = markNote(form.Doubtful(rows), form.Point)
 	}
 	columns := make([][]cell, len(names))
+	for i := range columns {
+		columns[i] = make([]cell, 0, len(rows))
+	}
 	for _, r := range rows {
 		t.multiline = t.multiline || form.Quote != 0 && (r.Long || r.Flaws > 0)
 		if form.Header != nil && slices.Equal(r.Fields, form.Header) {

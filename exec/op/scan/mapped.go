@@ -4,7 +4,6 @@ import (
 	"io"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
@@ -18,7 +17,7 @@ type mappedRange struct {
 // a mapping if the store has one. Other decoders never get one: they rely on bytes that do not change between two passes.
 func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
 	store, ok := f.raw.store.(connectors.Mapper)
-	if !ok || s.records != nil || !serde.CountsOnly(s.spec.Format, s.spec.Properties, s.columns.need) {
+	if !ok || s.records != nil || !s.table.TakesMapped(s.columns.need) {
 		return s.begin(f, src, rng)
 	}
 	end := min(rng.End, f.rng.Size)

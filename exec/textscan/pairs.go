@@ -1,0 +1,26 @@
+package textscan
+
+// This file looks at neighbouring bytes.
+
+// CountPairs returns how often the byte second follows the byte first in b.
+func CountPairs(b []byte, first, second byte) int {
+	n, done := countPairsWide(b, first, second)
+	for i := done; i+1 < len(b); i++ {
+		if b[i] == first && b[i+1] == second {
+			n++
+		}
+	}
+	return n
+}
+
+// LineBeginsWith reports whether a line of b, other than the first, begins with one, with other, or with a blank or a control character. Lines end
+// with LF, CRLF or CR.
+func LineBeginsWith(b []byte, one, other byte) bool {
+	found, done := lineBeginsWide(b, one, other)
+	for i := done; i+1 < len(b) && !found; i++ {
+		if c := b[i]; c <= '\r' && (c == '\n' || c == '\r' && b[i+1] != '\n') {
+			found = b[i+1] <= ' ' || b[i+1] == one || b[i+1] == other
+		}
+	}
+	return found
+}

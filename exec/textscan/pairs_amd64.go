@@ -1,0 +1,33 @@
+//go:build !purego
+
+package textscan
+
+import "golang.org/x/sys/cpu"
+
+// These read blocks times 32 bytes, and one more.
+
+//go:noescape
+func countPairsAVX2(b *byte, blocks int, first, second uint64) int
+
+//go:noescape
+func lineBeginsAVX2(b *byte, blocks int, one, other uint64) bool
+
+const pairBlock = 32
+
+// countPairsWide is CountPairs for the pairs that begin before done.
+func countPairsWide(b []byte, first, second byte) (n, done int) {
+	blocks := (len(b) - 1) / pairBlock
+	if blocks <= 0 || !cpu.X86.HasAVX2 {
+		return 0, 0
+	}
+	return countPairsAVX2(&b[0], blocks, uint64(first), uint64(second)), blocks * pairBlock
+}
+
+// lineBeginsWide is LineBeginsWith for the line ends before done.
+func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
+	blocks := (len(b) - 1) / pairBlock
+	if blocks <= 0 || !cpu.X86.HasAVX2 {
+		return false, 0
+	}
+	return lineBeginsAVX2(&b[0], blocks, uint64(one), uint64(other)), blocks * pairBlock
+}

@@ -1,0 +1,35 @@
+//go:build !amd64 || purego
+
+package textscan
+
+import "bytes"
+
+// countPairsWide is CountPairs for the pairs that begin before done.
+func countPairsWide(b []byte, first, second byte) (n, done int) {
+	for done+1 < len(b) {
+		i := bytes.IndexByte(b[done+1:], second)
+		if i < 0 {
+			return n, len(b)
+		}
+		if done += i + 1; b[done-1] == first {
+			n++
+		}
+	}
+	return n, done
+}
+
+// lineBeginsWide is LineBeginsWith for the line ends before done.
+func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
+	for _, end := range [...]byte{'\n', '\r'} {
+		for at := 0; ; {
+			i := bytes.IndexByte(b[at:], end)
+			if at += i + 1; i < 0 || at == len(b) {
+				break
+			}
+			if c := b[at]; (c <= ' ' || c == one || c == other) && (end == '\n' || c != '\n') {
+				return true, len(b)
+			}
+		}
+	}
+	return false, len(b)
+}

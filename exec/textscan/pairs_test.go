@@ -1,0 +1,25 @@
+package textscan
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"regexp"
+	"testing"
+)
+
+func TestPairs(t *testing.T) {
+	begins := regexp.MustCompile(`\n[\x00-\x20,#]|\r[\x00-\x09\x0b-\x20,#]`)
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 3000 {
+		b := bytes.Repeat([]byte("a"), r.IntN(140))
+		for range min(len(b), r.IntN(12)) {
+			copy(b[r.IntN(len(b)):], []string{"\n", "\r\n", "\r", ",", "#", " ", "é", ",\n", "\n\t"}[r.IntN(9)])
+		}
+		if got, want := CountPairs(b, ',', '\n'), bytes.Count(b, []byte(",\n")); got != want {
+			t.Fatalf("%q has %d pairs, not %d", b, want, got)
+		}
+		if got := LineBeginsWith(b, ',', '#'); got != begins.Match(b) {
+			t.Fatalf("%q: got %v", b, got)
+		}
+	}
+}
