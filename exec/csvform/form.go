@@ -10,7 +10,7 @@ import (
 type Form struct {
 	Dialect
 	Layout
-	// Names has the name of each field. It is nil without a header: then the fields are the columns of the table in their order.
+	// Names has the name of each field, as Match returns it. It is nil without a header: then the fields are the columns of the table in their order.
 	Names     []string
 	Width     int  // fields of most rows, or of the header
 	Trailing  bool // a separator follows the last field of the rows
@@ -28,7 +28,7 @@ type Detector struct {
 	Delimiter bool     // the dialect and the decimal mark of a file can differ from those of the table
 	Header    bool     // the rows above the data and the order of the fields can
 
-	known map[string]bool
+	index index // of Columns
 }
 
 // fittedRows is the number of rows that must have the table's form.
@@ -36,12 +36,6 @@ const fittedRows = 6
 
 // Form returns the form of the file that begins with head.
 func (d *Detector) Form(file string, head []byte, whole bool) Form {
-	if len(d.known) != len(d.Columns) {
-		d.known = map[string]bool{}
-		for _, name := range d.Columns {
-			d.known[name] = true
-		}
-	}
 	t := Text{Bytes: head, Whole: whole, Comment: d.Comment}
 	f := Form{Dialect: d.Dialect, Point: d.Point}
 	rows, _ := f.Rows(t, d.Skip+fittedRows)
@@ -72,7 +66,7 @@ func (d *Detector) Form(file string, head []byte, whole bool) Form {
 // prefers reports whether found reads t better than the dialect of the table does.
 func (d *Detector) prefers(found Found, t Text) bool {
 	if len(d.Columns) == 1 { // its values may have any character
-		return found.Width > 1 && slices.ContainsFunc(found.rows[0].Fields, func(f string) bool { return d.known[Name(f)] })
+		return found.Width > 1 && d.named(found.rows[0]) > 0
 	}
 	usual := try(t, d.Dialect)
 	quoted, flaws := found.quotes()
@@ -128,12 +122,8 @@ func (d *Detector) hasOtherQuotes(rows []Row, head []byte) bool {
 }
 
 // named returns the number of fields of r that name a column of the table.
-func (d *Detector) named(r Row) (n int) {
-	for _, name := range Names(r.Fields) {
-		if d.known[name] {
-			n++
-		}
-	}
+func (d *Detector) named(r Row) int {
+	_, n := d.Match(r.Fields)
 	return n
 }
 
@@ -170,8 +160,8 @@ func (d *Detector) complete(f Form, l Layout, rows []Row) Form {
 	f.Multiline = slices.ContainsFunc(rows, func(r Row) bool { return r.Long })
 	columns := len(d.Columns)
 	if l.Header != nil {
-		f.Names = Names(l.Header)
-		for d.known[Unnamed(len(f.Names))] && !slices.Contains(f.Names, Unnamed(len(f.Names))) {
+		f.Names, _ = d.Match(l.Header)
+		for d.has(Unnamed(len(f.Names))) && !slices.Contains(f.Names, Unnamed(len(f.Names))) {
 			f.Names = append(f.Names, Unnamed(len(f.Names)))
 		}
 		columns = len(f.Names)

@@ -66,7 +66,8 @@ func (e *evidence) add(f string, below column) {
 	case below.kind == word && (k != word && below.values == 0 || below.shape != "" || below.mask != ""):
 		e.unlike++
 	case below.kind == word:
-	case k == word && (below.counts[f] > 0 || !strings.ContainsFunc(f, isNameLetter)): // ** or <5 in the place of a number
+	case k == word && (below.counts[f] > 0 || !strings.ContainsFunc(f, isNameLetter) || below.values < below.present && shapeOf(f) != ""):
+		// ** or <5 in the place of a number, or #12 above #13 and 14
 	case k == word, k == clock && below.kind == number && below.clocks == 0:
 		e.names++
 	case k != below.kind && below.present > 0:
@@ -134,6 +135,16 @@ func distinct(r Row) bool {
 	return (len(seen)-1)*4 >= r.filled()*3
 }
 
+// unitWords are the longer names of units.
+const unitWords = " count number pieces piece units unit percent seconds minutes hours days years meters metres feet inches miles degrees dollars euros euro " +
+	"date time bytes stück anzahl prozent "
+
+// isUnit reports whether f is like kg, m/s, (in EUR) or percent.
+func isUnit(f string) bool {
+	return len(f) <= 4 && strings.ContainsFunc(f, isNameLetter) || strings.ContainsAny(f, "([/%^°²³$€£") || strings.Contains(strings.ToLower(f), "yy") ||
+		slices.ContainsFunc(strings.Fields(strings.ToLower(f)), func(w string) bool { return strings.Contains(unitWords, " "+w+" ") || w == "in" })
+}
+
 // isUnits reports whether r, the row below a header, has units or dashes. It has no value and no word above a column of words, unless that is in
 // brackets, and it has a unit above a column of values.
 func isUnits(r Row, data []Row) bool {
@@ -150,11 +161,11 @@ func isUnits(r Row, data []Row) bool {
 		switch {
 		case below.counts[f] > 0, below.kind > word && (below.values*20 < below.present*19 || f[0] >= '2' && f[0] <= '9'):
 			return false
-		case below.kind > word && (line || strings.ContainsFunc(f, isNameLetter) || strings.ContainsAny(f, "$€£°")):
+		case below.kind > word && (line || isUnit(f)):
 			units++
 		case below.kind > word:
 			return false
-		case !line && f[0] != '(' && f[0] != '[' && !slices.Contains([]string{"text", "string", "unit", "units"}, strings.ToLower(f)):
+		case !line && f[0] != '(' && f[0] != '[' && !strings.EqualFold(f, "unit") && !strings.EqualFold(f, "units"):
 			words++
 		}
 	}

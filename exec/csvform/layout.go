@@ -37,7 +37,8 @@ func FindLayout(rows []Row, tabular bool) Layout {
 	width := UsualWidth(rows)
 	at := firstAfterComments(rows, width)
 	first := LayoutAt(rows, at, tabular)
-	if first.Header != nil && fills(rows[at], width) && (first.Sure || rows[at].filled() > 1) {
+	full := rows[at].filled() >= width || strings.TrimSpace(rows[at].Fields[0]) == ""
+	if first.Header != nil && full && fills(rows[at], width) && (first.Sure || rows[at].filled() > 1) {
 		return first
 	}
 	fullest := 0 // of the rows that would be titles

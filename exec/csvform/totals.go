@@ -40,3 +40,17 @@ func EndsWithTotals(rows []Row) bool {
 	}
 	return false
 }
+
+// IsCalledTotal reports whether one of the first fields of a record is a label such as Total, and others follow it.
+func (d Dialect) IsCalledTotal(rec []byte) bool {
+	const labelled, longest = 3, 16
+	c := Cutter{Dialect: d}
+	c.Reset(rec)
+	for range labelled {
+		field, ok := c.Next()
+		if ok && len(field) >= len("sum") && len(field) <= longest && field[0] > '9' && totalsLabel().Match(field) {
+			return !c.done
+		}
+	}
+	return false
+}

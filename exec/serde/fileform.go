@@ -97,7 +97,7 @@ func newDetector(s *spec, form *fileForm) *csvform.Detector {
 		if !ok {
 			name = c.Name
 		}
-		d.Columns = append(d.Columns, csvform.Name(name))
+		d.Columns = append(d.Columns, strings.TrimSpace(name))
 	}
 	return d
 }
@@ -227,4 +227,13 @@ func (t *Table) IsStated(column int) bool {
 // Lacks reports whether the file that was opened last has no field for a column.
 func (t *Table) Lacks(column int) bool {
 	return t.form != nil && !slices.Contains(t.form.columns, column)
+}
+
+// EndsWithTotal reports whether the last record of b, which holds whole records, is called a total.
+func (t *Table) EndsWithTotal(b []byte) bool {
+	if t.detector == nil || t.Footer > 0 {
+		return false
+	}
+	b = bytes.TrimRight(b, "\r\n")
+	return t.form.IsCalledTotal(b[bytes.LastIndexAny(b, "\r\n")+1:])
 }

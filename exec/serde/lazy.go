@@ -88,7 +88,7 @@ func notationsOf(s *spec) ([]textvalue.Notation, error) {
 	for i, c := range s.Columns {
 		list, own := property.ColumnFormats.For(c.Name).Text(s.props)
 		n := textvalue.Notation{Stated: len(stated) > 0 && slices.Contains(stated, property.StatedName(c.Name))}
-		if !own && !n.Stated {
+		if n.Currency = property.Currency.For(c.Name).Get(s.props); !own && !n.Stated && n.Currency == "" {
 			continue
 		}
 		var err error

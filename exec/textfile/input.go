@@ -193,6 +193,9 @@ func (o *Opener) checkText(path string, head []byte, warn func(string)) error {
 		return diag.Errorf(diag.BadFile, "%s: "+format, append([]any{path}, args...)...).
 			WithHint("the table property 'on_bad_file'='skip' leaves such files out")
 	}
+	if bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")) {
+		return diag.Errorf(diag.BadFile, "%s is UTF-32, which is not supported", path).WithHint("convert it: iconv -f utf-32 -t utf-8")
+	}
 	if _, utf16 := o.guessUTF16(head); utf16 || hasMark(head) {
 		return nil
 	}

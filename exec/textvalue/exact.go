@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"strconv"
+	"unicode"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
@@ -16,8 +17,9 @@ import (
 
 // Notation says how the values of one column are written.
 type Notation struct {
-	Formats []TimePattern // take the place of Parser.Formats; nil: none do
-	Stated  bool          // the user has chosen the type, so Parser.Exact does not refuse values
+	Formats  []TimePattern // take the place of Parser.Formats; nil: none do
+	Currency string        // the only one that exact numbers can have
+	Stated   bool          // the user has chosen the type, so Parser.Exact does not refuse values
 }
 
 // notation returns the patterns of a column, and whether its values must be exact.
@@ -89,9 +91,27 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 		if t.Point == ',' && &plain[0] == &b[0] && bytes.IndexByte(b, '.') >= 0 {
 			return false // the point is neither a decimal mark nor before thousands
 		}
+		if &plain[0] != &b[0] && !t.hasOwnCurrency(c, b) {
+			return false
+		}
 		b = plain
 	}
 	return appendExactNumber(c, b)
+}
+
+// hasOwnCurrency reports whether the number b has no currency, or that of its column.
+func (t *Parser) hasOwnCurrency(c *colbuf.Column, b []byte) bool {
+	sign := Currency(b)
+	return len(sign) == 0 || c.Number > 0 && c.Number <= len(t.Columns) && string(sign) == t.Columns[c.Number-1].Currency
+}
+
+// Currency returns the sign or the code of the currency of a number that PlainNumber reads.
+func Currency(b []byte) []byte {
+	sign := bytes.TrimFunc(b, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Sc, r) })
+	if len(sign) == 1 && sign[0]|0x20 == 'e' { // of an exponent
+		return nil
+	}
+	return sign
 }
 
 func appendExactNumber(c *colbuf.Column, b []byte) bool {

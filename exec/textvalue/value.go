@@ -56,6 +56,10 @@ func (t *Parser) Append(c *colbuf.Column, b []byte) {
 			}
 			return
 		}
+		if t.Point == ',' && c.Kind >= colbuf.KindInt8 && c.Kind <= colbuf.KindDecimal && bytes.IndexByte(b, '.') >= 0 && &t.PlainNumber(b, ',')[0] == &b[0] {
+			c.AppendBadText(b) // 1.5 beside 1.234, which is more than a thousand
+			return
+		}
 	}
 	switch c.Kind {
 	case colbuf.KindInt8, colbuf.KindInt16, colbuf.KindInt32, colbuf.KindInt64:

@@ -81,6 +81,9 @@ func (g *Guess) columnProps() (props []Prop) {
 		if len(c.Formats) > 0 {
 			props = append(props, Prop{property.ColumnFormats.For(c.Name).Key, strings.Join(c.Formats, ",")})
 		}
+		if c.Currency != "" {
+			props = append(props, Prop{property.Currency.For(c.Name).Key, c.Currency})
+		}
 		if c.Header != "" {
 			props = append(props, Prop{property.Mapping.For(c.Name).Key, c.Header})
 		}

@@ -51,6 +51,7 @@ type Prop struct{ Key, Value string }
 type Column struct {
 	Name, Type string
 	Formats    []string // patterns of its times, for timestamp.formats
+	Currency   string   // of its numbers
 	Header     string   // what the files call it, if that is not Name
 	Stated     bool     // the user has chosen the type
 	Tell       bool     // a query by path shows Note too

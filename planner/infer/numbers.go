@@ -60,11 +60,27 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	if why := whyText(name, values, written, widest.Whole); why != "" {
 		return Column{Type: "string", Note: why}, true
 	}
+	currency := ""
+	for _, v := range written {
+		currency = cmp.Or(currency, string(textvalue.Currency([]byte(v.text))))
+	}
+	for i := range parts {
+		parts[i].currency = currency
+	}
+	c, ok = narrowestNumbers(name, parts, values, widest, longer && len(places) == 1)
+	if c.Type != "string" {
+		c.Currency = currency
+	}
+	return c, ok
+}
+
+// narrowestNumbers is numberColumn for numbers up to widest. amounts: they have the same number of places, and more digits than a double shows.
+func narrowestNumbers(name string, parts []part, values []cell, widest textvalue.Number, amounts bool) (c Column, ok bool) {
 	decimal := &arrow.Decimal128Type{Precision: datatype.MaxPrecision, Scale: int32(min(widest.After, datatype.MaxPrecision))}
 	switch {
 	case widest.Whole && firstUnread(datatype.BigInt, nil, parts) == nil:
 		return wholeColumn(name, values), true
-	case longer && len(places) == 1 && firstUnread(decimal, nil, parts) == nil:
+	case amounts && firstUnread(decimal, nil, parts) == nil:
 		return Column{Type: datatype.Name(decimal)}, true
 	case !widest.Whole && firstUnread(datatype.Double, nil, parts) == nil:
 		return Column{Type: "double", Note: epoch(values, 10, 1)}, true
@@ -90,7 +106,7 @@ func whyText(name string, values, written []cell, whole bool) string {
 	}
 	currency := ""
 	for _, v := range written {
-		sign := strings.Trim(v.text, "0123456789.,' \u00a0\u202f\u2019()+-\u2212")
+		sign := string(textvalue.Currency([]byte(v.text)))
 		if sign != "" && currency != "" && sign != currency {
 			return fmt.Sprintf("unsure: might be numbers, but they are in %s and in %s", currency, sign)
 		} else if sign != "" {
@@ -109,7 +125,10 @@ func whyText(name string, values, written []cell, whole bool) string {
 func areVersions(name string, values []cell) bool {
 	seen, tens := map[string]bool{}, []string{}
 	for _, v := range values {
-		_, after, _ := strings.Cut(v.text, ".")
+		after := v.text[strings.LastIndexAny(v.text, ".,")+1:]
+		if len(after) == len(v.text) {
+			after = ""
+		}
 		if len(after) > 2 || len(after) == 2 && after[0] == '0' && !versionName().MatchString(name) {
 			return false
 		}

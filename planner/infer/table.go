@@ -98,6 +98,7 @@ func sniff(s Sample, o Options) delimitedFile {
 			titles = len(slices.DeleteFunc(slices.Clone(f.rows), func(r csvform.Row) bool { return r.Line > *o.Skip }))
 		}
 		f.layout = csvform.LayoutAt(f.rows, titles, f.hints.Tabular)
+		f.layout.Units = false
 	}
 	switch {
 	case o.Header == nil && f.found.Sep == ' ' && !f.hints.Tabular && !f.layout.Sure: // lines of words

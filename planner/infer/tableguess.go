@@ -10,6 +10,9 @@ import (
 // guess returns the table.
 func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	g, d := &t.Guess, &t.detector
+	if len(d.Columns) == 0 { // all rows are left out
+		t.extend(0, usual.rows)
+	}
 	if len(d.Columns) == 0 {
 		return nil
 	}
@@ -20,8 +23,17 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	if usual.layout.Header != nil {
 		g.What += ", with a header"
 	}
-	for _, name := range d.Columns {
-		g.Columns = append(g.Columns, typedParts(name, t.parts[name]))
+	keys := map[string]int{}
+	for _, header := range d.Columns {
+		keys[csvform.Key(header)]++
+	}
+	for i, name := range csvform.Names(d.Columns) {
+		header := d.Columns[i]
+		c := typedParts(name, t.parts[header])
+		if key := csvform.Key(header); d.Header && header != name && (key != name || keys[key] > 1) {
+			c.Header = header
+		}
+		g.Columns = append(g.Columns, c)
 	}
 	t.setProperties()
 	t.addNotes(usual)
@@ -71,7 +83,7 @@ func (t *delimitedTable) setProperties() {
 	if d.Skip > 0 {
 		t.setTable(property.Header.Key, fmt.Sprint(d.Skip))
 	}
-	if t.totals && t.alone {
+	if t.totals {
 		t.setTable(property.Footer.Key, "1")
 	}
 	if d.Comment != "" {
@@ -113,7 +125,7 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	note(!l.Sure && l.Header != nil, "unsure: line %d might be data, not a header: header => false in read_csv reads it as a row", line(l.Titles))
 	note(!l.Sure && l.Header == nil, "unsure: line %d might be a header: header => true in read_csv reads it as one", line(l.Titles))
 	note(l.Titles > 0 && t.options.Skip == nil, "the lines above line %d are left out as titles or comments: skip => 0 in read_csv keeps them", line(l.Titles))
-	note(l.Units, "line %d has no values and is left out with the header", line(l.Titles+1))
+	note(l.Units, "line %d looks like units and is left out with the header: skip => %d in read_csv keeps it", line(l.Titles+1), line(l.Titles)-1)
 	note(l.Header != nil && len(l.Header) > len(rows[l.Titles%len(rows)].Fields), "the rows have a field more than the header, so the first is taken for a name of the row")
 	note(t.longer, "unsure: some rows have more fields than others or than the header; these get columns of their own, but the values may be shifted")
 	note(t.doubt != "", "%s", t.doubt)
@@ -127,6 +139,5 @@ func (t *delimitedTable) addNotes(usual delimitedFile) {
 	}
 	note(blank > 0, "%d rows without any value are left out", blank)
 	note(t.detector.Comment != t.options.Comment, "lines that begin with # are left out")
-	note(t.totals && t.alone, "the last line has totals and is left out")
-	note(t.totals && !t.alone, "unsure: lines of totals are read as rows; 'skip.footer.line.count'='1' leaves out the last line of each file")
+	note(t.totals, "the last line has totals and is left out")
 }

@@ -40,10 +40,10 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 	t := &delimitedTable{options: o, alone: len(files) == 1, parts: map[string][]part{}, rows: map[reading][][]csvform.Row{}, blank: map[string]int{}}
 	t.detector = csvform.Detector{
 		Dialect: usual.found.Dialect, Skip: usual.layout.Skip(), Point: o.Point, Comment: cmp.Or(o.Comment, usual.comment()),
-		Columns:   csvform.Names(usual.layout.Header),
 		Delimiter: o.Delimiter == 0 && o.Quote == nil && o.Escape == nil && (o.Point == 0 || len(files) > 1) && !o.Escaped,
 		Header:    o.Skip == nil && (o.Header == nil || *o.Header) && !o.Escaped,
 	}
+	t.detector.Columns, _ = t.detector.Match(usual.layout.Header)
 	if o.Comment == "" && t.detector.Comment != "" { // the reader counts no comments above the data
 		above := usual.rows[:t.detector.Skip]
 		t.detector.Skip = len(slices.DeleteFunc(slices.Clone(above), func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }))
@@ -157,10 +157,8 @@ func (t *delimitedTable) read(f delimitedFile) {
 		names = t.detector.Columns
 	}
 	parts := slices.Clone(t.rowsOf(f, form.Dialect, form.Skip()))
-	if f.Whole && csvform.EndsWithTotals(parts[0]) {
-		if t.totals = true; t.alone {
-			parts[0] = parts[0][:len(parts[0])-1]
-		}
+	if t.totals = t.alone && f.Whole && csvform.EndsWithTotals(parts[0]); t.totals {
+		parts[0] = parts[0][:len(parts[0])-1]
 	}
 	rows := slices.Concat(parts...)
 	t.Records += len(rows)
@@ -173,7 +171,7 @@ func (t *delimitedTable) read(f delimitedFile) {
 	}
 	for _, r := range rows {
 		t.multiline = t.multiline || form.Quote != 0 && (r.Long || r.Flaws > 0)
-		if form.Header != nil && slices.Equal(r.Fields, form.Header) {
+		if form.Header != nil && slices.EqualFunc(r.Fields, form.Header, func(a, b string) bool { return strings.TrimPrefix(a, "\ufeff") == b }) {
 			t.repeated++
 		}
 		if n := len(r.Fields); n > 0 && n != len(names) && !(form.Trailing && n == len(names)+1) && len(t.misfits) < maxMisfits {
@@ -186,7 +184,7 @@ func (t *delimitedTable) read(f delimitedFile) {
 		}
 	}
 	for i, name := range names {
-		t.parts[name] = append(t.parts[name], part{columns[i], form.Point})
+		t.parts[name] = append(t.parts[name], part{cells: columns[i], point: form.Point})
 	}
 	t.multiline = t.multiline || form.Multiline
 }

@@ -22,8 +22,9 @@ type cell struct {
 
 // part has the cells of a column in one file.
 type part struct {
-	cells []cell
-	point byte // the decimal mark of the file, as in textvalue.Parser
+	cells    []cell
+	point    byte   // the decimal mark of the file, as in textvalue.Parser
+	currency string // of the column
 }
 
 // Shapes of values.
@@ -121,7 +122,7 @@ func (r *reader) reads(text string) bool {
 func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part) *cell {
 	r := newReader(t, formats)
 	for _, p := range parts {
-		r.parser.Point = p.point
+		r.parser.Point, r.parser.Columns, r.column.Number = p.point, []textvalue.Notation{{Currency: p.currency}}, 1
 		if i := slices.IndexFunc(p.cells, func(v cell) bool { return !r.reads(v.text) }); i >= 0 {
 			return &p.cells[i]
 		}

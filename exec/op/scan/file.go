@@ -30,6 +30,7 @@ type openFile struct {
 	found    *winnowpb.Findings
 	warnings sync.Mutex // guards found.Warnings, which the reader ahead also changes
 	nuls     bool
+	total    bool // the last record so far is called a total
 
 	// These depend on the columns and the predicates of the scan.
 	stats     *winnowpb.Stats

@@ -6,6 +6,7 @@ package scan
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -330,6 +331,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		return err
 	}
 	f.noteChunk(chunk)
+	f.total = s.table.EndsWithTotal(chunk.Data)
 	f.found.Blank = f.found.Blank || s.table.EndsBlank(chunk.Data)
 	if s.bad.isError() {
 		if err := s.checkStrict(chunk); err != nil {
@@ -452,6 +454,9 @@ func (s *scan) endFile(err error) error {
 	f := s.file
 	s.settle()
 	if errors.Is(err, io.EOF) {
+		if f.total && (f.found.Undivided || f.input != nil && f.input.Compression != "" || f.rng.Offset+f.rng.Length >= f.rng.Size) {
+			f.warn(fmt.Sprintf("the last row of %s is called a total, and is read as a row: if it has the sums of the others, a condition must leave it out", f.rng.Path))
+		}
 		s.learned()
 		s.closeFile()
 		return nil

@@ -26,7 +26,7 @@ var (
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
 	// OfText hold for all formats of text.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
-		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Exact, Stated, Detect)
+		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect)
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
@@ -127,6 +127,7 @@ var (
 	DecimalSeparator = settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number").Checked("a point or a comma", "x")
 	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "further patterns of timestamps, separated by commas")
 	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the patterns of the column *, in the place of timestamp.formats")
+	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency that numbers of the column * can have")
 	Exact            = settings.Bool("winnow.exact", "false", "a text is a number or a time only if that keeps its meaning, n/a is NULL, and quotes follow RFC 4180")
 	Stated           = settings.Names("winnow.stated.columns", "", "n", nil, "the columns, separated by commas, that read all values of their type though winnow.exact is set")
 	Detect           = settings.Names("winnow.detect", "", DetectDelimiter+","+DetectHeader+","+DetectEncoding, []string{DetectDelimiter, DetectHeader, DetectEncoding},
