@@ -46,8 +46,9 @@ type Statement struct {
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
-	Rows int64    // written so far
-	Read []string // folders that its queries read; the Host adds them
+	Rows   int64    // written so far
+	Handed bool     // a handler has got rows, which no error takes back
+	Read   []string // folders that its queries read; the Host adds them
 
 	env   *ddl.Env // set by Run
 	saved []saved  // rows of a scheduled run that the commit delivers

@@ -251,6 +251,7 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 		for i := range int(rec.NumRows()) {
 			files = append(files, written{path: text(0, i), partition: text(3, i), final: text(4, i)})
 			s.Rows += rec.Column(1).(*array.Int64).Value(i)
+			s.Handed = s.Handed || node.Table.Handler != ""
 		}
 	})
 	if err != nil {

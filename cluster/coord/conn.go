@@ -122,6 +122,13 @@ func (n *Conn) BeginRun(r connectors.Run) {
 	n.run, n.inserts = r, 0
 }
 
+// countInserts returns how often nextRun was called in this run.
+func (n *Conn) countInserts() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.inserts
+}
+
 // nextRun identifies the next INSERT into a table with a handler.
 func (n *Conn) nextRun() *winnowpb.Run {
 	n.mu.Lock()

@@ -232,6 +232,7 @@ func (s *statement) analyze(ctx context.Context, p *planner.Planned) (sum Summar
 	if err != nil {
 		return sum, err
 	}
+	s.more = true
 	r := s.start(ctx, p, listed)
 	defer r.Close()
 	for {

@@ -111,26 +111,36 @@ func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, para
 		return nil, err
 	}
 	s.limitTime(ctx, st)
+	inserts := n.countInserts()
 	for try := 1; ; {
 		res, err = s.carryOut(ctx, text, st)
-		switch wrote := s.writes != nil && s.writes.Rows > 0; {
+		switch {
 		case err == nil:
 			return res, nil
 		case errors.Is(err, catalog.ErrStale):
-			if try++; try > maxPlans || wrote {
+			if try++; try > maxPlans || s.writes != nil && s.writes.Rows > 0 {
 				return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
 			}
-		case wrote:
+		case s.writes != nil && s.writes.Handed:
 			return res, err
 		default:
 			if err := s.guesses.Correct(ctx, err); err != nil {
 				return res, err
 			}
-			run.rows.Store(0)
+			s.forgetRows(inserts)
 		}
 		s.release()
 		s.warned, s.own, s.foreign, s.asked = kept, "", nil, nil
 	}
+}
+
+// forgetRows prepares a statement that has failed without any effect to run again. inserts is what countInserts returned before it.
+func (s *statement) forgetRows(inserts int) {
+	s.run.rows.Store(0)
+	s.stats, s.writes = &winnowpb.Stats{}, nil
+	s.conn.mu.Lock()
+	defer s.conn.mu.Unlock()
+	s.conn.inserts = inserts
 }
 
 // maxPlans is how often a statement is planned again because another one has altered a table that it reads.

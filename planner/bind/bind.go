@@ -115,6 +115,7 @@ type binder struct {
 	last   uint32          // the last ID in use
 	parts  int             // number of tables and subqueries so far
 	views  []string        // the views that are being bound, outermost first
+	paths  int             // number of paths that were read so far
 	macros int             // number of macros that are being expanded
 	closed int             // tables read so far that the user may not read as they are stored
 	// partial are the full names of the tables that were read through a filter or mask.

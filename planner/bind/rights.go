@@ -202,7 +202,7 @@ var errNoOwner = diag.Errorf(diag.Denied, "the view has no owner who has logged 
 
 // hiddenView returns the error for an invalid view if the user may not see its text. It does not use the text of err, which could reveal hidden
 // data.
-func hiddenView(t *catalog.Table, at diag.Span, err error) error {
+func hiddenView(t *catalog.Table, at diag.Span, err error) *diag.Error {
 	name := t.FullName()
 	switch {
 	case errors.Is(err, errNoOwner):

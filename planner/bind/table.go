@@ -120,6 +120,7 @@ func (b *binder) file(t *ast.Table, alias string) (rel relation, isScan bool, er
 	if rows != nil {
 		return b.virtual(rows, cmp.Or(alias, t.Name.Name())), false, nil
 	}
+	b.paths++
 	return b.scan(tab, cmp.Or(alias, tab.Name), t.Span()), true, nil
 }
 
@@ -266,8 +267,8 @@ func (b *binder) virtual(v *logical.Values, alias string) relation {
 // maxViews is the deepest nesting of views that read views.
 const maxViews = 32
 
-// view binds the text of view t in the database of the view, without the CTEs of this statement. The columns keep the names and types of
-// the view.
+// view binds the text of view t in the database of the view, without the CTEs of this statement. The columns keep the names of the
+// view, and its types unless it reads a path.
 func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, error) {
 	name := t.FullName()
 	if slices.Contains(b.views, name) {
@@ -276,22 +277,36 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	if len(b.views) == maxViews {
 		return relation{}, diag.At(at, diag.Limit, "views are nested more than %d deep: %s", maxViews, strings.Join(b.views, " > "))
 	}
-	closed := b.closed
+	closed, paths := b.closed, b.paths
 	n, err := b.viewQuery(t)
 	if err != nil {
 		if b.env.Rights != nil && !b.env.Rights.Owns(t) {
-			return relation{}, hiddenView(t, at, err)
+			hidden := hiddenView(t, at, err)
+			if d := new(*diag.Error); errors.As(err, d) {
+				hidden.Missing = (*d).Missing // for the coordinator; users do not see it
+			}
+			return relation{}, hidden
 		}
 		return relation{}, invalidView(name, at, err)
 	}
 	fields := byName(n.Fields(), t.View.Outputs)
+	inferred := b.paths > paths // its files can have shown other types and further columns since it was created
+	if inferred && len(fields) > len(t.AllColumns()) {
+		names := make([]string, len(t.AllColumns()))
+		for i, c := range t.AllColumns() {
+			names[i] = c.Name
+		}
+		fields = byName(fields, names)
+	}
 	if len(fields) != len(t.AllColumns()) {
 		return relation{}, diag.At(at, diag.Config, "view %s is not valid: it has %d columns, but its query now returns %d", name, len(t.AllColumns()), len(fields)).
 			WithHint("alter view %s as …", name)
 	}
 	p := &logical.Project{Input: n, Barrier: b.closed > closed}
 	for i, c := range t.AllColumns() {
-		c.Type = funcs.WithRoomFor(c.Type, fields[i].T)
+		if c.Type = funcs.WithRoomFor(c.Type, fields[i].T); inferred {
+			c.Type = fields[i].T
+		}
 		e, err := expr.NewCast(fields[i].Column(diag.Span{}), c.Type, diag.Span{})
 		if err != nil {
 			return relation{}, invalidView(name, at, err)
@@ -364,6 +379,6 @@ func invalidView(name string, at diag.Span, err error) error {
 		return &c
 	}
 	out := diag.At(at, d.Kind, "view %s is not valid: %s", name, d.Msg)
-	out.Hint, out.Err = d.Hint, d
+	out.Hint, out.Err, out.Missing = d.Hint, d, d.Missing
 	return out
 }

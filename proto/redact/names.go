@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -44,18 +45,18 @@ var urlKeys = words("key code hash hmac access awsaccesskeyid googleaccessid st 
 // harmless are the words of names of properties whose values may be seen. A name with another word is taken for a secret's, if its value
 // could be one.
 var harmless = words("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
-	"bom bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
+	"bom booleans bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
 	"comment comments compact compaction compress compression contact content cost count country created creator crawler csv customer data database " +
 	"dataset date datetime day days decimal default delay delim delimiter delta department depth description detected digits dimension discover display " +
-	"distinct doc docs domain double duplicate empty enabled encoding end engine entity env environment error errors escape event expiration external " +
-	"extra fact field fields file files filter first footer for force format formats frequency from full generated geo grain group grok has header " +
+	"distinct doc docs domain double duplicate empty enabled encoding end engine entity env environment error errors escape event expiration extended external " +
+	"extra fact field fields file files filter first footer for force format formats frequency from full further generated geo grain group groups grok has header " +
 	"history hive hour hours hint html icon id ids ignore immutable import in index indexes info input insert interval is item jira job json keep kind label " +
 	"labels language large last lastddltime layer level life limit line lines list literal load local locale location log logs long lower managed map mapping " +
 	"mapred max maximum merge message metadata min minimum minute mode model modified month multi multiline name names nested no note notes notify null " +
 	"numfiles numrows number numbers object of off on only operation option optimize orc order origin output overwrite owner owners padding parquet " +
 	"partition partitions path pattern per period pii place position precision prefix presto priority process product profile project projection " +
 	"properties purge purpose quality quarter quiet quote range rate raw rawdatasize readonly reader record recordcount records recursive region remove " +
-	"replace replication report reports retention retries retry review root row rows run sample scale schedule schema scope section segment separator " +
+	"replace replication report reports rest retention retries retry review root row rows run sample scale schedule schema scope section segment separator " +
 	"sequence sensitivity serde serialization service sheet size skip sla sort source sources sql stage start state stats statistics status steward storage " +
 	"store stored strict string stripe style subject suffix sync system table tables tag tags target team template temporary tenant text tier time timestamp " +
 	"timezone title to topic total totalsize transactional transient transform trim trino true ttl type types unit units until update updated updater use " +
@@ -112,7 +113,7 @@ func split(name string) []string {
 
 // secretName reports whether what stands behind a name is a secret.
 func secretName(name string) bool {
-	if len(name) < 2 || len(name) > 200 {
+	if len(name) < 2 || len(name) > 200 || ofColumn(name) {
 		return false
 	}
 	parts := split(name)
@@ -152,7 +153,7 @@ func secretSetting(name, value string) bool {
 
 // secretProperty judges a property: a name that is not known to be harmless is a secret's.
 func secretProperty(name, value string) bool {
-	if trivial(value) {
+	if trivial(value) || ofColumn(name) {
 		return false
 	}
 	if secretName(name) {
@@ -170,6 +171,11 @@ func secretProperty(name, value string) bool {
 		}
 	}
 	return false
+}
+
+// ofColumn reports whether a property describes how a column is written. It ends with the name of the column, which says nothing about its value.
+func ofColumn(name string) bool {
+	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // trivial reports whether a value is none, or already hidden.
