@@ -56,8 +56,8 @@ func (t *Table) newFormDecoder(need Need) (Decoder, error) {
 	return d, nil
 }
 
-// noNull is the text of NULL in a table without one. Line ends within quotes become newlines, so no field has it.
-const noNull = "\r"
+// noNull is the text of NULL in a table without one. Line ends within quotes become newlines, so no field has it. Few have its length.
+const noNull = "\r no field of a record has this text, which begins with a CR \r"
 
 // inFileOrder returns the table whose columns are the fields of the form, followed by the needed columns that it lacks, and need for that table.
 func (f *fileForm) inFileOrder(table *spec, need Need) (*spec, Need) {

@@ -12,7 +12,12 @@ func countPairsAVX2(b *byte, blocks int, first, second uint64) int
 //go:noescape
 func lineBeginsAVX2(b *byte, blocks int, one, other uint64) bool
 
-const pairBlock = 32
+// This one reads blocks times 256 bytes, and one more.
+//
+//go:noescape
+func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
+
+const pairBlock, widePairBlock = 32, 256
 
 // countPairsWide is CountPairs for the pairs that begin before done.
 func countPairsWide(b []byte, first, second byte) (n, done int) {
@@ -25,9 +30,11 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 
 // lineBeginsWide is LineBeginsWith for the line ends before done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
-	blocks := (len(b) - 1) / pairBlock
-	if blocks <= 0 || !cpu.X86.HasAVX2 {
-		return false, 0
+	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && cpu.X86.HasAVX512BW {
+		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock
 	}
-	return lineBeginsAVX2(&b[0], blocks, uint64(one), uint64(other)), blocks * pairBlock
+	if blocks := (len(b) - 1 - done) / pairBlock; blocks > 0 && cpu.X86.HasAVX2 && !found {
+		found, done = lineBeginsAVX2(&b[done], blocks, uint64(one), uint64(other)), done+blocks*pairBlock
+	}
+	return found, done
 }

@@ -69,3 +69,51 @@ beginsBlock:
 	SETNE    ret+32(FP)
 	VZEROUPPER
 	RET
+
+// BEGINS adds to K7 the lines that begin in the 64 bytes at next, which are those at at, one further.
+#define BEGINS(at, next) \
+	VMOVDQU64 at, Z6;           \
+	VMOVDQU64 next, Z7;         \
+	VPCMPEQB  Z6, Z4, K1;       \
+	VPCMPB    $4, Z7, Z3, K1, K1; \
+	VPCMPEQB  Z6, Z3, K2;       \
+	KORQ      K1, K2, K1;       \
+	VPXORD    Z7, Z1, Z8;       \
+	VPXORD    Z7, Z2, Z9;       \
+	VPSUBUSB  Z5, Z7, Z7;       \
+	VPMINUB   Z8, Z9, Z8;       \
+	VPMINUB   Z7, Z8, Z8;       \
+	VPTESTNMB Z8, Z8, K1, K1;   \
+	KORQ      K1, K7, K7
+
+// func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
+// It reads four parts of blocks times 64 bytes side by side, which is faster if they are not in the cache yet.
+TEXT ·lineBeginsAVX512(SB), NOSPLIT, $0-33
+	MOVQ         b+0(FP), SI
+	MOVQ         blocks+8(FP), CX
+	MOVQ         one+16(FP), AX
+	VPBROADCASTB AX, Z1
+	MOVQ         other+24(FP), AX
+	VPBROADCASTB AX, Z2
+	MOVL         $10, AX
+	VPBROADCASTB AX, Z3
+	MOVL         $13, AX
+	VPBROADCASTB AX, Z4
+	MOVL         $32, AX
+	VPBROADCASTB AX, Z5
+	KXORQ        K7, K7, K7
+	IMUL3Q       $64, CX, R8
+	LEAQ         (R8)(R8*2), R9
+
+beginsFour:
+	BEGINS((SI), 1(SI))
+	BEGINS((SI)(R8*1), 1(SI)(R8*1))
+	BEGINS((SI)(R8*2), 1(SI)(R8*2))
+	BEGINS((SI)(R9*1), 1(SI)(R9*1))
+	ADDQ     $64, SI
+	DECQ     CX
+	JNE      beginsFour
+	KORTESTQ K7, K7
+	SETNE    ret+32(FP)
+	VZEROUPPER
+	RET

@@ -10,8 +10,8 @@ import (
 func TestPairs(t *testing.T) {
 	begins := regexp.MustCompile(`\n[\x00-\x20,#]|\r[\x00-\x09\x0b-\x20,#]`)
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 3000 {
-		b := bytes.Repeat([]byte("a"), r.IntN(140))
+	for range 2000 {
+		b := bytes.Repeat([]byte("a"), r.IntN(700))
 		for range min(len(b), r.IntN(12)) {
 			copy(b[r.IntN(len(b)):], []string{"\n", "\r\n", "\r", ",", "#", " ", "é", ",\n", "\n\t"}[r.IntN(9)])
 		}

@@ -123,7 +123,7 @@ const kindBytes = 16 << 10
 
 // commonKind returns the samples of the kind that most of them have, and a note if there are others.
 func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
-	if len(samples) == 1 {
+	if len(samples) == 1 || !slices.ContainsFunc(samples, mayBeOther) && showTables(samples, o) {
 		return samples, ""
 	}
 	groups, kinds, what := map[string][]Sample{}, []string{}, map[string]string{}
@@ -146,6 +146,9 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	}
 	return alike, note
 }
+
+// mayBeOther reports whether a sample begins as JSON or as the directives of a log do.
+func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text)[:1], "{[#") }
 
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
 func judge(samples []Sample, o Options) *Guess {

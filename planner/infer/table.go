@@ -43,7 +43,7 @@ func showTables(samples []Sample, o Options) bool {
 		}
 		s.Text, s.Whole, s.More = s.Text[:min(len(s.Text), kindBytes)], s.Whole && len(s.Text) <= kindBytes, nil
 		f := sniff(s, o)
-		if f.found.Width < 2 || f.found.Even < 1 || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
+		if f.found.Width < 2 || f.found.Even < 1 && (f.found.Sep >= ' ' || f.found.Even < 0.95 || f.found.Width < 6) || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
 			return true
 		}
 		named := f.layout.Sure && f.layout.Header != nil && !slices.ContainsFunc(f.layout.Header, hasClock().MatchString)

@@ -16,6 +16,7 @@ type timeFormat struct {
 	twin    string // day with the day and the month exchanged; "" if a text cannot be read both ways
 	text    string // the whole pattern, in the letters of timestamp.formats
 	pattern textvalue.TimePattern
+	colon   bool // text has one
 }
 
 // timeFormats returns all formats that are tried.
@@ -25,7 +26,7 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 		if err != nil {
 			panic(err) // a pattern of this package
 		}
-		all = append(all, timeFormat{day, twin, text, p})
+		all = append(all, timeFormat{day, twin, text, p, strings.Contains(text, ":")})
 	}
 	clocks := []string{""}
 	for _, before := range []string{" ", "',' ", "'T'"} {
@@ -56,10 +57,19 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 	return all
 })
 
+// longestTime is the most bytes of a time in any of the formats.
+const longestTime = 64
+
 // formatsOf returns the formats that read a text, one for each way to write its day.
 func formatsOf(text string) (found []timeFormat) {
-	b := []byte(text)
+	b, colon := []byte(text), strings.Contains(text, ":")
+	if len(b) > longestTime {
+		return nil
+	}
 	for _, f := range timeFormats() {
+		if f.colon != colon {
+			continue
+		}
 		if _, _, ok := f.pattern.ParseExact(b); ok && (len(found) == 0 || found[0].twin == f.day) {
 			if found = append(found, f); f.twin == "" || len(found) == 2 {
 				break
