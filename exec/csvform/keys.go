@@ -66,7 +66,8 @@ func (d *Detector) Match(header []string) (names []string, known int) {
 		if at, ok := d.index.keys[Key(h)]; ok {
 			take(i, d.Columns[at])
 		}
-		if h = strings.TrimSpace(h); h != "" {
+		repeated := slices.ContainsFunc(header[:i], func(before string) bool { return strings.TrimSpace(before) == strings.TrimSpace(h) })
+		if h = strings.TrimSpace(h); h != "" && !repeated {
 			take(i, h)
 		}
 		for name := numbered[i]; names[i] == ""; name += "_" {

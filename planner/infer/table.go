@@ -34,6 +34,9 @@ func isTabular(samples []Sample, o Options) bool {
 	return o.Format == FormatCSV || !slices.ContainsFunc(samples, func(s Sample) bool { return !csvform.HintsOf(s.Path).Tabular })
 }
 
+// manyFields is more than the fields between tabs that logs of messages have.
+const manyFields = 8
+
 // showTables reports whether each sample is a table beyond doubt, even if its rows begin with a time as the lines of a log do: a delimiter divides
 // all its first rows evenly, and that is a control character, or they have a header or fields in quotes.
 func showTables(samples []Sample, o Options) bool {
@@ -43,12 +46,12 @@ func showTables(samples []Sample, o Options) bool {
 		}
 		s.Text, s.Whole, s.More = s.Text[:min(len(s.Text), kindBytes)], s.Whole && len(s.Text) <= kindBytes, nil
 		f := sniff(s, o)
-		if f.found.Width < 2 || f.found.Even < 1 && (f.found.Sep >= ' ' || f.found.Even < 0.95 || f.found.Width < 6) || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
+		if f.found.Width < 2 || f.found.Even < 1 && (f.found.Sep >= ' ' || f.found.Even < 0.95 || f.found.Width < manyFields) || strings.IndexByte(" :^~", f.found.Sep) >= 0 {
 			return true
 		}
 		named := f.layout.Sure && f.layout.Header != nil && !slices.ContainsFunc(f.layout.Header, hasClock().MatchString)
 		quoted := slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Quoted > 0 }) && !slices.ContainsFunc(f.rows, func(r csvform.Row) bool { return r.Flaws > 0 })
-		return !named && !quoted && (f.found.Sep >= ' ' || f.found.Sep == '\t')
+		return !named && !quoted && (f.found.Sep >= ' ' || f.found.Sep == '\t' && f.found.Width < manyFields)
 	})
 }
 
