@@ -38,10 +38,11 @@ func cellXML(cell string) string {
 }
 
 // workbook returns a file with the sheets S1, S2 and so on. A sheet is lines of cells between bars, and hidden if it begins with a minus. The cell
-// styles from 1 are a date, a date with a time, a time of day, and five digits.
+// styles from 1 are a date, a date with a time, a time of day, five digits, a month, and a duration.
 func workbook(t *testing.T, sheets ...string) []byte {
-	parts := map[string]string{"xl/styles.xml": `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts>` +
-		`<cellXfs><xf/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="21"/><xf numFmtId="164"/></cellXfs></styleSheet>`}
+	parts := map[string]string{"xl/styles.xml": `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/>` +
+		`<numFmt numFmtId="165" formatCode="mmm"/><numFmt numFmtId="166" formatCode="[h]mm"/></numFmts>` +
+		`<cellXfs><xf/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="21"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/></cellXfs></styleSheet>`}
 	list, links := "", `<Relationship Id="s" Type="/styles" Target="styles.xml"/>`
 	for i, sheet := range sheets {
 		state, data := "visible", ""
@@ -138,6 +139,11 @@ func TestWorkbook(t *testing.T) {
 		{name: "margins", sheet: "\nSales\n\n||item|qty\n||tea|1\n\n||milk|2\n||Total|3",
 			want: "item,qty string:bigint\ntea|1\nmilk|2", says: "row 8 has totals"},
 		{name: "totals without a result", sheet: "item|qty\ntea|1\nmilk|2\nTotal|=", want: "item,qty string:bigint\ntea|1\nmilk|2", says: "row 4 has totals"},
+		{name: "totals above a footnote", sheet: "name|n\na|1\nb|3\nTotal|4\n\nSource: ERP", want: "name,n string:bigint\nb|3\nTotal|4\nSource: ERP|",
+			says: "row 4 has totals, but is read as data"},
+		{name: "scattered notes", sheet: "Many people\nwrite|||notes\nat|the||top\nor|||so\nname|job|age|kids\nAl|cook|60|TRUE\nBo|poet|70|TRUE",
+			want: "name,job,age,kids string:string:bigint:boolean\nAl|cook|60|true\nBo|poet|70|true", says: "the rows above row 5"},
+		{name: "months", sheet: "month|minutes\n45000@5|0.5@6\n45001@5|1@6", want: "month,minutes date:string\n2023-03-15|12:00:00\n2023-03-16|24:00:00"},
 		{name: "no totals", sheet: "brand|qty\nEsso|1\nShell|2\nTotal|7", want: "brand,qty string:bigint\nEsso|1\nShell|2\nTotal|7"},
 		{name: "units", sheet: "city|length\n|km\na|1\nb|2", want: "city,length string:bigint\na|1\nb|2", says: "row 2 has no values"},
 		{name: "no header", sheet: "1|a\n2|b", want: "column1,column2 bigint:string\n1|a\n2|b"},

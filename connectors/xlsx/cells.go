@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -128,7 +127,7 @@ func (s *styles) shown() []display {
 			all[i].digits = len(code)
 		case !strings.ContainsAny(bare, "#?") && !strings.Contains(bare, "general"):
 			all[i].clock = strings.Contains(bare, "h") || strings.Contains(bare, "mm") || strings.Contains(bare, "ss") ||
-				slices.ContainsFunc([]string{"[h", "[m]", "[mm]", "[s"}, func(elapsed string) bool { return strings.Contains(code, elapsed) })
+				elapsedUnit().MatchString(code)
 		}
 	}
 	return all

@@ -104,14 +104,20 @@ func readStyles(data []byte) (*styles, error) {
 // notDigits matches the parts of a number format that are shown unchanged, or are colours and conditions.
 var notDigits = lazyregexp.New(`"[^"]*"|\\.|_.|\*.|\[[^\]]*\]`)
 
-// kindOfFormat returns the kind of values with a number format. Dates are the built-in date formats, and formats with a year or a day. A time of
-// day alone is a number.
+// elapsedUnit matches the part of a number format that makes it one of durations.
+var elapsedUnit = lazyregexp.New(`(?i)\[(h+|m+|s+)\]`)
+
+// kindOfFormat returns the kind of values with a number format. Dates are the built-in date formats, and formats with a year, a month or a day. A
+// time of day alone is a number.
 func kindOfFormat(id int, code string) sheet.Kind {
 	switch {
 	case code != "":
+		elapsed := elapsedUnit().MatchString(code)
 		code = strings.ToLower(notDigits().ReplaceAllString(code, ""))
 		code, _, _ = strings.Cut(code, ";")
 		switch {
+		case !elapsed && strings.Contains(code, "m") && strings.Trim(code, "m .,-/") == "": // without hours or seconds, m is the month
+			return sheet.Date
 		case !strings.ContainsAny(code, "yd") || strings.Contains(code, "general"):
 			return sheet.Number
 		case strings.ContainsAny(code, "hs"):

@@ -46,10 +46,12 @@ func (c SheetCell) filled() bool { return c.Failed || strings.TrimSpace(c.Text) 
 
 // Sheet finds the table of a worksheet. It looks at all rows, and keeps only the first of them and the last two.
 type Sheet struct {
-	first        []SheetRow
-	before, last SheetRow      // the newest rows; last is not yet counted in columns, as it may have totals
-	columns      []sheetColumn // by the column of the worksheet
-	rows         int           // that are counted in columns
+	first   []SheetRow
+	last    SheetRow      // the newest row, which is not yet counted in columns, as it may have totals
+	columns []sheetColumn // by the column of the worksheet
+	rows    int           // that are counted in columns
+	above   SheetRow      // the last of these
+	inner   int           // the number of the first of them that has totals; 0: none
 }
 
 // Add takes the next row.
@@ -62,9 +64,9 @@ func (s *Sheet) Add(r SheetRow) {
 	case len(s.first) < layoutRows:
 		s.first = append(s.first, s.last)
 	default:
-		s.count(s.last)
+		s.countBefore(s.last, r)
 	}
-	s.before, s.last = s.last, r
+	s.last = r
 }
 
 // Empty reports whether no row has a value.
@@ -85,13 +87,16 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	if skip > 0 {
 		place.Row = top[skip-1].Number + 1
 	}
-	for _, r := range s.first[min(skip, len(s.first)):] {
-		s.count(r)
+	for i := skip; i < len(s.first); i++ {
+		s.countBefore(top[i], top[i+1])
 	}
-	if place.Totals = skip < len(top) && s.endsInTotals(); place.Totals {
+	if place.Totals = skip < len(top) && s.hasTotals(s.last); place.Totals {
 		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals and is left out", s.last.Number))
 	} else if skip < len(top) {
 		s.count(s.last)
+	}
+	if s.inner > 0 {
+		g.Notes = append(g.Notes, fmt.Sprintf("row %d has totals, but is read as data, since rows follow it: leave it out with WHERE", s.inner))
 	}
 	// The table has the columns from the first to the last that has a name or a value.
 	used := func(i int) bool {
@@ -130,9 +135,17 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	return g, place
 }
 
+// countBefore is count for a row that next follows. It looks for totals where the table may end: before an empty row, or one with fewer values.
+func (s *Sheet) countBefore(r, next SheetRow) {
+	if s.inner == 0 && (next.Number > r.Number+1 || len(next.filled()) < len(r.filled())) && s.hasTotals(r) {
+		s.inner = r.Number
+	}
+	s.count(r)
+}
+
 // count adds a row of data to the columns.
 func (s *Sheet) count(r SheetRow) {
-	s.rows++
+	s.rows, s.above = s.rows+1, r
 	for i, c := range r.Cells {
 		if !c.filled() {
 			continue
@@ -144,12 +157,12 @@ func (s *Sheet) count(r SheetRow) {
 	}
 }
 
-// endsInTotals reports whether the last row is called a total, and has the sum of a column or a formula below a plain value.
-func (s *Sheet) endsInTotals() bool {
-	sums, last := make([]string, len(s.columns)), s.last.texts()
+// hasTotals reports whether r, the row below those that are counted, is called a total, and has the sum of a column or a formula below a plain value.
+func (s *Sheet) hasTotals(r SheetRow) bool {
+	sums, last := make([]string, len(s.columns)), r.texts()
 	for i, c := range s.columns {
 		sums[i] = strconv.FormatFloat(c.sum, 'f', -1, 64)
-		if i < min(len(last), len(s.before.Cells)) && s.last.Cells[i].Computed && !s.before.Cells[i].Computed && c.kinds&numberCells != 0 {
+		if i < min(len(last), len(s.above.Cells)) && r.Cells[i].Computed && !s.above.Cells[i].Computed && c.kinds&numberCells != 0 {
 			last[i] = sums[i] // the file need not have its result
 		}
 	}
@@ -267,7 +280,14 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	}
 	var l csvform.Layout
 	if o.Skip == nil {
-		l = csvform.FindLayout(packed(top), true)
+		rows := packed(top)
+		if l = csvform.FindLayout(rows, true); l.Header == nil || slices.Contains(l.Header, "") {
+			if at := fullHeader(rows); at > l.Titles {
+				if below := csvform.LayoutAt(rows, at, true); below.Header != nil && below.Sure {
+					l = below
+				}
+			}
+		}
 	} else {
 		l = csvform.LayoutAt(packed(top), 0, true)
 	}
@@ -275,6 +295,19 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 		l.Header = top[l.Titles].texts()
 	}
 	return l
+}
+
+// fullHeader returns the index of the first row without an empty cell if it and the rows above it have only texts, and the next row has another
+// value. The rows above it are then notes in scattered cells. It returns 0 if there is no such row.
+func fullHeader(rows []csvform.Row) int {
+	hasValue := func(r csvform.Row) bool {
+		return slices.ContainsFunc(r.Fields, func(text string) bool { kind, _ := kindOfCell(text); return kind != textCells })
+	}
+	at := slices.IndexFunc(rows, func(r csvform.Row) bool { return !slices.Contains(r.Fields, "") })
+	if at < 0 || slices.IndexFunc(rows, hasValue) != at+1 {
+		return 0
+	}
+	return at
 }
 
 // packed returns rows as a text file would have them, without the margins of a worksheet: it leaves out the columns that have a value only in rows
