@@ -157,6 +157,9 @@ const (
 // ListsFiles reports whether a Table of this Name has a row for each file, not the rows in the files.
 func ListsFiles(name string) bool { return name == "files" || name == "read_text" }
 
+// IsStdin reports whether t is a path of standard input.
+func (t *Table) IsStdin() bool { return t.Path == "-" || t.Path == "/dev/stdin" }
+
 // StdinAt returns the path of standard input if name is stdin, else nil. It is for names that no table has.
 func StdinAt(name QName) *Table {
 	if len(name.Parts) != 1 || name.Name() != "stdin" {

@@ -64,6 +64,15 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	stars := map[diag.Span]string{}
 	env := *e.Bind
 	env.Star = func(at diag.Span, columns string) { stars[at] = columns }
+	if file := env.File; file != nil {
+		env.File = func(t *ast.Table) (*catalog.Table, *logical.Values, error) {
+			if t.IsStdin() {
+				return nil, nil, diag.Errorf(diag.Unsupported, "a view cannot read standard input, which ends with this process").
+					WithHint("keep the rows by CREATE TABLE … AS, or name the query by WITH")
+			}
+			return file(t)
+		}
+	}
 	n, err := bind.Query(&env, q)
 	if err != nil {
 		return nil, catalog.ViewDef{}, err
