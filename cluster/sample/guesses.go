@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Guesses has the inferred tables of one statement, and corrects them when the statement finds out more than their samples showed. The zero value
@@ -46,12 +48,28 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		at, g.list = len(g.list), append(g.list, &guessed{path: path, options: o, Table: t, final: t.samples == nil})
 	}
 	t := g.list[at]
-	bound, err := define(t.Table)
+	guessed, table := !t.final && g.rounds < maxRounds, t.Table
+	if guessed {
+		table = t.watchingUnseen()
+	}
+	bound, err := define(table)
 	if err != nil {
 		return nil, err
 	}
-	bound.ByPath, bound.Guessed, t.bound = true, !t.final && g.rounds < maxRounds, bound
+	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
 	return bound, nil
+}
+
+// watchingUnseen returns t with a definition that only strings fit where the sample has no value. Any other value then corrects the type.
+func (t *Table) watchingUnseen() *Table {
+	paths, _ := t.Unseen()
+	if len(paths) == 0 {
+		return t
+	}
+	table, guess := *t, *t.Guess
+	guess.Props = append(slices.Clip(guess.Props), infer.Prop{Key: property.JSONStrings.Key, Value: strings.Join(paths, ",")})
+	table.Guess = &guess
+	return &table
 }
 
 // Any reports whether the statement may have to begin again.
@@ -92,6 +110,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		return failed
 	case d.Misfit != nil:
 		return g.widen(ctx, d)
+	case d.Kind == diag.Type:
+		return g.findNested(ctx, failed)
 	case d.Missing == "":
 		return failed
 	}
@@ -107,6 +127,23 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		told := *d
 		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; the option types of read_json or read_log adds a key", limit>>20))
 		return &told
+	}
+	return failed
+}
+
+// findNested is Correct for an error about types, such as that of x.field or x[0]. It searches for objects and arrays under the keys without a value
+// in the sample.
+func (g *Guesses) findNested(ctx context.Context, failed error) error {
+	var keys []string
+	for _, t := range g.list {
+		_, unseen := t.Unseen()
+		keys = append(keys, unseen...)
+	}
+	if len(keys) == 0 {
+		return failed
+	}
+	if changed, _, err := g.search(ctx, nestedNeedle(keys), farSearch); err != nil || changed {
+		return err
 	}
 	return failed
 }

@@ -160,10 +160,30 @@ func (t *Table) Summary(location string) string {
 			notes = append(notes, c.Name+" "+c.Note)
 		}
 	}
+	if empty := t.withoutValues(); len(empty) > 0 {
+		notes = append(notes, "unsure: columns without a value in the sample are strings: "+strings.Join(empty, ", "))
+	}
 	if len(notes) > maxNotes {
 		notes = append(notes[:maxNotes], "winnow infer tells more")
 	}
 	return strings.Join(append([]string{text}, notes...), "; ")
+}
+
+// withoutValues returns the names of some columns that have no value in the sample, unless that has all the text.
+func (t *Table) withoutValues() (names []string) {
+	if len(t.below) <= len(t.samples) && !slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return !s.Whole }) || t.samples == nil {
+		return nil
+	}
+	for _, c := range t.Columns {
+		if c.Sure > 0 || c.Type != "string" || c.Tell {
+			continue
+		}
+		if len(names) == maxNamed {
+			return append(names, "…")
+		}
+		names = append(names, c.Name)
+	}
+	return names
 }
 
 // headOf returns the first bytes of the first file, which tell binary formats.
@@ -241,9 +261,9 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 	if len(found) == 0 {
 		return false, nil
 	}
-	before := t.DDL("t", t.Location, false)
+	before := t.watchingUnseen().DDL("t", t.Location, false)
 	err = t.setGuess(infer.Infer(t.samples, t.options))
-	return t.DDL("t", t.Location, false) != before, err
+	return t.watchingUnseen().DDL("t", t.Location, false) != before, err
 }
 
 // lastFiles returns the files of the last folder below location, which has the newest if folders are named by time.

@@ -44,8 +44,8 @@ type evidence struct {
 type needle struct {
 	text    string
 	isName  bool
-	literal []byte         // in lower case; each record that matches has it
-	pattern *regexp.Regexp // matches such a record
+	literal []byte                // in lower case; each record that matches has it
+	matches func(rec []byte) bool // nil: only headers are searched
 }
 
 // anyName matches each header with a name that is no column.
@@ -61,7 +61,7 @@ func nameNeedle(name string) needle {
 	for i, w := range words {
 		words[i] = regexp.QuoteMeta(w)
 	}
-	n.pattern = regexp.MustCompile(`(?i)(^|[\s"])[^\pL\pN\s"]*` + strings.Join(words, `[^\pL\pN]+`) + `[^\pL\pN\s"]*("\s*:|=)`)
+	n.matches = regexp.MustCompile(`(?i)(^|[\s"])[^\pL\pN\s"]*` + strings.Join(words, `[^\pL\pN]+`) + `[^\pL\pN\s"]*("\s*:|=)`).Match
 	return n
 }
 
@@ -69,8 +69,32 @@ func nameNeedle(name string) needle {
 func valueNeedle(text string) needle {
 	return needle{
 		text: "'" + text, literal: bytes.ToLower([]byte(text)),
-		pattern: regexp.MustCompile(`(^|[^\pL\pN])` + regexp.QuoteMeta(strings.ToValidUTF8(text, "?")) + `($|[^\pL\pN])`),
+		matches: regexp.MustCompile(`(^|[^\pL\pN])` + regexp.QuoteMeta(strings.ToValidUTF8(text, "?")) + `($|[^\pL\pN])`).Match,
 	}
+}
+
+// nestedNeedle looks for objects and arrays that are not empty under some keys, which are in lower case.
+func nestedNeedle(keys []string) needle {
+	const blanks = " \t\r\n"
+	return needle{text: "{" + strings.Join(keys, ","), literal: []byte(":"), matches: func(rec []byte) bool {
+		for at := 0; ; {
+			n := bytes.IndexAny(rec[at:], "{[")
+			if n < 0 {
+				return false
+			}
+			at += n + 1
+			before, isValue := bytes.CutSuffix(bytes.TrimRight(rec[:at-1], blanks), []byte(":"))
+			inside := bytes.TrimLeft(rec[at:], blanks)
+			if !isValue || len(inside) == 0 || inside[0] == '}' || inside[0] == ']' {
+				continue
+			}
+			before = bytes.TrimSuffix(bytes.TrimRight(before, blanks), []byte(`"`))
+			key := before[bytes.LastIndexByte(before, '"')+1:]
+			if slices.ContainsFunc(keys, func(k string) bool { return len(k) == len(key) && strings.EqualFold(k, string(key)) }) {
+				return true
+			}
+		}
+	}}
 }
 
 // searcher reads files as the scan of a table does.
@@ -86,7 +110,7 @@ type searcher struct {
 
 // search looks for a needle in the files of t, the newest first. all is false if it has stopped at the limit.
 func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limit int64) (found []evidence, all bool, err error) {
-	if n.pattern != nil && len(n.literal) == 0 {
+	if n.matches != nil && len(n.literal) == 0 {
 		return nil, true, nil
 	}
 	s := searcher{needle: n, left: limit, seen: map[string]bool{}}
@@ -101,7 +125,7 @@ func (t *Table) search(ctx context.Context, bound *catalog.Table, n needle, limi
 		return cmp.Or(b.ModTime.Compare(a.ModTime), cmp.Compare(b.Path, a.Path))
 	})
 	for _, o := range files {
-		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.pattern != nil {
+		if s.left <= 0 || s.size >= mostEvidence || len(s.found) >= mostFiles && n.matches != nil {
 			return s.found, false, nil
 		}
 		if err := s.file(ctx, t.store, o); ctx.Err() != nil {
@@ -133,7 +157,7 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 		return err
 	}
 	defer in.Close()
-	if s.isName && s.table.HasForms() || s.pattern == nil {
+	if s.isName && s.table.HasForms() || s.matches == nil {
 		s.left -= csvform.HeadBytes
 		s.header(o.Path, in.Unknown)
 		return nil
@@ -175,7 +199,7 @@ func (s *searcher) appendMatches(dst, chunk []byte) []byte {
 	}
 	for len(chunk) > 0 {
 		rec, n := s.table.Framing.Next(chunk, true)
-		if chunk = chunk[n:]; s.hasLiteral(rec) && s.pattern.Match(rec) {
+		if chunk = chunk[n:]; s.hasLiteral(rec) && s.matches(rec) {
 			dst = append(append(dst, rec...), '\n')
 		}
 	}

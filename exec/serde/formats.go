@@ -50,19 +50,19 @@ func Formats() []*Format {
 				"org.apache.hadoop.hive.contrib.serde2.JsonSerde", "com.amazon.elasticmapreduce.JsonSerde", "com.amazon.emr.hive.serde.JsonSerde",
 				"com.cloudera.hive.serde.JSONSerDe", "com.proofpoint.hive.serde.JsonSerde",
 			},
-			keys:  []string{property.Mapping.Key, property.JSONRecords.Key, property.JSONRest.Key},
+			keys:  []string{property.Mapping.Key, property.JSONRecords.Key, property.JSONRest.Key, property.JSONStrings.Key},
 			check: checkJSON, decoder: newJSON, encoder: newJSONEncoder, where: true, fields: true, JSON: true, ByName: true,
 		},
 		{
 			Name:    "openx",
 			Classes: []string{"org.openx.data.jsonserde.JsonSerDe"},
-			keys:    []string{property.Mapping.Key, property.AnyCase.Key, property.DotsInKeys.Key, ignoreMalformed, property.JSONRecords.Key, property.JSONRest.Key},
+			keys:    []string{property.Mapping.Key, property.AnyCase.Key, property.DotsInKeys.Key, ignoreMalformed, property.JSONRecords.Key, property.JSONRest.Key, property.JSONStrings.Key},
 			check:   checkJSON, decoder: newOpenX, encoder: newJSONEncoder, where: true, fields: true, JSON: true, ByName: true,
 		},
 		{
 			Name:    "cloudtrail",
 			Classes: []string{"com.amazon.emr.hive.serde.CloudTrailSerde"},
-			keys:    []string{property.Mapping.Key, property.JSONRest.Key},
+			keys:    []string{property.Mapping.Key, property.JSONRest.Key, property.JSONStrings.Key},
 			check:   checkJSON, decoder: newJSON, where: true, fields: true, unwrap: cloudTrailEvents, ByName: true,
 		},
 		{

@@ -27,6 +27,7 @@ type jsonShape struct {
 	fold    bool // keys match whatever their case
 	dots    bool // a dot in a key matches an underscore in a name
 	closed  bool // all fields are wanted, and other keys are counted as unknown
+	quoted  bool // a value that is no string is bad: see property.JSONStrings
 }
 
 // jsonRest is the column that takes what no other column does: see property.JSONRest.
@@ -108,6 +109,10 @@ func newRoot(s *spec, need Need) *jsonShape {
 	fold := property.AnyCase.Get(s.props)
 	dots := property.DotsInKeys.Get(s.props)
 	exact, stated, rest := property.Exact.Get(s.props), property.Stated.Get(s.props), restColumn(s)
+	quoted := map[string]bool{}
+	for _, path := range property.JSONStrings.Get(s.props) {
+		quoted[path] = true
+	}
 	root := &jsonShape{fields: map[string]int{}, order: places(len(s.types), need), fold: fold, dots: dots}
 	root.closed = exact && rest < 0 && len(need.Columns) == len(s.Columns)
 	for out, c := range need.Columns {
@@ -117,6 +122,7 @@ func newRoot(s *spec, need Need) *jsonShape {
 		}
 		rules := jsonShape{fold: fold, dots: dots, closed: exact && !slices.Contains(stated, name)}
 		root.kids = append(root.kids, newShape(s.props, s.types[c], need.wantedFields(out), rules))
+		root.kids[out].markQuoted(s.types[c], property.PathName(name), quoted)
 	}
 	names := make([]string, len(s.Columns))
 	for c := range names {
@@ -131,6 +137,26 @@ func newRoot(s *spec, need Need) *jsonShape {
 		root.spell(s.props, names)
 	}
 	return root
+}
+
+// markQuoted sets quoted in the shapes of the strings whose paths are listed. s is the shape of type t at path. The items of an array or a map have
+// its path.
+func (s *jsonShape) markQuoted(t arrow.DataType, path string, listed map[string]bool) {
+	if len(listed) == 0 {
+		return
+	}
+	switch t := t.(type) {
+	case *arrow.MapType:
+		s.kids[1].markQuoted(t.ItemType(), path, listed)
+	case *arrow.ListType:
+		s.kids[0].markQuoted(t.Elem(), path, listed)
+	case *arrow.StructType:
+		for i, f := range t.Fields() {
+			s.kids[i].markQuoted(f.Type, path+"."+property.PathName(f.Name), listed)
+		}
+	case *arrow.StringType:
+		s.quoted = listed[strings.ToLower(path)]
+	}
 }
 
 func (s *jsonShape) has(key string) bool { _, ok := s.fields[key]; return ok }
@@ -463,6 +489,9 @@ func (d *json) value(s *jsonShape, c *colbuf.Column) bool {
 		return d.list(s, c)
 	case colbuf.KindMap:
 		return d.mapping(s, c)
+	}
+	if s.quoted && d.b[d.i] != '"' {
+		return d.wrong(c)
 	}
 	return d.scalar(c)
 }

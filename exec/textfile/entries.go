@@ -29,6 +29,12 @@ func (f Entries) begins(b []byte, final bool) (yes, known bool) {
 	return f.start.Match(line), true
 }
 
+// Begins reports whether the pattern matches the first line of a record. Only the first record of a file can begin otherwise.
+func (f Entries) Begins(rec []byte) bool {
+	yes, _ := f.begins(rec, true)
+	return yes
+}
+
 // Next implements Framing.
 func (f Entries) Next(b []byte, final bool) ([]byte, int) {
 	for at := 0; ; {

@@ -128,7 +128,7 @@ func (e *jsonLines) between(c byte) bool {
 	case c == ']' && e.depth > 0:
 		e.depth, e.outside = 0, 0
 		fallthrough
-	case lineEnd, c == ',':
+	case lineEnd, c == ',', c == RecordSeparator:
 		e.inText = false
 		e.endLine()
 		return true
@@ -212,6 +212,9 @@ func (e *jsonLines) endLine() {
 	}
 }
 
+// RecordSeparator stands before each value of a JSON text sequence (RFC 7464).
+const RecordSeparator = 0x1e
+
 // blanks are the characters between the tokens of JSON.
 const blanks = " \t\r\n"
 
@@ -266,7 +269,8 @@ func NeedsObjectLines(head []byte) bool {
 
 // NeedsValueLines is NeedsObjectLines for ValueLines, which takes every array apart.
 func NeedsValueLines(head []byte) bool {
-	return bytes.HasPrefix(bytes.TrimLeft(head, blanks), []byte("[")) || NeedsObjectLines(head)
+	text := bytes.TrimLeft(head, blanks)
+	return len(text) > 0 && (text[0] == '[' || text[0] == RecordSeparator) || NeedsObjectLines(head)
 }
 
 // continues reports whether c may follow before, in an object or in an array.

@@ -87,7 +87,7 @@ func (g *Guess) columnProps() (props []Prop) {
 		if c.Header != "" {
 			props = append(props, Prop{property.Mapping.For(c.Name).Key, c.Header})
 		}
-		if c.Stated {
+		if c.Stated || c.damaged {
 			stated = append(stated, property.StatedName(c.Name))
 		}
 	}

@@ -43,7 +43,7 @@ var colourCode = lazyregexp.New(colour)
 
 // elementPatterns has a pattern with one group for each kind but times and levels.
 var elementPatterns = map[byte]string{
-	bracketsKind: `\[([^\[\]\n]*(?:\[[^\[\]\n]*\][^\[\]\n]*)*)\]`,
+	bracketsKind: `\[ *([^\[\]\n]*(?:\[[^\[\]\n]*\][^\[\]\n]*)*)\]`,
 	parensKind:   `\(([^)\n]*)\)`,
 	numberKind:   `(\d+)(?![^\s|:\]]|:\d)`,
 	loggerKind:   `([\w.$/@-]+(?:::[a-z_]\w*)*(?: *\[\d+\])?(?= +- | *[:|]\s|:[A-Za-z])|[A-Za-z]\w*(?:\.[\w$]+){2,}\b):?`,

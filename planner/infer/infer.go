@@ -58,8 +58,10 @@ type Column struct {
 	Sure       int      // percent of the values in the sample that are of the type
 	Note       string   // why it may be of another type; "" if nothing speaks for that
 	Misfits    []Misfit
-	values     []cell // of the sample, without words for missing ones
-	patterned  bool   // Formats begins with a pattern that the user has stated
+	values     []cell      // of the sample, without words for missing ones
+	damaged    bool        // some values are not of the type, and no other type is wanted for them
+	unseen     []unseenKey // the places in it for which the sample of JSON has no value
+	patterned  bool        // Formats begins with a pattern that the user has stated
 }
 
 // Misfit is a text that disagrees with the guess.

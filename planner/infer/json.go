@@ -82,6 +82,26 @@ type jsonTyper struct {
 	taken   map[string]bool   // the names of all keys at any depth, and those that were made up; nil until one is made up
 	renamed map[string]string // the made-up names by their keys
 	top     *jsonPlace
+	unseen  []unseenKey // of the current column
+}
+
+// unseenKey is a place for which the sample has only null, [] or {}.
+type unseenKey struct {
+	path string // below its column, as in property.JSONStrings
+	key  string // the innermost one, in lower case
+}
+
+// Unseen returns the places for which a sample of JSON has no value, so that their type is a default: as paths for property.JSONStrings, and by their
+// keys in lower case.
+func (g *Guess) Unseen() (paths, keys []string) {
+	for _, c := range g.Columns {
+		for _, u := range c.unseen {
+			if !c.Stated {
+				paths, keys = append(paths, property.PathName(c.Name)+u.path), append(keys, u.key)
+			}
+		}
+	}
+	return paths, keys
 }
 
 // survey returns the place of the records. It reads the starts of all files before their later parts.
@@ -89,6 +109,7 @@ func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	var s jsonSurvey
 	top := &jsonPlace{}
 	add := func(records []jsonRecord, misfit bool) {
+		s.misfit = misfit
 		for _, r := range records {
 			s.add(top, r)
 		}
@@ -135,7 +156,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 		rest.more = &jsonPlace{kinds: jsonText}
 	}
 	for _, f := range fields {
-		t.g.Columns = append(t.g.Columns, t.column(t.name(f, maxColumnName), &f.jsonPlace))
+		t.g.Columns = append(t.g.Columns, t.column(t.name(f, maxColumnName), f.name, &f.jsonPlace))
 	}
 	if rest.more != nil || len(fields) == 0 && top.objects > 0 {
 		rest.kinds |= jsonObject
@@ -147,7 +168,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 	if len(fields) > 0 {
 		name = t.unused("other")
 	}
-	c := t.column(name, &rest)
+	c := t.column(name, "", &rest)
 	if len(fields) > 0 {
 		c.Note, c.Tell = "has the keys without a column, and records that are not objects", true
 	}
@@ -156,7 +177,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 }
 
 // column returns the column of a place. What stands in quotes is meant as text, unless it is a time.
-func (t *jsonTyper) column(name string, p *jsonPlace) Column {
+func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	c := Column{Name: name, Sure: 100}
 	if p.kinds == jsonText && !p.words {
 		c.values = present(p.times)
@@ -168,15 +189,18 @@ func (t *jsonTyper) column(name string, p *jsonPlace) Column {
 			}
 		}
 	}
-	c.Type, c.Note = t.typeOf(p)
+	t.unseen = nil
+	c.Type, c.Note = t.typeOf(p, unseenKey{key: key})
+	c.unseen = t.unseen
 	c.Tell = c.Type == "string" && p.kinds&jsonNumber != 0 // sums and comparisons would take its values for texts
 	return c
 }
 
 // typeOf returns the type in SQL, and a note if it may be another.
-func (t *jsonTyper) typeOf(p *jsonPlace) (typ, note string) {
+func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
 	switch p.kinds {
 	case 0:
+		t.unseen = append(t.unseen, at)
 		return "string", noValue
 	case jsonText:
 		return "string", ""
@@ -185,10 +209,10 @@ func (t *jsonTyper) typeOf(p *jsonPlace) (typ, note string) {
 	case jsonNumber:
 		return p.numbers.typeOf()
 	case jsonArray:
-		item, note := t.typeOf(p.item)
+		item, note := t.typeOf(p.item, at)
 		return "array<" + item + ">", note
 	case jsonObject:
-		return t.object(p)
+		return t.object(p, at)
 	}
 	return "string", "unsure: values of several types"
 }
@@ -208,24 +232,25 @@ func (n jsonNumbers) typeOf() (typ, note string) {
 }
 
 // object returns a struct, or a map if the keys are more like data.
-func (t *jsonTyper) object(p *jsonPlace) (typ, note string) {
+func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 	if len(p.fields) == 0 && p.more == nil {
+		t.unseen = append(t.unseen, at)
 		return "map<string,string>", "unsure: the sample has empty objects only"
 	}
 	fields := distinct(p.fields)
-	if p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || keysAreData(p, fields) {
+	if p.more != nil || len(fields) > maxJSONFields || t.grows(fields) || t.wasEmpty(p) || keysAreData(p, fields) {
 		values := &jsonPlace{}
 		for _, f := range fields {
 			values.merge(&f.jsonPlace)
 		}
 		values.merge(p.more)
-		item, _ := t.typeOf(values)
+		item, _ := t.typeOf(values, at)
 		return "map<string," + item + ">", "unsure: might be a struct"
 	}
 	parts := make([]string, len(fields))
 	for i, f := range fields {
 		name := t.name(f, 0)
-		typ, own := t.typeOf(&f.jsonPlace)
+		typ, own := t.typeOf(&f.jsonPlace, unseenKey{at.path + "." + property.PathName(name), f.name})
 		if parts[i] = ast.QuoteName(name) + ":" + typ; note == "" && own != "" && own != noValue {
 			note = name + ": " + own
 		}
@@ -245,6 +270,11 @@ func (t *jsonTyper) grows(fields []*jsonField) bool {
 		}
 	}
 	return len(parts) >= growingParts
+}
+
+// wasEmpty reports whether the objects at p were empty until a scan met others. They stay a map, as which the running query reads them.
+func (t *jsonTyper) wasEmpty(p *jsonPlace) bool {
+	return p.sampled && !slices.ContainsFunc(p.fields, func(f *jsonField) bool { return !t.misfit[f.part] })
 }
 
 // manyKeys is the number of keys from which objects of alike values are maps.

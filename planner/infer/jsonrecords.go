@@ -163,7 +163,7 @@ func mayBeJSON(s Sample) bool {
 		if l = bytes.TrimSpace(l); len(l) == 0 || commentPrefix(l) != "" {
 			continue
 		}
-		if l[0] == '{' || l[0] == '[' {
+		if l[0] == '{' || l[0] == '[' || l[0] == textfile.RecordSeparator {
 			return true
 		}
 		if left--; left == 0 {

@@ -39,7 +39,8 @@ type jsonPlace struct {
 	words   bool   // a text is no time
 	item    *jsonPlace
 	objects int
-	members int // of all objects
+	members int  // of all objects
+	sampled bool // an object is in a part that no scan has sent
 	fields  []*jsonField
 	byKey   map[string]*jsonField // nil while there are few fields
 	more    *jsonPlace            // the values of the keys beyond the limit
@@ -71,9 +72,10 @@ type jsonNumbers struct {
 
 // jsonSurvey adds records to places.
 type jsonSurvey struct {
-	w    serde.JSONWalker
-	line int
-	part int
+	w      serde.JSONWalker
+	line   int
+	part   int
+	misfit bool // a scan could not read that part
 }
 
 // add adds a record, of which the end can be missing.
@@ -118,7 +120,7 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 
 func (s *jsonSurvey) object(p *jsonPlace, depth int) bool {
 	p.kinds |= jsonObject
-	p.objects++
+	p.objects, p.sampled = p.objects+1, p.sampled || !s.misfit
 	next, limit := 0, maxJSONFields
 	if depth == 0 {
 		limit = maxJSONColumns
@@ -206,7 +208,7 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 		return
 	}
 	p.kinds, p.words, p.times = p.kinds|o.kinds, p.words || o.words, append(p.times, o.times...)
-	p.objects, p.members = p.objects+o.objects, p.members+o.members
+	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
 	if o.item != nil {
 		if p.item == nil {

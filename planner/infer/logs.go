@@ -44,6 +44,9 @@ const (
 	request   = `"([A-Z]*) ?` + untilNext + `(?: (HTTP/[0-9.]+))?"`
 	clfTime   = `\[([^\]]*)\]`
 	isoStamp  = `\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`
+	isoTime   = `(` + isoStamp + `(?:[.,]\d+)?(?:Z|[+-][\d:]{2,5})?)`
+	// clients is an address, or the list of those that proxies have forwarded a request for.
+	clients = `([^\s,]+(?:, ?[^\s,]*)*)`
 )
 
 const clfPattern = "dd/MMM/yyyy:HH:mm:ss Z"
@@ -78,12 +81,12 @@ var logFormats = []Log{
 	{
 		Names: []string{"vhost"}, What: "the access log of a web server with several hosts",
 		Columns: append(columnsOf("virtual_host string"), combined("client_ip")...),
-		pattern: `(\S+) ([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+|\S+\.\S+) (\S+) (\S+) ` + clfTime + ` ` + request + ` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
+		pattern: `([^\s,]+) ([\d.]{7,15}|[0-9a-f]*:[0-9a-f:]+|\S+\.\S+) (\S+) (\S+) ` + clfTime + ` ` + request + ` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
 		Props:   []Prop{{"timestamp.formats", clfPattern}}, open: true,
 	},
 	{
 		Names: []string{"nginx", "apache", "combined", "common"}, What: "the access log of a web server", Columns: combined("client_ip"),
-		pattern: `(\S+) (\S+) (\S+|.*?) ` + clfTime + ` ` + request + ` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
+		pattern: clients + ` (\S+) (\S+|.*?) ` + clfTime + ` ` + request + ` (\d{3}|-) (\S+)(?: ` + quotedText + ` ` + quotedText + `)?`,
 		Props:   []Prop{{"timestamp.formats", clfPattern}}, open: true,
 	},
 	{
@@ -144,7 +147,7 @@ var logFormats = []Log{
 	},
 	{
 		Names: []string{"cri"}, What: "a container's log", Columns: columnsOf("time timestamp, stream string, tag string, message string"),
-		head: `(` + isoStamp + `\S*) `, pattern: `(stdout|stderr) ([PF]) ?`,
+		head: isoTime + ` `, pattern: `(stdout|stderr) ([PF]) ?`,
 	},
 	{
 		Names: []string{"syslog5424"}, What: "syslog by RFC 5424",
@@ -162,7 +165,7 @@ var logFormats = []Log{
 	{
 		Names: []string{"mysql_error"}, What: "MySQL's error log",
 		Columns: columnsOf("time timestamp, thread bigint, level string, code string, subsystem string, message string"),
-		head:    `(` + isoStamp + `\S*) `, pattern: `(\d+) \[(\w+)\](?: \[([^\]]*)\] \[([^\]]*)\])? `, start: isoStamp + `\S* \d+ \[`,
+		head:    isoTime + ` `, pattern: `(\d+) \[(\w+)\](?: \[([^\]]*)\] \[([^\]]*)\])? `, start: isoStamp + `\S* \d+ \[`,
 		unlike: lazyregexp.New(`^[^\]]*\] +\[?(?:` + levels + `)\b`),
 	},
 	{
@@ -184,7 +187,7 @@ var logFormats = []Log{
 	{
 		Names: []string{"ruby", "rails"}, What: "a log of Ruby's Logger",
 		Columns: columnsOf("severity string, time timestamp, pid bigint, level string, program string, message string"),
-		head:    `([A-Z]), \[(` + isoStamp + `\S*) +`, pattern: `#(\d+)\] +(\w+) -- ([^:\n]*): ?`, start: `[A-Z], \[` + isoStamp,
+		head:    `([A-Z]), \[` + isoTime + ` +`, pattern: `#(\d+)\] +(\w+) -- ([^:\n]*): ?`, start: `[A-Z], \[` + isoStamp,
 	},
 	{
 		Names: []string{"java"}, What: "a log of java.util.logging", Columns: columnsOf("time timestamp, logger string, method string, level string, message string"),
@@ -423,10 +426,21 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 		panic(err) // a type of this package
 	}
 	values = present(values)
-	if c.Type == "timestamp" && readsTimes(formats, values) || c.Type != "timestamp" && firstUnread(t, nil, []part{{cells: values}}) == nil {
+	if c.Type != "timestamp" {
+		if firstUnread(t, nil, []part{{cells: values}}) == nil {
+			return column
+		}
+		return typed(c.Name, values)
+	}
+	if readsTimes(formats, values) {
 		return column
 	}
-	return typed(c.Name, values)
+	return despiteDamage(typed(c.Name, values), func(name string, some []cell) Column {
+		if formats != "" && readsTimes(formats, some) {
+			return Column{Name: name, Type: c.Type, Formats: []string{formats}}
+		}
+		return typed(name, some)
+	})
 }
 
 // further adds columns for the fields that follow the usual ones.

@@ -293,7 +293,8 @@ func (l *entryLayout) admit(heads []head) {
 		levelled := h.level != "" && (h.mark || h.level == strings.ToUpper(h.level))
 		vague := (h.stamp == clock || h.stamp == secondsStamp) && !slices.Contains(l.stamps, h.stamp)
 		unknown := strings.Count(before, string(wordKind))
-		if !ok || l.anchor != timeKind || vague && !levelled || unknown > len(l.before)+1 || !levelled && len(before) > len(l.before) {
+		// A time of day behind further words is the rest of a damaged time.
+		if !ok || l.anchor != timeKind || vague && !levelled || unknown > len(l.before)+1 || (vague || !levelled) && len(before) > len(l.before) {
 			continue
 		}
 		l.addStamp(h.stamp)
@@ -414,13 +415,38 @@ func (l *entryLayout) mark(entries []line) string {
 	return ""
 }
 
+// withOwnStamp returns l with only the log's usual form of time if a few entries of other forms would make the times texts. All of such an entry
+// is then its message.
+func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
+	if len(l.stamps) < 2 || l.anchor != timeKind {
+		return l
+	}
+	times := func(l *entryLayout) Column {
+		groups, _ := groupsOf(compile(l.pattern()), entries)
+		return stampColumn("", groups[l.group(timeKind)-1])
+	}
+	mixed := times(l)
+	if mixed.Type != "string" {
+		return l
+	}
+	for _, stamp := range l.stamps {
+		own := *l
+		own.stamps = []string{stamp}
+		if c := times(&own); c.Type == "timestamp" && areFew(len(mixed.values)-len(c.values), len(mixed.values)) {
+			return &own
+		}
+	}
+	return l
+}
+
 // guess returns the table of s. With pairs, the key=value pairs in messages are further columns.
 func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 	entries := entriesOf(s.Text, l.start())
-	pattern := l.patternWith(l.mark(entries))
 	g := &Guess{What: "a log of messages", SerDe: regexSerDe, Records: len(entries)}
-	g.set(property.Regex.Key, pattern)
 	g.setTable(property.RecordStart.Key, l.start())
+	l = l.withOwnStamp(entries)
+	pattern := l.patternWith(l.mark(entries))
+	g.set(property.Regex.Key, pattern)
 	if len(entries) > 0 && entries[0].no > 1 {
 		g.setTable(property.SkipBlank.Key, "true")
 	}
@@ -431,7 +457,7 @@ func (l *entryLayout) guess(s Sample, pairs bool) *Guess {
 		case i == len(elements), elements[i].kind == levelKind, elements[i].kind == loggerKind:
 			g.Columns = append(g.Columns, Column{Name: name, Type: "string", Sure: 100})
 		case elements[i].kind == timeKind:
-			g.Columns = append(g.Columns, stampColumn(name, groups[i]))
+			g.Columns = append(g.Columns, despiteDamage(stampColumn(name, groups[i]), stampColumn))
 		default:
 			g.Columns = append(g.Columns, typed(name, groups[i]))
 		}

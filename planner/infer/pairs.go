@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/exec/logfields"
@@ -76,5 +77,8 @@ func pairs(s Sample) *Guess {
 	}
 	g.skipBlankLines(s.Text)
 	g.typeColumns(k.Names, k.values)
+	if i := slices.IndexFunc(k.Names, func(name string) bool { return name == "time" || name == "ts" || name == "timestamp" }); i >= 0 {
+		g.Columns[i] = despiteDamage(g.Columns[i], typed)
+	}
 	return g
 }

@@ -84,9 +84,47 @@ func shortDayColumn(name string, values []cell) Column {
 
 // readsTimes reports whether a timestamp with the given timestamp.formats reads all values.
 func readsTimes(formats string, values []cell) bool {
+	return all(values, timeReader(formats).reads)
+}
+
+// timeReader returns the reader of a timestamp with the given timestamp.formats.
+func timeReader(formats string) *reader {
 	patterns, err := textvalue.TimePatterns(formats)
 	if err != nil {
 		panic(err) // patterns of this package
 	}
-	return firstUnread(datatype.Timestamp, patterns, []part{{cells: values}}) == nil
+	return newReader(datatype.Timestamp, patterns)
+}
+
+// areFew reports whether odd of all entries are so few that they are taken for damaged.
+func areFew(odd, all int) bool { return odd*10 <= all || odd == 1 && all > 3 }
+
+// despiteDamage returns c, the column of the times of a log, as a timestamp if only a few values make it a string. The scan reads these as NULL and
+// warns of them. typeOf is the function that has made c.
+func despiteDamage(c Column, typeOf func(name string, values []cell) Column) Column {
+	const pieces, longest = 8, 32
+	n := len(c.values)
+	if c.Type != "string" {
+		return c
+	}
+	for i := range min(pieces, n) {
+		at := i * n / min(pieces, n)
+		times := typeOf(c.Name, c.values[at:at+min(longest, max(1, n/pieces))])
+		if times.Type != "timestamp" {
+			continue
+		}
+		r := timeReader(strings.Join(times.Formats, ","))
+		var odd []cell
+		for _, v := range c.values {
+			if !r.reads(v.text) {
+				odd = append(odd, v)
+			}
+		}
+		if len(odd) > 0 && areFew(len(odd), n) {
+			times.Sure, times.damaged, times.values = (n-len(odd))*100/n, true, c.values
+			times.Note, times.Tell = joinNotes(fmt.Sprintf("is NULL where it is damaged, as in %q", shorten(odd[0].text)), times.Note), true
+			return times
+		}
+	}
+	return c
 }

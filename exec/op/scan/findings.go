@@ -121,6 +121,29 @@ func (f *openFile) warn(text string) {
 	f.found.Warnings = append(f.found.Warnings, text)
 }
 
+// bannerLines is the number of lines that may stand before the first entry of a log without a warning.
+const bannerLines = 10
+
+// noteStart warns if the first chunk of a log begins with much text that is no entry, or if that text is all of the file.
+func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
+	entries, ok := framing.(textfile.Entries)
+	if !ok || entries.Begins(c.Data) {
+		return
+	}
+	rec, _ := entries.Next(c.Data, true)
+	lines := bytes.Count(rec, []byte{'\n'}) + 1
+	const hint = "it may have another format than the table"
+	switch {
+	case c.Long:
+		f.warn(fmt.Sprintf("%s begins with text that is no entry of the log and is too long for a row: %s", f.rng.Path, hint))
+	case len(bytes.TrimSpace(rec)) == 0:
+	case c.Single:
+		f.warn(fmt.Sprintf("no entry of the log begins in %s, so all its text is one row: %s", f.rng.Path, hint))
+	case lines > bannerLines:
+		f.warn(fmt.Sprintf("no entry of the log begins in the first %d lines of %s, so they are one row: %s", lines, f.rng.Path, hint))
+	}
+}
+
 // nulRun is the number of NUL bytes in a row that mark a block which was never written.
 const nulRun = 512
 

@@ -325,6 +325,9 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 		f.found.Unread, f.found.UnreadAt = []byte(c.Unread), f.found.Rows+c.UnreadAt-int64(before)-counts.LeftOut
 	}
 	rows := s.cols.Rows() - before
+	if f.found.StartsFile && f.found.TextBytes == 0 {
+		f.noteStart(s.table.Framing, chunk)
+	}
 	f.found.Rows += int64(rows) + c.LeftOut - counts.LeftOut
 	f.found.TextBytes += int64(len(chunk.Data))
 	if err := s.limits.addBytes(len(chunk.Data)); err != nil {

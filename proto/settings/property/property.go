@@ -30,7 +30,7 @@ var (
 	// OfSerDes hold for the formats of text that list them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
-		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
+		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets hold for the tables of the handlers that OfHandler names.
@@ -55,6 +55,9 @@ func OfHandler(name string) settings.List {
 func StatedName(column string) string {
 	return strings.NewReplacer(" ", "%20", ",", "%2c").Replace(column)
 }
+
+// PathName returns the name of a column or field as a part of a path in JSONStrings, where dots separate names.
+func PathName(name string) string { return strings.ReplaceAll(StatedName(name), ".", "%2e") }
 
 // TimePrefix begins the keys of the properties of a time column.
 const TimePrefix = "winnow.time."
@@ -177,7 +180,8 @@ var (
 
 	JSONRecords = settings.Enum("json.records", "", []string{RecordsAreValues, RecordsAreLines},
 		"JSON: the records of all files are their lines, or their values and the items of outermost arrays, however a file begins")
-	JSONRest = settings.Text("json.rest.column", "", "s", "JSON: the column for the keys that have no column, and for records that are not objects")
+	JSONStrings = settings.Names("json.only.strings", "", "n", nil, "JSON: the string columns and fields, such as a,b.c, in which numbers, booleans, objects and arrays are bad values")
+	JSONRest    = settings.Text("json.rest.column", "", "s", "JSON: the column for the keys that have no column, and for records that are not objects")
 
 	Grok         = settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern").Checked("a pattern of Grok", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: further named patterns, one in each line")
