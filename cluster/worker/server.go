@@ -19,7 +19,7 @@ import (
 )
 
 // Protocol is the version of the service; nodes of different ones do not work together.
-const Protocol = 8
+const Protocol = 9
 
 // Server is the gRPC service that runs tasks of coordinators elsewhere.
 type Server struct {

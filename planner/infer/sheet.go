@@ -227,6 +227,7 @@ type sheetColumn struct {
 	kinds         cellKinds
 	values, texts int
 	odd           Misfit // the first text
+	some          []cell // the first texts
 	sum           float64
 }
 
@@ -239,6 +240,9 @@ func (c *sheetColumn) add(text string, row int) {
 	c.kinds, c.values, c.sum = c.kinds|kind, c.values+1, c.sum+number
 	c.counts = c.counts || text != "0" && text != "1"
 	if kind == textCells {
+		if len(c.some) < notedValues {
+			c.some = append(c.some, cell{text, row})
+		}
 		if c.texts++; c.texts == 1 || row < c.odd.Line {
 			c.odd = Misfit{row, text}
 		}
@@ -269,8 +273,16 @@ func (c *sheetColumn) column(name string) Column {
 		out.Note, out.Tell = "is a string, since no other type has all of its values", true
 	case 2*c.texts <= c.values:
 		out.Note, out.Tell = fmt.Sprintf("is a string, since row %d has %q", c.odd.Line, shorten(c.odd.Text)), true
+	case resembleValues(c.some):
+		out.Note, out.Tell = fmt.Sprintf("is a string, since its cells are text, such as %q", shorten(c.odd.Text)), true
 	}
 	return out
+}
+
+// resembleValues reports whether texts would be numbers or times in a delimited file, or might be.
+func resembleValues(texts []cell) bool {
+	c := typed("", texts)
+	return c.Type != "string" || c.Note != "" && !all(texts, isYesNo)
 }
 
 // sheetLayout finds titles, header and units in the first rows of a worksheet.
