@@ -149,7 +149,10 @@ const maxPlans = 10
 // tell adds the counts and warnings of a completed statement to its result.
 func (s *statement) tell(res *Result) {
 	res.asked = s.asked
-	s.withWarnings(res.Progress().Stats)
+	stats := res.Progress().Stats
+	ofRun := stats.Warnings // of a cached result; as in a running one, they follow those of the planner
+	stats.Warnings = nil
+	op.MergeStats(s.withWarnings(stats), &winnowpb.Stats{Warnings: ofRun})
 }
 
 // withWarnings adds the counts and warnings of the statement so far to stats, and returns it.

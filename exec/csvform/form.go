@@ -13,6 +13,7 @@ type Form struct {
 	// Names has the name of each field, as Match returns it. It is nil without a header: then the fields are the columns of the table in their order.
 	Names     []string
 	Width     int  // fields of most rows, or of the header
+	Empty     bool // no row follows the header
 	Trailing  bool // a separator follows the last field of the rows
 	Multiline bool // fields have line ends
 	Point     byte // the decimal mark, as in textvalue.Parser
@@ -156,7 +157,7 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 // complete returns f with the layout l, and what follows from rows.
 func (d *Detector) complete(f Form, l Layout, rows []Row) Form {
 	data := rows[min(l.Skip(), len(rows)):]
-	f.Layout, f.Width = l, UsualWidth(data)
+	f.Layout, f.Width, f.Empty = l, UsualWidth(data), len(data) == 0
 	f.Multiline = slices.ContainsFunc(rows, func(r Row) bool { return r.Long })
 	columns := len(d.Columns)
 	if l.Header != nil {

@@ -2,6 +2,7 @@ package csvform
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -36,48 +37,47 @@ func newIndex(columns []string) index {
 	return x
 }
 
+// repeatMark stands between a name that a header repeats and the number of the repetition. Its signs keep the Key from being that of another name.
+const repeatMark = " ##"
+
 // Match returns the name of each field of a header, and the number of those that are columns. Such a name is spelt as in Columns. Of names with
-// the same Key, one that is spelt as in the header goes first. Empty and repeated names get a number.
+// the same Key, one that is spelt as in the header goes first.
 func (d *Detector) Match(header []string) (names []string, known int) {
 	if len(d.index.spelt) != len(d.Columns) {
 		d.index = newIndex(d.Columns)
 	}
-	names = make([]string, len(header))
-	taken := make(map[string]bool, len(header))
-	take := func(i int, name string) {
-		if !taken[name] && names[i] == "" {
-			names[i], taken[name] = name, true
-		}
+	names = distinctNames(header)
+	taken := make(map[string]bool, len(names))
+	for _, name := range names {
+		taken[name] = true
 	}
-	for i, h := range header {
-		if _, ok := d.index.spelt[strings.TrimSpace(h)]; ok {
-			take(i, strings.TrimSpace(h))
+	for i, name := range names {
+		if !d.has(name) {
+			at, ok := d.index.keys[Key(name)]
+			if !ok || taken[d.Columns[at]] {
+				continue
+			}
+			names[i], taken[d.Columns[at]] = d.Columns[at], true
 		}
-	}
-	var numbered []string
-	for i, h := range header {
-		if names[i] != "" {
-			known++
-			continue
-		}
-		if numbered == nil {
-			numbered = Names(header)
-		}
-		if at, ok := d.index.keys[Key(h)]; ok {
-			take(i, d.Columns[at])
-		}
-		repeated := slices.ContainsFunc(header[:i], func(before string) bool { return strings.TrimSpace(before) == strings.TrimSpace(h) })
-		if h = strings.TrimSpace(h); h != "" && !repeated {
-			take(i, h)
-		}
-		for name := numbered[i]; names[i] == ""; name += "_" {
-			take(i, name)
-		}
-		if d.has(names[i]) {
-			known++
-		}
+		known++
 	}
 	return names, known
+}
+
+// distinctNames returns the fields of a header without the blanks around them. Empty and repeated ones get a number.
+func distinctNames(header []string) []string {
+	names, seen := make([]string, len(header)), make(map[string]int, len(header))
+	for i, h := range header {
+		if names[i] = strings.TrimSpace(h); names[i] == "" {
+			if names[i] = Unnamed(i); slices.ContainsFunc(header, func(other string) bool { return len(other) >= len(names[i]) && Key(other) == names[i] }) {
+				names[i] += repeatMark
+			}
+		}
+		if seen[names[i]]++; seen[names[i]] > 1 {
+			names[i] += repeatMark + strconv.Itoa(seen[names[i]])
+		}
+	}
+	return names
 }
 
 func (d *Detector) has(name string) bool {

@@ -52,7 +52,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 		}
 		short := !slices.ContainsFunc(rows[at:i], func(title Row) bool { return len(title.Fields) >= min(len(r.Fields), width-1) && len(title.Fields) > 1 })
 		switch l := LayoutAt(rows, i, tabular); {
-		case l.Header != nil && (l.Sure || short || fullest == 1 && !rows[i-1].hasOnlyValues() && (width > 2 || r.Line > rows[i-1].Line+1 || rows[i-1].namesSeparator())):
+		case l.Header != nil && (l.Sure || short || fullest == 1 && !rows[i-1].hasOnlyValues() && (width > 2 || isLabelAbove(rows[i-1], rows[i:]) || r.Line > rows[i-1].Line+1 || rows[i-1].namesSeparator())):
 			return l
 		case l.Header == nil && short && width > 1 && (fullest == 1 || first.Header == nil) && isEven(rows[i:], width):
 			return l
@@ -77,6 +77,11 @@ func firstAfterComments(rows []Row, width int) int {
 		return at - 1
 	}
 	return at
+}
+
+// isLabelAbove reports whether r has a text only in its first field, and no row below it lacks one.
+func isLabelAbove(r Row, below []Row) bool {
+	return kindOf(r.Fields[0]) == word && len(below) > 2 && !slices.ContainsFunc(below, func(r Row) bool { return r.filled() < len(r.Fields) })
 }
 
 // namesSeparator reports whether r is the line sep=, by which programs tell the separator to Excel.

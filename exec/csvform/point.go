@@ -38,13 +38,14 @@ type marks struct {
 	onlyPoint, onlyComma bool // a column has numbers only by this mark
 	// A number such as 1.234 and one such as 1,234, each from a column that has numbers by both marks; "": there is none.
 	withPoint, withComma string
+	pointed              string // a number such as 48.137 from a column in which all have one point and no comma
 	mixed                string // a number such as 2.670 from a column that also has one such as 917
 }
 
 func marksOf(rows []Row) (m marks) {
 	var parser textvalue.Parser
 	for i := range UsualWidth(rows) {
-		all, example, hundreds := notation{point: true, comma: true}, "", false
+		all, example, hundreds, pointed := notation{point: true, comma: true}, "", false, true
 		for _, r := range rows {
 			if i >= len(r.Fields) || textvalue.IsMissing([]byte(strings.TrimSpace(r.Fields[i]))) {
 				continue
@@ -54,6 +55,7 @@ func marksOf(rows []Row) (m marks) {
 			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
 				break
 			}
+			pointed = pointed && n.marked && !n.written
 			if hundreds = hundreds || !n.marked && len(field) == 3; n.marked && example == "" {
 				example = field
 			}
@@ -68,6 +70,8 @@ func marksOf(rows []Row) (m marks) {
 		} else if all.point && all.comma && example != "" {
 			if m.withPoint = example; hundreds {
 				m.mixed = example
+			} else if pointed {
+				m.pointed = example
 			}
 		}
 	}
@@ -96,6 +100,8 @@ func (f Form) Doubtful(rows []Row) string {
 	case m.onlyComma != m.onlyPoint && m.onlyComma == (f.Point == ','):
 		if f.Point == 0 {
 			return m.mixed
+		} else if f.Point == ',' {
+			return m.pointed
 		}
 		return ""
 	case m.withComma != "" && f.Point != 0:

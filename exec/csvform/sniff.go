@@ -135,7 +135,8 @@ func (f Found) hasValues(share float64) bool {
 
 // isOneColumn reports whether the text is one name above values that happen to have the separator: 1,5 or Lee, Ann.
 func (f Found) isOneColumn() bool {
-	if f.Sep != ',' && f.Sep != ' ' && f.Even >= 0.7 || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 {
+	if f.Sep != ',' && f.Sep != ' ' && f.Even >= 0.7 || len(f.rows) < 2 || len(f.rows[0].Fields) > 1 || f.rows[0].isComment() || len(f.rows[0].Fields[0]) > 30 ||
+		strings.HasPrefix(f.rows[0].Fields[0], "```") {
 		return false
 	}
 	l := FindLayout(f.rows, true)

@@ -168,6 +168,8 @@ func (t *Table) match(path string, found csvform.Form) (columns []int, notes fil
 			notes.warning = fmt.Sprintf("%s has no header, so its fields are taken in the order of the columns: %s", path, someNames(names))
 		}
 		return t.declared.columns, notes
+	case len(notes.unknown) == len(columns) && found.Empty:
+		return t.declared.columns, fileNotes{warning: fmt.Sprintf("%s has no rows, only the line %s", path, someNames(notes.unknown))}
 	case len(notes.unknown) == len(columns) && len(columns) == len(names):
 		notes.warning = fmt.Sprintf("the header of %s names no column of the table, so its fields are taken in their order: %s", path, someNames(notes.unknown))
 		return t.declared.columns, notes

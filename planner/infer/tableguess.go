@@ -2,6 +2,7 @@ package infer
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/winnowdb/winnow/exec/csvform"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -23,9 +24,11 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 	if usual.layout.Header != nil {
 		g.What += ", with a header"
 	}
-	keys := map[string]int{}
+	keys, alike := map[string]int{}, map[string]int{}
+	var numbered, partly []string
 	for _, header := range d.Columns {
 		keys[csvform.Key(header)]++
+		alike[csvform.Name(header)]++
 	}
 	for i, name := range csvform.Names(d.Columns) {
 		header := d.Columns[i]
@@ -33,11 +36,32 @@ func (t *delimitedTable) guess(usual delimitedFile) *Guess {
 		if key := csvform.Key(header); d.Header && header != name && (key != name || keys[key] > 1) {
 			c.Header = header
 		}
+		if alike[csvform.Name(header)] > 1 {
+			numbered = append(numbered, fmt.Sprintf("%s is %q", name, header))
+		}
+		if len(t.parts[header]) < t.filled {
+			partly = append(partly, name)
+		}
 		g.Columns = append(g.Columns, c)
 	}
 	t.setProperties()
 	t.addNotes(usual)
+	if len(numbered) > 0 {
+		t.Notes = append(t.Notes, "of similar names in the header, "+someOfList(numbered))
+	}
+	if len(partly) > 0 {
+		t.Notes = append(t.Notes, "not all files have these columns, which are NULL in the others: "+someOfList(partly))
+	}
 	return g
+}
+
+// someOfList returns the first items of a list for a note.
+func someOfList(items []string) string {
+	const shown = 6
+	if len(items) > shown {
+		items = append(items[:shown:shown], "…")
+	}
+	return strings.Join(items, ", ")
 }
 
 func separatorName(sep byte) string {

@@ -26,6 +26,7 @@ type delimitedTable struct {
 	// Counts of rows that are no plain data.
 	blank    map[string]int // by file
 	repeated int
+	filled   int  // number of files with rows
 	longer   bool // some have more fields than the header, or than most
 }
 
@@ -105,6 +106,9 @@ func (t *delimitedTable) form(f delimitedFile) csvform.Form {
 // unite adds the columns of a file that the table lacks.
 func (t *delimitedTable) unite(f delimitedFile) {
 	form := t.form(f)
+	if _, known := t.detector.Match(form.Header); form.Empty && known == 0 && len(t.detector.Columns) > 0 { // such as: No data
+		return
+	}
 	for _, name := range form.Names {
 		if !slices.Contains(t.detector.Columns, name) {
 			t.detector.Columns = append(t.detector.Columns, name)
@@ -183,7 +187,13 @@ func (t *delimitedTable) read(f delimitedFile) {
 			}
 		}
 	}
+	if len(rows) > 0 {
+		t.filled++
+	}
 	for i, name := range names {
+		if len(rows) == 0 {
+			break
+		}
 		t.parts[name] = append(t.parts[name], part{cells: columns[i], point: form.Point})
 	}
 	t.multiline = t.multiline || form.Multiline

@@ -153,7 +153,7 @@ func (f *openFile) text(cores *op.CPUSlots) io.Reader {
 
 func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	s.env.CPUSlots.Add()
-	s.file = f
+	s.file, f.found.Named = f, s.table.MatchesByName()
 	if err := s.followForm(); err != nil {
 		return err
 	}

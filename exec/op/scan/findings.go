@@ -40,14 +40,14 @@ func (s *scan) reportFile(f *openFile) {
 	if found.Unclosed {
 		warn(s.table.Unclosed(), path)
 	}
-	if found.NoDelimiter > 0 && found.NoDelimiter == found.Rows {
+	if found.NoDelimiter > 0 && found.NoDelimiter == found.Rows && !found.Named {
 		warn("no delimiter found in %d records of %s", found.NoDelimiter, path)
 	}
 	few := found.FewFields
 	if s.table.HasForms() {
 		few += found.NoDelimiter
 	}
-	if few > 0 && few < found.Rows { // where all have fewer, the table got a column later
+	if few > 0 && (few < found.Rows || found.Named) { // where all have fewer, the table got a column later
 		warn("%d of %d records of %s have fewer fields than the table has columns", few, found.Rows, path)
 	}
 	if found.ExtraFields > 0 && s.table.HasForms() {

@@ -39,7 +39,9 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	lacked := slices.IndexFunc(s.columns.need.Columns, s.table.Lacks)
 	switch {
 	case !s.table.MatchesByName():
-	case lacked >= 0 && s.spec.Path == "": // the column may have been renamed
+	case lacked >= 0 && s.spec.Path != "": // the column may have been renamed
+		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s", f.rng.Path, s.columns.names[lacked], strings.Join(unknown, ", ")))
+	case lacked >= 0:
 		name := s.columns.names[lacked]
 		f.warn(fmt.Sprintf("%s has no column %s, which is NULL there, but has %s: '%s' names a column as headers do", f.rng.Path, name,
 			strings.Join(unknown, ", "), property.Mapping.For(name).Key))
