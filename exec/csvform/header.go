@@ -90,6 +90,9 @@ func isNameLetter(r rune) bool {
 // field is empty though its column never is.
 func (e *evidence) isSeries(next Row, corner bool) bool {
 	n := e.numbers
+	if e.years == e.values && e.years > 1 && e.names+e.unlike > 0 {
+		return true
+	}
 	if len(n) != e.values || len(n) == 0 || !isMonotonic(n) {
 		return false
 	}

@@ -103,7 +103,8 @@ func headsOf(lines []line, words string) []head {
 		}
 		h.inset = strings.HasPrefix(text, "- ") || strings.IndexAny(text, "|:,") == 0
 		for rest := text; len(h.kinds) < maxElements; {
-			group, value, n := firstElement(time, rest)
+			var value string
+			group, _, n := firstElement(time, rest)
 			if n > 0 && h.stamp == "" && (len(h.kinds) < 2 || stamps[group] != secondsStamp) {
 				h.kinds, h.stamp, h.text = h.kinds+string(timeKind), stamps[group], text[:len(text)-len(rest)+n]
 			} else if _, value, n = firstElement(level, rest); n > 0 && h.level == "" {
