@@ -84,6 +84,7 @@ type Table struct {
 	Asked   []KeyCondition `json:"-"` // by the query for which Source.Partitions is called; nil in definitions
 	ByPath  bool           `json:"-"` // it was inferred for one query, which names its location
 	Guessed bool           `json:"-"` // and that query begins again if the files do not fit
+	Named   bool           `json:"-"` // and it names all columns that it reads, so that further ones do not matter
 	Glue    string         `json:"-"` // the address of the Data Catalog of AWS Glue that defines it, with its region; "": none does
 	Created time.Time
 	Found   bool           // its partitions are its folders, until one is registered

@@ -22,6 +22,7 @@ type Guesses struct {
 	list     []*guessed
 	rounds   int
 	searched map[string]bool // names and texts
+	starred  bool            // the statement has a * in the place of columns
 	compared []string        // texts that the statement compares with values of another type
 }
 
@@ -80,11 +81,19 @@ func (g *Guesses) Any() bool {
 // Compared notes that the statement compares text with a value of a type that cannot hold it. If the files have that text, the type is wrong.
 func (g *Guesses) Compared(text string) { g.compared = append(g.compared, text) }
 
+// Starred notes that the statement may ask for columns that it does not name.
+func (g *Guesses) Starred() { g.starred = true }
+
 // errCorrected says that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
 
 // Check is called when the statement is bound. It returns an error for Correct if the texts that it compares are in the files, and change a type.
 func (g *Guesses) Check(ctx context.Context) error {
+	for _, t := range g.list {
+		if t.bound != nil {
+			t.bound.Named = !g.starred
+		}
+	}
 	texts := g.compared
 	g.compared = nil
 	for _, text := range texts {

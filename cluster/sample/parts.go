@@ -36,7 +36,7 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	if err != nil && len(s.Text) == 0 { // the scan reports damage further on
 		return s, fmt.Errorf("read %s: %w", o.Path, err)
 	}
-	if start := s.Text[:min(len(s.Text), textfile.HeadBytes)]; bytes.IndexByte(start, 0) >= 0 && !utf8.Valid(start[:bytes.LastIndexByte(start, 0)]) {
+	if start := s.Text[:min(len(s.Text), textfile.HeadBytes)]; isBinary(start) {
 		return s, diag.Errorf(diag.BadFile, "%s is not text", o.Path)
 	}
 	if s.Whole = err == nil && int64(len(s.Text)) <= e.start+2*e.later; s.Whole || err != nil || e.later == 0 {
@@ -54,6 +54,14 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 		s.More = append(s.More, wholeLines(text, from+e.later >= o.Size))
 	}
 	return s, nil
+}
+
+// isBinary reports whether the start of a file has NUL bytes that no text has. A log can have a few runs of them, where it was truncated.
+func isBinary(start []byte) bool {
+	const runs = 8
+	last := bytes.LastIndexByte(start, 0)
+	return last >= 0 && (!utf8.Valid(start[:last]) || len(bytes.FieldsFunc(start, func(r rune) bool { return r == 0 })) > runs &&
+		bytes.Count(start, []byte{0})*2 > len(start))
 }
 
 // streamedParts returns parts of about size bytes from the middle and the end of text.

@@ -184,7 +184,9 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 
 // header takes a file if its header has a wanted name that no other has shown.
 func (s *searcher) header(path string, unknown []string) {
-	if slices.ContainsFunc(unknown, func(name string) bool { return !s.seen[name] && (s.text == "" || name == strings.ToLower(s.text)) }) {
+	if slices.ContainsFunc(unknown, func(name string) bool {
+		return !s.seen[name] && (s.text == "" || csvform.Name(name) == strings.ToLower(s.text))
+	}) {
 		s.found = append(s.found, evidence{path: path})
 		for _, name := range unknown {
 			s.seen[name] = true

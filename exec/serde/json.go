@@ -114,7 +114,7 @@ func newRoot(s *spec, need Need) *jsonShape {
 		quoted[path] = true
 	}
 	root := &jsonShape{fields: map[string]int{}, order: places(len(s.types), need), fold: fold, dots: dots}
-	root.closed = exact && rest < 0 && len(need.Columns) == len(s.Columns)
+	root.closed = exact && rest < 0 && len(need.Columns) == len(s.Columns) && !need.Named
 	for out, c := range need.Columns {
 		name := s.Columns[c].Name
 		if c != rest {

@@ -46,7 +46,7 @@ func newKeyedColumns(s *spec, need Need, row *textRow, style logfields.Style, fi
 	}
 	return &keyedColumns{
 		Splitter: logfields.NewSplitter(style, names[first:], names[:first]),
-		row:      row, first: first, complete: row.texts.Exact && len(need.Columns) == len(names),
+		row:      row, first: first, complete: row.texts.Exact && len(need.Columns) == len(names) && !need.Named,
 	}
 }
 

@@ -50,6 +50,8 @@ type Need struct {
 	// Entries says, for each of Columns, that a map with text keys is decoded as a struct: one field per key in Fields, NULL if the map has
 	// no such entry.
 	Entries []bool
+	// Named says that keys without a column do not matter, even if Columns has all columns.
+	Named bool
 }
 
 // wantedFields returns the wanted fields or map keys of needed column i; nil: all.

@@ -57,6 +57,8 @@ type Env struct {
 	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn func(text string)
+	// Expanded is called where * or a pattern stands for columns. It may be nil.
+	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
 	Incomparable func(text string)
 	// Rights are the rights of the user; nil: everybody may read everything. The Snapshot is then the Catalog of these rights.

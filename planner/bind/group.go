@@ -133,6 +133,7 @@ func (p *exprContext) aggregateArgs(f *funcs.Aggregate, e *ast.Call) ([]expr.Exp
 
 // starColumns returns the columns of * or t.* in an argument list.
 func (p *exprContext) starColumns(e *ast.Star) ([]expr.Expr, error) {
+	p.b.noteStar()
 	cols := p.scope.visible(e.Table)
 	if len(cols) == 0 && len(e.Table) > 0 {
 		return nil, p.scope.missingTable(e.Table)

@@ -13,6 +13,7 @@ import (
 
 // star adds the columns of * or t.*, or the fields of a struct column.
 func (s *block) star(e *ast.Star) error {
+	s.noteStar()
 	if cols := s.scope.visible(e.Table); len(cols) > 0 {
 		return s.changed(e, cols)
 	}
@@ -79,6 +80,7 @@ func (s *block) isRegex(e *ast.Name) bool {
 
 // regexColumns adds the columns whose whole name matches the pattern.
 func (s *block) regexColumns(e *ast.Name) error {
+	s.noteStar()
 	last := e.Parts[len(e.Parts)-1]
 	var found []column
 	for _, c := range s.scope.visible(e.Parts[:len(e.Parts)-1]) {
@@ -178,6 +180,7 @@ func columnsIn(e ast.Expr) *ast.Star {
 
 // forColumns adds the item it once for each column of each, the COLUMNS in it.
 func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
+	s.noteStar()
 	cols := s.scope.visible(each.Table)
 	cols = slices.DeleteFunc(cols, func(c column) bool {
 		return slices.ContainsFunc(each.Exclude, func(id ast.Ident) bool { return id.Name == c.Name })
@@ -238,4 +241,10 @@ func (s *block) matches(match ast.Expr, name string) (bool, error) {
 		return false, diag.At(match.Span(), diag.Syntax, "COLUMNS takes a constant pattern, or a condition on a name")
 	}
 	return expr.IsTrue(lit), nil
+}
+
+func (b *binder) noteStar() {
+	if b.env.Expanded != nil {
+		b.env.Expanded()
+	}
 }

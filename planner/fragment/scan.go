@@ -27,7 +27,7 @@ func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	s := &winnowpb.Scan{
 		ScanId: n.ID, Format: n.Table.Format.Reader(), Properties: n.Table.Properties(), Table: n.Table.FullName(),
 		DataColumns: catalogFields(n.Table.Columns), PartitionColumns: catalogFields(n.Table.Partition),
-		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed,
+		Filters: filters, Limit: n.Limit, Strict: n.Strict, Guessed: n.Table.Guessed, Named: n.Table.Named,
 	}
 	if n.Table.ByPath {
 		s.Path = redact.Text(n.Table.Location)

@@ -413,6 +413,9 @@ func (l *Log) checked(c LogColumn, values []cell) Column {
 	column := Column{Name: c.Name, Type: c.Type, values: values}
 	if c.Type == "string" {
 		if c.Name == "time" {
+			if found := typed(c.Name, values); found.Type == "timestamp" {
+				return found
+			}
 			column.Note, column.Tell = "unsure: a time whose year may not be written", true
 		}
 		return column

@@ -2745,6 +2745,7 @@ type Scan struct {
 	Path          string      `protobuf:"bytes,12,opt,name=path,proto3" json:"path,omitempty"`        // of a query by path, without secrets; "" for a declared table
 	Time          *TimeColumn `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`        // unset: the scan checks no times
 	Guessed       bool        `protobuf:"varint,13,opt,name=guessed,proto3" json:"guessed,omitempty"` // the definition is from a sample: the first records that do not fit end the scan with a Misfit
+	Named         bool        `protobuf:"varint,14,opt,name=named,proto3" json:"named,omitempty"`     // the query has no *, so keys and header names that are no columns do not matter, even if it reads all columns
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2866,6 +2867,13 @@ func (x *Scan) GetTime() *TimeColumn {
 func (x *Scan) GetGuessed() bool {
 	if x != nil {
 		return x.Guessed
+	}
+	return false
+}
+
+func (x *Scan) GetNamed() bool {
+	if x != nil {
+		return x.Named
 	}
 	return false
 }
@@ -5348,7 +5356,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x06set_op\x18\x14 \x01(\v2\x10.winnow.v1.SetOpH\x00R\x05setOp\x12K\n" +
 	"\x12enforce_single_row\x18\x15 \x01(\v2\x1b.winnow.v1.EnforceSingleRowH\x00R\x10enforceSingleRow\x12+\n" +
 	"\x06sample\x18\x16 \x01(\v2\x11.winnow.v1.SampleH\x00R\x06sampleB\x04\n" +
-	"\x02op\"\xa4\x04\n" +
+	"\x02op\"\xba\x04\n" +
 	"\x04Scan\x12\x17\n" +
 	"\ascan_id\x18\x01 \x01(\rR\x06scanId\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12?\n" +
@@ -5365,7 +5373,8 @@ const file_plan_proto_rawDesc = "" +
 	" \x01(\bR\x06strict\x12\x12\n" +
 	"\x04path\x18\f \x01(\tR\x04path\x12)\n" +
 	"\x04time\x18\v \x01(\v2\x15.winnow.v1.TimeColumnR\x04time\x12\x18\n" +
-	"\aguessed\x18\r \x01(\bR\aguessed\x1a=\n" +
+	"\aguessed\x18\r \x01(\bR\aguessed\x12\x14\n" +
+	"\x05named\x18\x0e \x01(\bR\x05named\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf1\x01\n" +

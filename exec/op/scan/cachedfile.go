@@ -44,7 +44,6 @@ func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 		c.lost(c.records())
 		return nil
 	}
-	found.UnknownKeys = found.UnknownKeys && c.allColumns
 	if c.onlyCounts { // such a scan does not look into records
 		found.BadRows, found.Unread, found.Recoded = found.LongLines, nil, false
 		found.ExtraFields, found.NoDelimiter, found.FewFields, found.BadBytes, found.TrailingText, found.Unclosed = 0, 0, 0, 0, false, false

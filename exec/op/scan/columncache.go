@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/cache"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -23,7 +24,6 @@ type columnCache struct {
 	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
 	// onlyCounts: the scan does not look into records, so it finds out less about them than one that decodes them.
 	onlyCounts bool
-	allColumns bool // the scan notices keys that are no columns
 
 	pack    uint64 // whose entries are open
 	entries []*cache.Entry
@@ -38,14 +38,23 @@ func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) co
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
-	c := columnCache{store: store, table: CacheName(spec), allColumns: readsAllColumns(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
+	c := columnCache{store: store, table: CacheName(spec), onlyCounts: serde.CountsOnly(spec.Format, spec.Properties, need)}
 	records := Identity(spec)
+	if noticesKeys(spec) {
+		records = sha256.Sum256(append(records[:], "all"...))
+	}
 	for i, column := range need.Columns {
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
 	}
 	c.sums = append(c.sums, records)
 	c.entries, c.writers = make([]*cache.Entry, len(c.sums)), make([]*cache.Writer, len(c.sums))
 	return c
+}
+
+// noticesKeys reports whether a scan looks for keys that are no columns. It cannot use the entries of scans that do not.
+func noticesKeys(spec *winnowpb.Scan) bool {
+	f, err := serde.Lookup(spec.Format)
+	return err == nil && f.Name != "csv" && f.Name != "delimited" && property.Exact.Get(spec.Properties) && readsAllColumns(spec)
 }
 
 // share makes c count what it reads and writes together with the other tasks of the query.

@@ -25,7 +25,7 @@ type columnSource struct {
 
 // newColumnMap lists the data columns that the scan needs. schema is that of the output.
 func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) {
-	var m columnMap
+	m := columnMap{need: serde.Need{Named: spec.Named}}
 	decoded := map[uint32]int{}
 	for i, c := range spec.Columns {
 		source := columnSource{decoded: -1, mapKey: -1}

@@ -27,10 +27,12 @@ type openFile struct {
 	ahead  *readAhead   // decompresses input ahead on an idle core; nil: none
 	stop   context.CancelFunc
 
-	found    *winnowpb.Findings
-	warnings sync.Mutex // guards found.Warnings, which the reader ahead also changes
-	nuls     bool
-	total    bool // the last record so far is called a total
+	found       *winnowpb.Findings
+	warnings    sync.Mutex // guards found.Warnings, which the reader ahead also changes
+	nuls        bool
+	partial     bool // it has names or keys without columns. Which warnings they cause depends on the query, so its columns are not stored.
+	unknownKeys bool
+	total       bool // the last record so far is called a total
 
 	// These depend on the columns and the predicates of the scan.
 	stats     *winnowpb.Stats

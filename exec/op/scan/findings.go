@@ -59,7 +59,7 @@ func (s *scan) reportFile(f *openFile) {
 	if found.Recoded {
 		warn("%s is not UTF-8 and is read as Windows-1252; the option encoding or the property '%s' names another charset", path, property.Encoding.Key)
 	}
-	if found.UnknownKeys {
+	if f.unknownKeys {
 		warn("records of %s have keys that the table has no columns for", path)
 	}
 	if len(found.Unread) > 0 {
@@ -181,7 +181,9 @@ func (s *scan) flushCounts() {
 	found.TrailingText = found.TrailingText || c.TrailingText > 0
 	found.Unclosed = found.Unclosed || c.Unclosed > 0
 	found.StrayQuotes, found.Recoded = found.StrayQuotes || c.StrayQuotes > 0, found.Recoded || c.Recoded > 0
-	found.UnknownKeys = found.UnknownKeys || c.UnknownKeys > 0
+	if c.UnknownKeys > 0 {
+		f.unknownKeys, f.partial = true, true
+	}
 	f.stats.BadUtf8 += c.BadUTF8
 	for i, name := range s.columns.names {
 		if s.cols.Cols[i].LostFractions() {

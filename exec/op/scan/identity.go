@@ -24,8 +24,8 @@ func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
 			b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
 		}
 	}
-	if spec.Guessed { // such a scan keeps only files that fit, and checks their keys only if it reads all columns
-		add(strconv.FormatBool(readsAllColumns(spec)))
+	if spec.Guessed { // such a scan keeps only files that fit
+		add("guessed")
 	}
 	add(spec.Format, strconv.Itoa(len(spec.DataColumns)))
 	for _, f := range spec.DataColumns {

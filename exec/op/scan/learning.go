@@ -203,7 +203,8 @@ func (s *scan) learned() {
 	if f.matches == 0 {
 		s.noteMiss()
 	}
-	f.complete = len(l.writers) > 0
+	s.flushCounts()
+	f.complete = len(l.writers) > 0 && !f.partial
 }
 
 // storeFindings ends the members of f, whose findings are complete.

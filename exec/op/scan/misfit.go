@@ -16,6 +16,9 @@ import (
 // This file ends the scan of a table that was inferred from a sample at the first records that another definition would read better. The
 // coordinator adds them to the sample and runs the query again. Users see these errors only if that is too late.
 
+// beginsAgain is the hint for a misfit that no option prevents.
+const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can begin again"
+
 // readsAllColumns reports whether a scan reads every data column, as for SELECT *.
 func readsAllColumns(spec *winnowpb.Scan) bool {
 	read := map[uint32]bool{}
@@ -24,7 +27,7 @@ func readsAllColumns(spec *winnowpb.Scan) bool {
 			read[c.Index] = true
 		}
 	}
-	return len(read) == len(spec.DataColumns)
+	return len(read) == len(spec.DataColumns) && !spec.Named
 }
 
 // checkHeader is called with the names in the header of a file that are no columns. They matter if the scan reads all columns, or one that the file lacks.
@@ -33,8 +36,9 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 		return nil
 	}
 	all := readsAllColumns(s.spec)
+	f.partial = true
 	if s.spec.Guessed && (all || !s.table.MatchesByName()) {
-		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need in the place of *")
+		return s.misfit(f, nil, fmt.Sprintf("has the column %s, which the sample lacked", unknown[0]), "name the columns that you need, or "+beginsAgain)
 	}
 	lacked := slices.IndexFunc(s.columns.need.Columns, s.table.Lacks)
 	switch {
@@ -66,11 +70,11 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error 
 	}
 	switch {
 	case now.UnknownKeys > before.UnknownKeys:
-		return s.misfit(f, records, "has a key that the sample lacked", "name the columns that you need in the place of *")
+		return s.misfit(f, records, "has a key that the sample lacked", "name the columns and the fields of structs that you need, or "+beginsAgain)
 	case s.table.MayReadBetter(records, now.Unclosed > before.Unclosed, now.StrayQuotes > before.StrayQuotes):
-		return s.misfit(f, records, "has line ends or escapes within quotes, which the sample lacked", "write the rows to a table or a file with one statement, which can begin again")
+		return s.misfit(f, records, "has line ends or escapes within quotes, which the sample lacked", beginsAgain)
 	case s.table.HasForms() && now.ExtraFields > before.ExtraFields && (now.ExtraFields-before.ExtraFields)*2 > rows:
-		return s.misfit(f, records, "has more fields than the sample had", "write the rows to a table or a file with one statement, which can begin again")
+		return s.misfit(f, records, "has more fields than the sample had", beginsAgain)
 	}
 	return nil
 }
@@ -83,7 +87,7 @@ func (s *scan) withOption(option string) string {
 	} else if slices.Contains([]string{"csv", "delimited"}, s.format.Name) {
 		function = "read_csv"
 	}
-	return fmt.Sprintf("state the type: %s('%s', %s)", function, s.spec.Path, option)
+	return fmt.Sprintf("add the column to the stated types, as in %s('%s', %s)", function, s.spec.Path, option)
 }
 
 func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {
