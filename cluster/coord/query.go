@@ -109,7 +109,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		Place:        func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
 		Files:        func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
 		Warn:         func(text string) { s.warned = append(s.warned, text) },
-		Incomparable: s.guesses.Compared, Expanded: s.guesses.Starred,
+		Incomparable: s.guesses.Compared, Expanded: s.guesses.Starred, Outer: s.guesses.Passed,
 	}, nil
 }
 

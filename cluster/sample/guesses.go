@@ -23,7 +23,7 @@ type Guesses struct {
 	rounds   int
 	searched map[string]bool // names and texts
 	starred  bool            // the statement has a * in the place of columns
-	compared []string        // texts that the statement compares with values of another type
+	doubts   []needle        // what would change the meaning of the statement if the files had it
 }
 
 // guessed is the table of a path with options.
@@ -31,8 +31,9 @@ type guessed struct {
 	path    string
 	options infer.Options
 	*Table
-	bound *catalog.Table // as the statement reads it
-	final bool           // correcting it does not help, so values that do not fit are NULL and get a warning
+	bound    *catalog.Table // as the statement reads it
+	narrower *infer.Guess   // before the last misfit; nil once the statement is bound again
+	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
 }
 
 // maxRounds is how often a statement begins again.
@@ -79,7 +80,10 @@ func (g *Guesses) Any() bool {
 }
 
 // Compared notes that the statement compares text with a value of a type that cannot hold it. If the files have that text, the type is wrong.
-func (g *Guesses) Compared(text string) { g.compared = append(g.compared, text) }
+func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
+
+// Passed notes that a subquery takes a name from an enclosing query. If its own files have that name, it means theirs.
+func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
 // Starred notes that the statement may ask for columns that it does not name.
 func (g *Guesses) Starred() { g.starred = true }
@@ -87,17 +91,18 @@ func (g *Guesses) Starred() { g.starred = true }
 // errCorrected says that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
 
-// Check is called when the statement is bound. It returns an error for Correct if the texts that it compares are in the files, and change a type.
+// Check is called when the statement is bound. It returns an error for Correct if the files have what Compared and Passed have noted, and that
+// changes a table.
 func (g *Guesses) Check(ctx context.Context) error {
 	for _, t := range g.list {
-		if t.bound != nil {
+		if t.narrower = nil; t.bound != nil {
 			t.bound.Named = !g.starred
 		}
 	}
-	texts := g.compared
-	g.compared = nil
-	for _, text := range texts {
-		if changed, _, err := g.search(ctx, valueNeedle(text), nearSearch); err != nil {
+	doubts := g.doubts
+	g.doubts = nil
+	for _, n := range doubts {
+		if changed, _, err := g.search(ctx, n, nearSearch); err != nil {
 			return err
 		} else if changed {
 			return errCorrected
@@ -111,7 +116,7 @@ func (g *Guesses) Check(ctx context.Context) error {
 func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	var d *diag.Error
 	g.rounds++
-	g.compared = nil
+	g.doubts = nil
 	switch {
 	case errors.Is(failed, errCorrected):
 		return nil
@@ -119,6 +124,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		return failed
 	case d.Misfit != nil:
 		return g.widen(ctx, d)
+	case d.Kind == diag.Type && g.undo():
+		return nil
 	case d.Kind == diag.Type:
 		return g.findNested(ctx, failed)
 	case d.Missing == "":
@@ -138,6 +145,17 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 		return &told
 	}
 	return failed
+}
+
+// undo takes back the last widening, after which the statement no longer fits the types, as x.field does not fit a string. The values that
+// caused it are then NULL, with a warning. It returns false if there was none.
+func (g *Guesses) undo() (undone bool) {
+	for _, t := range g.list {
+		if t.narrower != nil {
+			t.Guess, t.narrower, t.final, undone = t.narrower, nil, true, true
+		}
+	}
+	return undone
 }
 
 // findNested is Correct for an error about types, such as that of x.field or x[0]. It searches for objects and arrays under the keys without a value
@@ -179,6 +197,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 			}
 			found = append(found, more...)
 		}
+		t.narrower = t.Guess
 		wider, err := t.add(ctx, found)
 		if err != nil {
 			return err

@@ -57,6 +57,8 @@ type Env struct {
 	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn func(text string)
+	// Outer is called, in a statement that reads paths, with each name without a table that a subquery takes from an enclosing query. It may be nil.
+	Outer func(name string)
 	// Expanded is called where * or a pattern stands for columns. It may be nil.
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.

@@ -204,6 +204,9 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 			return nil, diag.At(spanOf(name), diag.Unknown, "no column %q in the tables of the subquery", text(name)).
 				WithHint("for the column of the enclosing query, write the alias of its table before it")
 		}
+		if p.b.paths > 0 && p.b.env.Outer != nil && len(parts) == len(fields)+1 && len(p.scope.match(parts[:1])) == 0 {
+			p.b.env.Outer(first)
+		}
 		return fieldsOf(col, fields)
 	}
 	if bare {

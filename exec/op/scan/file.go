@@ -32,6 +32,7 @@ type openFile struct {
 	nuls        bool
 	partial     bool // it has names or keys without columns. Which warnings they cause depends on the query, so its columns are not stored.
 	unknownKeys bool
+	misread     bool // values of an exact table do not fit. Nothing is kept of it, since statistics would hide it, and its warning, from later queries.
 	total       bool // the last record so far is called a total
 
 	// These depend on the columns and the predicates of the scan.

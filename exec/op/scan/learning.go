@@ -197,14 +197,14 @@ func (s *scan) settle() {
 // learned keeps what the scan has learned from the open file, which was read to its end without an error.
 func (s *scan) learned() {
 	f, l := s.file, &s.learning
-	if f.summarize {
+	if f.summarize && !f.misread {
 		f.stats.Summaries = s.summaries.finish(s.spec.ScanId, f.rng)
 	}
 	if f.matches == 0 {
 		s.noteMiss()
 	}
 	s.flushCounts()
-	f.complete = len(l.writers) > 0 && !f.partial
+	f.complete = len(l.writers) > 0 && !f.partial && !f.misread
 }
 
 // storeFindings ends the members of f, whose findings are complete.

@@ -95,3 +95,13 @@ func (s *scan) misfit(f *openFile, records []byte, what, hint string) error {
 	err.Misfit = &diag.Misfit{Location: s.spec.Path, File: f.rng.Path, Records: bytes.Clone(records)}
 	return err
 }
+
+// hasBadValues reports whether a value that was decoded since the counts were reset has not fit its type.
+func (s *scan) hasBadValues() bool {
+	for i := range s.cols.Cols {
+		if s.cols.BadValues(i) > 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -39,6 +39,7 @@ type scan struct {
 	bad     badData
 	filters []expr.Expr // conditions that the decoder does not check
 	times   timeCheck
+	exact   bool // the table has winnow.exact
 	done    bool
 
 	format    *serde.Format
@@ -139,6 +140,7 @@ func (s *scan) openTable() error {
 		spec.Columns = append(spec.Columns, serde.Column{Name: f.Name, Type: t})
 	}
 	s.bad = newBadData(s.spec.Strict, spec.Props)
+	s.exact = property.Exact.Get(spec.Props)
 	s.decodeAsPlanned(&spec)
 	if s.acquireBuffers() {
 		return s.pushFilters()
@@ -318,6 +320,7 @@ func (s *scan) addChunk(chunk textfile.Chunk) error {
 			return err
 		}
 	}
+	f.misread = f.misread || s.exact && s.hasBadValues()
 	if c.InValues > counts.InValues && s.takeBack(before, counts) {
 		return s.addChunk(chunk)
 	}

@@ -49,18 +49,20 @@ func TestMisfitAfterRows(t *testing.T) {
 	}
 }
 
-// TestUnknownKeysAreToldAgain: the cache of columns does not swallow the warning about a key that a table lacks.
-func TestUnknownKeysAreToldAgain(t *testing.T) {
+// TestWarningsOutliveCaches: neither cached columns nor statistics hide a key or a value that an exact table does not read.
+func TestWarningsOutliveCaches(t *testing.T) {
 	dir := t.TempDir()
-	enginetest.Write(t, dir, txtar.File{Name: "t/a.json", Data: []byte(`{"id":1,"o":{"a":1,"late":2}}` + "\n")})
+	enginetest.Write(t, dir, txtar.File{Name: "t/a.json", Data: []byte(`{"n":99.5,"o":{"a":1,"late":2}}` + "\n")})
 	flags := enginetest.Flags(dir)
 	flags.Cache = engine.CacheFlags{Dir: dir + "/cache", Bytes: "16MiB"}
 	conn := enginetest.ConnectTo(t, enginetest.Open(t, flags, engine.Cluster{}))
-	enginetest.SortedRows(t, conn, "create external table t (id int, o struct<a:int>) row format serde 'json' location '"+dir+"/t' tblproperties ('winnow.exact'='true')")
-	for i := range 4 {
-		_, sum, err := enginetest.Rows(conn, fmt.Sprintf("select o, %d from t", i))
-		if err != nil || !slices.ContainsFunc(sum.Stats.GetWarnings(), func(text string) bool { return strings.Contains(text, "keys") }) {
-			t.Errorf("query %d: warnings %q, error %v", i, sum.Stats.GetWarnings(), err)
+	enginetest.SortedRows(t, conn, "create external table t (n int, o struct<a:int>) row format serde 'json' location '"+dir+"/t' tblproperties ('winnow.exact'='true')")
+	for sql, want := range map[string]string{"select o, %d from t": "keys", "select count(*) from t where n > %d": "99.5"} {
+		for i := range 4 {
+			_, sum, err := enginetest.Rows(conn, fmt.Sprintf(sql, i))
+			if err != nil || !slices.ContainsFunc(sum.Stats.GetWarnings(), func(text string) bool { return strings.Contains(text, want) }) {
+				t.Errorf("%s, run %d: warnings %q, error %v", sql, i, sum.Stats.GetWarnings(), err)
+			}
 		}
 	}
 }
