@@ -251,7 +251,7 @@ func (s *statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	if s.foreign != nil && s.asked == nil {
 		return nil, s.foreign
 	}
-	if err := s.guesses.Check(ctx); err != nil {
+	if err := s.guesses.Check(ctx, n); err != nil {
 		return nil, err
 	}
 	s.planned = true

@@ -11,6 +11,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/redact"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -31,9 +33,10 @@ type guessed struct {
 	path    string
 	options infer.Options
 	*Table
-	bound    *catalog.Table // as the statement reads it
-	narrower *infer.Guess   // before the last misfit; nil once the statement is bound again
-	final    bool           // correcting it does not help, so values that do not fit are NULL and get a warning
+	bound    *catalog.Table   // as the statement reads it
+	all      []*catalog.Table // of each time that it was bound
+	narrower *infer.Guess     // before the last misfit; nil once the statement is bound again
+	final    bool             // correcting it does not help, so values that do not fit are NULL and get a warning
 }
 
 // maxRounds is how often a statement begins again.
@@ -59,6 +62,7 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 		return nil, err
 	}
 	bound.ByPath, bound.Guessed, t.bound = true, guessed, bound
+	t.all = append(t.all, bound)
 	return bound, nil
 }
 
@@ -92,8 +96,11 @@ func (g *Guesses) Starred() { g.starred = true }
 var errCorrected = errors.New("an inferred table has changed")
 
 // Check is called when the statement is bound. It returns an error for Correct if the files have what Compared and Passed have noted, and that
-// changes a table.
-func (g *Guesses) Check(ctx context.Context) error {
+// changes a table, or if the plan computes with a column that a few words have made a string.
+func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
+	if len(g.list) > 0 && g.convert(plan) {
+		return errCorrected
+	}
 	for _, t := range g.list {
 		if t.narrower = nil; t.bound != nil {
 			t.bound.Named = !g.starred
@@ -109,6 +116,18 @@ func (g *Guesses) Check(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// convert applies Guess.Convert to the columns that a plan casts, and reports whether it has changed one.
+func (g *Guesses) convert(plan logical.Node) (changed bool) {
+	optimize.ConvertedColumns(plan, func(bound *catalog.Table, column string) {
+		for _, t := range g.list {
+			if slices.Contains(t.all, bound) && !t.options.AllText && t.Convert(column) {
+				t.converted, changed = append(t.converted, column), true
+			}
+		}
+	})
+	return changed
 }
 
 // Correct is called with the error of the statement. It returns nil if it has changed a table, so that the statement should begin again, and

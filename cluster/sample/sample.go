@@ -47,11 +47,12 @@ type Table struct {
 	Name     string // a name for the table, after the folder or file
 	Files    []File // those that were sampled
 
-	store   connectors.Store
-	options infer.Options
-	samples []infer.Sample // nil: the files are not text
-	below   []string       // paths of the listed files, relative to the folder
-	notes   []string       // about the files, whatever the samples show
+	store     connectors.Store
+	options   infer.Options
+	samples   []infer.Sample // nil: the files are not text
+	below     []string       // paths of the listed files, relative to the folder
+	converted []string       // columns for Guess.Convert
+	notes     []string       // about the files, whatever the samples show
 }
 
 // File is a sampled file with the values of its partition.
@@ -231,7 +232,11 @@ func (t *Table) guess(ctx context.Context, files []connectors.Object, head []byt
 func (t *Table) setGuess(g *infer.Guess) error {
 	t.Guess, g.Notes = g, slices.Concat(t.notes, g.Notes)
 	g.Partitions(t.below)
-	return g.State(t.options, t.Location)
+	err := g.State(t.options, t.Location)
+	for _, name := range t.converted {
+		g.Convert(name)
+	}
+	return err
 }
 
 // add adds evidence to the samples and infers the table again. It reports whether that has changed the definition.

@@ -46,11 +46,19 @@ func marksOf(rows []Row) (m marks) {
 	var parser textvalue.Parser
 	for i := range UsualWidth(rows) {
 		all, example, hundreds, pointed := notation{point: true, comma: true}, "", false, true
+		words := 0
 		for _, r := range rows {
 			if i >= len(r.Fields) || textvalue.IsMissing([]byte(strings.TrimSpace(r.Fields[i]))) {
 				continue
 			}
 			field := strings.TrimSpace(r.Fields[i])
+			if !strings.ContainsAny(field, "0123456789") { // a few words, such as TBD, say nothing about the numbers
+				if words++; words*4 > len(rows) {
+					all = notation{}
+					break
+				}
+				continue
+			}
 			n := notationOf(&parser, field)
 			if all = (notation{all.point && n.point, all.comma && n.comma, all.written || n.written, all.marked || n.marked}); !all.point && !all.comma {
 				break

@@ -61,6 +61,7 @@ type Column struct {
 	values     []cell      // of the sample, without words for missing ones
 	damaged    bool        // some values are not of the type, and no other type is wanted for them
 	unseen     []unseenKey // the places in it for which the sample of JSON has no value
+	mostly     *Column     // of a string: the column that most of its values make; see Convert
 	patterned  bool        // Formats begins with a pattern that the user has stated
 }
 

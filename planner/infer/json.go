@@ -192,7 +192,10 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	t.unseen = nil
 	c.Type, c.Note = t.typeOf(p, unseenKey{key: key})
 	c.unseen = t.unseen
-	c.Tell = c.Type == "string" && p.kinds&jsonNumber != 0 // sums and comparisons would take its values for texts
+	if c.Type == "string" && p.kinds&jsonBoolean != 0 && p.kinds&(jsonArray|jsonObject) == 0 {
+		c.mostly = &Column{Type: "boolean", Sure: 100}
+	}
+	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0 // sums and comparisons would take its values for texts
 	return c
 }
 

@@ -64,7 +64,12 @@ func typedParts(name string, parts []part) Column {
 		c.Note, c.Tell = joinNotes(fmt.Sprintf("unsure: %q is read as NULL", word), c.Note), true
 	}
 	c.Tell = c.Tell || c.Type == "string" && c.Note != "" // sums and comparisons would take its values for texts
-	c.values = values
+	if c.values = values; c.Type == "string" {
+		c.mostly = mostlyTyped(name, parts, values)
+	}
+	if c.mostly != nil && c.Note == "" {
+		c.Note, c.Tell = "unsure: most values are of the type "+c.mostly.Type, true
+	}
 	return c
 }
 

@@ -58,7 +58,7 @@ var harmless = words("a access after age agg analyzed application app area array
 	"properties purge purpose quality quarter quiet quote range rate raw rawdatasize readonly reader record recordcount records recursive region remove " +
 	"replace replication report reports rest retention retries retry review root row rows run sample scale schedule schema scope section segment separator " +
 	"sequence sensitivity serde serialization service sheet size skip sla sort source sources sql stage start state stats statistics status steward storage " +
-	"store stored strict string stripe style subject suffix sync system table tables tag tags target team template temporary tenant text tier time timestamp " +
+	"store stored strict string strings stripe style subject suffix sync system table tables tag tags target team template temporary tenant text tier time timestamp " +
 	"timezone title to topic total totalsize transactional transient transform trim trino true ttl type types unit units until update updated updater use " +
 	"user username users uuid validation value values version versions view wait week width window winnow with worksheet write writer written xlsx xml year " +
 	"yes zone zones gsheet hdfs spark impala athena glue iceberg hudi kafka catalog external lineage geoip spreadsheet id per what when where who why how " +

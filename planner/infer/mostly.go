@@ -1,0 +1,68 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/textvalue"
+)
+
+// This file finds the type of the other values in a column that a few words have made a string. A cast of that string reads only plain numbers and
+// ISO's times, so a query that computes with $1,200.50 or 05/17/2024 needs the reader of the table to convert them.
+
+// mostlyTyped returns the column that most values make, if a cast of their texts would not read them. It returns nil otherwise.
+func mostlyTyped(name string, parts []part, values []cell) *Column {
+	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
+		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
+		if len(some) == 0 {
+			continue
+		}
+		kept, n := slices.Clone(parts), 0
+		for i, p := range kept {
+			kept[i].cells = slices.DeleteFunc(slices.Clone(p.cells), func(v cell) bool { return !fits(v.text, p.point) })
+			n += len(kept[i].cells)
+		}
+		if n == len(values) || 2*n <= len(values) {
+			continue
+		}
+		c := typedParts(name, kept)
+		plain := func(s string) bool {
+			_, ok := textvalue.ScanNumber([]byte(s))
+			return ok && (parts[0].point != ',' || !strings.Contains(s, "."))
+		}
+		if c.Type == "boolean" || len(c.Formats) > 0 || c.Type != "string" && !isTime(c.Type) && !all(c.values, plain) {
+			return &c
+		}
+	}
+	return nil
+}
+
+func isTrueOrFalse(text string, _ byte) bool {
+	return strings.EqualFold(text, "true") || strings.EqualFold(text, "false")
+}
+
+func isWrittenNumber(text string, point byte) bool {
+	_, ok := textvalue.ScanNumber(new(textvalue.Parser).PlainNumber([]byte(text), point))
+	return ok && point != 0
+}
+
+// isOtherTime reports whether text has the digits and the separators of a date. It is quick, and typedParts checks the rest.
+func isOtherTime(text string, _ byte) bool {
+	numbers := strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
+	return len(numbers) >= 2 && len(text) >= len("1/1/24") && len(text) <= longestTime
+}
+
+// Convert gives a string column the type of most of its values, because a query computes with it. The other values become NULL, with a warning. It
+// reports whether the column has such a type.
+func (g *Guess) Convert(name string) bool {
+	i := slices.IndexFunc(g.Columns, func(c Column) bool { return c.Name == name })
+	if i < 0 || g.Columns[i].mostly == nil || g.Columns[i].Stated {
+		return false
+	}
+	was, c := g.Columns[i], *g.Columns[i].mostly
+	c.Name, c.Header, c.Stated, c.Tell = was.Name, was.Header, true, true
+	c.Note = fmt.Sprintf("is read as %s, since the query computes with it, though not all of its values are that", c.Type)
+	g.Columns[i] = c
+	return true
+}
