@@ -38,6 +38,19 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 	return nil
 }
 
+// mostlyNote says why a column with a type for most values is a string, what follows from that, and how to get the type.
+func mostlyNote(c Column) string {
+	odd := len(c.mostly.values) // these are the values in their order, without the odd ones
+	for i, v := range c.mostly.values {
+		if v != c.values[i] {
+			odd = i
+			break
+		}
+	}
+	return fmt.Sprintf("is a string, since one value is %q, so it is sorted and copied as text; the option types => '%s %s' reads the other values",
+		shorten(c.values[odd].text), c.Name, c.mostly.Type)
+}
+
 func isTrueOrFalse(text string, _ byte) bool {
 	return strings.EqualFold(text, "true") || strings.EqualFold(text, "false")
 }

@@ -189,7 +189,7 @@ func numberNote(parts []part, some []cell) string {
 	case most(some, writtenNumber().MatchString) && writtenNumber().MatchString(odd.text):
 		return "unsure: might be numbers, written with separators, a currency or a percent sign"
 	case 4*numbers >= 3*len(some):
-		return fmt.Sprintf("unsure: might be numbers, but one value is %q", shorten(odd.text))
+		return fmt.Sprintf("unsure: might be numbers, but one value is %q, so it sorts as text", shorten(odd.text))
 	case most(some, withUnit().MatchString):
 		return "unsure: might be numbers with a unit"
 	}

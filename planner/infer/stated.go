@@ -159,6 +159,8 @@ func (g *Guess) stateType(t StatedType, o Options) error {
 func (c *Column) state(typ string) {
 	if !isTime(typ) {
 		c.Formats = nil
+	} else if c.mostly != nil && len(c.Formats) == 0 {
+		c.Formats = c.mostly.Formats
 	}
 	c.Type, c.Stated, c.Sure, c.Note, c.Tell, c.Misfits = typ, true, 100, "", false, nil
 }

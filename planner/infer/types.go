@@ -67,8 +67,8 @@ func typedParts(name string, parts []part) Column {
 	if c.values = values; c.Type == "string" {
 		c.mostly = mostlyTyped(name, parts, values)
 	}
-	if c.mostly != nil && c.Note == "" {
-		c.Note, c.Tell = "unsure: most values are of the type "+c.mostly.Type, true
+	if c.mostly != nil {
+		c.Note, c.Tell = mostlyNote(c), true
 	}
 	return c
 }

@@ -1,66 +1,102 @@
 package optimize
 
 import (
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// ConvertedColumns calls each with the string columns of inferred tables that n casts to another kind of type, as sums and comparisons with numbers
-// or dates do.
+// ConvertedColumns calls each with the string columns of inferred tables that n uses as numbers, times or booleans: it casts them, sums them, or
+// tests whether they are in a range.
 func ConvertedColumns(n logical.Node, each func(t *catalog.Table, column string)) {
-	type origin struct {
-		table  *catalog.Table
-		column string
-	}
-	origins := map[uint32]origin{}
-	converts := func(e expr.Expr) {
-		if c, ok := e.(*expr.Column); ok && origins[c.ID].table != nil {
-			each(origins[c.ID].table, origins[c.ID].column)
+	(&conversions{origins: map[uint32][]tableColumn{}, each: each}).visit(n)
+}
+
+type tableColumn struct {
+	table *catalog.Table
+	name  string
+}
+
+type conversions struct {
+	origins map[uint32][]tableColumn // the columns whose values a field has
+	each    func(t *catalog.Table, column string)
+}
+
+// originsOf returns the columns whose values e returns unchanged.
+func (c *conversions) originsOf(e expr.Expr) (found []tableColumn) {
+	switch e := e.(type) {
+	case *expr.Column:
+		return c.origins[e.ID]
+	case *expr.Call:
+		if !slices.Contains([]string{"coalesce", "nvl", "if", "nullif"}, e.Name) {
+			return nil
 		}
 	}
-	aggregates := func(name string, args []expr.Expr) {
-		if name == "sum" { // it takes strings without a cast
-			converts(args[0])
+	for _, child := range expr.Children(e) { // conditions are no texts
+		if datatype.IsText(child.Type()) {
+			found = append(found, c.originsOf(child)...)
 		}
 	}
-	var visit func(n logical.Node)
-	visit = func(n logical.Node) {
+	return found
+}
+
+func (c *conversions) call(name string, args []expr.Expr, result arrow.DataType) {
+	switch {
+	case name == expr.CastName && !datatype.IsText(result), name == "sum": // sum takes strings without a cast
+	case slices.Contains([]string{"<", "<=", ">", ">=", "between"}, name):
+	default:
+		return
+	}
+	for _, arg := range args {
+		for _, o := range c.originsOf(arg) {
+			c.each(o.table, o.name)
+		}
+	}
+}
+
+func (c *conversions) visit(n logical.Node) {
+	for _, in := range n.Inputs() {
+		c.visit(in)
+	}
+	switch n := n.(type) {
+	case *logical.Scan:
+		for _, col := range n.Columns {
+			if n.Table.ByPath && col.Source == logical.Data && datatype.IsText(col.Field.T) {
+				c.origins[col.Field.ID] = []tableColumn{{n.Table, n.Table.Columns[col.Index].Name}}
+			}
+		}
+	case *logical.Project:
+		for i, e := range n.Exprs {
+			c.origins[n.Out[i].ID] = c.originsOf(e)
+		}
+	case *logical.Union:
 		for _, in := range n.Inputs() {
-			visit(in)
-		}
-		switch n := n.(type) {
-		case *logical.Scan:
-			for _, c := range n.Columns {
-				if n.Table.ByPath && c.Source == logical.Data && datatype.IsText(c.Field.T) {
-					origins[c.Field.ID] = origin{n.Table, n.Table.Columns[c.Index].Name}
-				}
-			}
-		case *logical.Aggregate:
-			for _, call := range n.Calls {
-				aggregates(call.Name, call.Args)
-			}
-		case *logical.Window:
-			for _, call := range n.Calls {
-				aggregates(call.Name, call.Args)
-			}
-		case *logical.Project:
-			for i, e := range n.Exprs {
-				if c, ok := e.(*expr.Column); ok && origins[c.ID].table != nil {
-					origins[n.Out[i].ID] = origins[c.ID]
-				}
+			for i, f := range in.Fields() {
+				id := n.Fields()[i].ID
+				c.origins[id] = slices.Concat(c.origins[id], c.origins[f.ID])
 			}
 		}
-		mapExprs(n, func(e expr.Expr) expr.Expr {
-			expr.Walk(e, func(e expr.Expr) bool {
-				if cast, ok := e.(*expr.Call); ok && cast.Name == expr.CastName && !datatype.IsText(cast.T) {
-					converts(cast.Args[0])
-				}
-				return true
-			})
-			return e
-		})
+	case *logical.Aggregate:
+		for _, call := range n.Calls {
+			c.call(call.Name, call.Args, call.Out.T)
+		}
+	case *logical.Window:
+		for _, call := range n.Calls {
+			c.call(call.Name, call.Args, call.Out.T)
+		}
 	}
-	visit(n)
+	mapExprs(n, func(e expr.Expr) expr.Expr {
+		expr.Walk(e, func(e expr.Expr) bool {
+			if call, ok := e.(*expr.Call); ok {
+				c.call(call.Name, call.Args, call.T)
+			}
+			return true
+		})
+		return e
+	})
 }
