@@ -78,6 +78,9 @@ func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 func (g *Guess) columnProps() (props []Prop) {
 	var stated []string
 	for _, c := range g.Columns {
+		if c.mostly != nil && !c.Stated { // for those who change the type in the statement
+			c.Formats, c.Currency = c.mostly.Formats, c.mostly.Currency
+		}
 		if len(c.Formats) > 0 {
 			props = append(props, Prop{property.ColumnFormats.For(c.Name).Key, strings.Join(c.Formats, ",")})
 		}

@@ -11,7 +11,7 @@ import (
 // This file finds the type of the other values in a column that a few words have made a string. A cast of that string reads only plain numbers and
 // ISO's times, so a query that computes with $1,200.50 or 05/17/2024 needs the reader of the table to convert them.
 
-// mostlyTyped returns the column that most values make, if a cast of their texts would not read them. It returns nil otherwise.
+// mostlyTyped returns the column that most values make, unless these are plain numbers, which a cast reads. Else it returns nil.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
@@ -31,7 +31,7 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 			_, ok := textvalue.ScanNumber([]byte(s))
 			return ok && (parts[0].point != ',' || !strings.Contains(s, "."))
 		}
-		if c.Type == "boolean" || len(c.Formats) > 0 || c.Type != "string" && !isTime(c.Type) && !all(c.values, plain) {
+		if c.Type == "boolean" || isTime(c.Type) || c.Type != "string" && !all(c.values, plain) {
 			return &c
 		}
 	}
@@ -47,8 +47,8 @@ func mostlyNote(c Column) string {
 			break
 		}
 	}
-	return fmt.Sprintf("is a string, since one value is %q, so it is sorted and copied as text; the option types => '%s %s' reads the other values",
-		shorten(c.values[odd].text), c.Name, c.mostly.Type)
+	return fmt.Sprintf("is a string, since one value is %q: it sorts as text, and in a table its sums and comparisons as %[3]s are wrong; "+
+		"declare it as %[3]s, in read_csv by types => '%[2]s %[3]s'", shorten(c.values[odd].text), c.Name, c.mostly.Type)
 }
 
 func isTrueOrFalse(text string, _ byte) bool {

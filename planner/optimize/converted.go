@@ -9,10 +9,11 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 // ConvertedColumns calls each with the string columns of inferred tables that n uses as numbers, times or booleans: it casts them, sums them, or
-// tests whether they are in a range.
+// compares them with such values.
 func ConvertedColumns(n logical.Node, each func(t *catalog.Table, column string)) {
 	(&conversions{origins: map[uint32][]tableColumn{}, each: each}).visit(n)
 }
@@ -49,6 +50,7 @@ func (c *conversions) call(name string, args []expr.Expr, result arrow.DataType)
 	switch {
 	case name == expr.CastName && !datatype.IsText(result), name == "sum": // sum takes strings without a cast
 	case slices.Contains([]string{"<", "<=", ">", ">=", "between"}, name):
+	case slices.Contains([]string{"=", "<>", "!=", "in"}, name) && !slices.ContainsFunc(args, isWord) && slices.ContainsFunc(args, isLiteral):
 	default:
 		return
 	}
@@ -57,6 +59,15 @@ func (c *conversions) call(name string, args []expr.Expr, result arrow.DataType)
 			c.each(o.table, o.name)
 		}
 	}
+}
+
+// plainValue matches numbers and times as SQL writes them.
+var plainValue = lazyregexp.New(`^(-?\d+(\.\d+)?$|\d{4}-\d\d-\d\d)`)
+
+// isWord reports whether e is a constant text that is no number or time.
+func isWord(e expr.Expr) bool {
+	lit, ok := e.(*expr.Literal)
+	return ok && datatype.IsText(lit.Type()) && !expr.IsNull(lit) && !plainValue().MatchString(lit.Value.ValueStr(0))
 }
 
 func (c *conversions) visit(n logical.Node) {
