@@ -150,6 +150,10 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 			b.warn(fmt.Sprintf("the number %s is compared with a date as a string: write a date such as '2024-03-17', in quotes", e.Text))
 			return
 		}
+		if datatype.Equal(lit.Type(), datatype.Bool) && datatype.Equal(t, datatype.Double) { // the rule for a string and a boolean
+			b.warn(fmt.Sprintf("%s is compared as a number here: if the other side is a string such as '%[1]s', cast it to boolean", lit.Value.ValueStr(0)))
+			return
+		}
 		cast, err := expr.NewCast(&expr.Literal{Value: lit.Value}, t, diag.Span{})
 		if err == nil && e.Kind == ast.LitString && expr.IsNull(expr.Fold(cast, b.env.Session)) {
 			b.warn(fmt.Sprintf("%s cannot be read as %s, so it is compared as NULL", ast.Quote(e.Text), wanted(t)))

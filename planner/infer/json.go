@@ -179,14 +179,16 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 // column returns the column of a place. What stands in quotes is meant as text, unless it is a time.
 func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	c := Column{Name: name, Sure: 100}
-	if p.kinds == jsonText && !p.words {
-		c.values = present(p.times)
-	}
-	if len(c.values) > 0 {
-		if _, ok := timeColumn(name, c.values[:min(len(c.values), notedValues)]); ok {
+	if values := present(p.times); p.kinds == jsonText && !p.words && len(values) > 0 {
+		first := values[:min(len(values), notedValues)]
+		_, every := timeColumn(name, first)
+		if most := mostlyTyped(name, []part{{cells: first}}, first); every || most != nil && isTime(most.Type) {
 			if times := typed(name, p.times); isTime(times.Type) || times.Type == "string" {
 				return times
 			}
+		}
+		if p.odd == 0 {
+			c.values = values
 		}
 	}
 	t.unseen = nil

@@ -29,14 +29,16 @@ const (
 	maxJSONFields  = 1000
 	maxJSONDepth   = 24
 	timesDepth     = 3 // down to which texts are kept, since they may become columns
+	oddTexts       = 4 // the words that may come before the first time
 )
 
 // jsonPlace describes the values at one place of the records.
 type jsonPlace struct {
 	kinds   jsonKinds
 	numbers jsonNumbers
-	times   []cell // the texts, while they may all be times
-	words   bool   // a text is no time
+	times   []cell // the texts, while most may be times
+	odd     int    // how many of them are no times
+	words   bool   // too many are none
 	item    *jsonPlace
 	objects int
 	members int  // of all objects
@@ -96,7 +98,10 @@ func (s *jsonSurvey) value(p *jsonPlace, depth int) bool {
 		p.kinds |= jsonText
 		text, ok := s.w.Text()
 		if ok && !p.words {
-			if p.words = depth > timesDepth || !mayBeTime(text); !p.words {
+			if !mayBeTime(text) {
+				p.odd++
+			}
+			if p.words = depth > timesDepth || p.odd > oddTexts+len(p.times)/2; !p.words {
 				p.times = append(p.times, cell{string(text), s.line})
 			}
 		}
@@ -207,7 +212,7 @@ func (p *jsonPlace) merge(o *jsonPlace) {
 	if o == nil {
 		return
 	}
-	p.kinds, p.words, p.times = p.kinds|o.kinds, p.words || o.words, append(p.times, o.times...)
+	p.kinds, p.words, p.odd, p.times = p.kinds|o.kinds, p.words || o.words, p.odd+o.odd, append(p.times, o.times...)
 	p.objects, p.members, p.sampled = p.objects+o.objects, p.members+o.members, p.sampled || o.sampled
 	p.numbers.merge(o.numbers)
 	if o.item != nil {

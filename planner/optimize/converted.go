@@ -48,7 +48,8 @@ func (c *conversions) originsOf(e expr.Expr) (found []tableColumn) {
 
 func (c *conversions) call(name string, args []expr.Expr, result arrow.DataType) {
 	switch {
-	case name == expr.CastName && !datatype.IsText(result), name == "sum": // sum takes strings without a cast
+	case name == expr.CastName && !datatype.IsText(result):
+	case name == "sum", len(args) == 1 && slices.Contains([]string{"date", "unix_timestamp"}, name): // these take strings without a cast
 	case slices.Contains([]string{"<", "<=", ">", ">=", "between"}, name):
 	case slices.Contains([]string{"=", "<>", "!=", "in"}, name) && !slices.ContainsFunc(args, isWord) && slices.ContainsFunc(args, isLiteral):
 	default:
