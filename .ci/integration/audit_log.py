@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""The audit log has every login, statement and refusal that a client has heard the answer of, though the server is killed again and again.
+
+usage: audited.py WINNOW
+"""
+
+import base64
+import itertools
+import json
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from support.serving import Server
+
+KILLS = 12  # at least
+ANSWERS = 100  # at least, however busy the machine is
+CLIENTS = 4
+
+
+def main() -> int:
+    if len(sys.argv) != 2:
+        print(__doc__)
+        return 2
+    answered: list[str] = []
+    ended = threading.Event()
+    numbers = itertools.count(1)
+    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as text:
+        folder = Path(text)
+        env = {**os.environ, "WINNOW_PASSWORD": "secret"}
+        command = [sys.argv[1], "user", "add", "root", "ann", "--users-file", str(folder / "users")]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL, env=env)
+        with Server(sys.argv[1], "--users-file", str(folder / "users"), "--audit-log", str(folder / "audit")) as server:
+            login = "Basic " + base64.b64encode(b"ann:secret").decode()
+
+            def ask() -> None:
+                while not ended.is_set():
+                    n = next(numbers)
+                    sql = f"select {n} as mark" if n % 3 else f"drop database none_{n}"  # a refusal
+                    request = urllib.request.Request(f"http://{server.http}/v1/query", sql.encode(), {"Authorization": login})
+                    try:
+                        with urllib.request.urlopen(request, timeout=10) as answer:
+                            answer.read()
+                    except urllib.error.HTTPError as e:
+                        e.read()
+                    except OSError:  # the server was killed
+                        time.sleep(0.02)
+                        continue
+                    answered.append(sql)
+
+            clients = [threading.Thread(target=ask) for _ in range(CLIENTS)]
+            for c in clients:
+                c.start()
+            kills = 0
+            while kills < KILLS or len(answered) < ANSWERS:
+                time.sleep(random.uniform(0.3, 1.0))
+                server.process.kill()
+                server.process.wait()
+                server.start()
+                kills += 1
+            time.sleep(0.5)
+            ended.set()
+            for c in clients:
+                c.join()
+        whole, torn = [], 0
+        for line in (folder / "audit").read_text().splitlines():
+            try:
+                whole.append(json.loads(line))
+            except json.JSONDecodeError:
+                torn += 1
+    begun = {line["statement"] for line in whole if line["event"] == "begin"}
+    ids = {line["id"]: line["statement"] for line in whole if line["event"] == "begin"}
+    done = {ids.get(line["id"], line.get("statement")) for line in whole if line["event"] == "end"}
+    logins = sum(line["event"] == "login" for line in whole)
+    missing = [sql for sql in answered if sql not in begun or sql not in done]
+    print(f"{kills} kills, {len(answered)} statements answered, {len(whole)} lines, {logins} logins: {len(missing)} missing, {torn} torn")
+    for sql in missing[:5]:
+        print("missing:", sql)
+    return int(bool(missing) or torn > 0 or logins < KILLS)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""Every command of README.md and docs/*.md runs as it stands there.
+
+go test ./cmd/winnow -run TestManual runs the statements, and the commands whose output a page shows. This script runs the other blocks: on
+three hosts db1, db2 and db3, which are network namespaces, with copies of /etc, /var/lib and /usr/local/bin. Nothing else is reached or changed.
+
+    ```sh               a command a line; servers run until the next block that starts some
+    ```sql ann          statements that the page's server gets from ann
+    ```crontab          what cron would run
+    ```yaml /etc/x      a file that is there from the start, of any language
+
+What needs more than this machine, such as a package registry, is run elsewhere: see ELSEWHERE.
+
+secured_cluster.py runs the commands of docs/security.md.
+
+usage: manual.py WINNOW [PAGE…]
+"""
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from support.hosts import new_host
+
+ROOT = Path(__file__).resolve().parents[2]
+HOSTS = {"db1": "10.79.0.1", "db2": "10.79.0.2", "db3": "10.79.0.3"}
+PASSWORD = "the reader's"
+SERVER = re.compile(r"^winnow (serve|ui)\b(?!.*--print-config)")
+# Commands that this script does not run, by how they begin, and the check of .ci/run that does. A measurement has none: it takes an hour.
+ELSEWHERE = {
+    "go run ./cmd/winnow demo": "newcomer",
+    "go test ./...": "newcomer",
+    ".ci/package dist": "packages",
+    "curl --data": "clients",
+    "curl http": "clients",
+    "kinit ": "kerberos",
+    "winnow serve --kerberos-keytab": "kerberos",
+    ".ci/bench": "",
+    ".ci/proofs/cache_speed.py": "",
+    "BENCH/wide/": "",
+    "WINNOW_SHARED=FOLDER .ci/proofs/s3_speed.py": "",
+}
+# The reader's tables, which pages ask without making them.
+TABLES = """
+create external table if not exists logs (status int) partitioned by (day string) location 'logs' tblproperties ('winnow.partitions'='path');
+create external table if not exists shared (status int) location 'shared'
+"""
+HIVE_SITE = """<configuration>
+  <property><name>hive.metastore.uris</name><value>thrift://127.0.0.1:9083</value></property>
+</configuration>
+"""
+# The server with users for the statements of a named user.
+USERS = "winnow key new cluster.key; winnow key cert db1; winnow user add root ann bob --users-file users"
+SECURED = "winnow serve --listen 0.0.0.0 --cluster-key-file cluster.key --users-file users --tls-cert db1.crt"
+# Programs that need more than a host of this proof: a copy to another one, and systemd, which runs ExecStart.
+STAND_INS = {
+    "scp": '#!/bin/sh\n[ -f "$1" ] && [ "${2%:}" != "$2" ]\n',
+    "systemctl": """#!/bin/sh
+[ "$1 $2" = "enable --now" ] || exit 1
+$(sed -n 's/^ExecStart=//p' "/etc/systemd/system/$3.service") >/var/lib/service.log 2>&1 &
+echo $! >/var/lib/service.pid
+for i in $(seq 600); do winnow nodes >/dev/null 2>&1 && exit; sleep 0.1; done
+exit 1
+""",
+}
+
+
+def run(*command: str) -> None:
+    subprocess.run(command, check=True)
+
+
+class Machines:
+    """The hosts, and the servers that run on them."""
+
+    def __init__(self, winnow: str, folder: Path) -> None:
+        self.servers: list[subprocess.Popen[bytes]] = []
+        self.hosts: dict[str, subprocess.Popen[bytes]] = {}
+        for place in ("/etc", "/var/lib", "/usr/local/bin"):
+            copy = folder / place[1:]
+            copy.mkdir(parents=True)
+            if place == "/etc":
+                subprocess.run(["cp", "-a", "/etc/.", str(copy)], check=False, stderr=subprocess.DEVNULL)  # some files are root's alone
+            run("mount", "--bind", str(copy), place)
+        shutil.copy(winnow, "/usr/local/bin/winnow")
+        for name, text in STAND_INS.items():
+            Path("/usr/local/bin", name).write_text(text)
+            Path("/usr/local/bin", name).chmod(0o755)
+        Path("/etc/hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {name}\n" for name, ip in HOSTS.items()))
+        run("ip", "link", "add", "br0", "type", "bridge")
+        run("ip", "link", "set", "br0", "up")
+        for name, ip in HOSTS.items():
+            self.hosts[name] = new_host(name)
+            run("ip", "link", "add", "v-" + name, "type", "veth", "peer", "name", "eth0", "netns", str(self.hosts[name].pid))
+            run("ip", "link", "set", "v-" + name, "master", "br0", "up")
+            for command in ("link set lo up", "link set eth0 up", f"addr add {ip}/24 dev eth0"):
+                run(*self.on(name), "ip", *command.split())
+
+    def on(self, host: str) -> list[str]:
+        return ["nsenter", "-t", str(self.hosts[host].pid), "-n", "-u"]
+
+    def stop(self) -> None:
+        for server in self.servers:
+            server.terminate()
+        for server in self.servers:
+            server.wait(60)
+        self.servers = []
+        if (pid := Path("/var/lib/service.pid")).exists():
+            os.kill(int(pid.read_text()), signal.SIGKILL)
+            pid.unlink()
+
+    def serve(self, line: str, folder: Path) -> str:
+        """Starts a server and waits until it is ready. A worker runs on a host of its own. The answer is what went wrong, or nothing."""
+        ready = folder / f"ready-{len(self.servers)}"
+        ready.unlink(missing_ok=True)
+        log = folder / f"log-{len(self.servers)}"
+        host = "db2" if "--role worker" in line else "db1"
+        with log.open("wb") as out:
+            command = [*self.on(host), "bash", "-c", "exec " + line]
+            server = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out, env={**environment(folder), "WINNOW_READY_FILE": str(ready)})
+        self.servers.append(server)
+        end = time.monotonic() + 60
+        while not ready.exists() and b"http://" not in log.read_bytes():
+            if server.poll() is not None or time.monotonic() > end:
+                return "it does not serve: " + log.read_text()[-500:]
+            time.sleep(0.05)
+        return ""
+
+    def carry_out(self, line: str, folder: Path, stdin: str = "") -> str:
+        """Runs a command on db1. The answer is what went wrong, or nothing."""
+        done = subprocess.run([*self.on("db1"), "bash", "-ec", line], cwd=folder, env=environment(folder), input=stdin, text=True, capture_output=True,
+                              timeout=120, check=False)
+        return "" if done.returncode == 0 else f"exit code {done.returncode}: {done.stderr.strip()[-500:]}"
+
+
+def environment(folder: Path) -> dict[str, str]:
+    clean = {k: v for k, v in os.environ.items() if not k.startswith(("AWS_", "WINNOW_", "XDG_"))}
+    return {**clean, "HOME": str(folder), "PROFILE": str(folder / "profile.ps1"), "PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+            "WINNOW_PASSWORD": PASSWORD, "AWS_EC2_METADATA_DISABLED": "true", "TZ": "UTC"}
+
+
+def surroundings(machines: Machines, folder: Path) -> None:
+    """Makes what the reader of a page has: files, users, tables and the folders of shells."""
+    for place in ("logs/day=2024-05-01", "shared", ".local/share/bash-completion/completions", ".config/fish/completions", ".local/share/man/man1"):
+        (folder / place).mkdir(parents=True)
+    (folder / "logs/day=2024-05-01/a").write_text("200\n404\n")
+    (folder / "shared/a").write_text("200\n")
+    (folder / "password").write_text(PASSWORD + "\n")
+    Path("/etc/hive/conf").mkdir(parents=True, exist_ok=True)
+    Path("/etc/hive/conf/hive-site.xml").write_text(HIVE_SITE)
+    if wrong := machines.carry_out(USERS + "; winnow sql -q", folder, TABLES):
+        sys.exit("the reader's users and tables: " + wrong)
+
+
+def commands(language: str, text: str, folder: Path) -> list[str]:
+    """The commands of a block: one a line unless it ends with a backslash, without comments. The folder that the reader stands in is /data."""
+    lines = [re.sub(r"\s+#\s.*$", "", line).replace("/data", str(folder)) for line in text.replace("\\\n", "").splitlines()]
+    if language == "crontab":
+        lines = [line.split(maxsplit=5)[5] for line in lines]
+    return [line for line in lines if line]
+
+
+def blocks_of(page: Path) -> list[tuple[str, str, str]]:
+    """The language, name and text of each block. Where the output follows, TestManual runs it, and so it does what has no name in SQL."""
+    text = page.read_text()
+    found = list(re.finditer(r"^```(\w*) ?([^\n]*)\n(.*?)^```$", text, re.MULTILINE | re.DOTALL))
+    shown = {m.start() for m in found if not m[1]}  # what is printed, if it stands right below
+    return [(m[1], m[2], m[3]) for m in found if m.end() + 1 not in shown]
+
+
+def carry_out_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[str]]:
+    """Runs the blocks of a page. The answer is how many commands ran, and what went wrong."""
+    blocks = blocks_of(page)
+    surroundings(machines, folder)
+    for _, name, text in blocks:
+        if name.startswith("/"):
+            Path(name).parent.mkdir(parents=True, exist_ok=True)
+            Path(name).write_text(text)
+    ran, wrong = 0, []
+    for language, name, text in blocks:
+        if language == "sql" and name:
+            ran += 1
+            machines.stop()
+            if why := machines.serve(SECURED, folder):
+                sys.exit("the server with users: " + why)
+            server = f"winnow sql -q --server grpc+tls://db1 --tls-ca db1.crt --user {name}"
+            wrong += [f"{page.name}: {text}\n    {why}" for why in [machines.carry_out(server, folder, text)] if why]
+        if language not in ("sh", "crontab"):
+            continue
+        lines = [line for line in commands(language, text, folder) if not any(line.startswith(begin) for begin in ELSEWHERE)]
+        if any(SERVER.match(line) or line.startswith("systemctl") for line in lines):
+            machines.stop()
+        elif "127.0.0.1:32010" in text and not machines.servers:
+            machines.serve("winnow serve", folder)
+        for line in lines:
+            ran += 1
+            why = machines.serve(line, folder) if SERVER.match(line) else machines.carry_out(line, folder)
+            wrong += [f"{page.name}: {line}\n    {why}"] if why else []
+    machines.stop()
+    return ran, wrong
+
+
+def stale() -> list[str]:
+    """What ELSEWHERE says and is not so any more."""
+    checks = (ROOT / ".ci/run").read_text()
+    text = "".join(p.read_text() for p in [ROOT / "README.md", *ROOT.glob("docs/*.md")])
+    return [f"no page has {begin!r}" for begin in ELSEWHERE if "\n" + begin not in text] + [
+        f".ci/run does not run {check!r}, which {begin!r} is left to" for begin, check in ELSEWHERE.items() if check not in checks
+    ]
+
+
+def main() -> int:
+    if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
+        sys.exit("usage: manual.py WINNOW [PAGE…]")
+    if not os.environ.get("ISOLATED"):
+        os.execvpe("unshare", ["unshare", "-rnm", sys.executable, *sys.argv], {**os.environ, "ISOLATED": "1"})
+    pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if not sys.argv[2:] or p.stem in sys.argv[2:]]
+    total, failed = 0, stale()
+    with tempfile.TemporaryDirectory() as text:
+        machines = Machines(os.path.abspath(sys.argv[1]), Path(text))
+        try:
+            for page in pages:
+                folder = Path(text, "pages", page.stem)
+                folder.mkdir(parents=True)
+                ran, wrong = carry_out_page(machines, page, folder)
+                total, failed = total + ran, failed + wrong
+        finally:
+            machines.stop()
+            for host in machines.hosts.values():
+                host.kill()
+            run("umount", "--lazy", "/etc", "/var/lib", "/usr/local/bin")  # a service may still run
+    print("\n".join(failed))
+    print(f"{total} commands of {len(pages)} pages, {len(failed)} broken")
+    return min(len(failed), 1)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
