@@ -10,7 +10,7 @@ import sys
 import time
 
 here = pathlib.Path(__file__).parent
-bench = pathlib.Path(os.environ.get("WINNOW_SHARED", here / "../../shared")) / "bench"
+bench = here
 TOLERANCE = 0.02
 ASK_AGAIN = ["--set", "winnow.cache=false"]  # every query reads its files
 WORK_OUT = ["--set", "hive.query.results.cache.nontransactional.tables.enabled=false"]  # no result is one that was kept, but statistics and cached columns are used
@@ -52,7 +52,7 @@ def prepare(winnow: str, work: str, preset: str, form: str, sets: str = "") -> t
     """Makes the data set (the named sets of it) and the warehouse of its tables in WORK, once; returns their folders."""
     data = os.path.join(work, "bench-" + preset)
     if not os.path.exists(os.path.join(data, "manifest.json")):
-        subprocess.run(["go", "run", str(bench / "gen.go"), "-out", data, "-preset", preset, *(["-only", sets] if sets else [])], check=True)
+        subprocess.run(["go", "run", str(bench / "gen" / "gen.go"), "-out", data, "-preset", preset, *(["-only", sets] if sets else [])], check=True)
     warehouse = os.path.join(work, f"warehouse-{preset}-{form}")
     if not os.path.exists(warehouse):
         ddl = [s for s in strip((bench / "queries" / "ddl.sql").read_text()).split(";") if s.strip() and not (sets and "tpch" in s)]

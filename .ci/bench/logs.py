@@ -16,9 +16,9 @@ import subprocess
 import sys
 import time
 
-import bench_small
+import small
 
-bench = bench_small.bench
+bench = small.bench
 PEERS = ["duckdb", "chdb", "polars", "datafusion"]
 TITLES = {
     "q01": "count(*)", "q02": "filter on an int", "q03": "group by status", "q04": "top 10 of 1.6 M URLs", "q05": "distinct users a day",
@@ -48,7 +48,7 @@ def peak_mb(pid: int) -> int:
 
 def winnow_once(winnow: str, warehouse: str, sql: str) -> dict:
     """Asks twice in one process; the second answer is timed."""
-    run = subprocess.Popen([winnow, "sql", "--stdio-json", *bench_small.ASK_AGAIN, "--warehouse", warehouse], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+    run = subprocess.Popen([winnow, "sql", "--stdio-json", *small.ASK_AGAIN, "--warehouse", warehouse], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                            stderr=subprocess.DEVNULL, text=True)
     for timed in (False, True):
         busy, begin = cpu_ns(run.pid), time.perf_counter()
@@ -87,7 +87,7 @@ def best(runs: dict, n: int) -> list:
 def verdict(answer: dict, want: list, query: str) -> str:
     if "error" in answer:
         return answer["error"]
-    return bench_small.check(answer["rows"], want, query)
+    return small.check(answer["rows"], want, query)
 
 
 def main() -> int:
@@ -102,14 +102,14 @@ def main() -> int:
     parser.add_argument("--engines", default=",".join(["winnow", *PEERS]))
     args = parser.parse_args()
     winnow, engines, wrong = os.path.abspath(args.winnow), args.engines.split(","), 0
-    data, warehouse = bench_small.prepare(winnow, os.path.abspath(args.work), args.preset, args.form)
+    data, warehouse = small.prepare(winnow, os.path.abspath(args.work), args.preset, args.form)
     expected = json.loads((bench / "peers" / "expected.json").read_text()).get(args.preset, {})
-    bench_small.TOLERANCE = 0.02
+    small.TOLERANCE = 0.02
     print(f"{args.preset} preset, {args.form}, median of {args.rounds} interleaved rounds; a cell is wall s / CPU s / peak RSS MB\n")
     print("| question | " + " | ".join(engines) + " | best peer's CPU over winnow's |")
     print("|---|" + "---|" * (len(engines) + 1))
     for query in args.queries.split(","):
-        sql = bench_small.question(query)
+        sql = small.question(query)
         runs = {e: [] for e in engines}
         racing = engines
         for _ in range(args.rounds):

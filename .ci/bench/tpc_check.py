@@ -15,7 +15,7 @@ import venv
 import cluster
 
 here = pathlib.Path(__file__).parent
-bench = pathlib.Path(os.environ.get("WINNOW_SHARED", here / "../../shared")) / "bench"
+bench = here
 QUERIES = {"h": 22, "ds": 99}
 
 

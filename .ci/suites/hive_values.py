@@ -16,7 +16,7 @@ import tempfile
 here = pathlib.Path(__file__).parent
 ratchet = here / "hive_values.ratchet"
 differences = here / "hive_values.differences"
-suite = pathlib.Path(os.environ.get("WINNOW_SHARED", here / "../../shared")) / "hive-suite"
+suite = pathlib.Path(os.environ["WINNOW_EXTERNAL_DATA"], "hive-suite")
 
 
 class Winnow:

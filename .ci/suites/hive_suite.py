@@ -9,18 +9,16 @@ import subprocess
 import sys
 import tempfile
 
-import bench_small
-
 here = pathlib.Path(__file__).parent
 ratchet = here / "hive_suite.ratchet"
-suite = pathlib.Path(os.environ.get("WINNOW_SHARED", here / "../../shared")) / "hive-suite"
+suite = pathlib.Path(os.environ["WINNOW_EXTERNAL_DATA"], "hive-suite")
 
 
 def main() -> int:
     winnow = os.path.abspath(sys.argv[1])
     with tempfile.TemporaryDirectory() as tmp:
         out = os.path.join(tmp, "out.json")
-        engine = f"{winnow} sql --stdio-json --quiet --allow-transform {' '.join(bench_small.WORK_OUT)} --warehouse {{warehouse}}"
+        engine = f"{winnow} sql --stdio-json --quiet --allow-transform --set hive.query.results.cache.nontransactional.tables.enabled=false --warehouse {{warehouse}}"
         # The runner itself takes minutes to compare the largest answers, and that counts against a vector's time.
         run = subprocess.run(
             [sys.executable, str(suite / "run.py"), "--engine", engine, "--jobs", "2", "--timeout", "1800", "--json", out],
