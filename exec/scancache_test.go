@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
@@ -150,7 +150,7 @@ func TestScanOfCachedColumns(t *testing.T) {
 		t.Run(fmt.Sprint(seed, f.format), func(t *testing.T) {
 			w, dir := newScanWorld(t), t.TempDir()
 			var err error
-			if w.env.Cache, err = cache.New(dir, 1<<30, time.Now); err != nil {
+			if w.env.Cache, err = diskcache.New(dir, 1<<30, time.Now); err != nil {
 				t.Fatal(err)
 			}
 			var packed bytes.Buffer

@@ -1,6 +1,6 @@
 // The messages of HiveServer2's service TCLIService. Names and numbers are those of Hive 4.0; what no client needs is left out. Rows come as
 // columns, which every client has read since version 6 of the protocol. Each call has one message as its argument 1 and one as its result; the
-// service is not declared here, since a table of its calls (cmd/internal/hiveserver2) takes the place of 8,000 generated lines.
+// service is not declared here, since a table of its calls (cluster/server/hiveserver2) takes the place of 8,000 generated lines.
 
 namespace go hiveserver2pb
 

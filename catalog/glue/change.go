@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/catalog/metastore"
-	"github.com/winnowdb/winnow/connectors/amazon"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
@@ -68,7 +68,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 		in.PartitionInputList = append(in.PartitionInputList, partition{Values: p.Values, StorageDescriptor: toStorage(p.Sd), Parameters: p.Parameters})
 	}
 	out, err := s.call(ctx, "BatchCreatePartition", subject, false, in)
-	if f := amazon.Classify(err); f != nil && f.Class == amazon.Broken {
+	if f := awsclient.Classify(err); f != nil && f.Class == awsclient.Broken {
 		if made, lost := s.made(ctx, t, page); lost == nil && len(made) == len(page) {
 			return made, nil, nil
 		} else if lost == nil {
@@ -84,7 +84,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 			added = append(added, p)
 			continue
 		}
-		if out.Errors[i].class() == amazon.Throttled {
+		if out.Errors[i].class() == awsclient.Throttled {
 			later = append(later, p)
 			continue
 		}
@@ -103,7 +103,7 @@ func (s *Service) addPage(ctx context.Context, t *hmspb.Table, page []*hmspb.Par
 }
 
 // class returns how to react to the error of one partition.
-func (e partitionError) class() amazon.Class { return amazon.ClassOf(0, e.ErrorDetail.ErrorCode) }
+func (e partitionError) class() awsclient.Class { return awsclient.ClassOf(0, e.ErrorDetail.ErrorCode) }
 
 // made returns the partitions of page that are there, in the folders that page has for them.
 func (s *Service) made(ctx context.Context, t *hmspb.Table, page []*hmspb.Partition) ([]*hmspb.Partition, error) {
@@ -132,7 +132,7 @@ func (s *Service) DropPartitions(ctx context.Context, t *hmspb.Table, names []st
 			in.PartitionsToDelete = nil
 			for _, e := range out.Errors {
 				switch {
-				case e.class() == amazon.Throttled, e.class() == amazon.Broken:
+				case e.class() == awsclient.Throttled, e.class() == awsclient.Broken:
 					in.PartitionsToDelete = append(in.PartitionsToDelete, values{e.PartitionValues})
 				case e.ErrorDetail.ErrorCode != "EntityNotFoundException":
 					return 0, diag.Errorf(diag.Denied, "%s: %s: %s: %s", subject, nameOf(t, e.PartitionValues), e.ErrorDetail.ErrorCode, e.ErrorDetail.ErrorMessage)

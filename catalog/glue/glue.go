@@ -17,11 +17,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/winnowdb/winnow/catalog/metastore"
-	"github.com/winnowdb/winnow/connectors/amazon"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/hmspb"
-	"github.com/winnowdb/winnow/proto/redact"
 )
 
 // Scheme begins the address of a catalog.
@@ -43,7 +43,7 @@ const (
 
 // Service is a Data Catalog. It implements metastore.Service.
 type Service struct {
-	calls   *amazon.Service
+	calls   *awsclient.Service
 	account *string // whose catalog it is; nil: that of the credentials
 }
 
@@ -58,7 +58,7 @@ func New(address string, m *sys.Machine) (*Service, error) {
 	if account != "" {
 		s.account = &account
 	}
-	s.calls, err = amazon.NewService(amazon.API{Name: "Glue", Target: "AWSGlue"}, amazon.Config{Region: region, Stall: stall}, m)
+	s.calls, err = awsclient.NewService(awsclient.API{Name: "Glue", Target: "AWSGlue"}, awsclient.Config{Region: region, Stall: stall}, m)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (s *Service) call(ctx context.Context, operation, subject string, again boo
 	if !errors.As(err, &d) {
 		return out, err
 	}
-	switch amazon.Code(err) {
+	switch awsclient.Code(err) {
 	case "EntityNotFoundException":
 		return out, fmt.Errorf("%w: %s", metastore.ErrNone, subject)
 	case "AccessDeniedException":

@@ -15,7 +15,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/winnowdb/winnow/connectors/outside"
+	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
@@ -41,7 +41,7 @@ const (
 type client struct {
 	servers []string // HOST:PORT
 	machine *sys.Machine
-	service *outside.Service // counts the calls
+	service *breaker.Service // counts the calls
 	cfg     HiveConfig
 	slots   chan struct{} // one for each connection in use
 

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -30,7 +30,7 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 	}
 	var r catalog.Resolver
 	sameFiles := st.As == nil && old.Kind == catalog.External && catalog.Overlaps(r.Folder(t.Location), r.Folder(old.Location))
-	if err := rights.Replace(s.env.Bind.Rights, old, t, sameFiles); err != nil {
+	if err := privileges.Replace(s.env.Bind.Rights, old, t, sameFiles); err != nil {
 		return diag.Place(err, st.Name.Span())
 	}
 	return nil

@@ -12,14 +12,14 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/splits"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // cache returns the cache on the disk, or nil if the statement uses none.
-func (s *statement) cache() *cache.Cache {
+func (s *statement) cache() *diskcache.Cache {
 	if !settings.Cache.Get(s.session.Settings) {
 		return nil
 	}

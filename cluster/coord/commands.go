@@ -10,8 +10,8 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/commands"
-	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -29,7 +29,7 @@ func (s *statement) ddlEnv(ctx context.Context) (*ddl.Env, error) {
 	return &ddl.Env{
 		Bind: b, Source: s.conn.source, Warehouse: s.c.cfg.Warehouse, Now: s.session.Now, Check: inspect.Check, Allow: s.allowedTable(ctx),
 		Handler: func(name string) error {
-			if strings.EqualFold(name, commands.SavedHandler) || strings.EqualFold(name, handover.Handler) { // winnow's own
+			if strings.EqualFold(name, commands.SavedHandler) || strings.EqualFold(name, offload.Handler) { // winnow's own
 				name = ""
 			}
 			_, err := s.c.cfg.Set.Handler(name)

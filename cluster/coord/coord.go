@@ -17,18 +17,18 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -53,16 +53,16 @@ type Config struct {
 	Zone            *time.Location           // of new connections; nil: UTC
 	Dialect         string                   // of new connections; "" is hive
 	Engine          string                   // where queries of new connections run; "" is local
-	Engines         *handover.Engines        // other engines for queries; nil: none. Set has them as a handler too
+	Engines         *offload.Engines         // other engines for queries; nil: none. Set has them as a handler too
 	BatchRows       int64                    // 0: default
 	Running         int                      // the most statements that read or write rows at the same time; 0: 64
 	Queued          int                      // the most statements that wait for a slot; 0: 1000
 	AnswerBytes     int64                    // size of the result cache; 0: 64 MiB, negative: nothing is cached
-	Cache           *cache.Cache             // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
+	Cache           *diskcache.Cache         // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
 	History         *history.Log             // of statements; nil: it is kept in memory only
 	Ended           func(*history.Statement) // called soon after each statement has ended; may be nil
 	// Rights returns the rights of all users. It is called for each statement. nil: nobody logs in, and everybody may do everything.
-	Rights func() *rights.Policy
+	Rights func() *privileges.Policy
 	Quota  Quota // of each user who has logged in, unless a statement has set another
 	// Paths are the folders and URLs below which statements may name paths; nil: any. See places.go.
 	Paths []string
@@ -99,16 +99,16 @@ type Running struct {
 	Progress func() dispatch.Progress
 	cancel   context.CancelCauseFunc
 	query    *dispatch.Query
-	planned  *planner.Planned   // what query runs
-	asked    *handover.Question // whose rows query reads; nil: none
-	plans    int                // number of plans that were started for it
-	admitted bool               // it has a slot
-	quota    Quota              // of its user
-	counted  bool               // it is one of those that the quota allows at once
-	waits    bool               // it waits for a slot
-	rows     atomic.Int64       // number of rows returned so far
-	trace    string             // the client's trace; see history.Statement
-	release  func()             // allows the files of its snapshot to be removed; nil: it holds none
+	planned  *planner.Planned  // what query runs
+	asked    *offload.Question // whose rows query reads; nil: none
+	plans    int               // number of plans that were started for it
+	admitted bool              // it has a slot
+	quota    Quota             // of its user
+	counted  bool              // it is one of those that the quota allows at once
+	waits    bool              // it waits for a slot
+	rows     atomic.Int64      // number of rows returned so far
+	trace    string            // the client's trace; see history.Statement
+	release  func()            // allows the files of its snapshot to be removed; nil: it holds none
 	conn     *Conn
 	quiet    bool        // see Conn.SetQuiet
 	closed   atomic.Bool // its user may not see its figures; see closed.go
@@ -268,7 +268,7 @@ func (c *Coordinator) giveWay(r *Running) {
 }
 
 // observe lets r report the progress of q, which reads the rows of asked if that is not nil.
-func (c *Coordinator) observe(r *Running, p *planner.Planned, q *dispatch.Query, asked *handover.Question) {
+func (c *Coordinator) observe(r *Running, p *planner.Planned, q *dispatch.Query, asked *offload.Question) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.planned, r.query, r.asked = p, q, asked

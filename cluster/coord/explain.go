@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/profile"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -82,7 +82,7 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 // ANALYZE asks the other engine.
 func (s *statement) explainedRoute(ctx context.Context, st *ast.Explain, n logical.Node) ([]string, logical.Node, error) {
 	runs := st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML
-	if handover.Here(settings.Engine.Get(s.session.Settings)) || !runs && st.Mode != ast.ExplainPlan {
+	if offload.Here(settings.Engine.Get(s.session.Settings)) || !runs && st.Mode != ast.ExplainPlan {
 		return nil, n, nil
 	}
 	if runs {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/projection"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -121,7 +121,7 @@ func (s *statement) checkPlaces(ctx context.Context, st ast.Statement) error {
 }
 
 // checkPlace is checkPlaces for one path that the binder has found. r are the rights of the user who reads it.
-func (s *statement) checkPlace(ctx context.Context, r *rights.Rights, path string) error {
+func (s *statement) checkPlace(ctx context.Context, r *privileges.Rights, path string) error {
 	if s.c.cfg.Rights == nil && s.c.cfg.Paths == nil || r != nil && r.Admin() && s.c.cfg.Paths == nil {
 		return nil
 	}
@@ -165,7 +165,7 @@ func (s *statement) allowedTable(ctx context.Context) func(t *catalog.Table) *di
 var fileHandlers = []string{"xlsx", "csv", "html"}
 
 // reaches returns an error if the user may not use a path.
-func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) error {
+func (s *statement) reaches(ctx context.Context, r *privileges.Rights, p place) error {
 	if connectors.ReadPath(p.path) == connectors.Stdin && !p.overwritten {
 		return diag.Place(connectors.NoStdin(), p.at.Span())
 	}
@@ -197,7 +197,7 @@ func (s *statement) reaches(ctx context.Context, r *rights.Rights, p place) erro
 			return closed
 		}
 	}
-	kept := slices.IndexFunc(owners, func(o catalog.Owner) bool { return o.Table != nil && !r.May(rights.Delete, o.Table) })
+	kept := slices.IndexFunc(owners, func(o catalog.Owner) bool { return o.Table != nil && !r.May(privileges.Delete, o.Table) })
 	if !p.overwritten || kept < 0 {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/systables"
@@ -50,7 +50,7 @@ func (n *Conn) price(ctx context.Context, parsed ast.Statement, params []expr.Ex
 	default:
 		return nil, nil
 	}
-	if to := settings.Engine.Get(n.session().Settings); !handover.Here(to) && to != handover.Auto {
+	if to := settings.Engine.Get(n.session().Settings); !offload.Here(to) && to != offload.Auto {
 		return nil, nil // winnow reads nothing
 	}
 	s := &statement{c: n.coord, conn: n, session: n.session(), params: params, stats: &winnowpb.Stats{}}

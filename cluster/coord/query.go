@@ -14,15 +14,15 @@ import (
 	"github.com/winnowdb/winnow/catalog/discover"
 	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/cluster/handover"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/listing"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -32,7 +32,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -62,7 +62,7 @@ type statement struct {
 	// foreign says why only another engine can read a table of the statement; nil: winnow reads all.
 	foreign error
 	// asked is the question to another engine whose rows the plan reads, or nil.
-	asked *handover.Question
+	asked *offload.Question
 	// closed: the plan is closed; see closed.go. planned: the names are bound.
 	closed, planned bool
 	// more: the statement continues after its plan has run.
@@ -86,7 +86,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	var foreign func(error)
-	if !handover.Here(settings.Engine.Get(s.session.Settings)) {
+	if !offload.Here(settings.Engine.Get(s.session.Settings)) {
 		foreign = func(refused error) { s.foreign = refused }
 	}
 	return &bind.Env{
@@ -106,15 +106,15 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			s.own = "the file " + ast.Quote(t.Path)
 			return s.file(ctx, t)
 		},
-		Place:        func(r *rights.Rights, path string) error { return s.checkPlace(ctx, r, path) },
-		Files:        func(r *rights.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
+		Place:        func(r *privileges.Rights, path string) error { return s.checkPlace(ctx, r, path) },
+		Files:        func(r *privileges.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
 		Warn:         func(text string) { s.warned = append(s.warned, text) },
 		Incomparable: s.guesses.Compared, Expanded: s.guesses.Starred, Outer: s.guesses.Passed,
 	}, nil
 }
 
 // virtual returns the rows of a table that winnow makes itself; nil if there is no such table.
-func (s *statement) virtual(ctx context.Context, snap *catalog.Snapshot, r *rights.Rights, db, table string) (*logical.Values, error) {
+func (s *statement) virtual(ctx context.Context, snap *catalog.Snapshot, r *privileges.Rights, db, table string) (*logical.Values, error) {
 	v := virtualTables{s}
 	if err := virtualDenied(r, snap, db, table); err != nil {
 		return nil, err
@@ -220,8 +220,8 @@ func (s *statement) handOver(ctx context.Context, n logical.Node) (logical.Node,
 }
 
 // route decides which engine runs n, a query as bound. It returns n's own plan too if the decision took one.
-func (s *statement) route(ctx context.Context, n logical.Node) (r *handover.Route, p *planner.Planned, err error) {
-	r, err = s.c.cfg.Engines.Route(ctx, settings.Engine.Get(s.session.Settings), &handover.Query{
+func (s *statement) route(ctx context.Context, n logical.Node) (r *offload.Route, p *planner.Planned, err error) {
+	r, err = s.c.cfg.Engines.Route(ctx, settings.Engine.Get(s.session.Settings), &offload.Query{
 		Plan: n, Session: s.session, Source: s.conn.source, Replaced: s.replaced(ctx), Own: s.own, Foreign: s.foreign,
 		Most: settings.AutoBytes.Get(s.session.Settings), Billed: settings.AutoBilled.Get(s.session.Settings),
 		Sample: func(t *catalog.Table, folders []string) (inspect.Unportable, error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
-	"github.com/winnowdb/winnow/cluster/handover"
+	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -24,9 +24,9 @@ type Result struct {
 	ID string
 
 	source  rowSource
-	asked   *handover.Question // whose rows these are; nil: winnow's own
-	hide    func(error) error  // takes the secrets out of an error; nil: there are none
-	held    int64              // number of rows that were there from the start
+	asked   *offload.Question // whose rows these are; nil: winnow's own
+	hide    func(error) error // takes the secrets out of an error; nil: there are none
+	held    int64             // number of rows that were there from the start
 	summary Summary
 	now     func() time.Time
 	once    sync.Once

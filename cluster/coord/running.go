@@ -13,10 +13,10 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/splits"
-	"github.com/winnowdb/winnow/connectors/listing"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -287,7 +287,7 @@ func (n *Conn) Statement(ctx context.Context, id string) (*history.Statement, er
 }
 
 // watcher returns what the user may see; nil: everything.
-func (n *Conn) watcher(ctx context.Context) (*rights.Rights, error) {
+func (n *Conn) watcher(ctx context.Context) (*privileges.Rights, error) {
 	snap, err := n.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -296,7 +296,7 @@ func (n *Conn) watcher(ctx context.Context) (*rights.Rights, error) {
 }
 
 // shown returns what who may know of q: of a closed plan no figures, no plan and no error.
-func shown(who *rights.Rights, q *history.Statement) *history.Statement {
+func shown(who *privileges.Rights, q *history.Statement) *history.Statement {
 	if !q.Closed || who == nil || who.Admin() {
 		return q
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // SQL returns the statement without its secrets.

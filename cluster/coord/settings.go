@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/listing"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"

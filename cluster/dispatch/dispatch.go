@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -67,7 +67,7 @@ type Config struct {
 	// Read is called with the number of stored bytes that each task has read. Its error ends the query. It may be nil.
 	Read func(bytes int64) error
 	// Cache has the statistics of files and the outputs of earlier tasks. If it is nil, the query uses no cache, also on its workers.
-	Cache *cache.Cache
+	Cache *diskcache.Cache
 	// Fragments: the outputs of tasks are cached.
 	Fragments bool
 	// Hidden: the user may not see all that the files have, so their statistics must not decide what the query reads.

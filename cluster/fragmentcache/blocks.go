@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/wire"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -59,7 +59,7 @@ func toBlocks(batches []Batch, stats *winnowpb.Stats) ([][]byte, error) {
 }
 
 // fromBlocks is the inverse of toBlocks. The caller releases the batches, also after an error.
-func fromBlocks(blocks *cache.Blocks) (batches []Batch, stats *winnowpb.Stats, err error) {
+func fromBlocks(blocks *diskcache.Blocks) (batches []Batch, stats *winnowpb.Stats, err error) {
 	stats = &winnowpb.Stats{}
 	if err := readMessage(blocks, stats); err != nil {
 		return nil, nil, err
@@ -77,7 +77,7 @@ func fromBlocks(blocks *cache.Blocks) (batches []Batch, stats *winnowpb.Stats, e
 	for from := int64(0); len(layout) >= layoutBytes; layout = layout[layoutBytes:] {
 		to := from + int64(binary.LittleEndian.Uint32(layout[4:]))
 		if to > all.NumRows() {
-			return batches, nil, cache.ErrDamaged
+			return batches, nil, diskcache.ErrDamaged
 		}
 		batches, from = append(batches, Batch{binary.LittleEndian.Uint32(layout), all.NewSlice(from, to)}), to
 	}
@@ -85,7 +85,7 @@ func fromBlocks(blocks *cache.Blocks) (batches []Batch, stats *winnowpb.Stats, e
 }
 
 // readRows returns the rows of the remaining blocks, of which there is at least one.
-func readRows(blocks *cache.Blocks) (arrow.Record, error) {
+func readRows(blocks *diskcache.Blocks) (arrow.Record, error) {
 	var records []arrow.Record
 	for {
 		m := &winnowpb.Batch{}
@@ -105,7 +105,7 @@ func readRows(blocks *cache.Blocks) (arrow.Record, error) {
 	}
 }
 
-func readMessage(blocks *cache.Blocks, m proto.Message) error {
+func readMessage(blocks *diskcache.Blocks, m proto.Message) error {
 	data, err := blocks.Next()
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/cluster/skipping"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -35,20 +35,20 @@ const (
 //
 // An entry of the cache has a member for each task.
 type Stage struct {
-	cache   *cache.Cache
+	cache   *diskcache.Cache
 	digest  [sha256.Size]byte
 	sources map[uint32]*source
 
 	reading sync.Mutex
-	entries map[cache.Key]*cache.Entry // nil for one that does not exist
+	entries map[diskcache.Key]*diskcache.Entry // nil for one that does not exist
 
 	writing sync.Mutex
-	writers map[cache.Key]*cache.Writer // nil once the stage is closed
+	writers map[diskcache.Key]*diskcache.Writer // nil once the stage is closed
 	written int64
 }
 
 // New returns the cache of the tasks of s, or nil if their outputs cannot be cached.
-func New(c *cache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, error) {
+func New(c *diskcache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, error) {
 	if c == nil || !cacheable(s) {
 		return nil, nil
 	}
@@ -56,7 +56,7 @@ func New(c *cache.Cache, s *winnowpb.Stage, session *winnowpb.Session) (*Stage, 
 	if err != nil {
 		return nil, err
 	}
-	return &Stage{cache: c, digest: sum, sources: sources, entries: map[cache.Key]*cache.Entry{}, writers: map[cache.Key]*cache.Writer{}}, nil
+	return &Stage{cache: c, digest: sum, sources: sources, entries: map[diskcache.Key]*diskcache.Entry{}, writers: map[diskcache.Key]*diskcache.Writer{}}, nil
 }
 
 // Task is the place in the cache for the output of one task.
@@ -64,7 +64,7 @@ type Task struct {
 	stage  *Stage
 	source *source
 	split  *winnowpb.Split
-	member cache.Member
+	member diskcache.Member
 	period uint64
 }
 

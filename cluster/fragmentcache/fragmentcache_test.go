@@ -16,7 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -28,7 +28,7 @@ const days, hours = 6, 2
 type archive struct {
 	*testing.T
 	dir           string
-	cache         *cache.Cache
+	cache         *diskcache.Cache
 	cached, plain *coord.Conn // plain uses no cache
 }
 
@@ -264,7 +264,7 @@ func TestDamagedEntriesAreMisses(t *testing.T) {
 	const sql = "select id, sum(n) from t group by id"
 	a.want(sql, 0)
 	for _, at := range []int{10, 1000} { // in the counters of a task, and in a batch
-		entries, err := filepath.Glob(filepath.Join(a.cache.Dir(), "*."+string(cache.Fragments)))
+		entries, err := filepath.Glob(filepath.Join(a.cache.Dir(), "*."+string(diskcache.Fragments)))
 		if err != nil || len(entries) == 0 {
 			t.Fatalf("entries %v: %v", entries, err)
 		}

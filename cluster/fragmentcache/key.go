@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -148,7 +148,7 @@ func encode(m proto.Message) ([]byte, error) {
 }
 
 // entry returns the key of the entry that has the output of t. holds says which rows the filters of its scan are known to keep.
-func (t *Task) entry(holds []skipping.Coverage) cache.Key {
+func (t *Task) entry(holds []skipping.Coverage) diskcache.Key {
 	le := binary.LittleEndian
 	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
 	for i, filter := range t.source.filters {
@@ -157,11 +157,11 @@ func (t *Task) entry(holds []skipping.Coverage) cache.Key {
 		}
 		b = append(le.AppendUint32(append(b, byte(holds[i])), uint32(len(filter))), filter...)
 	}
-	return cache.Key{Table: scan.CacheName(t.source.spec), Kind: cache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
+	return diskcache.Key{Table: scan.CacheName(t.source.spec), Kind: diskcache.Fragments, Sum: sha256.Sum256(b), Pack: t.period}
 }
 
 // memberOf returns the name of a split in an entry, and the version of its files.
-func memberOf(split *winnowpb.Split) (all cache.Member) {
+func memberOf(split *winnowpb.Split) (all diskcache.Member) {
 	for _, f := range split.Files {
 		m := scan.Member(f)
 		all.Name = xxh3.HashStringSeed(f.Partition, chain(all.Name, m.Name))

@@ -1,5 +1,5 @@
 // Package profile makes a web page with the plan of a statement, drawn as on winnow's own page. The page is one file that loads nothing else.
-// cmd/internal/web/page/build.sh makes the folder built together with winnow's page.
+// cluster/server/web/page/build.sh makes the folder built together with winnow's page.
 package profile
 
 import (

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/infer"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/xlsx"
+	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/diag"

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/connectors/xlsx"
 	"github.com/winnowdb/winnow/planner/infer"
 )
 

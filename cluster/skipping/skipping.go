@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -26,7 +26,7 @@ import (
 
 // Config is what the scans of one query have in common.
 type Config struct {
-	Cache   *cache.Cache // nil: only the listing decides, and tasks use no cache
+	Cache   *diskcache.Cache // nil: only the listing decides, and tasks use no cache
 	Session *winnowpb.Session
 	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
@@ -37,7 +37,7 @@ type Config struct {
 
 // Scan decides which ranges one scan of a query reads. Several goroutines may use it.
 type Scan struct {
-	cache   *cache.Cache // nil: the scan uses none
+	cache   *diskcache.Cache // nil: the scan uses none
 	queryID string
 	analyze bool
 	spec    *winnowpb.Scan

@@ -15,8 +15,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
-	"github.com/winnowdb/winnow/connectors/cache"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 )
@@ -216,12 +216,12 @@ func TestAnalyze(t *testing.T) {
 }
 
 func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
-	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "bob", "table": "t", "filter": "n < 20", "columns": [{"name": "id", "mask": "'-'"}]}]}`))
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "bob", "table": "t", "filter": "n < 20", "columns": [{"name": "id", "mask": "'-'"}]}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy := &rights.Policy{Admins: []string{"ann"}, Rules: rules}
-	r := newRig(t, func(cfg *coord.Config) { cfg.Rights = func() *rights.Policy { return policy } })
+	policy := &privileges.Policy{Admins: []string{"ann"}, Rules: rules}
+	r := newRig(t, func(cfg *coord.Config) { cfg.Rights = func() *privileges.Policy { return policy } })
 	r.logs()
 	r.run(r.cached, "grant select, insert on table t to user bob")
 	bob := r.coord.Connect("bob")
@@ -257,7 +257,7 @@ func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
 func TestAnalyzeWarnsIfNothingIsKept(t *testing.T) {
 	r := newRig(t, func(cfg *coord.Config) {
 		var err error
-		if cfg.Cache, err = cache.New(t.TempDir(), 1, time.Now); err != nil {
+		if cfg.Cache, err = diskcache.New(t.TempDir(), 1, time.Now); err != nil {
 			t.Fatal(err)
 		}
 	})

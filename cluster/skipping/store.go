@@ -7,7 +7,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -66,8 +66,8 @@ func (s *Scan) readBefore(files []*winnowpb.FileRange) bool {
 
 // mark makes sure that the cache has an empty entry about what, and reports whether another query has made it.
 func (s *Scan) mark(what []byte) bool {
-	key := cache.Key{Table: scan.CacheName(s.spec), Kind: cache.Statistics, Sum: sha256.Sum256(what)}
-	own := cache.Member{Version: xxh3.HashString(s.queryID)}
+	key := diskcache.Key{Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: sha256.Sum256(what)}
+	own := diskcache.Member{Version: xxh3.HashString(s.queryID)}
 	if e := s.cache.Entry(key); e != nil {
 		defer e.Close()
 		return !e.Has(own)

@@ -3,7 +3,7 @@ package skipping
 import (
 	"slices"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/bounds"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op/scan"
@@ -19,7 +19,7 @@ type zones struct {
 	readable   []bool // a summary was found, so the range was once read without an error
 	onlyRanges bool   // Bloom filters are not read
 
-	entries map[entryKey]*cache.Entry // nil: the cache has none
+	entries map[entryKey]*diskcache.Entry // nil: the cache has none
 	known   map[*column]*bounds.Column
 }
 
@@ -30,14 +30,14 @@ type entryKey struct {
 	pack   uint64
 }
 
-func (s *Scan) cacheKey(k entryKey) cache.Key {
-	return cache.Key{Table: scan.CacheName(s.spec), Kind: cache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
+func (s *Scan) cacheKey(k entryKey) diskcache.Key {
+	return diskcache.Key{Table: scan.CacheName(s.spec), Kind: diskcache.Statistics, Sum: k.column.sums[k.need], Pack: k.pack}
 }
 
 func (s *Scan) zones(files []*winnowpb.FileRange) *zones {
 	return &zones{
 		s: s, files: files, excluded: make([]bool, len(files)), readable: make([]bool, len(files)),
-		entries: map[entryKey]*cache.Entry{}, known: map[*column]*bounds.Column{},
+		entries: map[entryKey]*diskcache.Entry{}, known: map[*column]*bounds.Column{},
 	}
 }
 
@@ -106,7 +106,7 @@ func (z *zones) summarized(c *column) *bounds.Column {
 }
 
 // entry returns the entry that would have a summary of range i, or nil.
-func (z *zones) entry(c *column, need bounds.Need, i int) *cache.Entry {
+func (z *zones) entry(c *column, need bounds.Need, i int) *diskcache.Entry {
 	k := entryKey{c, need, z.files[i].Pack}
 	e, ok := z.entries[k]
 	if !ok && k.pack != 0 && c.used&need != 0 {

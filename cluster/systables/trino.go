@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // The databases of Trino's catalog "system", which its JDBC driver and SQLAlchemy browse. The parser reads system.jdbc.tables as the table

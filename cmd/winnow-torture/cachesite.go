@@ -16,11 +16,11 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/life"
-	"github.com/winnowdb/winnow/connectors/cache"
-	"github.com/winnowdb/winnow/connectors/local"
-	"github.com/winnowdb/winnow/connectors/s3"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/local"
+	"github.com/winnowdb/winnow/connectors/stores/s3"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -76,19 +76,19 @@ type cacheSite struct {
 	plain   *world // has no cache
 	cached  *world
 	owner   *world // shares the cache and knows no rules, so it may change all tables
-	policy  atomic.Pointer[rights.Policy]
+	policy  atomic.Pointer[privileges.Policy]
 	settled time.Time // when the last change of a file has settled
 	counts  map[string]int
 	excess  atomic.Pointer[error] // of the cache over its bound, seen while tasks ran
 }
 
 // engine opens an engine of the visit. change has the last word on its settings.
-func (v visit) engine(out *fence, o order, policy func() *rights.Policy, change func(*settings)) (*world, error) {
+func (v visit) engine(out *fence, o order, policy func() *privileges.Policy, change func(*settings)) (*world, error) {
 	dir := filepath.Dir(o.Warehouse)
 	s := settings{warehouse: o.Warehouse, stores: o.stores(out.machine(dir)), memory: 64 << 20, batchRows: v.BatchRows, splitSize: 32 << 20}
-	s.cache = func() *cache.Cache {
+	s.cache = func() *diskcache.Cache {
 		start := time.Now()
-		return cache.NewDefault(string(v.Cache), v.Bound, func() time.Time {
+		return diskcache.NewDefault(string(v.Cache), v.Bound, func() time.Time {
 			if s.fault != nil { // the cache has no fault points, but it reads its clock at each change of the folder
 				s.fault(0, "cache.clock")
 			}
@@ -111,9 +111,9 @@ func (v visit) engine(out *fence, o order, policy func() *rights.Policy, change 
 	return newWorld(out, dir, s)
 }
 
-func policyOf(text string) (*rights.Policy, error) {
-	rules, err := rights.ParseRules([]byte(text))
-	return &rights.Policy{Rules: rules, Admins: []string{life.Admin}}, err
+func policyOf(text string) (*privileges.Policy, error) {
+	rules, err := privileges.ParseRules([]byte(text))
+	return &privileges.Policy{Rules: rules, Admins: []string{life.Admin}}, err
 }
 
 // carryOut runs the queries in this process, and prints the outcome of the last one.
@@ -126,7 +126,7 @@ func (v visit) carryOut(out *fence, o order, fault func(point string) error) err
 	if err != nil {
 		return err
 	}
-	w, err := v.engine(out, o, func() *rights.Policy { return policy }, func(s *settings) {
+	w, err := v.engine(out, o, func() *privileges.Policy { return policy }, func(s *settings) {
 		s.fault = func(_ int, point string) error {
 			if v.Writing {
 				if writes, err := v.Cache.hasDraftBesides(left); !writes {
@@ -210,7 +210,7 @@ func (s *cacheSite) play(step life.Step) (err error) {
 	case life.Replace, life.Rewrite, life.Rename, life.Remove, life.Age:
 		err = s.changeFile(step)
 	case life.Clear:
-		_, err = cache.NewDefault(string(s.Cache), s.Bound, time.Now).Clear(strings.Fields(step.Text)...)
+		_, err = diskcache.NewDefault(string(s.Cache), s.Bound, time.Now).Clear(strings.Fields(step.Text)...)
 	default:
 		err = s.Cache.damage(step)
 	}

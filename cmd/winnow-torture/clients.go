@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	front "github.com/winnowdb/winnow/cmd/internal/flightsql"
+	front "github.com/winnowdb/winnow/cluster/server/flightsql"
 )
 
 // What P27 promises.

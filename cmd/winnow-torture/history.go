@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cmd/internal/report"
+	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
 )
 
@@ -118,7 +118,7 @@ type laxSchedules struct {
 }
 
 // schedules names the embedded field, which would hide the method Schedules.
-type schedules = report.Schedules
+type schedules = scheduler.Schedules
 
 // ChangeSchedules implements report.Schedules.
 func (l laxSchedules) ChangeSchedules(ctx context.Context, f func(schedule.State) error) error {

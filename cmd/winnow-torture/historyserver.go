@@ -11,10 +11,10 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/report"
+	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // job is a step of a history with real paths.
@@ -26,7 +26,7 @@ type job struct {
 // server is one process of a warehouse in a history, with users and scheduled queries.
 type server struct {
 	*world
-	reports *report.Runner
+	reports *scheduler.Runner
 	machine *sys.Machine
 	day     atomic.Int64
 	held    atomic.Pointer[held] // the last work that was held
@@ -34,11 +34,11 @@ type server struct {
 
 // newServer opens the warehouse of o. Without a function for its fault points, work can be held at them.
 func newServer(out *fence, o order, fault func(point string) error) (*server, error) {
-	rules, err := rights.ParseRules([]byte(model.Rules))
+	rules, err := privileges.ParseRules([]byte(model.Rules))
 	if err != nil {
 		return nil, err
 	}
-	policy := &rights.Policy{Rules: rules, Admins: []string{model.Admin}}
+	policy := &privileges.Policy{Rules: rules, Admins: []string{model.Admin}}
 	s, dir, start := &server{}, filepath.Dir(o.Warehouse), time.Now()
 	m := out.machine(dir)
 	if m.Fault = fault; fault == nil {
@@ -46,14 +46,14 @@ func newServer(out *fence, o order, fault func(point string) error) (*server, er
 	}
 	m.Now = func() time.Time { return model.Noon(int(s.day.Load())).Add(time.Since(start)) }
 	s.world, err = newWorld(out, dir, settings{warehouse: o.Warehouse, stores: o.stores(m), memory: 64 << 20, machine: m, configure: func(cfg *coord.Config) {
-		cfg.Rights, cfg.Paths = func() *rights.Policy { return policy }, []string{dir, sharedBucket}
+		cfg.Rights, cfg.Paths = func() *privileges.Policy { return policy }, []string{dir, sharedBucket}
 		cfg.Source = o.Without.warehouse(cfg.Source)
 	}})
 	if err != nil {
 		return nil, err
 	}
 	s.machine = m
-	s.reports = &report.Runner{Schedules: laxSchedules{s.store, o.Without}, Coord: s.coord, Now: m.Now, Folder: dir + "/saved", Log: slog.New(slog.DiscardHandler)}
+	s.reports = &scheduler.Runner{Schedules: laxSchedules{s.store, o.Without}, Coord: s.coord, Now: m.Now, Folder: dir + "/saved", Log: slog.New(slog.DiscardHandler)}
 	return s, nil
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cmd/winnow-torture/model"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 const sharedBucket = "s3://b"

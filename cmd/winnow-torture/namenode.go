@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/s3"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 // stall is the longest time without a byte in the proofs. It is shorter than the product's 20 s, to save time, and long enough for a busy machine.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/s3"
+	"github.com/winnowdb/winnow/connectors/stores/s3"
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 

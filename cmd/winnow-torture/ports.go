@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/member"
-	front "github.com/winnowdb/winnow/cmd/internal/flightsql"
+	front "github.com/winnowdb/winnow/cluster/server/flightsql"
 )
 
 // heapGrowth is how much the heap may grow under hostile messages.

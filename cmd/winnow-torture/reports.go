@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cmd/internal/report"
-	"github.com/winnowdb/winnow/connectors/gsheets"
-	"github.com/winnowdb/winnow/connectors/gsheets/sheetstest"
-	"github.com/winnowdb/winnow/connectors/saved"
+	"github.com/winnowdb/winnow/cluster/scheduler"
+	"github.com/winnowdb/winnow/cluster/scheduler/saved"
+	"github.com/winnowdb/winnow/connectors/sheet/gsheets"
+	"github.com/winnowdb/winnow/connectors/sheet/gsheets/sheetstest"
+	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/connectors/xlsx"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -56,7 +56,7 @@ func setClock(dir string, t time.Time) error {
 }
 
 // reporting returns a world whose coordinator has scheduled queries and spreadsheets.
-func reporting(out *fence, dir string) (*world, *report.Runner, error) {
+func reporting(out *fence, dir string) (*world, *scheduler.Runner, error) {
 	m := simulated(out, dir)
 	w, err := newWorld(out, dir, settings{warehouse: filepath.Join(dir, "wh"), memory: 64 << 20, machine: m})
 	if err != nil {
@@ -68,8 +68,8 @@ func reporting(out *fence, dir string) (*world, *report.Runner, error) {
 	}
 	w.set.Handlers["xlsx"], w.set.Handlers["saved"] = xlsx.New(w.set, m), saved.Handler{Fault: m.Fault}
 	w.set.Handlers["gsheet"] = gsheets.New(gsheets.Config{Endpoint: string(service)}, m)
-	return w, &report.Runner{
-		Schedules: w.store, Coord: w.coord, Senders: &report.Senders{Dial: m.Dial}, Now: m.Now, Folder: dir + "/saved",
+	return w, &scheduler.Runner{
+		Schedules: w.store, Coord: w.coord, Senders: &scheduler.Senders{Dial: m.Dial}, Now: m.Now, Folder: dir + "/saved",
 		Log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})),
 	}, nil
 }

@@ -26,8 +26,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
-	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
@@ -51,7 +51,7 @@ type settings struct {
 	tap       grpc.StreamServerInterceptor // sees what workers and coordinator are sent
 	stores    map[string]connectors.Store  // besides the local files, by scheme
 	machine   *sys.Machine                 // of the coordinator; nil: the usual one
-	cache     func() *cache.Cache          // opens the cache of each node; nil: there is none
+	cache     func() *diskcache.Cache      // opens the cache of each node; nil: there is none
 	configure func(*coord.Config)          // has the last word on the coordinator; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 // lax is a catalog that breaks one of the rules of commit.

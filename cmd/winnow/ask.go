@@ -16,10 +16,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/flightsql"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -44,20 +46,20 @@ func (n *node) askedByHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r = r.WithContext(coord.WithTrace(r.Context(), r.Header.Get("traceparent")))
 	conn := n.engine.Coord.Connect(user)
-	defer engine.Close(conn)
+	defer instance.Close(conn)
 	if err := applyParameters(conn, r.URL.Query()); err != nil {
 		writeFailure(w, err, &script{})
 		return
 	}
 	out := &started{ResponseWriter: w}
-	client := warningClient{shell.Embedded{Conn: conn}, out, &script{text: string(sql)}}
+	cl := warningClient{client.Embedded{Conn: conn}, out, &script{text: string(sql)}}
 	format := "csv"
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	switch accept := r.Header.Get("Accept"); {
 	case strings.Contains(accept, "arrow"):
 		format = "arrow"
 		w.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
-		err = writeArrow(r, client, string(sql), out)
+		err = writeArrow(r, cl, string(sql), out)
 	case strings.Contains(accept, "json"):
 		format = "jsonl"
 		w.Header().Set("Content-Type", "application/x-ndjson")
@@ -65,7 +67,7 @@ func (n *node) askedByHTTP(w http.ResponseWriter, r *http.Request) {
 	if format != "arrow" {
 		var said bytes.Buffer // the last line, which the log has too
 		var sh *shell.Shell
-		sh, err = shell.New(shell.Options{Client: client, Out: out, Err: &said, Format: format, Header: true, Quiet: true, Progress: "never", Color: "never"})
+		sh, err = shell.New(shell.Options{Client: cl, Out: out, Err: &said, Format: format, Header: true, Quiet: true, Progress: "never", Color: "never"})
 		if err == nil {
 			err = errors.Join(sh.Run(r.Context(), string(sql)), sh.Close())
 		}
@@ -79,7 +81,7 @@ func (n *node) askedByHTTP(w http.ResponseWriter, r *http.Request) {
 	if out.yes {
 		panic(http.ErrAbortHandler)
 	}
-	writeFailure(w, err, client.script)
+	writeFailure(w, err, cl.script)
 }
 
 // applyParameters gives conn the database and the settings of a request. Any other parameter is a warning, or an error if it looks like a
@@ -162,13 +164,13 @@ func (s *started) send() error {
 
 // warningClient puts the warnings of statements into the headers of a response, or into its trailers if it has begun.
 type warningClient struct {
-	shell.Embedded
+	client.Embedded
 	out    *started
 	script *script
 }
 
-// Query implements shell.Client.
-func (c warningClient) Query(ctx context.Context, sql string) (shell.Rows, error) {
+// Query implements client.Client.
+func (c warningClient) Query(ctx context.Context, sql string) (client.Rows, error) {
 	c.script.advance(sql)
 	rows, err := c.Embedded.Query(ctx, sql)
 	if err != nil {
@@ -183,12 +185,12 @@ func (c warningClient) Query(ctx context.Context, sql string) (shell.Rows, error
 
 // warningRows tells the warnings of a statement when it begins, and the rest after its last row.
 type warningRows struct {
-	shell.Rows
+	client.Rows
 	out  *started
 	told []string
 }
 
-// Next implements shell.Rows.
+// Next implements client.Rows.
 func (r *warningRows) Next(ctx context.Context) (arrow.Record, error) {
 	rec, err := r.Rows.Next(ctx)
 	if errors.Is(err, io.EOF) {
@@ -198,11 +200,11 @@ func (r *warningRows) Next(ctx context.Context) (arrow.Record, error) {
 }
 
 func (r *warningRows) warn() error {
-	name, before := shell.WarningHeader, len(r.told)
+	name, before := render.WarningHeader, len(r.told)
 	if r.out.yes {
 		name = http.TrailerPrefix + name
 	}
-	for _, text := range shell.HeaderWarnings(r.Summary().Stats) {
+	for _, text := range render.HeaderWarnings(r.Summary().Stats) {
 		if !slices.Contains(r.told, text) {
 			r.told = append(r.told, text)
 			r.out.Header().Add(name, text)
@@ -214,7 +216,7 @@ func (r *warningRows) warn() error {
 	return nil
 }
 
-func writeArrow(r *http.Request, conn shell.Client, sql string, out io.Writer) error {
+func writeArrow(r *http.Request, conn client.Client, sql string, out io.Writer) error {
 	res, err := conn.Query(r.Context(), sql)
 	if err != nil {
 		return err

@@ -10,13 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/backup"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 func backupCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:   "backup DEST",
 		Short: "copy the warehouse, as it is at one moment, to a new folder or to S3",
@@ -26,7 +27,7 @@ func backupCommand() *cobra.Command {
 			"  winnow backup s3://backups/winnow/2024-03-01",
 		Args: onePlace("want one new folder or place in S3, as in winnow backup /backups/2024-03-01"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
@@ -48,7 +49,7 @@ func backupCommand() *cobra.Command {
 }
 
 func restoreCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var adopt, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "restore SOURCE",
@@ -67,7 +68,7 @@ func restoreCommand() *cobra.Command {
 			return onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
@@ -94,7 +95,7 @@ func restoreCommand() *cobra.Command {
 }
 
 // adoptFiles runs restore --adopt.
-func adoptFiles(cmd *cobra.Command, e *engine.Engine) error {
+func adoptFiles(cmd *cobra.Command, e *instance.Engine) error {
 	if err := e.Catalog.Adopt(cmd.Context()); err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func adoptFiles(cmd *cobra.Command, e *engine.Engine) error {
 }
 
 // takeOverFolders runs restore --take-over.
-func takeOverFolders(cmd *cobra.Command, e *engine.Engine) error {
+func takeOverFolders(cmd *cobra.Command, e *instance.Engine) error {
 	folders, err := e.Catalog.TakeOver(cmd.Context())
 	if err != nil {
 		return err

@@ -293,9 +293,9 @@ func (f *serveFlags) check(s *settings) {
 		bad("join", err)
 	}
 	f.security.check(f.join, bad)
-	_, err := f.engine.Zone()
+	_, err := f.engine.WithDefaults().Zone()
 	bad("time-zone", err)
-	_, err = f.engine.Folder()
+	_, err = f.engine.WithDefaults().Folder()
 	bad("warehouse", err)
 	_, err = f.engine.QueryBytes()
 	bad("memory", err)

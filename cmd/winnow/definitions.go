@@ -12,16 +12,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/sample"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 func inferCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var o infer.Options
 	name := ""
 	cmd := &cobra.Command{
@@ -38,11 +39,11 @@ func inferCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
-			e.ReadPipes("")
+			e.ReadPipes(stdinData(false))
 			if o.Sheet != "" {
 				o.Format = infer.FormatXLSX
 			}

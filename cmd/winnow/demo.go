@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cmd/internal/demodata"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -122,7 +122,7 @@ func demo(ctx context.Context, out io.Writer, dir string) error {
 		fmt.Fprintf(out, "worker %s at %s, %d slots\n", w.Name, w.Address, w.Slots)
 	}
 	conn := nodes[0].engine.Connect()
-	defer engine.Close(conn)
+	defer instance.Close(conn)
 	for _, ddl := range demoTables {
 		sql := ddl
 		if n := countVerbs(ddl); n > 0 {
@@ -194,7 +194,7 @@ func demoCluster(dir, cache string) ([]*node, error) {
 	var nodes []*node
 	for i, role := range []string{member.RoleCoordinator, member.RoleWorker, member.RoleWorker} {
 		f := &serveFlags{role: role, name: fmt.Sprintf("demo-%d", i), flight: "127.0.0.1:0", http: "127.0.0.1:0", gossip: "127.0.0.1:0", rpc: "127.0.0.1:0", drain: time.Second}
-		f.engine = engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1, Cache: engine.CacheFlags{Dir: cache}}
+		f.engine.Config = instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1, Cache: instance.CacheConfig{Dir: cache}}
 		if i > 0 {
 			f.join = []string{nodes[0].ready.Gossip}
 		}

@@ -6,11 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 )
 
 func doctorCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:   "doctor TABLE",
 		Short: "find problems of a table and its files, with the statement that corrects each",
@@ -25,13 +26,13 @@ func doctorCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
 			conn := e.Connect()
 			found, err := conn.Doctor(cmd.Context(), args[0])
-			if err = errors.Join(err, engine.Close(conn)); err != nil {
+			if err = errors.Join(err, instance.Close(conn)); err != nil {
 				return err
 			}
 			out := cmd.OutOrStdout()

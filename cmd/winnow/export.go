@@ -16,7 +16,8 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -32,7 +33,7 @@ func exportCommand() *cobra.Command {
 }
 
 func exportDDLCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var target string
 	var secrets bool
 	targets := append(export.Engines(), export.Winnow)
@@ -58,15 +59,15 @@ func exportDDLCommand() *cobra.Command {
 			if secrets && target != export.Winnow {
 				return &usageError{errors.New("--secrets goes with --for winnow: definitions for other engines have none")}
 			}
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
 			conn := e.Connect()
 			if target == export.Winnow {
-				return errors.Join(dump(cmd, e, conn, args, secrets), engine.Close(conn))
+				return errors.Join(dump(cmd, e, conn, args, secrets), instance.Close(conn))
 			}
-			return errors.Join(exportTables(cmd.Context(), conn, target, args, cmd.OutOrStdout()), engine.Close(conn))
+			return errors.Join(exportTables(cmd.Context(), conn, target, args, cmd.OutOrStdout()), instance.Close(conn))
 		},
 	}
 	f.Register(cmd.Flags())
@@ -145,7 +146,7 @@ func partitionsOf(ctx context.Context, conn *coord.Conn, t *catalog.Table) ([]ca
 const dumpAttempts = 10
 
 // dump writes the script for another warehouse. Objects that cannot be made again are left out, with an error each.
-func dump(cmd *cobra.Command, e *engine.Engine, conn *coord.Conn, names []string, secrets bool) error {
+func dump(cmd *cobra.Command, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) error {
 	script, err := export.Script{}, catalog.ErrStale
 	for i := 0; i < dumpAttempts && errors.Is(err, catalog.ErrStale); i++ {
 		script, err = scriptOf(cmd.Context(), e, conn, names, secrets)
@@ -168,7 +169,7 @@ func dump(cmd *cobra.Command, e *engine.Engine, conn *coord.Conn, names []string
 	return &toldError{script.LeftOut[0]}
 }
 
-func scriptOf(ctx context.Context, e *engine.Engine, conn *coord.Conn, names []string, secrets bool) (export.Script, error) {
+func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) (export.Script, error) {
 	snap, only, err := named(ctx, conn, names)
 	if err != nil {
 		return export.Script{}, err

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 )
@@ -55,8 +55,8 @@ func functionCases(t *testing.T) []functionCase {
 // functionConn returns a connection in the time zone that Hive's answers were recorded in.
 func functionConn(t *testing.T) *coord.Conn {
 	t.Helper()
-	f := engine.Flags{Warehouse: filepath.Join(t.TempDir(), "warehouse"), Memory: "64MiB", TimeZone: "America/New_York", Slots: 1}
-	return enginetest.ConnectTo(t, enginetest.Open(t, f, engine.Cluster{}))
+	f := instance.Config{Warehouse: filepath.Join(t.TempDir(), "warehouse"), Memory: "64MiB", TimeZone: "America/New_York", Slots: 1}
+	return enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
 }
 
 // valueOf answers source, an expression or a query: its rows and the type of its first column.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/secret"
-	"github.com/winnowdb/winnow/cmd/internal/login"
+	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -72,7 +72,7 @@ func keyCommand() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cert, key := args[0]+".crt", args[0]+".key"
-			if err := login.NewCertificate(cert, key, args, 365*24*time.Hour); err != nil {
+			if err := auth.NewCertificate(cert, key, args, 365*24*time.Hour); err != nil {
 				return err
 			}
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is for --tls-cert and for clients, %s for --tls-key\n", cert, key)

@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cmd/internal/cachecmd"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 func main() {
-	engine.PaceHeap() // first: what starting allocates is nearly what the runtime would collect
+	heap.Pace() // first: what starting allocates is nearly what the runtime would collect
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	os.Exit(run(ctx, os.Args[1:]))

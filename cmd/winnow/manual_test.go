@@ -15,10 +15,11 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
 // fence is a fenced block of a page: what stands behind its opening marks, and its lines.
@@ -67,13 +68,13 @@ func runPage(t *testing.T, page []byte) []byte {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	bucket := enginetest.StartBucket(t)
-	f := enginetest.Flags(dir)
+	f := enginetest.Config(dir)
 	if bytes.Contains(page, []byte("--metastore thrift://")) {
 		server := metastoretest.Start(t, false)
 		server.AddDatabase("sales", dir+"/sales.db")
 		f.Metastore = server.URI()
 	}
-	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, engine.Cluster{}))
+	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
 	var out []byte
 	at, printed, printedTo, failed := 0, "", -1, false
 	blocks := fence.FindAllSubmatchIndex(page, -1)
@@ -91,7 +92,7 @@ func runPage(t *testing.T, page []byte) []byte {
 			out = slices.Concat(out, page[at:m[4]], []byte(printed))
 			at = m[5]
 		case info == "sql":
-			printed, failed = show(t, shell.Embedded{Conn: conn}, string(body))
+			printed, failed = show(t, client.Embedded{Conn: conn}, string(body))
 			printedTo = m[1]
 		case info == "sh" && i+1 < len(blocks) && blocks[i+1][2] == blocks[i+1][3] && len(bytes.TrimSpace(page[m[1]:blocks[i+1][0]])) == 0:
 			printed, printedTo = runShell(t, dir, string(body)), m[1]
@@ -140,10 +141,10 @@ func place(t *testing.T, dir string, bucket *s3test.Server, name string, data []
 }
 
 // show returns what the shell prints for the statements on a terminal, without times, and whether one failed.
-func show(t *testing.T, client shell.Client, sql string) (printed string, failed bool) {
+func show(t *testing.T, cl client.Client, sql string) (printed string, failed bool) {
 	t.Helper()
 	var out bytes.Buffer
-	sh, err := shell.New(shell.Options{Client: client, Out: &out, Err: &out, Format: "table", Header: true, Null: "NULL", Quiet: true, Progress: "never", Color: "never"})
+	sh, err := shell.New(shell.Options{Client: cl, Out: &out, Err: &out, Format: "table", Header: true, Null: "NULL", Quiet: true, Progress: "never", Color: "never"})
 	if err != nil {
 		t.Fatal(err)
 	}

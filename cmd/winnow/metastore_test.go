@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/catalog/glue/gluetest"
 	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
 )
@@ -158,13 +158,13 @@ func addSparks(s metastoreServer, dir string) {
 // metastoreSession carries out the statements of text and returns it with what they answer.
 func metastoreSession(t *testing.T, server metastoreServer, dir string, only bool, text string) string {
 	t.Helper()
-	f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
-	e, err := f.Open("test", engine.Cluster{})
+	f := instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
+	e, err := instance.Open(f, "test", instance.Cluster{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	conn := e.Connect()
-	defer engine.Close(conn)
+	defer instance.Close(conn)
 	var out strings.Builder
 	var warnings []string
 	for line := range strings.Lines(text) {
@@ -212,9 +212,9 @@ func TestMetastoreRights(t *testing.T) {
 	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-01/a.csv", Data: []byte("1,tea,1.50\n")})
 	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-02/a.csv", Data: []byte("2,rum,2.50\n")})
 	enginetest.Write(t, dir, txtar.File{Name: "free/a.csv", Data: []byte("1,2\n")})
-	f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI()}
-	policy := &rights.Policy{Admins: []string{"root"}}
-	e, err := f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return policy }, Paths: []string{dir}})
+	f := instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI()}
+	policy := &privileges.Policy{Admins: []string{"root"}}
+	e, err := instance.Open(f, "test", instance.Cluster{Rights: func() *privileges.Policy { return policy }, Paths: []string{dir}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -252,15 +252,15 @@ func TestOnlyMetastore(t *testing.T) {
 	server := metastoretest.Start(t, false)
 	addForeign(server, dir)
 	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-01/a.csv", Data: []byte("1,tea,1.50\n2,rum,2.50\n")})
-	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "bob", "schema": "sales", "table": "orders", "privileges": ["SELECT"], "filter": "id = 2"}]}`))
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "bob", "schema": "sales", "table": "orders", "privileges": ["SELECT"], "filter": "id = 2"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy := &rights.Policy{Admins: []string{"root"}, Rules: rules}
-	engines := map[bool]*engine.Engine{}
+	policy := &privileges.Policy{Admins: []string{"root"}, Rules: rules}
+	engines := map[bool]*instance.Engine{}
 	for _, only := range []bool{true, false} {
-		f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
-		if engines[only], err = f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return policy }, Paths: []string{dir}}); err != nil {
+		f := instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
+		if engines[only], err = instance.Open(f, "test", instance.Cluster{Rights: func() *privileges.Policy { return policy }, Paths: []string{dir}}); err != nil {
 			t.Fatal(err)
 		}
 		defer engines[only].Coord.Disconnect(t.Context())
@@ -302,8 +302,8 @@ func TestPathsWhileAway(t *testing.T) {
 	server.Down()
 	enginetest.Write(t, dir, txtar.File{Name: "orders/day=2024-01-01/a.csv", Data: []byte("1,tea,1.50\n")})
 	for _, only := range []bool{false, true} {
-		f := engine.Flags{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
-		e, err := f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return &rights.Policy{Admins: []string{"root"}} }, Paths: []string{dir}})
+		f := instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2, Metastore: server.URI(), MetastoreOnly: only}
+		e, err := instance.Open(f, "test", instance.Cluster{Rights: func() *privileges.Policy { return &privileges.Policy{Admins: []string{"root"}} }, Paths: []string{dir}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -344,9 +344,9 @@ func TestGlueInBucket(t *testing.T) {
 	server.AddTable(links)
 	days := table("days", "s3://b/days", nil, "day string")
 	server.AddPartition("default", "days", "1")
-	f := enginetest.Flags(t.TempDir())
+	f := enginetest.Config(t.TempDir())
 	f.Metastore, f.MetastoreOnly = server.URI(), true
-	e := enginetest.Open(t, f, engine.Cluster{})
+	e := enginetest.Open(t, f, instance.Cluster{})
 	service, err := glue.New(server.URI(), e.Machine)
 	if err != nil {
 		t.Fatal(err)

@@ -13,10 +13,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
-	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -89,13 +90,13 @@ func TestMistakenFlags(t *testing.T) {
 
 // brokenCatalog makes a warehouse with a half-written catalog in folder, and returns the name of its file.
 func brokenCatalog(dir, folder string) (string, error) {
-	f := engine.Flags{Warehouse: filepath.Join(dir, "good"), Memory: "64MiB", TimeZone: "UTC", Slots: 1}
-	e, err := f.Open(version, engine.Cluster{})
+	f := instance.Config{Warehouse: filepath.Join(dir, "good"), Memory: "64MiB", TimeZone: "UTC", Slots: 1}
+	e, err := instance.Open(f, version, instance.Cluster{})
 	if err != nil {
 		return "", err
 	}
 	conn := e.Connect()
-	defer engine.Close(conn)
+	defer instance.Close(conn)
 	if _, _, err := enginetest.Rows(conn, "create table t (a int)"); err != nil {
 		return "", err
 	}
@@ -116,8 +117,8 @@ func brokenCatalog(dir, folder string) (string, error) {
 
 // TestLongStatements are at the limits of length and depth (S5, S6).
 func TestLongStatements(t *testing.T) {
-	f := engine.Flags{Warehouse: t.TempDir(), Memory: "256MiB", TimeZone: "UTC", Slots: 2}
-	e := enginetest.Open(t, f, engine.Cluster{})
+	f := instance.Config{Warehouse: t.TempDir(), Memory: "256MiB", TimeZone: "UTC", Slots: 2}
+	e := enginetest.Open(t, f, instance.Cluster{})
 	conn := enginetest.ConnectTo(t, e)
 	for _, c := range []struct {
 		name, sql string
@@ -149,8 +150,8 @@ func TestLongStatements(t *testing.T) {
 // TestMistakenRequests sends mistakes to /v1/query. The cases run in order. want is a part of the warnings and the body.
 func TestMistakenRequests(t *testing.T) {
 	const free = "127.0.0.1:0"
-	f := &serveFlags{role: member.RoleBoth, name: "asked", flight: free, http: free, gossip: free, rpc: free, drain: time.Second, engine: enginetest.Flags(t.TempDir())}
-	n := &node{flags: f, log: engine.NewLog(io.Discard), failures: make(chan error, 4)}
+	f := &serveFlags{role: member.RoleBoth, name: "asked", flight: free, http: free, gossip: free, rpc: free, drain: time.Second, engine: engineflags.Flags{Config: enginetest.Config(t.TempDir())}}
+	n := &node{flags: f, log: instance.NewLog(io.Discard), failures: make(chan error, 4)}
 	if err := n.start(); err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +176,7 @@ func TestMistakenRequests(t *testing.T) {
 	} {
 		w := httptest.NewRecorder()
 		n.askedByHTTP(w, httptest.NewRequest("POST", "/v1/query"+c.query, strings.NewReader(c.sql)))
-		got := w.Header().Get(shell.WarningHeader) + w.Body.String()
+		got := w.Header().Get(render.WarningHeader) + w.Body.String()
 		if c.ok != (w.Code == http.StatusOK) || !strings.Contains(got, c.want) || !c.ok && !strings.HasPrefix(w.Body.String(), "{") {
 			t.Errorf("%s %s: status %d, %s", c.query, c.sql, w.Code, got)
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/login"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -43,7 +43,7 @@ func nodesCommand() *cobra.Command {
 			return w.Flush()
 		},
 	}
-	cmd.Flags().StringVar(&server, "http", engine.Env("WINNOW_HTTP", "127.0.0.1:8080"), "HTTP address of any node; https://HOST:PORT of one with a certificate")
+	cmd.Flags().StringVar(&server, "http", engineflags.Env("WINNOW_HTTP", "127.0.0.1:8080"), "HTTP address of any node; https://HOST:PORT of one with a certificate")
 	cmd.Flags().StringVarP(&user, "user", "u", "", "user name at the node")
 	cmd.Flags().StringVar(&password, "password-file", "", "file with the user's password or token in its first line (default: WINNOW_PASSWORD)")
 	cmd.Flags().StringVar(&ca, "tls-ca", "", "PEM file with the certificates to trust (default: the system's)")
@@ -51,7 +51,7 @@ func nodesCommand() *cobra.Command {
 }
 
 func fetchNodes(server, user, passwordFile, ca string) ([]member.Node, error) {
-	trust, err := login.ClientTLS(ca, "", "")
+	trust, err := auth.ClientTLS(ca, "", "")
 	if err != nil {
 		return nil, err
 	}

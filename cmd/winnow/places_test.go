@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -128,17 +128,17 @@ func TestSpellings(t *testing.T) {
 			t.Fatal(err)
 		}
 		layOut(t, dir)
-		cl := engine.Cluster{Paths: []string{filepath.Join(dir, "open")}}
+		cl := instance.Cluster{Paths: []string{filepath.Join(dir, "open")}}
 		if open {
 			cl.Paths = nil
 		}
-		f := enginetest.Flags(dir)
-		e, err := f.Open("test", cl)
+		f := enginetest.Config(dir)
+		e, err := instance.Open(f, "test", cl)
 		if err != nil {
 			t.Fatal(err)
 		}
 		conn := e.Connect()
-		defer engine.Close(conn)
+		defer instance.Close(conn)
 		n := 0
 		for _, spelled := range spellings {
 			path := strings.NewReplacer("$O", dir+"/open", "$D", dir).Replace(spelled)

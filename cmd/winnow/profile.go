@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/profile"
-	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -30,8 +30,8 @@ func startProfile(name string) (stop func() error, err error) {
 }
 
 // writeProfile writes the profile of the client's last query to a file.
-func writeProfile(ctx context.Context, client shell.Client, file string) (err error) {
-	rows, err := client.Query(ctx, "select query, plan, concat(state, ' after ', round(wall_seconds, 3), ' s') from sys.queries "+
+func writeProfile(ctx context.Context, cl client.Client, file string) (err error) {
+	rows, err := cl.Query(ctx, "select query, plan, concat(state, ' after ', round(wall_seconds, 3), ' s') from sys.queries "+
 		"where plan is not null and user = current_user() order by started desc limit 1")
 	if err != nil {
 		return err

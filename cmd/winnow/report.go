@@ -11,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/report"
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/scheduler"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -39,20 +41,20 @@ func reportCommand() *cobra.Command {
 }
 
 // reportShell returns a shell over the warehouse, for the commands that print tables.
-func reportShell(f *engine.Flags, vars []string, do func(e *engine.Engine, client shell.Embedded, sh *shell.Shell, sql *sqlFlags) error) error {
-	e, err := f.Open(version, engine.Cluster{})
+func reportShell(f *engineflags.Flags, vars []string, do func(e *instance.Engine, cl client.Embedded, sh *shell.Shell, sql *sqlFlags) error) error {
+	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {
 		return err
 	}
 	sql := &sqlFlags{vars: vars, format: "tsv2", null: "NULL", guard: true}
-	client := shell.Embedded{Conn: e.Connect()}
-	defer engine.Close(client.Conn)
-	sh, err := sql.shell(client)
+	cl := client.Embedded{Conn: e.Connect()}
+	defer instance.Close(cl.Conn)
+	sh, err := sql.shell(cl)
 	if err != nil {
 		return err
 	}
 	defer sh.Close()
-	return do(e, client, sh, sql)
+	return do(e, cl, sh, sql)
 }
 
 // reportNames checks that there are n arguments, each the name of a scheduled query. -1 means at most one.
@@ -67,11 +69,11 @@ func reportNames(n int) cobra.PositionalArgs {
 
 // reportShowCommand returns a command that prints the result of query. query can have the command's argument as a parameter.
 func reportShowCommand(use, short string, args int, query string) *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: reportNames(args),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return reportShell(&f, nil, func(_ *engine.Engine, _ shell.Embedded, sh *shell.Shell, _ *sqlFlags) error {
+			return reportShell(&f, nil, func(_ *instance.Engine, _ client.Embedded, sh *shell.Shell, _ *sqlFlags) error {
 				if strings.Contains(query, "%s") {
 					query = fmt.Sprintf(query, ast.Quote(strings.ToLower(strings.Join(args, ""))))
 				}
@@ -84,7 +86,7 @@ func reportShowCommand(use, short string, args int, query string) *cobra.Command
 }
 
 func reportRunCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var vars []string
 	var at string
 	cmd := &cobra.Command{
@@ -100,18 +102,18 @@ func reportRunCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !report.IsFile(args[0]) && !strings.ContainsAny(args[0], "./\\") {
+			if !scheduler.IsFile(args[0]) && !strings.ContainsAny(args[0], "./\\") {
 				return backfill(cmd.Context(), &f, args[0], at, at, true)
 			}
 			b, err := os.ReadFile(args[0])
 			if err != nil {
 				return diag.Errorf(diag.NotFound, "%w", err)
 			}
-			return reportShell(&f, vars, func(e *engine.Engine, client shell.Embedded, sh *shell.Shell, sql *sqlFlags) error {
-				if err := sql.prepare(cmd.Context(), client, sh); err != nil {
+			return reportShell(&f, vars, func(e *instance.Engine, cl client.Embedded, sh *shell.Shell, sql *sqlFlags) error {
+				if err := sql.prepare(cmd.Context(), cl, sh); err != nil {
 					return told(err)
 				}
-				text, err := byHand(string(b), args[0], at, client.Conn.Zone(), e.Machine.Now())
+				text, err := byHand(string(b), args[0], at, cl.Conn.Zone(), e.Machine.Now())
 				if err != nil {
 					return err
 				}
@@ -141,7 +143,7 @@ func byHand(sql, path, at string, zone *time.Location, now time.Time) (string, e
 	text, err := parse.Expand(sql, schedule.Run{ID: "by-hand", Name: path, Time: clock, Previous: clock.AddDate(0, 0, -1)})
 	var d *diag.Error
 	if errors.As(err, &d) {
-		return "", &report.FileError{Path: path, Text: sql, Err: d}
+		return "", &scheduler.FileError{Path: path, Text: sql, Err: d}
 	}
 	return text, err
 }
@@ -157,7 +159,7 @@ func parseClock(text string) (time.Time, error) {
 }
 
 func reportApplyCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var dry bool
 	cmd := &cobra.Command{
 		Use:     "apply FILE.sql | FOLDER",
@@ -165,16 +167,16 @@ func reportApplyCommand() *cobra.Command {
 		Example: "  winnow report apply reports/ --dry-run",
 		Args:    reportNames(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			files, err := report.ReadFiles(args[0])
+			files, err := scheduler.ReadFiles(args[0])
 			if err != nil {
 				return err
 			}
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
 			conn := e.Connect()
-			defer engine.Close(conn)
+			defer instance.Close(conn)
 			lines, err := e.Reports.Apply(cmd.Context(), conn, files, dry)
 			for _, l := range lines {
 				fmt.Println(l)
@@ -191,14 +193,14 @@ func reportApplyCommand() *cobra.Command {
 }
 
 func reportDueCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:     "run-due",
 		Short:   "run what is due now, once: for cron, where no server runs",
 		Example: "  * * * * *  winnow report run-due --warehouse /data/warehouse",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
@@ -209,7 +211,7 @@ func reportDueCommand() *cobra.Command {
 	return cmd
 }
 
-func runDue(ctx context.Context, e *engine.Engine) error {
+func runDue(ctx context.Context, e *instance.Engine) error {
 	done, failed, err := e.Reports.RunDue(ctx)
 	if err == nil && failed > 0 {
 		err = diag.Errorf(diag.BadValue, "%d of %d runs failed", failed, done+failed).WithHint("winnow report history tells why")
@@ -218,7 +220,7 @@ func runDue(ctx context.Context, e *engine.Engine) error {
 }
 
 func reportBackfillCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var from, to string
 	var again bool
 	cmd := &cobra.Command{
@@ -241,8 +243,8 @@ func reportBackfillCommand() *cobra.Command {
 }
 
 // backfill enters runs for the times from … to, now if they are "", and runs them.
-func backfill(ctx context.Context, f *engine.Flags, name, from, to string, again bool) error {
-	e, err := f.Open(version, engine.Cluster{})
+func backfill(ctx context.Context, f *engineflags.Flags, name, from, to string, again bool) error {
+	e, err := f.Open(version, instance.Cluster{})
 	if err != nil {
 		return err
 	}

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -30,7 +30,7 @@ var moment = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)
 // error. root is the administrator.
 func TestRights(t *testing.T) {
 	sessionFiles(t, "rights", func(t *testing.T, dir string) (func(txtar.File), func(string) string) {
-		policy := &rights.Policy{Admins: []string{"root"}}
+		policy := &privileges.Policy{Admins: []string{"root"}}
 		data := func(f txtar.File) {
 			if f.Name != "rules.json" {
 				f.Data = []byte(strings.ReplaceAll(string(f.Data), "$DIR", dir))
@@ -38,7 +38,7 @@ func TestRights(t *testing.T) {
 				return
 			}
 			var err error
-			if policy.Rules, err = rights.ParseRules(f.Data); err != nil {
+			if policy.Rules, err = privileges.ParseRules(f.Data); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -47,10 +47,10 @@ func TestRights(t *testing.T) {
 }
 
 // usersSession carries out the statements of text, each on its user's connection, and returns it with what they answer.
-func usersSession(t *testing.T, dir string, policy *rights.Policy, text string) string {
+func usersSession(t *testing.T, dir string, policy *privileges.Policy, text string) string {
 	t.Helper()
-	f := enginetest.Flags(dir)
-	e := enginetest.Open(t, f, engine.Cluster{Rights: func() *rights.Policy { return policy }, Paths: []string{filepath.Join(dir, "open")}})
+	f := enginetest.Config(dir)
+	e := enginetest.Open(t, f, instance.Cluster{Rights: func() *privileges.Policy { return policy }, Paths: []string{filepath.Join(dir, "open")}})
 	conns := map[string]*coord.Conn{}
 	defer e.Coord.Disconnect(context.Background())
 	var out strings.Builder
@@ -94,10 +94,10 @@ func usersSession(t *testing.T, dir string, policy *rights.Policy, text string) 
 
 // TestQuota: who has as many queries under way as one user may, or has read as much, gets no more. Administrators are free, and see who uses what.
 func TestQuota(t *testing.T) {
-	policy := &rights.Policy{Admins: []string{"root"}}
+	policy := &privileges.Policy{Admins: []string{"root"}}
 	open := func(warehouse string, quota coord.Quota) (conn func(user string) *coord.Conn) {
-		f := engine.Flags{Warehouse: warehouse, Memory: "64MiB", TimeZone: "UTC", Slots: 2}
-		e, err := f.Open("test", engine.Cluster{Rights: func() *rights.Policy { return policy }, Quota: quota})
+		f := instance.Config{Warehouse: warehouse, Memory: "64MiB", TimeZone: "UTC", Slots: 2}
+		e, err := instance.Open(f, "test", instance.Cluster{Rights: func() *privileges.Policy { return policy }, Quota: quota})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -182,9 +182,9 @@ func TestQuota(t *testing.T) {
 // TestGroupsOfTwoCoordinators: what a login tells one of a user's groups holds at the other, also after both have started anew.
 func TestGroupsOfTwoCoordinators(t *testing.T) {
 	dir := t.TempDir()
-	policy := &rights.Policy{Admins: []string{"root"}}
+	policy := &privileges.Policy{Admins: []string{"root"}}
 	open := func() *coord.Coordinator {
-		return enginetest.Open(t, enginetest.Flags(dir), engine.Cluster{Rights: func() *rights.Policy { return policy }}).Coord
+		return enginetest.Open(t, enginetest.Config(dir), instance.Cluster{Rights: func() *privileges.Policy { return policy }}).Coord
 	}
 	answer := func(c *coord.Coordinator, user, sql string) string {
 		conn := c.Connect(user)

@@ -21,13 +21,15 @@ import (
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
 
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/lineedit"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // plants are statements with a secret each: $S is it, $U as URLs write it, $B in a text in Base64, and $N the number of the statement.
@@ -163,9 +165,9 @@ func plantedIn(t *testing.T) map[int]string {
 	stop := collect(t, ways)
 	f := &serveFlags{
 		role: member.RoleBoth, name: "secrets", flight: "127.0.0.1:0", http: "127.0.0.1:0", gossip: "127.0.0.1:0", rpc: "127.0.0.1:0", drain: time.Second, historyDays: 1,
-		engine: enginetest.Flags(dir), security: securityFlags{audit: filepath.Join(dir, "audit")},
+		engine: engineflags.Flags{Config: enginetest.Config(dir)}, security: securityFlags{audit: filepath.Join(dir, "audit")},
 	}
-	n := &node{flags: f, log: engine.NewLog(ways), failures: make(chan error, 4)}
+	n := &node{flags: f, log: instance.NewLog(ways), failures: make(chan error, 4)}
 	if err := n.start(); err != nil {
 		t.Fatal(err)
 	}
@@ -225,7 +227,7 @@ func collect(t *testing.T, ways *waysOut) func() {
 func ask(t *testing.T, n *node, dir string, ways *waysOut) {
 	t.Helper()
 	conn := n.engine.Coord.Connect("ann")
-	defer engine.Close(conn)
+	defer instance.Close(conn)
 	history, err := lineedit.OpenHistory(filepath.Join(dir, "history"))
 	if err != nil {
 		t.Fatal(err)
@@ -254,7 +256,7 @@ func ask(t *testing.T, n *node, dir string, ways *waysOut) {
 			t.Fatal(err)
 		}
 		var typed bytes.Buffer
-		sh, err := shell.New(shell.Options{Client: shell.Embedded{Conn: conn}, Out: io.Discard, Err: &typed, Verbose: true})
+		sh, err := shell.New(shell.Options{Client: client.Embedded{Conn: conn}, Out: io.Discard, Err: &typed, Verbose: true})
 		if err != nil {
 			t.Fatal(err)
 		}

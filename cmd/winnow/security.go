@@ -17,13 +17,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/secret"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/login"
-	"github.com/winnowdb/winnow/connectors/endpoint"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/connectors/client/egress"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -36,8 +37,8 @@ type securityFlags struct {
 	clientCA        string
 	clusterKey      string
 	audit           string
-	jwt             login.Issuer
-	ldap            login.Directory
+	jwt             auth.Issuer
+	ldap            auth.Directory
 	ldapPassword    string // file
 	quota           coord.Quota
 	quotaBytes      string
@@ -62,8 +63,8 @@ func (f *securityFlags) register(fs *pflag.FlagSet) {
 	fs.StringSliceVar(&f.ldap.Servers, "ldap-url", nil, "directory whose users log in too: ldaps://HOST, or ldap://HOST for StartTLS; others are asked if the first does not answer")
 	fs.StringVar(&f.ldap.UserDN, "ldap-user-dn", "", "distinguished name of a user there, such as uid={user},ou=people,dc=corp,dc=example (default: searched)")
 	fs.StringVar(&f.ldap.Base, "ldap-base", "", "where users and groups are searched there, such as dc=corp,dc=example")
-	fs.StringVar(&f.ldap.UserFilter, "ldap-user-filter", login.DirectoryUsers, "filter of the search for a user; (sAMAccountName={user}) for Active Directory")
-	fs.StringVar(&f.ldap.GroupFilter, "ldap-group-filter", login.DirectoryGroups, "filter of the search for a user's groups, which are roles by their cn, but for admin; empty: none")
+	fs.StringVar(&f.ldap.UserFilter, "ldap-user-filter", auth.DirectoryUsers, "filter of the search for a user; (sAMAccountName={user}) for Active Directory")
+	fs.StringVar(&f.ldap.GroupFilter, "ldap-group-filter", auth.DirectoryGroups, "filter of the search for a user's groups, which are roles by their cn, but for admin; empty: none")
 	fs.StringVar(&f.ldap.Account, "ldap-account", "", "distinguished name of an account that searches there")
 	fs.StringVar(&f.ldapPassword, "ldap-password-file", "", "file with its password in the first line (default: WINNOW_LDAP_PASSWORD)")
 	fs.StringVar(&f.ldap.CA, "ldap-ca", "", "PEM file with the authorities of the directory's certificate (default: the system's)")
@@ -105,7 +106,7 @@ func (f *securityFlags) check(join []string, bad func(flag string, err error)) {
 		bad("user-max-running", fmt.Errorf("want a number from 0 on, not %d", f.quota.Queries))
 	}
 	if f.users != "" {
-		_, err := login.Open(f.users)
+		_, err := auth.Open(f.users)
 		bad("users-file", err)
 		if len(join) > 0 && f.clusterKey == "" {
 			bad("join", errors.New("nodes with users know each other by a key: --cluster-key-file is missing"))
@@ -115,7 +116,7 @@ func (f *securityFlags) check(join []string, bad func(flag string, err error)) {
 		_, err := secret.Open(f.clusterKey)
 		bad("cluster-key-file", err)
 	}
-	_, err = endpoint.New(f.endpoints, nil)
+	_, err = egress.New(f.endpoints, nil)
 	bad("allow-endpoint", err)
 	if f.rules != "" {
 		_, err := readRules(f.rules)
@@ -129,17 +130,17 @@ func (f *securityFlags) check(join []string, bad func(flag string, err error)) {
 
 // guards returns the rules for the hosts that webhooks and locations may use. Without users on loopback they go anywhere; locations do so
 // without users, since anybody may name any place then.
-func (f *securityFlags) guards(beyond []string) (receivers, locations *endpoint.Guard, err error) {
+func (f *securityFlags) guards(beyond []string) (receivers, locations *egress.Guard, err error) {
 	if f.users == "" && len(beyond) == 0 {
 		return nil, nil, nil
 	}
-	allow := append(endpoint.Proxies(), f.endpoints...)
+	allow := append(egress.Proxies(), f.endpoints...)
 	for _, place := range f.paths {
 		if u, err := url.Parse(place); err == nil && strings.EqualFold(u.Scheme, "hdfs") && u.Host != "" {
 			allow = append(allow, u.Host)
 		}
 	}
-	if receivers, err = endpoint.New(allow, nil); err != nil || f.users == "" {
+	if receivers, err = egress.New(allow, nil); err != nil || f.users == "" {
 		return receivers, nil, err
 	}
 	return receivers, receivers, nil
@@ -150,19 +151,19 @@ func (f *securityFlags) quotas() (coord.Quota, error) {
 	out := f.quota
 	var err error
 	if f.quotaBytes != "" {
-		out.Bytes, err = engine.ParseSize(f.quotaBytes)
+		out.Bytes, err = instance.ParseSize(f.quotaBytes)
 	}
 	return out, err
 }
 
 // directory returns the directory that checks passwords; nil if there is none.
-func (f *securityFlags) directory() (*login.Directory, error) {
+func (f *securityFlags) directory() (*auth.Directory, error) {
 	if len(f.ldap.Servers) == 0 {
 		return nil, nil
 	}
 	var err error
 	if f.ldap.Account != "" {
-		if f.ldap.Password, err = engine.Password("--ldap-password-file", f.ldapPassword, "WINNOW_LDAP_PASSWORD"); err != nil {
+		if f.ldap.Password, err = engineflags.Password("--ldap-password-file", f.ldapPassword, "WINNOW_LDAP_PASSWORD"); err != nil {
 			return nil, err
 		}
 	}
@@ -170,8 +171,8 @@ func (f *securityFlags) directory() (*login.Directory, error) {
 }
 
 // logins returns the users who may log in.
-func (f *securityFlags) logins(log *slog.Logger) (*login.Users, error) {
-	users, err := login.Open(f.users)
+func (f *securityFlags) logins(log *slog.Logger) (*auth.Users, error) {
+	users, err := auth.Open(f.users)
 	if err != nil {
 		return nil, err
 	}
@@ -206,34 +207,34 @@ func (f *securityFlags) tls() (*tls.Config, error) {
 	if key == "" {
 		key = strings.TrimSuffix(f.tlsCert, filepath.Ext(f.tlsCert)) + ".key"
 	}
-	return login.ServerTLS(f.tlsCert, key, f.clientCA)
+	return auth.ServerTLS(f.tlsCert, key, f.clientCA)
 }
 
 // policy has the rights of all users. It reads its files again when they have changed.
 type policy struct {
-	users *login.Users
+	users *auth.Users
 	rules string // the file, or ""
 	log   *slog.Logger
 
 	mu    sync.Mutex
 	stamp sys.Stamp // of the file of rules
-	now   *rights.Policy
+	now   *privileges.Policy
 }
 
-func (f *securityFlags) policy(users *login.Users, log *slog.Logger) (*policy, error) {
-	p := &policy{users: users, rules: f.rules, log: log, now: &rights.Policy{Admins: users.Admins(), Replaced: users.Replaced()}}
+func (f *securityFlags) policy(users *auth.Users, log *slog.Logger) (*policy, error) {
+	p := &policy{users: users, rules: f.rules, log: log, now: &privileges.Policy{Admins: users.Admins(), Replaced: users.Replaced()}}
 	if f.rules == "" {
 		return p, nil
 	}
 	return p, p.read()
 }
 
-func readRules(file string) (*rights.Rules, error) {
+func readRules(file string) (*privileges.Rules, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, diag.Errorf(diag.Config, "--rules-file: %w", err)
 	}
-	rules, err := rights.ParseRules(text)
+	rules, err := privileges.ParseRules(text)
 	if err != nil {
 		var d *diag.Error
 		if errors.As(err, &d) {
@@ -259,12 +260,12 @@ func (p *policy) read() error {
 	if err != nil {
 		return err
 	}
-	p.now = &rights.Policy{Rules: rules, Admins: p.now.Admins, Replaced: p.now.Replaced}
+	p.now = &privileges.Policy{Rules: rules, Admins: p.now.Admins, Replaced: p.now.Replaced}
 	return nil
 }
 
 // current returns the policy as the files are now. Rules that are wrong leave the old ones in force.
-func (p *policy) current() *rights.Policy {
+func (p *policy) current() *privileges.Policy {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.rules != "" {
@@ -273,7 +274,7 @@ func (p *policy) current() *rights.Policy {
 		}
 	}
 	if admins, replaced := p.users.Admins(), p.users.Replaced(); admins[0] != p.now.Admins[0] || !maps.EqualFunc(replaced, p.now.Replaced, time.Time.Equal) {
-		p.now = &rights.Policy{Rules: p.now.Rules, Admins: admins, Replaced: replaced}
+		p.now = &privileges.Policy{Rules: p.now.Rules, Admins: admins, Replaced: replaced}
 	}
 	return p.now
 }

@@ -25,24 +25,25 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
+	"github.com/winnowdb/winnow/cluster/server/hiveserver2"
+	"github.com/winnowdb/winnow/cluster/server/monitor"
+	"github.com/winnowdb/winnow/cluster/server/trino"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/flightsql"
-	"github.com/winnowdb/winnow/cmd/internal/hiveserver2"
-	"github.com/winnowdb/winnow/cmd/internal/login"
-	"github.com/winnowdb/winnow/cmd/internal/monitor"
-	"github.com/winnowdb/winnow/cmd/internal/trino"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/web"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // serveFlags are the flags of winnow serve besides the engine's.
 type serveFlags struct {
-	engine                    engine.Flags
+	engine                    engineflags.Flags
 	security                  securityFlags
 	role, name                string
 	host                      string // where to listen, for those of the next line that say nothing
@@ -88,12 +89,12 @@ func serveCommandOf(f *serveFlags) *cobra.Command {
 	fs.StringVar(&f.role, "role", member.RoleBoth, "coordinator, worker or both")
 	fs.StringVar(&f.name, "name", "", "name of this node, unique in the cluster (default: host and RPC port)")
 	fs.StringVar(&f.host, "listen", "", "address for the four ports below that are not given; 0.0.0.0 is all addresses")
-	fs.StringVar(&f.flight, "flight", engine.Env("WINNOW_FLIGHT", defaultFlight), "Arrow Flight SQL address; 0.0.0.0 listens on all, here and below")
-	fs.StringVar(&f.http, "http", engine.Env("WINNOW_HTTP", defaultHTTP), "HTTP address: the page, health, figures, running queries, profiles")
+	fs.StringVar(&f.flight, "flight", engineflags.Env("WINNOW_FLIGHT", defaultFlight), "Arrow Flight SQL address; 0.0.0.0 listens on all, here and below")
+	fs.StringVar(&f.http, "http", engineflags.Env("WINNOW_HTTP", defaultHTTP), "HTTP address: the page, health, figures, running queries, profiles")
 	fs.StringVar(&f.hive, "hive-port", "", "port for clients of HiveServer2, such as 10000, where --flight listens; HOST:PORT elsewhere (default: none)")
 	fs.StringSliceVar(&f.names, "http-name", nil, "host name by which browsers reach the page, such as a proxy's; may be repeated")
-	fs.StringVar(&f.gossip, "gossip", engine.Env("WINNOW_GOSSIP", defaultGossip), "gossip address, TCP and UDP")
-	fs.StringVar(&f.rpc, "rpc", engine.Env("WINNOW_RPC", defaultRPC), "worker RPC address")
+	fs.StringVar(&f.gossip, "gossip", engineflags.Env("WINNOW_GOSSIP", defaultGossip), "gossip address, TCP and UDP")
+	fs.StringVar(&f.rpc, "rpc", engineflags.Env("WINNOW_RPC", defaultRPC), "worker RPC address")
 	fs.StringSliceVar(&f.join, "join", nil, "gossip addresses of other nodes; names are looked up anew when nodes are missing")
 	f.advertise.register(fs)
 	f.security.register(fs)
@@ -111,7 +112,7 @@ func serveCommandOf(f *serveFlags) *cobra.Command {
 type node struct {
 	flags    *serveFlags
 	log      *slog.Logger
-	engine   *engine.Engine
+	engine   *instance.Engine
 	gossip   *member.Gossip
 	peers    *worker.Peers
 	worker   *worker.Server
@@ -127,8 +128,8 @@ type node struct {
 	trino    *trino.Server
 	hive     *hiveserver2.Server // nil if there is no --hive-port
 	failures chan error
-	users    *login.Users // nil: nobody logs in
-	tls      *tls.Config  // of Flight SQL and HTTP; nil: none
+	users    *auth.Users // nil: nobody logs in
+	tls      *tls.Config // of Flight SQL and HTTP; nil: none
 
 	stopReports func() // ends the scheduled queries under way, which go on elsewhere
 }
@@ -145,7 +146,7 @@ type ready struct {
 }
 
 func (f *serveFlags) run(ctx context.Context) error {
-	n := &node{flags: f, log: engine.NewLog(os.Stderr), failures: make(chan error, 4)}
+	n := &node{flags: f, log: instance.NewLog(os.Stderr), failures: make(chan error, 4)}
 	defer n.close()
 	if err := n.start(); err != nil {
 		return err
@@ -215,7 +216,7 @@ func (n *node) start() error {
 	}
 	n.gossip, err = member.Join(member.GossipConfig{
 		Name: n.ready.Name, Bind: listeners.gossip, Advertise: at.gossip, Join: n.flags.join, Role: n.flags.role, RPC: n.ready.RPC,
-		Flight: n.ready.Flight, Slots: max(1, n.flags.engine.Slots), Memory: engine.QueriesMemory(), Version: version, Protocol: worker.Protocol, Keys: gossipKeys, Log: n.log,
+		Flight: n.ready.Flight, Slots: max(1, n.flags.engine.Slots), Memory: instance.QueriesMemory(), Version: version, Protocol: worker.Protocol, Keys: gossipKeys, Log: n.log,
 	})
 	if err != nil {
 		return err
@@ -246,7 +247,7 @@ func (n *node) services(l listeners) error {
 	if err != nil {
 		return err
 	}
-	var decides func() *rights.Policy
+	var decides func() *privileges.Policy
 	if f.security.users != "" {
 		if n.users, err = f.security.logins(n.log); err != nil {
 			return err
@@ -275,7 +276,7 @@ func (n *node) services(l listeners) error {
 	if err != nil {
 		return err
 	}
-	n.engine, err = f.engine.Open(version, engine.Cluster{
+	n.engine, err = f.engine.Open(version, instance.Cluster{
 		Rights: decides, Paths: f.security.paths, Audit: written, Receivers: receivers, Locations: locations, Quota: quota,
 		Members:  n.gossip,
 		Runner:   func(here dispatch.InProcess) dispatch.Runner { return dispatch.Remote{Here: here, Peers: n.peers} },
@@ -338,7 +339,7 @@ func (n *node) startHTTP(l net.Listener) error {
 	mux := http.NewServeMux()
 	if n.flags.role != member.RoleWorker {
 		var err error
-		n.page, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: engine.UserName(), Logins: n.users != nil, Hosts: n.flags.names})
+		n.page, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: instance.UserName(), Logins: n.users != nil, Hosts: n.flags.names})
 		if err != nil {
 			return err
 		}
@@ -365,7 +366,7 @@ func (n *node) startHTTP(l net.Listener) error {
 	mux.HandleFunc("/debug/pprof/", loopbackOnly(pprof.Index))
 	mux.HandleFunc("/debug/pprof/profile", loopbackOnly(pprof.Profile))
 	mux.HandleFunc("/debug/pprof/trace", loopbackOnly(pprof.Trace))
-	n.http = &http.Server{Handler: web.GuardPrograms(n.flags.names, login.Handler(n.users, mux)), ReadHeaderTimeout: 10 * time.Second, TLSConfig: n.tls}
+	n.http = &http.Server{Handler: web.GuardPrograms(n.flags.names, auth.Handler(n.users, mux)), ReadHeaderTimeout: 10 * time.Second, TLSConfig: n.tls}
 	go n.watch("http", func() error {
 		if n.tls != nil {
 			return n.http.ServeTLS(l, "", "")
@@ -411,7 +412,7 @@ func (n *node) listRunning(w http.ResponseWriter, r *http.Request) {
 	all := n.users == nil
 	if !all && n.engine != nil {
 		conn := n.engine.Coord.Connect(user)
-		defer engine.Close(conn)
+		defer instance.Close(conn)
 		var err error
 		if all, err = conn.Admin(r.Context()); err != nil {
 			http.Error(w, "the catalog cannot be read", http.StatusServiceUnavailable)

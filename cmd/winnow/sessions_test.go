@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 

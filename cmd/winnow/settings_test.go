@@ -22,12 +22,15 @@ import (
 	"golang.org/x/tools/txtar"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
-	"github.com/winnowdb/winnow/cmd/internal/flightsql"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
-	"github.com/winnowdb/winnow/connectors/s3/s3test"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/exec/render"
 	pb "github.com/winnowdb/winnow/proto/hiveserver2pb"
 	sessionsettings "github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -233,10 +236,10 @@ const optionWays = 5
 func startWays(t *testing.T, dir string) []way {
 	const free = "127.0.0.1:0"
 	f := &serveFlags{
-		role: member.RoleBoth, name: "ways", flight: free, http: free, hive: free, gossip: free, rpc: free, drain: time.Second, engine: enginetest.Flags(dir),
+		role: member.RoleBoth, name: "ways", flight: free, http: free, hive: free, gossip: free, rpc: free, drain: time.Second, engine: engineflags.Flags{Config: enginetest.Config(dir)},
 	}
 	f.engine.Cache.DefaultDir, f.engine.Memory = filepath.Join(dir, "cache"), "1GiB"
-	n := &node{flags: f, log: engine.NewLog(io.Discard), failures: make(chan error, 4)}
+	n := &node{flags: f, log: instance.NewLog(io.Discard), failures: make(chan error, 4)}
 	if err := n.start(); err != nil {
 		t.Fatal(err)
 	}
@@ -247,16 +250,16 @@ func startWays(t *testing.T, dir string) []way {
 	})
 	embedded := func(ctx context.Context, _ map[string]string, script []string, out *seen) error {
 		conn := n.engine.Coord.Connect("ann")
-		return errors.Join(byShell(ctx, shell.Embedded{Conn: conn}, script, out), engine.Close(conn))
+		return errors.Join(byShell(ctx, client.Embedded{Conn: conn}, script, out), instance.Close(conn))
 	}
 	flight := func(ctx context.Context, options map[string]string, script []string, out *seen) error {
 		ctx = metadata.NewOutgoingContext(ctx, metadata.New(options))
-		client, err := flightsql.Dial(ctx, n.ready.Flight, flightsql.Login{})
+		cl, err := flightsql.Dial(ctx, n.ready.Flight, flightsql.Login{})
 		if err != nil {
 			return err
 		}
-		defer client.Close()
-		return byShell(ctx, client, script, out)
+		defer cl.Close()
+		return byShell(ctx, cl, script, out)
 	}
 	return []way{
 		{"shell", false, embedded},
@@ -272,9 +275,9 @@ func startWays(t *testing.T, dir string) []way {
 	}
 }
 
-func byShell(ctx context.Context, client shell.Client, script []string, out *seen) error {
+func byShell(ctx context.Context, cl client.Client, script []string, out *seen) error {
 	var rows, said bytes.Buffer
-	sh, err := shell.New(shell.Options{Client: client, Out: &rows, Err: &said, Format: "jsonl", Progress: "never", Color: "never"})
+	sh, err := shell.New(shell.Options{Client: cl, Out: &rows, Err: &said, Format: "jsonl", Progress: "never", Color: "never"})
 	if err != nil {
 		return err
 	}
@@ -335,7 +338,7 @@ func byHTTP(address string) func(context.Context, map[string]string, []string, *
 			return err
 		}
 		err = firstValues(body, out)
-		for _, text := range append(resp.Header.Values(shell.WarningHeader), resp.Trailer.Values(shell.WarningHeader)...) {
+		for _, text := range append(resp.Header.Values(render.WarningHeader), resp.Trailer.Values(render.WarningHeader)...) {
 			out.warning(text)
 		}
 		return err

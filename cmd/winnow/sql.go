@@ -13,11 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/sample"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/flightsql"
-	"github.com/winnowdb/winnow/cmd/internal/login"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -26,7 +28,7 @@ import (
 
 // sqlFlags are the flags of winnow sql besides the engine's.
 type sqlFlags struct {
-	engine    engine.Flags
+	engine    engineflags.Flags
 	execute   []string
 	file      string
 	init      string
@@ -110,25 +112,25 @@ func (f *sqlFlags) run(cmd *cobra.Command) (err error) {
 		}
 		defer func() { err = errors.Join(err, stop()) }()
 	}
-	client, err := f.client(ctx)
+	cl, err := f.client(ctx)
 	if err != nil {
 		return err
 	}
-	err = f.serve(ctx, client)
+	err = f.serve(ctx, cl)
 	if f.pageFile != "" {
-		err = errors.Join(err, writeProfile(ctx, client, f.pageFile))
+		err = errors.Join(err, writeProfile(ctx, cl, f.pageFile))
 	}
-	if cerr := client.Close(); err == nil {
+	if cerr := cl.Close(); err == nil {
 		err = cerr
 	}
 	return err
 }
 
-func (f *sqlFlags) client(ctx context.Context) (shell.Client, error) {
+func (f *sqlFlags) client(ctx context.Context) (client.Client, error) {
 	if f.server != "" {
 		return f.dial(ctx)
 	}
-	e, err := f.engine.Open(version, engine.Cluster{})
+	e, err := f.engine.Open(version, instance.Cluster{})
 	if err != nil {
 		return nil, err
 	}
@@ -138,17 +140,27 @@ func (f *sqlFlags) client(ctx context.Context) (shell.Client, error) {
 	if text := f.engine.TooMuch(); text != "" {
 		fmt.Fprintln(os.Stderr, "warning:", text)
 	}
-	if f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-") {
-		e.ReadPipes("the statements")
-	} else {
-		e.ReadPipes("")
-	}
+	e.ReadPipes(stdinData(f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-")))
 	f.set = e.Set
-	return shell.Embedded{Conn: e.Connect()}, nil
+	return client.Embedded{Conn: e.Connect()}, nil
+}
+
+// stdinData returns the function that gives standard input to a statement that reads its rows from it.
+func stdinData(hasStatements bool) func() (io.Reader, error) {
+	return func() (io.Reader, error) {
+		const hint = "write it as in: cat a.csv | winnow sql -e 'select * from stdin'"
+		switch {
+		case shell.IsTerminal(os.Stdin):
+			return nil, diag.Errorf(diag.NotFound, "standard input is a terminal, not data").WithHint(hint)
+		case hasStatements:
+			return nil, diag.Errorf(diag.Conflict, "standard input has the statements, so it cannot have data too").WithHint(hint)
+		}
+		return os.Stdin, nil
+	}
 }
 
 // dial logs in to the server. It only asks for a password if the server needs one.
-func (f *sqlFlags) dial(ctx context.Context) (shell.Client, error) {
+func (f *sqlFlags) dial(ctx context.Context) (client.Client, error) {
 	as := flightsql.Login{User: f.user}
 	var err error
 	if as.Password, err = givenPassword(f.password); err != nil {
@@ -156,7 +168,7 @@ func (f *sqlFlags) dial(ctx context.Context) (shell.Client, error) {
 	}
 	address, secure := strings.CutPrefix(f.server, "grpc+tls://")
 	if secure {
-		if as.TLS, err = login.ClientTLS(f.ca, f.cert, f.key); err != nil {
+		if as.TLS, err = auth.ClientTLS(f.ca, f.cert, f.key); err != nil {
 			return nil, err
 		}
 	}
@@ -167,36 +179,36 @@ func (f *sqlFlags) dial(ctx context.Context) (shell.Client, error) {
 	address = net.JoinHostPort(host, port)
 	if as.User != "" && as.Password == "" && shell.IsTerminal(os.Stdin) {
 		// Whether the server wants a password is asked namelessly: a wrong login takes its time.
-		client, err := flightsql.Dial(ctx, address, flightsql.Login{TLS: as.TLS})
+		cl, err := flightsql.Dial(ctx, address, flightsql.Login{TLS: as.TLS})
 		if diag.KindOf(err) == diag.Auth {
 			as.Password, err = askPassword("password of " + as.User + ": ")
 		}
 		if err != nil {
 			return nil, err
 		}
-		if client != nil {
-			client.Close() // it has asked nothing
+		if cl != nil {
+			cl.Close() // it has asked nothing
 		}
 	}
-	client, err := flightsql.Dial(ctx, address, as)
+	cl, err := flightsql.Dial(ctx, address, as)
 	if err != nil {
 		return nil, err
 	}
-	return client, nil
+	return cl, nil
 }
 
-func (f *sqlFlags) serve(ctx context.Context, client shell.Client) error {
-	sh, err := f.shell(client)
+func (f *sqlFlags) serve(ctx context.Context, cl client.Client) error {
+	sh, err := f.shell(cl)
 	if err != nil {
 		return err
 	}
 	defer sh.Close()
-	if err := f.prepare(ctx, client, sh); err != nil {
+	if err := f.prepare(ctx, cl, sh); err != nil {
 		return err
 	}
 	switch {
 	case f.stdioJSON:
-		return shell.StdioJSON(ctx, client, os.Stdin, os.Stdout)
+		return shell.StdioJSON(ctx, cl, os.Stdin, os.Stdout)
 	case len(f.execute) > 0:
 		return told(sh.Run(ctx, strings.Join(f.execute, ";\n")))
 	case f.file != "" && f.file != "-":
@@ -227,9 +239,9 @@ func (f *sqlFlags) runFile(ctx context.Context, sh *shell.Shell, name string) er
 	return told(sh.RunFile(ctx, name, string(b)))
 }
 
-func (f *sqlFlags) shell(client shell.Client) (*shell.Shell, error) {
+func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
 	opts := shell.Options{
-		Client: client, Out: os.Stdout, Err: os.Stderr, Format: f.format, Header: !f.noHeader, Null: f.null, Guard: f.guard,
+		Client: cl, Out: os.Stdout, Err: os.Stderr, Format: f.format, Header: !f.noHeader, Null: f.null, Guard: f.guard,
 		Quiet: f.quiet, Verbose: f.verbose, KeepGoing: f.keepGoing, Timeout: f.timeout,
 		Progress: f.progress, Color: f.color, History: stateFile("history"), Speed: stateFile("speed"), Ask: f.ask,
 	}
@@ -254,13 +266,13 @@ func (f *sqlFlags) shell(client shell.Client) (*shell.Shell, error) {
 }
 
 // prepare carries out --database, --set, --hivevar and --init.
-func (f *sqlFlags) prepare(ctx context.Context, client shell.Client, sh *shell.Shell) error {
+func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shell) error {
 	for _, kv := range f.vars {
 		k, v, ok := strings.Cut(kv, "=")
 		if !ok {
 			return &usageError{fmt.Errorf("--hivevar wants k=v, not %q", kv)}
 		}
-		client.SetVar(k, v)
+		cl.SetVar(k, v)
 	}
 	var first []string
 	if f.server != "" && f.engine.Dialect != "" {

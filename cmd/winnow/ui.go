@@ -17,8 +17,9 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/sample"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/web"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -28,7 +29,7 @@ import (
 const defaultUI = "127.0.0.1:8090"
 
 func uiCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var at string
 	cmd := &cobra.Command{
 		Use:   "ui [PATH…]",
@@ -75,18 +76,18 @@ func listenUI(at string, asked bool) (net.Listener, error) {
 }
 
 // serveUI serves the page on l until the context ends.
-func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener, paths []string) (err error) {
-	warehouse, err := f.Folder()
+func serveUI(cmd *cobra.Command, f *engineflags.Flags, l net.Listener, paths []string) (err error) {
+	warehouse, err := f.WithDefaults().Folder()
 	if err != nil {
 		return err
 	}
-	log := engine.NewLog(os.Stderr)
+	log := instance.NewLog(os.Stderr)
 	past, err := history.Open(filepath.Join(warehouse, historyFolder), 7*24*time.Hour, log)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, past.Close()) }()
-	e, err := f.Open(version, engine.Cluster{History: past})
+	e, err := f.Open(version, instance.Cluster{History: past})
 	if err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener, paths []string
 	if err != nil {
 		return err
 	}
-	page, err := web.New(web.Config{Coordinator: e.Coord, Machine: e.Machine, User: engine.UserName(), Tables: tables})
+	page, err := web.New(web.Config{Coordinator: e.Coord, Machine: e.Machine, User: instance.UserName(), Tables: tables})
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func serveUI(cmd *cobra.Command, f *engine.Flags, l net.Listener, paths []string
 }
 
 // tablesOf returns the statements that make the temporary tables of the files at paths, without looking at these again.
-func tablesOf(cmd *cobra.Command, e *engine.Engine, paths []string) (statements []string, err error) {
+func tablesOf(cmd *cobra.Command, e *instance.Engine, paths []string) (statements []string, err error) {
 	ctx, conn := cmd.Context(), e.Connect()
 	conn.SetQuiet()
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/login"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -61,7 +61,7 @@ func userCommand() *cobra.Command {
 		Short:   "remove a user, whose sessions end with the next call",
 		Example: "  winnow user remove bob --users-file /etc/winnow/users",
 		Args:    one,
-		RunE:    func(_ *cobra.Command, args []string) error { return login.Remove(file, args[0]) },
+		RunE:    func(_ *cobra.Command, args []string) error { return auth.Remove(file, args[0]) },
 	}
 	life := 30 * 24 * time.Hour
 	token := &cobra.Command{
@@ -75,7 +75,7 @@ func userCommand() *cobra.Command {
 			if life <= 0 {
 				return &usageError{errors.New("--expires-in: want a time from now on, such as 24h")}
 			}
-			text, err := login.NewToken(file, args[0], time.Now().Add(life))
+			text, err := auth.NewToken(file, args[0], time.Now().Add(life))
 			if err != nil {
 				return err
 			}
@@ -99,7 +99,7 @@ func addUser(cmd *cobra.Command, file, name, passwordFile string) error {
 	if err != nil {
 		return err
 	}
-	first, err := login.Add(file, name, password)
+	first, err := auth.Add(file, name, password)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func addUser(cmd *cobra.Command, file, name, passwordFile string) error {
 
 // givenPassword returns the password from a file, else from WINNOW_PASSWORD, else "".
 func givenPassword(file string) (string, error) {
-	return engine.Password("--password-file", file, "WINNOW_PASSWORD")
+	return engineflags.Password("--password-file", file, "WINNOW_PASSWORD")
 }
 
 // askPassword reads a password from the terminal, which does not show it.

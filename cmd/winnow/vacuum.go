@@ -10,13 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/trash"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 func vacuumCommand() *cobra.Command {
-	var f engine.Flags
+	var f engineflags.Flags
 	var yes bool
 	var older time.Duration
 	cmd := &cobra.Command{
@@ -25,7 +26,7 @@ func vacuumCommand() *cobra.Command {
 		Long:  "winnow vacuum is the only command that deletes data: it lists what lies in the warehouse's trash and asks first.",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			e, err := f.Open(version, engine.Cluster{})
+			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
 				return err
 			}
@@ -38,7 +39,7 @@ func vacuumCommand() *cobra.Command {
 	return cmd
 }
 
-func vacuum(cmd *cobra.Command, e *engine.Engine, yes bool, older time.Duration) error {
+func vacuum(cmd *cobra.Command, e *instance.Engine, yes bool, older time.Duration) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	all, err := e.Coord.Trash().List(ctx)
 	if err != nil {

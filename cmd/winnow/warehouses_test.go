@@ -16,11 +16,11 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/store"
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 const warehouses = "../../testdata/warehouses"
@@ -227,12 +227,12 @@ func TestDumpOfEarlyViews(t *testing.T) {
 // runScript runs statements in the warehouse in dir and returns their rows. With logins they are an administrator's.
 func runScript(t *testing.T, dir, script string, logins bool) string {
 	t.Helper()
-	var cluster engine.Cluster
+	var cluster instance.Cluster
 	if logins {
-		cluster.Rights = func() *rights.Policy { return &rights.Policy{Admins: []string{"root"}} }
+		cluster.Rights = func() *privileges.Policy { return &privileges.Policy{Admins: []string{"root"}} }
 	}
-	conn := enginetest.Open(t, enginetest.Flags(dir), cluster).Coord.Connect("root")
-	defer engine.Close(conn)
+	conn := enginetest.Open(t, enginetest.Config(dir), cluster).Coord.Connect("root")
+	defer instance.Close(conn)
 	var rows strings.Builder
 	for {
 		sql, rest, ended := parse.First(conn.Dialect(), script)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/monitor"
+	"github.com/winnowdb/winnow/cluster/server/monitor"
 )
 
 // historyFolder is where a warehouse has the statements that ran.
@@ -28,7 +28,7 @@ func (n *node) watched() error {
 		n.history = history.New()
 		return nil
 	}
-	warehouse, err := n.flags.engine.Folder()
+	warehouse, err := n.flags.engine.WithDefaults().Folder()
 	if err != nil {
 		return err
 	}

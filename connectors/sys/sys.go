@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/winnowdb/winnow/connectors/outside"
+	"github.com/winnowdb/winnow/connectors/client/breaker"
 )
 
 // File is a spill file: written once from the start, then read at any offset, then closed,
@@ -38,7 +38,7 @@ type Machine struct {
 	// error that it returns is the fault. In production it returns nil.
 	Fault func(point string) error
 	// Outside has the services that connectors call.
-	Outside *outside.Services
+	Outside *breaker.Services
 }
 
 // Host returns the real machine. Spill files go to dir ("" for the system's temporary folder).
@@ -54,7 +54,7 @@ func Host(dir string) *Machine {
 		Dial:    d.DialContext,
 		Spill:   func() (File, error) { return newSpill(dir, sweepOnce) },
 		Fault:   func(string) error { return nil },
-		Outside: outside.New(time.Now),
+		Outside: breaker.New(time.Now),
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -46,7 +46,7 @@ type Env struct {
 	Mem      memory.Allocator
 	Machine  *sys.Machine
 	Set      *connectors.Set
-	Cache    *cache.Cache // for decoded columns; nil: none
+	Cache    *diskcache.Cache // for decoded columns; nil: none
 	Inputs   Inputs
 	Task     *winnowpb.Task
 	Funcs    *funcs.Ctx

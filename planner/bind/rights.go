@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -115,12 +115,12 @@ func (b *binder) close() {
 }
 
 // behindLimits adds the filters and masks of g to rel.
-func (b *binder) behindLimits(g *rights.Reading, rel relation, alias string, hidden func(logical.Field) bool) (relation, error) {
-	defer b.within(*b.env, rights.Dialect, g.Table.Database, nil)()
+func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string, hidden func(logical.Field) bool) (relation, error) {
+	defer b.within(*b.env, privileges.Dialect, g.Table.Database, nil)()
 	// Conditions bind over the values that are stored.
 	s := &block{binder: b, sel: &ast.Select{}, order: &ast.Query{}, node: rel.node, scope: &scope{cols: rel.cols}}
 	for _, text := range g.Filters {
-		e, err := parse.ParseExprIn(rights.Dialect, text)
+		e, err := parse.ParseExprIn(privileges.Dialect, text)
 		if err != nil {
 			return relation{}, err
 		}
@@ -145,7 +145,7 @@ func (b *binder) behindLimits(g *rights.Reading, rel relation, alias string, hid
 		for _, c := range cols {
 			x := expr.Expr(c.Column(diag.Span{}))
 			if masks := g.Masks(c.Name); i < len(masks) {
-				e, err := parse.ParseExprIn(rights.Dialect, masks[i])
+				e, err := parse.ParseExprIn(privileges.Dialect, masks[i])
 				if err != nil {
 					return relation{}, err
 				}
@@ -168,7 +168,7 @@ func (b *binder) behindLimits(g *rights.Reading, rel relation, alias string, hid
 
 // within binds the statements that follow as another user's text: in their dialect and database, with all stored tables and functions that r may
 // read (nil: all), but without the session's temporary tables, settings and macros. The function that it returns ends this.
-func (b *binder) within(env Env, d dialect.Dialect, database string, r *rights.Rights) (leave func()) {
+func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Rights) (leave func()) {
 	old, oldDialect, db, foreign := b.env, b.d, b.db, b.foreignText
 	whole := old.Rights.Whole()
 	session := *env.Session

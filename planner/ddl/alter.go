@@ -5,7 +5,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -106,7 +106,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	if err := e.check(next, st.Span()); err != nil {
 		return nil, false, err
 	}
-	if next.Grants, err = rights.Redefine(e.Bind.Rights, t, next, st.Action); err != nil {
+	if next.Grants, err = privileges.Redefine(e.Bind.Rights, t, next, st.Action); err != nil {
 		return nil, false, diag.Place(err, st.Action.Span())
 	}
 	return catalog.ReplaceTable{Old: t, New: next}, true, nil

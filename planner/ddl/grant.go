@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -113,7 +113,7 @@ func noUsers(st ast.Statement) error {
 func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	r := e.Bind.Rights
 	change := catalog.ChangeGrants{Database: strings.ToLower(st.Database.Name)}
-	var may func(rights.Right, []string) bool
+	var may func(privileges.Right, []string) bool
 	var owner bool
 	if st.Table != nil {
 		t, err := e.Table(*st.Table)
@@ -124,7 +124,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 			return nil, diag.At(st.Table.Span(), diag.Unsupported, "%s is temporary: nobody else can see it", t.FullName())
 		}
 		change.Database, change.Name = t.Database, t.Name
-		may = func(right rights.Right, columns []string) bool { return r.MayPass(right, columns, t) }
+		may = func(right privileges.Right, columns []string) bool { return r.MayPass(right, columns, t) }
 		owner = r.Owns(t)
 		for _, right := range st.Rights {
 			for _, c := range right.Columns {
@@ -132,7 +132,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 					return nil, noColumn(t, c)
 				}
 			}
-			if right.Name == string(rights.Create) {
+			if right.Name == string(privileges.Create) {
 				return nil, diag.At(right.Span(), diag.Type, "CREATE is a right to a database").WithHint("grant create on database %s", t.Database)
 			}
 		}
@@ -148,7 +148,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 			err.Span = st.Database.Span()
 			return nil, err
 		}
-		may = func(right rights.Right, _ []string) bool { return r.MayPassDatabase(right, db) }
+		may = func(right privileges.Right, _ []string) bool { return r.MayPassDatabase(right, db) }
 		owner = r.OwnsDatabase(db)
 		for _, right := range st.Rights {
 			if len(right.Columns) > 0 {
@@ -158,11 +158,11 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	}
 	var list []catalog.Grant
 	for _, right := range st.Rights {
-		names := []rights.Right{rights.Right(right.Name)}
+		names := []privileges.Right{privileges.Right(right.Name)}
 		if right.Name == "ALL" {
-			names = rights.All
+			names = privileges.All
 			if st.Table != nil {
-				names = slices.DeleteFunc(slices.Clone(names), func(n rights.Right) bool { return n == rights.Create })
+				names = slices.DeleteFunc(slices.Clone(names), func(n privileges.Right) bool { return n == privileges.Create })
 			}
 		}
 		var columns []string
@@ -186,9 +186,9 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	}
 	change.Do = func(old []catalog.Grant) ([]catalog.Grant, error) {
 		if st.Revoke {
-			return rights.Revoke(old, list, st.Option, !owner && !r.Admin()), nil
+			return privileges.Revoke(old, list, st.Option, !owner && !r.Admin()), nil
 		}
-		return rights.Give(old, list), nil
+		return privileges.Give(old, list), nil
 	}
 	return []catalog.Change{change}, nil
 }
@@ -210,7 +210,7 @@ func (e *Env) knownRoles(list []ast.Principal) error {
 }
 
 func (e *Env) isRole(name string) bool {
-	return name == rights.Public || name == rights.Admin || e.snapshot().Roles[name] != nil
+	return name == privileges.Public || name == privileges.Admin || e.snapshot().Roles[name] != nil
 }
 
 // changeRole returns a change that only administrators may make.
@@ -219,7 +219,7 @@ func (e *Env) changeRole(name ast.Ident, do func(*catalog.Role) (*catalog.Role, 
 		return nil, diag.At(name.Span(), diag.Denied, "only administrators make and change roles")
 	}
 	return []catalog.Change{catalog.ChangeRole{Name: name.Name, Do: func(old *catalog.Role) (*catalog.Role, error) {
-		if name.Name == rights.Public {
+		if name.Name == privileges.Public {
 			return nil, diag.At(name.Span(), diag.Unsupported, "each user always has the role public")
 		}
 		return do(old)
@@ -235,7 +235,7 @@ func (e *Env) grantRole(st *ast.GrantRole) ([]catalog.Change, error) {
 	for _, name := range st.Roles {
 		snap := e.snapshot()
 		changes, err := e.changeRole(name, func(old *catalog.Role) (*catalog.Role, error) {
-			if old == nil && name.Name != rights.Admin {
+			if old == nil && name.Name != privileges.Admin {
 				return nil, snap.NoRole(name.Name)
 			}
 			next := &catalog.Role{Name: name.Name}

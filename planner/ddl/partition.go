@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -76,13 +76,13 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 		if _, err := e.redefine(own, st.Action); err != nil {
 			return err
 		}
-		if _, err := rights.Redefine(e.Bind.Rights, old, own, nil); err != nil {
+		if _, err := privileges.Redefine(e.Bind.Rights, old, own, nil); err != nil {
 			return diag.Place(err, st.Action.Span())
 		}
 		if err := distinct(own, st.Name.Span()); err != nil {
 			return err
 		}
-		if err := rights.RedefinePartition(e.Bind.Rights, t, old, own); err != nil {
+		if err := privileges.RedefinePartition(e.Bind.Rights, t, old, own); err != nil {
 			return diag.Place(err, st.Action.Span())
 		}
 		return e.check(own, st.Span())
@@ -111,7 +111,7 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	return redefineEach(c.Old, parts, func(own *catalog.Table) error {
 		old := own.Clone()
 		own.Columns = c.New.Columns
-		return diag.Place(rights.RedefinePartition(e.Bind.Rights, c.Old, old, own), action.Span())
+		return diag.Place(privileges.RedefinePartition(e.Bind.Rights, c.Old, old, own), action.Span())
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
-	"github.com/winnowdb/winnow/proto/redact"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 

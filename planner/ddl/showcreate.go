@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }

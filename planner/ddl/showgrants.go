@@ -7,7 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -27,9 +27,9 @@ func (e *Env) ShowRights(st *ast.ShowRights) (*Rows, error) {
 		if !r.Admin() {
 			return e.named("role", r.Roles(), nil)
 		}
-		names := []string{rights.Public, rights.Admin}
+		names := []string{privileges.Public, privileges.Admin}
 		for name := range e.snapshot().Roles {
-			if name != rights.Admin {
+			if name != privileges.Admin {
 				names = append(names, name)
 			}
 		}
@@ -124,7 +124,7 @@ func (e *Env) showRoleGrants(st *ast.ShowRights) (*Rows, error) {
 	}
 	out := &Rows{Columns: []string{"role"}}
 	if !of.Role {
-		out.add(rights.Public)
+		out.add(privileges.Public)
 		if groups := e.snapshot().Groups[of.Name]; groups != nil {
 			for _, name := range groups.Names {
 				out.add(name)

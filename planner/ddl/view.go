@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
 	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -51,7 +51,7 @@ func (e *Env) CreateView(st *ast.CreateView) (catalog.Change, error) {
 		return nil, err
 	}
 	if old := e.snapshot().Table(t.Database, t.Name); st.OrReplace && old != nil && old.Kind == catalog.View {
-		if _, err := rights.Redefine(e.Bind.Rights, old, t, nil); err != nil {
+		if _, err := privileges.Redefine(e.Bind.Rights, old, t, nil); err != nil {
 			return nil, diag.Place(err, st.Name.Span())
 		}
 	}
@@ -133,7 +133,7 @@ func (e *Env) AlterViewAs(st *ast.AlterViewAs) (catalog.Change, error) {
 	if next.Columns, err = viewColumns(nil, n.Fields(), st.Name.Span()); err != nil {
 		return nil, err
 	}
-	if next.Grants, err = rights.Redefine(e.Bind.Rights, t, next, nil); err != nil {
+	if next.Grants, err = privileges.Redefine(e.Bind.Rights, t, next, nil); err != nil {
 		return nil, diag.Place(err, st.Name.Span())
 	}
 	return catalog.ReplaceTable{Old: t, New: next}, nil

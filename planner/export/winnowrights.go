@@ -8,14 +8,14 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // privileges adds roles, quotas, owners and grants. Only an administrator at a server with logins can run these statements.
 func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table) {
 	snap := d.Snapshot
 	for _, name := range sortedKeys(snap.Roles) {
-		if name != rights.Admin {
+		if name != privileges.Admin {
 			d.add("CREATE ROLE %s", ast.HiveName(name))
 		}
 	}
@@ -36,7 +36,7 @@ func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table
 		}
 		d.add("ALTER %s SET %s", principal(catalog.PrincipalOf(key)), strings.Join(limits, ", "))
 	}
-	valid := (&rights.Policy{}).Of("", snap) // a grant that was passed on must not outlive its grantor's option
+	valid := (&privileges.Policy{}).Of("", snap) // a grant that was passed on must not outlive its grantor's option
 	for _, db := range databases {
 		if db.Owner != "" {
 			d.add("ALTER DATABASE %s SET OWNER USER %s", ast.HiveName(db.Name), ast.HiveName(db.Owner))
@@ -80,7 +80,7 @@ func (d *dump) grants(object string, grants []catalog.Grant) {
 
 // exists reports whether p is a user, or a role that has not been dropped.
 func (d *dump) exists(p catalog.Principal) bool {
-	return !p.Role || p.Name == rights.Public || p.Name == rights.Admin || d.Snapshot.Roles[p.Name] != nil
+	return !p.Role || p.Name == privileges.Public || p.Name == privileges.Admin || d.Snapshot.Roles[p.Name] != nil
 }
 
 func principal(p catalog.Principal) string {

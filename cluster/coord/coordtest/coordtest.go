@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
-	"github.com/winnowdb/winnow/connectors/local"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 )
@@ -30,7 +30,7 @@ func New(t testing.TB, change ...func(*coord.Config)) (c *coord.Coordinator, m *
 	}
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}}
-	kept := cache.NewDefault(filepath.Join(t.TempDir(), "cache"), 64<<20, time.Now)
+	kept := diskcache.NewDefault(filepath.Join(t.TempDir(), "cache"), 64<<20, time.Now)
 	base := op.Env{Cache: kept, Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, CPUSlots: &op.CPUSlots{}}
 	cfg := coord.Config{
 		Set: set, Source: source, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: 64 << 20, Version: "test",

@@ -15,17 +15,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // Command returns the command. usage marks an error as a wrong call.
 func Command(usage func(error) error) *cobra.Command {
-	var f engine.CacheFlags
+	var f instance.CacheConfig
 	cmd := &cobra.Command{
 		Use:   "cache",
 		Short: "show what the cache on this machine holds for each table, or empty it",
@@ -46,7 +47,7 @@ func Command(usage func(error) error) *cobra.Command {
 			return show(cmd.OutOrStdout(), c, held)
 		},
 	}
-	f.RegisterPlace(cmd.PersistentFlags())
+	engineflags.RegisterCachePlace(cmd.PersistentFlags(), &f)
 	cmd.AddCommand(&cobra.Command{
 		Use:   "clear [TABLE]",
 		Short: "delete all entries of the cache, or those of a table",
@@ -73,7 +74,7 @@ func Command(usage func(error) error) *cobra.Command {
 }
 
 // open returns the cache and what it holds.
-func open(f *engine.CacheFlags) (*cache.Cache, []cache.Usage, error) {
+func open(f *instance.CacheConfig) (*diskcache.Cache, []diskcache.Usage, error) {
 	c, err := f.Open(time.Now)
 	if err != nil {
 		return nil, nil, err
@@ -88,7 +89,7 @@ func open(f *engine.CacheFlags) (*cache.Cache, []cache.Usage, error) {
 	return c, held, nil
 }
 
-func show(out io.Writer, c *cache.Cache, held []cache.Usage) error {
+func show(out io.Writer, c *diskcache.Cache, held []diskcache.Usage) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(held) > 0 {
 		fmt.Fprintln(w, "table\tstatistics\tfragments\tcolumns\tcopies\ttotal")
@@ -99,7 +100,7 @@ func show(out io.Writer, c *cache.Cache, held []cache.Usage) error {
 		if name == "" {
 			name = "(no table)"
 		}
-		for _, kind := range []cache.Kind{cache.Statistics, cache.Fragments, cache.Columns, cache.Objects} {
+		for _, kind := range []diskcache.Kind{diskcache.Statistics, diskcache.Fragments, diskcache.Columns, diskcache.Objects} {
 			size := "-"
 			if n := u.Bytes[kind]; n > 0 {
 				size = shell.BytesText(n)
@@ -114,7 +115,7 @@ func show(out io.Writer, c *cache.Cache, held []cache.Usage) error {
 }
 
 // clearNamed clears the tables that name means. It is no error if there are none: the cache is then as it was asked to be.
-func clearNamed(out io.Writer, c *cache.Cache, held []cache.Usage, name string) error {
+func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name string) error {
 	var all []string
 	for _, u := range held {
 		if u.Table != "" {
@@ -150,7 +151,7 @@ func meant(tables []string, name string) []string {
 }
 
 // clearTables clears some tables, or all of the cache if there are none.
-func clearTables(out io.Writer, c *cache.Cache, tables []string) error {
+func clearTables(out io.Writer, c *diskcache.Cache, tables []string) error {
 	freed, err := c.Clear(tables...)
 	if err != nil {
 		return diag.Errorf(diag.Config, "clear the cache: %w", err)

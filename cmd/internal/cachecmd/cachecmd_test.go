@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/winnowdb/winnow/cmd/internal/engine"
-	"github.com/winnowdb/winnow/cmd/internal/engine/enginetest"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
 func TestMeant(t *testing.T) {
@@ -35,7 +35,7 @@ func TestMeant(t *testing.T) {
 }
 
 // archive returns a folder with a compressed file, and the flags of an engine whose cache is in that folder.
-func archive(t *testing.T) (dir string, f engine.Flags) {
+func archive(t *testing.T) (dir string, f instance.Config) {
 	dir = t.TempDir()
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
@@ -46,12 +46,12 @@ func archive(t *testing.T) (dir string, f engine.Flags) {
 		t.Fatal(err)
 	}
 	enginetest.Write(t, dir, txtar.File{Name: "t/a.gz", Data: packed.Bytes()})
-	f = enginetest.Flags(dir)
+	f = enginetest.Config(dir)
 	f.Cache.Dir = filepath.Join(dir, "cache")
 	return dir, f
 }
 
-func command(t *testing.T, f engine.Flags, args ...string) string {
+func command(t *testing.T, f instance.Config, args ...string) string {
 	t.Helper()
 	var out strings.Builder
 	cmd := Command(func(err error) error { return err })
@@ -76,8 +76,8 @@ func TestSwitches(t *testing.T) {
 		{"true", "set hive.query.results.cache.nontransactional.tables.enabled=false", false, true},
 	} {
 		dir, f := archive(t)
-		f.Cache.On = c.flag
-		conn := enginetest.ConnectTo(t, enginetest.Open(t, f, engine.Cluster{}))
+		f.Cache.Off = c.flag == "false"
+		conn := enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
 		for _, sql := range []string{"create external table t (n int) location '" + dir + "/t'", c.statement, "select sum(n) from t"} {
 			enginetest.SortedRows(t, conn, sql)
 		}
@@ -98,7 +98,7 @@ func TestSwitches(t *testing.T) {
 
 func TestCommand(t *testing.T) {
 	dir, f := archive(t)
-	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, engine.Cluster{}))
+	conn := enginetest.ConnectTo(t, enginetest.Open(t, f, instance.Cluster{}))
 	for _, table := range []string{"a", "b"} {
 		enginetest.SortedRows(t, conn, "create external table "+table+" (n int) location '"+dir+"/t'")
 		enginetest.SortedRows(t, conn, "select sum(n) from "+table)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/parse"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // History has the texts that were entered before, oldest first. A nil History stores nothing.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/timezone"
@@ -91,7 +92,7 @@ func (c cells) text(a arrow.Array, i int) string {
 
 // zoneOf returns the time zone in which a result's timestamps are shown: the session's. A client must request it from its server, so zoneOf does
 // that only if the result has such timestamps.
-func zoneOf(c Client, schema *arrow.Schema) *time.Location {
+func zoneOf(c client.Client, schema *arrow.Schema) *time.Location {
 	for _, f := range schema.Fields() {
 		if datatype.IsZoned(f.Type) {
 			if zone, err := timezone.Load(c.State().Zone); err == nil {

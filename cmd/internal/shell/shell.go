@@ -1,3 +1,7 @@
+// Package shell is the interactive shell, with its progress line and the machine mode. It runs statements through a client.Client, so it works with
+// an engine in this process and with a server.
+//
+// Read Shell first.
 package shell
 
 import (
@@ -16,15 +20,17 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"golang.org/x/term"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // Options are how a shell behaves.
 type Options struct {
-	Client    Client
+	Client    client.Client
 	Out       io.Writer
 	CloseOut  io.Closer // of Out, if it is a file of ours
 	Err       io.Writer
@@ -48,13 +54,13 @@ type Options struct {
 
 // Shell runs statements and shows their rows.
 type Shell struct {
-	opts    Options
-	out     *bufio.Writer
-	timing  bool
-	notices []notice        // of the last statement
-	sources int             // files of statements under way, each named by the one before
-	dialect dialect.Dialect // of the session, which says where a text ends
-	place   place           // of the statement under way in its file
+	opts     Options
+	out      *bufio.Writer
+	timing   bool
+	warnings []string        // of the last statement
+	sources  int             // files of statements under way, each named by the one before
+	dialect  dialect.Dialect // of the session, which says where a text ends
+	place    place           // of the statement under way in its file
 
 	person editor     // nil: a script
 	last   string     // the last statement, which \g, \watch and \e take up
@@ -173,7 +179,7 @@ func (s *Shell) answer(ctx context.Context, sql string) (err error) {
 }
 
 // print writes all rows in the shell's format.
-func (s *Shell) print(ctx context.Context, rows Rows, bar *progress) error {
+func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) error {
 	if len(rows.Schema().Fields()) == 0 {
 		_, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -235,12 +241,23 @@ func (s *Shell) summary(sum coord.Summary) {
 	if s.opts.Quiet || sum.Stats == nil {
 		return
 	}
-	s.notices = notices(sum.Stats)
+	s.warnings = render.Warnings(sum.Stats)
 	s.warn(false)
 	if sum.Outcome != "" {
 		fmt.Fprintln(s.opts.Err, sum.Outcome)
 	}
 	if s.timing && (sum.Scans > 0 || sum.Rows > 0) {
 		fmt.Fprintln(s.opts.Err, coord.Describe(sum))
+	}
+}
+
+// warn writes the first kinds of warnings of the last statement, or all of them.
+func (s *Shell) warn(all bool) {
+	for i, text := range s.warnings {
+		if i == render.MaxWarnings && !all {
+			fmt.Fprintf(s.opts.Err, "warning: … and %d kinds more; \\warnings shows them all\n", len(s.warnings)-i)
+			return
+		}
+		fmt.Fprintln(s.opts.Err, "warning:", text)
 	}
 }

@@ -15,7 +15,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/render"
 )
 
 // maxLine bounds a statement of the machine mode, in bytes.
@@ -26,7 +28,7 @@ const pipeSize = 1 << 20
 
 // StdioJSON reads one {"sql": "…"} per line and writes one answer per line: {"columns", "types", "rows"}
 // with values as Hive prints them and with "warnings" if there are any, or {"error"}. It ends at the end of in.
-func StdioJSON(ctx context.Context, c Client, in io.Reader, out io.Writer) error {
+func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer) error {
 	if f, ok := out.(*os.File); ok {
 		growPipe(f, pipeSize)
 	}
@@ -49,7 +51,7 @@ func StdioJSON(ctx context.Context, c Client, in io.Reader, out io.Writer) error
 }
 
 // appendAnswer appends the line with the response to request.
-func appendAnswer(ctx context.Context, dst []byte, c Client, request []byte) []byte {
+func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []byte) []byte {
 	var req struct {
 		SQL string `json:"sql"`
 	}
@@ -67,7 +69,7 @@ func appendAnswer(ctx context.Context, dst []byte, c Client, request []byte) []b
 }
 
 // appendResult carries out sql and appends its rows.
-func appendResult(ctx context.Context, dst []byte, c Client, sql string) (_ []byte, err error) {
+func appendResult(ctx context.Context, dst []byte, c client.Client, sql string) (_ []byte, err error) {
 	rows, err := c.Query(ctx, sql)
 	if err != nil {
 		return dst, err
@@ -111,8 +113,8 @@ func appendResult(ctx context.Context, dst []byte, c Client, sql string) (_ []by
 }
 
 // appendWarnings appends the member "warnings" if the statement has any.
-func appendWarnings(dst []byte, rows Rows) []byte {
-	warnings := Warnings(rows.Summary().Stats)
+func appendWarnings(dst []byte, rows client.Rows) []byte {
+	warnings := render.Warnings(rows.Summary().Stats)
 	if len(warnings) == 0 {
 		return dst
 	}

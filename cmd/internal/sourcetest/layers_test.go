@@ -24,7 +24,7 @@ var banned = []struct {
 }{
 	{"cluster/worker", "planner", nil},
 	{"cluster/worker", "catalog", nil},
-	{"exec", "connectors", []string{"connectors", "connectors/cache", "connectors/sys"}},
+	{"exec", "connectors", []string{"connectors", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
 	{"catalog", "exec", []string{"exec/datatype"}},
 	// Operators build on what they have in common; sorting is the one family that others use.
@@ -125,7 +125,7 @@ func TestLayerRules(t *testing.T) {
 	}{
 		{"exec/op", "planner/bind", true},
 		{"cluster/worker", "planner", true},
-		{"exec/op", "connectors/local", true},
+		{"exec/op", "connectors/stores/local", true},
 		{"exec/op", "connectors/sys", false},
 		{"catalog/store", "exec/funcs", true},
 		{"catalog/store", "exec/datatype", false},

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // as returns the client of a user who has logged in.
@@ -19,11 +19,11 @@ func (c client) as(user string) client {
 
 // TestPartsOfThePageKeepRights: what the page shows besides answers is no way round the rights.
 func TestPartsOfThePageKeepRights(t *testing.T) {
-	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newClientOf(t, &rights.Policy{Admins: []string{"root"}, Rules: rules})
+	c := newClientOf(t, &privileges.Policy{Admins: []string{"root"}, Rules: rules})
 	dir := t.TempDir()
 	secret, sales := filepath.Join(dir, "secret"), filepath.Join(dir, "sales", "a")
 	for file, text := range map[string]string{secret: "password\n", sales: "1\nseven\n"} {

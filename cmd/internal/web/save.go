@@ -15,8 +15,8 @@ import (
 
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/connectors/sys"
-	"github.com/winnowdb/winnow/connectors/xlsx"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // size asks for the size of a table of database default or of one of its folders.
@@ -195,11 +195,11 @@ func TestSizesOfBuckets(t *testing.T) {
 
 // TestSizesKeepRights: who may not see a whole table does not see its size or the names of its partitions.
 func TestSizesKeepRights(t *testing.T) {
-	rules, err := rights.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newClientOf(t, &rights.Policy{Admins: []string{"root"}, Rules: rules})
+	c := newClientOf(t, &privileges.Policy{Admins: []string{"root"}, Rules: rules})
 	for _, sql := range []string{"create table sales (n int)", "insert into sales select 12345", "grant select on table sales to user clerk", "grant select on table sales to user bob"} {
 		if st := c.as("root").run(sql); st.State != "done" {
 			t.Fatalf("%s: %+v", sql, st.Error)

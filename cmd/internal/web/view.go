@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // views are the statements for the parts of the page that show the catalog and the history. Each ? is replaced by the parameter of.

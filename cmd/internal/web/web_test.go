@@ -15,7 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
-	"github.com/winnowdb/winnow/planner/rights"
+	"github.com/winnowdb/winnow/planner/privileges"
 )
 
 // client asks a server of its own.
@@ -27,15 +27,15 @@ type client struct {
 func newClient(t *testing.T) client { return newClientOf(t, nil) }
 
 // newClientOf is newClient for a server with logins if there is a policy.
-func newClientOf(t *testing.T, policy *rights.Policy, change ...func(*coord.Config)) client {
+func newClientOf(t *testing.T, policy *privileges.Policy, change ...func(*coord.Config)) client {
 	return newClientWith(t, Config{}, policy, change...)
 }
 
 // newClientWith is newClientOf for a server with the tables of cfg.
-func newClientWith(t *testing.T, cfg Config, policy *rights.Policy, change ...func(*coord.Config)) client {
+func newClientWith(t *testing.T, cfg Config, policy *privileges.Policy, change ...func(*coord.Config)) client {
 	c, m := coordtest.New(t, append(change, func(cfg *coord.Config) {
 		if policy != nil {
-			cfg.Rights = func() *rights.Policy { return policy }
+			cfg.Rights = func() *privileges.Policy { return policy }
 		}
 	})...)
 	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Logins: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})

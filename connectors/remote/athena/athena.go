@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/winnowdb/winnow/connectors/amazon"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
 	"github.com/winnowdb/winnow/connectors/remote"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/redact"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
 // Scheme begins the address of a workgroup.
@@ -26,7 +26,7 @@ const stall = 30 * time.Second
 
 // Engine is a workgroup of Athena.
 type Engine struct {
-	calls     *amazon.Service
+	calls     *awsclient.Service
 	workgroup string
 	output    string // folder in S3 for results; "": that of the workgroup
 	catalog   string // data source; "": the Data Catalog of Glue
@@ -65,7 +65,7 @@ func New(address string, m *sys.Machine) (*Engine, error) {
 	if e.output != "" && !strings.HasPrefix(e.output, "s3://") {
 		return nil, malformed(address)
 	}
-	e.calls, err = amazon.NewService(amazon.API{Name: "Athena", Target: "AmazonAthena"}, amazon.Config{Region: u.Host, Stall: stall}, m)
+	e.calls, err = awsclient.NewService(awsclient.API{Name: "Athena", Target: "AmazonAthena"}, awsclient.Config{Region: u.Host, Stall: stall}, m)
 	if err != nil {
 		return nil, err
 	}

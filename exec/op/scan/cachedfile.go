@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -14,7 +14,7 @@ import (
 // cachedFile is a range whose columns are read from the cache.
 type cachedFile struct {
 	found   *winnowpb.Findings // of the scan that stored it
-	columns []*cache.Blocks
+	columns []*diskcache.Blocks
 }
 
 // openCached opens f in the cache. It returns false if the cache does not have all that the scan needs.

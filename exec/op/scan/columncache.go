@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -18,7 +18,7 @@ import (
 // A pack of ranges has one entry for each decoded column, and one for what was found about the records. Each range is a member of these entries. A
 // block of a column has the oddities of some rows and then their values.
 type columnCache struct {
-	store *cache.Cache // nil: the scan uses none
+	store *diskcache.Cache // nil: the scan uses none
 	table string
 	sums  [][sha256.Size]byte // of the entries: the decoded columns, and last the records
 	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
@@ -26,15 +26,15 @@ type columnCache struct {
 	onlyCounts bool
 
 	pack    uint64 // whose entries are open
-	entries []*cache.Entry
-	writers []*cache.Writer // nil until the entry gets a member
+	entries []*diskcache.Entry
+	writers []*diskcache.Writer // nil until the entry gets a member
 }
 
 // usedKey is the key of columnCache.used in Env.Shared.
 type usedKey struct{}
 
 // newColumnCache returns the cache of a scan. It has no store if the scan cannot use one.
-func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) columnCache {
+func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need) columnCache {
 	if store == nil || serde.IsParquet(spec.Format) || slices.ContainsFunc(spec.Columns, isRecordColumn) {
 		return columnCache{}
 	}
@@ -47,7 +47,7 @@ func newColumnCache(store *cache.Cache, spec *winnowpb.Scan, need serde.Need) co
 		c.sums = append(c.sums, sha256.Sum256(fmt.Appendf(records[:], " %d %q %t", column, need.Fields[i], need.Entries[i])))
 	}
 	c.sums = append(c.sums, records)
-	c.entries, c.writers = make([]*cache.Entry, len(c.sums)), make([]*cache.Writer, len(c.sums))
+	c.entries, c.writers = make([]*diskcache.Entry, len(c.sums)), make([]*diskcache.Writer, len(c.sums))
 	return c
 }
 
@@ -72,8 +72,8 @@ func (c *columnCache) covers(f *winnowpb.FileRange) bool { return c.store != nil
 // records returns the index of the entry about records.
 func (c *columnCache) records() int { return len(c.sums) - 1 }
 
-func (c *columnCache) key(i int) cache.Key {
-	return cache.Key{Table: c.table, Kind: cache.Columns, Sum: c.sums[i], Pack: c.pack}
+func (c *columnCache) key(i int) diskcache.Key {
+	return diskcache.Key{Table: c.table, Kind: diskcache.Columns, Sum: c.sums[i], Pack: c.pack}
 }
 
 // open opens the entries of a pack.
@@ -103,7 +103,7 @@ func (c *columnCache) has(f *winnowpb.FileRange) bool {
 }
 
 // member returns the member of entry i for f. The findings of a scan that only counts are a version of their own, which only such scans accept.
-func (c *columnCache) member(i int, f *winnowpb.FileRange) cache.Member {
+func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	m := Member(f)
 	if c.onlyCounts && !c.entries[i].Has(m) {
 		m.Version++
@@ -131,7 +131,7 @@ func (c *columnCache) missing(files []*winnowpb.FileRange) []*winnowpb.FileRange
 func (c *columnCache) hasRoom() bool { return c.used.Load() < c.store.Limit()/2 }
 
 // begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others.
-func (c *columnCache) begin(f *winnowpb.FileRange, into []*cache.Writer) []*cache.Writer {
+func (c *columnCache) begin(f *winnowpb.FileRange, into []*diskcache.Writer) []*diskcache.Writer {
 	c.open(f.Pack)
 	for i, e := range c.entries {
 		m := c.member(i, f)

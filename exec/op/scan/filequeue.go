@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/textvalue"
@@ -122,7 +122,7 @@ const rangeOverlap = 16
 
 // Expect announces to the store which files of a split a task in this process will read soon. n is the node of its scan. A store that supports it
 // reads ahead until ctx ends.
-func Expect(ctx context.Context, set *connectors.Set, store *cache.Cache, n *winnowpb.Node, split *winnowpb.Split) {
+func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n *winnowpb.Node, split *winnowpb.Split) {
 	schema, err := op.SchemaOf(n.Schema)
 	if err != nil {
 		return // the scan returns this error

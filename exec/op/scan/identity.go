@@ -10,7 +10,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -49,11 +49,11 @@ func onlyPlans(key string) bool {
 }
 
 // Member returns the name and the version of a range in cache entries.
-func Member(f *winnowpb.FileRange) cache.Member {
+func Member(f *winnowpb.FileRange) diskcache.Member {
 	var buf [128]byte
 	b := buf[:0]
 	for _, n := range []int64{f.Size, f.ModTimeUnixNanos, f.Length} {
 		b = binary.LittleEndian.AppendUint64(b, uint64(n))
 	}
-	return cache.Member{Name: xxh3.HashStringSeed(f.Path, uint64(f.Offset)), Version: xxh3.Hash(append(b, f.Etag...))}
+	return diskcache.Member{Name: xxh3.HashStringSeed(f.Path, uint64(f.Offset)), Version: xxh3.Hash(append(b, f.Etag...))}
 }

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/cache"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -18,10 +18,10 @@ import (
 // rows. Then it stores their columns, adds them to the summaries, and applies the predicates.
 type learning struct {
 	on      bool
-	pending int             // rows at the end of the batch
-	before  int             // bytes of the batch without them
-	writers []*cache.Writer // of the open file, by entry of the column cache; empty if it is not stored
-	decoder serde.Decoder   // without predicates; nil until it is needed
+	pending int                 // rows at the end of the batch
+	before  int                 // bytes of the batch without them
+	writers []*diskcache.Writer // of the open file, by entry of the column cache; empty if it is not stored
+	decoder serde.Decoder       // without predicates; nil until it is needed
 	encoder colbuf.Encoder
 	buf     []byte
 	saved   colbuf.SavedCounts
@@ -88,7 +88,7 @@ func (s *scan) beginLearning() error {
 	store := f.skip == 0 && (costly || s.caching.Again && s.worthStoring()) && !s.caching.Analyze && s.cache.covers(f.rng) && s.cache.hasRoom()
 	if store {
 		l.writers = s.cache.begin(f.rng, l.writers[:0])
-		if store = slices.ContainsFunc(l.writers, (*cache.Writer).Active); !store {
+		if store = slices.ContainsFunc(l.writers, (*diskcache.Writer).Active); !store {
 			s.dropColumns()
 		}
 	}

@@ -1,0 +1,98 @@
+package instance
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/timezone"
+)
+
+// Config configures an engine in this process. It is part of the public API, as engine.Config. Each field corresponds to the flag of the winnow
+// program that has the same name, and errors name that flag.
+type Config struct {
+	// Warehouse is the folder of the catalog and of managed tables. The first statement that changes the catalog creates it.
+	Warehouse string
+	// Memory is how much a query may use before it spills to disk, such as "512MiB". The default is half of the machine's memory, at most 4 GiB.
+	Memory string
+	// SpillDir is the folder for spilled rows. The default is the system's folder for temporary files.
+	SpillDir string
+	// Slots is the number of tasks of a query that run at once. The default is the number of CPUs.
+	Slots int
+	// TimeZone is the time zone of new sessions, such as "Europe/Berlin". The default is UTC.
+	TimeZone string
+	// Dialect is the SQL dialect of new sessions: "hive", the default, or "athena".
+	Dialect string
+	// AllowTransform lists the commands that SELECT TRANSFORM may run. "*" allows any.
+	AllowTransform []string
+	// Cache configures the caches. By default results are cached in memory, and nothing is cached on the disk.
+	Cache CacheConfig
+
+	// Metastore is the address of a Hive metastore or of AWS Glue, or the path of a hive-site.xml. Its tables are named hive.DATABASE.TABLE.
+	Metastore string
+	// MetastoreOnly makes the databases of Metastore the only ones, under their own names.
+	MetastoreOnly bool
+	// KerberosKeytab and KerberosPrincipal authenticate to HDFS and Hive. By default the tickets of kinit are used.
+	KerberosKeytab, KerberosPrincipal string
+
+	// Engine is where the queries of new sessions run: "local", the default, "trino", "spark", "hive", "athena" or "auto".
+	Engine string
+	// Trino, Spark and Hive are the engines to which queries can be offloaded.
+	Trino, Spark, Hive Remote
+	// Athena is the workgroup to which queries can be offloaded: athena://REGION/WORKGROUP?output=s3://BUCKET/FOLDER.
+	Athena string
+}
+
+// TaskSlots returns the number of tasks that run at once.
+func (c Config) TaskSlots() int {
+	if c.Slots == 0 {
+		return runtime.NumCPU()
+	}
+	return max(1, c.Slots)
+}
+
+// Zone returns the time zone of new sessions.
+func (c Config) Zone() (*time.Location, error) {
+	if c.TimeZone == "" {
+		return time.UTC, nil
+	}
+	z, err := timezone.Load(c.TimeZone)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "no time zone %q", c.TimeZone).WithHint("write a region such as Europe/Berlin, or UTC")
+	}
+	return z, nil
+}
+
+// Host checks the spill folder and returns the machine.
+func (c Config) Host() (*sys.Machine, error) {
+	if c.SpillDir != "" {
+		if st, err := os.Stat(c.SpillDir); err != nil || !st.IsDir() {
+			return nil, diag.Errorf(diag.Config, "--spill-dir %q is not a folder", c.SpillDir)
+		}
+	}
+	return sys.Host(c.SpillDir), nil
+}
+
+// Folder returns the absolute path of the warehouse. It refuses every URL but one of a local file.
+func (c Config) Folder() (string, error) {
+	folder := c.Warehouse
+	if connectors.Scheme(folder) == "file" {
+		if local := catalog.Canonical(folder); filepath.IsAbs(local) { // otherwise it names a host
+			folder = local
+		}
+	}
+	if connectors.Scheme(folder) != "" && filepath.VolumeName(folder) == "" {
+		return "", diag.Errorf(diag.Config, "the warehouse %s is not a folder of this machine: its catalog is a file that needs locks", folder).
+			WithHint("name a folder on a disk or on NFS; tables can be stored elsewhere, as with create database d location 's3://bucket/d', and so can backups")
+	}
+	abs, err := filepath.Abs(folder)
+	if err != nil {
+		return "", diag.Errorf(diag.Config, "--warehouse: %w", err)
+	}
+	return abs, nil
+}

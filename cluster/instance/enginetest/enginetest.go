@@ -1,0 +1,151 @@
+// Package enginetest opens engines for tests, and runs statements on them.
+package enginetest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/tools/txtar"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
+	"github.com/winnowdb/winnow/exec/datatype"
+)
+
+// Config returns the configuration of an engine whose warehouse is in dir.
+func Config(dir string) instance.Config {
+	return instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "64MiB", TimeZone: "UTC", Slots: 2}
+}
+
+// Open returns an engine. Its clock is a little ahead, because results over files that were written just now are not cached. Its cache is
+// in a temporary folder, unless f names one.
+func Open(t testing.TB, f instance.Config, cl instance.Cluster) *instance.Engine {
+	t.Helper()
+	if f.Cache.DefaultDir == "" {
+		f.Cache.DefaultDir = filepath.Join(t.TempDir(), "cache")
+	}
+	e, err := instance.Open(f, "test", cl)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.Machine.Now = func() time.Time { return time.Now().Add(100 * time.Millisecond) }
+	return e
+}
+
+// Connect returns a connection to a new engine with its warehouse in dir. TRANSFORM may run the commands. The connection is closed at the end of
+// the test.
+func Connect(t testing.TB, dir string, commands ...string) *coord.Conn {
+	t.Helper()
+	f := Config(dir)
+	f.AllowTransform = commands
+	return ConnectTo(t, Open(t, f, instance.Cluster{}))
+}
+
+// ConnectTo returns a connection to e, which is closed at the end of the test.
+func ConnectTo(t testing.TB, e *instance.Engine) *coord.Conn {
+	t.Helper()
+	conn := e.Connect()
+	t.Cleanup(func() {
+		if err := instance.Close(conn); err != nil {
+			t.Error(err)
+		}
+	})
+	return conn
+}
+
+// Write writes a file below dir. The file looks old enough for results over it to be cached.
+func Write(t testing.TB, dir string, f txtar.File) {
+	t.Helper()
+	name := filepath.Join(dir, filepath.FromSlash(f.Name))
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(name, f.Data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	at := time.Now().Add(-time.Minute)
+	if err := os.Chtimes(name, at, at); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Rows runs a statement and returns its rows, a line each with " | " between the values, and its figures.
+func Rows(conn *coord.Conn, sql string) (string, coord.Summary, error) {
+	res, err := conn.Query(context.Background(), strings.TrimSpace(sql))
+	if err != nil {
+		return "", coord.Summary{}, err
+	}
+	defer res.Close()
+	rows, err := ReadRows(res)
+	if err != nil {
+		return "", coord.Summary{}, err
+	}
+	return rows, res.Summary(), res.Close()
+}
+
+// ReadRows returns the rows of res in the form of Rows.
+func ReadRows(res *coord.Result) (string, error) {
+	var b strings.Builder
+	for {
+		rec, err := res.Next(context.Background())
+		if errors.Is(err, io.EOF) {
+			return b.String(), nil
+		}
+		if err != nil {
+			return "", err
+		}
+		for i := range int(rec.NumRows()) {
+			for j, c := range rec.Columns() {
+				if j > 0 {
+					b.WriteString(" | ")
+				}
+				if c.IsNull(i) {
+					b.WriteString("NULL")
+				} else {
+					b.WriteString(datatype.Text(c, i))
+				}
+			}
+			b.WriteByte('\n')
+		}
+		rec.Release()
+	}
+}
+
+// SortedRows returns the rows of a statement in the order of their text. An error ends the test.
+func SortedRows(t testing.TB, conn *coord.Conn, sql string) string {
+	t.Helper()
+	rows, _, err := Rows(conn, sql)
+	if err != nil {
+		t.Fatalf("%s: %v", sql, err)
+	}
+	return Sort(rows)
+}
+
+// Sort returns lines in the order of their text.
+func Sort(text string) string {
+	lines := strings.SplitAfter(text, "\n")
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+// StartBucket starts an S3 server, at which the engines of the test find s3://b.
+func StartBucket(t *testing.T) *s3test.Server {
+	t.Helper()
+	bucket := s3test.New()
+	t.Cleanup(bucket.Close)
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": bucket.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1",
+		"AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		t.Setenv(name, value)
+	}
+	return bucket
+}

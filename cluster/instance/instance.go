@@ -1,0 +1,215 @@
+// Package instance assembles one engine in this process: stores and handlers, the catalog, a coordinator, the scheduler and limits for memory. It
+// reads no flags and changes nothing global, so a process can have several.
+//
+// Read Config first, then Open.
+package instance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	_ "time/tzdata" // a static binary knows all time zones
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/metastore"
+	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/offload"
+	"github.com/winnowdb/winnow/cluster/scheduler"
+	"github.com/winnowdb/winnow/cluster/scheduler/saved"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/connectors/client/kerberos"
+	"github.com/winnowdb/winnow/connectors/sheet/gsheets"
+	"github.com/winnowdb/winnow/connectors/sheet/textsheet"
+	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/stores/hdfs"
+	"github.com/winnowdb/winnow/connectors/stores/local"
+	"github.com/winnowdb/winnow/connectors/stores/s3"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// connectorSet returns all stores and handlers of winnow. copies and guard may be nil. roots are those of local.Store.
+func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
+	files := local.New(m)
+	files.Roots = roots
+	objects := s3.New(s3.Config{Cache: copies}, m)
+	sheets := gsheets.New(gsheets.Config{}, m)
+	set := &connectors.Set{Stores: map[string]connectors.Store{
+		"": files, "file": files,
+		"s3": objects, "s3a": objects, "s3n": objects,
+		"hdfs": hdfs.New(hdfs.Config{Foreign: guard.Dial(m.Dial), Login: login}, m),
+	}}
+	set.Handlers = map[string]connectors.Handler{
+		"xlsx": xlsx.New(set, m), "csv": textsheet.CSV(set, m), "html": textsheet.HTML(set, m), "gsheet": sheets, "sheets": sheets,
+		"saved": saved.Handler{Fault: m.Fault},
+		"com.bizo.hive.gdata.gdatastoragehandler": sheets,
+	}
+	return set
+}
+
+// base returns the parts that all tasks of this process share.
+func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache) op.Env {
+	return op.Env{
+		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: c.AllowTransform,
+		CPUSlots: &op.CPUSlots{}, Memory: op.NewBudget(QueriesMemory()), Cache: cache,
+	}
+}
+
+// Engine is a coordinator with its catalog, connectors and limits.
+type Engine struct {
+	Coord   *coord.Coordinator
+	Base    op.Env // what all tasks of this process share
+	Machine *sys.Machine
+	Set     *connectors.Set
+	Reports *scheduler.Runner
+	Catalog *store.Store
+
+	Warehouse string // its folder, absolute
+}
+
+// Cluster describes the other nodes of an engine, and the users of its server. The zero value is an engine of its own.
+type Cluster struct {
+	Members  member.Members
+	Runner   func(dispatch.InProcess) dispatch.Runner
+	Exchange string // address at which other nodes fetch the outputs of stages
+
+	Running, Queued int // most statements that run, and that wait; 0: the coordinator's defaults
+	History         *history.Log
+	Ended           func(*history.Statement) // called after each statement
+
+	Rights func() *privileges.Policy // nil: nobody logs in
+	Paths  []string                  // that statements may name; nil: any
+	Audit  coord.Audit               // nil: none
+	Quota  coord.Quota
+
+	Receivers, Locations *egress.Guard // rules for the hosts of webhooks and of locations; nil: any host
+}
+
+// Open returns an engine. version is shown to clients.
+func Open(c Config, version string, cl Cluster) (*Engine, error) {
+	m, err := c.Host()
+	if err != nil {
+		return nil, err
+	}
+	zone, err := c.Zone()
+	if err != nil {
+		return nil, err
+	}
+	if c.Dialect != "" && settings.Dialect.Check("--dialect", c.Dialect) != nil {
+		return nil, diag.Errorf(diag.Config, "--dialect is hive or athena, not %q", c.Dialect)
+	}
+	bytes, err := c.QueryBytes()
+	if err != nil {
+		return nil, err
+	}
+	warehouse, err := c.Folder()
+	if err != nil {
+		return nil, err
+	}
+	cache, err := c.Cache.Open(m.Now)
+	if err != nil {
+		return nil, err
+	}
+	var copies *diskcache.Cache
+	if c.Cache.Dir != "" {
+		copies = cache
+	}
+	source, err := store.Open(warehouse, m)
+	if err != nil {
+		return nil, err
+	}
+	login := kerberos.New(kerberos.Config{Keytab: c.KerberosKeytab, Principal: c.KerberosPrincipal}, m.Now)
+	var tables catalog.Warehouse = source
+	attached := ""
+	if c.Metastore != "" || c.MetastoreOnly {
+		if tables, err = c.attach(source, m, login); err != nil {
+			return nil, err
+		}
+		if !c.MetastoreOnly {
+			attached = metastore.Catalog
+		}
+	}
+	var roots []string
+	if cl.Paths != nil {
+		roots = append([]string{warehouse}, cl.Paths...)
+	}
+	e := &Engine{Warehouse: warehouse, Catalog: source, Machine: m, Set: connectorSet(m, copies, cl.Locations, roots, login)}
+	e.Base = c.base(m, e.Set, cache)
+	engines, err := c.openRemotes(m, version)
+	if err != nil {
+		return nil, err
+	}
+	if engines != nil {
+		e.Set.Handlers[offload.Handler] = engines
+	}
+	here := dispatch.InProcess{Base: e.Base}
+	cfg := coord.Config{
+		Set: e.Set, Source: tables, Catalog: attached, Warehouse: warehouse, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Version: version, Zone: zone, Dialect: c.Dialect,
+		Engine: c.Engine, Engines: engines, Cache: cache,
+		AllowTransform: len(c.AllowTransform) > 0, Runner: here,
+		Rights: cl.Rights, Paths: cl.Paths, Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, History: cl.History, Ended: cl.Ended,
+		Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
+	}
+	if c.Cache.Off {
+		cfg.AnswerBytes = -1
+	}
+	if cl.Members != nil {
+		cfg.Members, cfg.Runner, cfg.ExchangeAddress = cl.Members, cl.Runner(here), cl.Exchange
+	}
+	senders, err := scheduler.SendersFromEnv(m.Dial)
+	if err != nil {
+		return nil, err
+	}
+	senders.Guard = cl.Receivers
+	cfg.Schedules, cfg.CheckReceiver = source, senders.CheckReceiver
+	e.Coord = coord.New(cfg)
+	e.Reports = &scheduler.Runner{
+		Schedules: source, Coord: e.Coord, Senders: senders, Now: m.Now, Log: NewLog(os.Stderr),
+		Folder: filepath.ToSlash(filepath.Join(warehouse, ".reports")), Attach: e.attachment,
+	}
+	return e, nil
+}
+
+// attachment returns a file with saved rows, written by the handler of tables of that kind.
+func (e *Engine) attachment(ctx context.Context, kind, path string) ([]byte, error) {
+	rows, err := e.Set.Handlers["saved"].Read(ctx, map[string]string{"path": path})
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Release()
+	handler, err := e.Set.Handler(kind)
+	if err != nil {
+		return nil, err
+	}
+	file := path + "." + kind
+	_, err = handler.Append(ctx, map[string]string{"location": file}, connectors.Run{}, rows)
+	b, unread := os.ReadFile(filepath.FromSlash(file))
+	return b, errors.Join(err, unread, os.RemoveAll(filepath.FromSlash(file)))
+}
+
+// ReadPipes lets statements read named pipes, and standard input if stdin allows it. It is for an engine without other nodes and clients.
+func (e *Engine) ReadPipes(stdin func() (io.Reader, error)) {
+	e.Set.Stores[""].(*local.Store).Pipes = &local.Pipes{Stdin: stdin}
+}
+
+// Connect opens a connection for the user of this process.
+func (e *Engine) Connect() *coord.Conn { return e.Coord.Connect(UserName()) }
+
+// UserName returns the name of the user of this process.
+func UserName() string { return cmp.Or(os.Getenv("USER"), "winnow") }
+
+// Close closes a connection and drops its temporary tables even when ctx has ended.
+func Close(conn *coord.Conn) error { return conn.Close(context.Background()) }

@@ -1,0 +1,62 @@
+package instance
+
+import (
+	"fmt"
+	"math"
+	"sync"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	// mostQueryBytes is the memory of a query without --memory. It is less if the machine has less than twice as much.
+	mostQueryBytes = 4 << 30
+	// batchBytes is the memory of batches in transit, which operators do not count. It is a large share of a small container.
+	batchBytes = 256 << 20
+	// All queries together may use queriesPercent of the available memory before they spill.
+	queriesPercent = 60
+)
+
+// AvailableMemory returns the memory in bytes that this process may use: that of its container or of the machine, whichever is less. It is 0 if unknown,
+// and is determined once.
+var AvailableMemory = sync.OnceValue(func() int64 {
+	least := uint64(math.MaxInt64)
+	for _, of := range []memlimit.Provider{memlimit.FromCgroup, memlimit.FromSystem} {
+		if n, err := of(); err == nil && n > 0 {
+			least = min(least, n)
+		}
+	}
+	if least == math.MaxInt64 {
+		return 0
+	}
+	return int64(least)
+})
+
+// QueriesMemory returns the number of bytes that all queries of this process may use together; 0 means no limit.
+func QueriesMemory() int64 { return AvailableMemory() / 100 * queriesPercent }
+
+// QueryBytes returns --memory in bytes; 0 is no limit.
+func (c Config) QueryBytes() (int64, error) {
+	if c.Memory == "" {
+		if n := AvailableMemory(); n > 0 {
+			return min(mostQueryBytes, max(n-batchBytes, n/4)/2), nil
+		}
+		return mostQueryBytes, nil
+	}
+	bytes, err := ParseSize(c.Memory)
+	if err != nil {
+		return 0, diag.Errorf(diag.Config, "--memory: %w", err)
+	}
+	return bytes, nil
+}
+
+// TooMuch returns a warning if --memory is more than the available memory, else "".
+func (c Config) TooMuch() string {
+	bytes, err := c.QueryBytes()
+	if n := AvailableMemory(); err == nil && n > 0 && bytes > n {
+		return fmt.Sprintf("--memory is %d MiB, but this machine or container has %d MiB", bytes>>20, n>>20)
+	}
+	return ""
+}

@@ -1,0 +1,30 @@
+package offload
+
+import (
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors/remote"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/deparse"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Athena returns e, a workgroup of AWS Athena, as an engine for questions. Definitions are Hive's there, and queries are Trino's.
+func Athena(e remote.Engine) *Engine {
+	hive := func(t *catalog.Table) string { return "`" + t.DatabaseThere() + "`.`" + t.Name + "`" }
+	return &Engine{Engine: e, Target: deparse.Athena, Tables: Tables{
+		Name: func(t *catalog.Table) string {
+			return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
+		},
+		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hive(t) },
+		Read:   readCreateTable,
+		Partitions: func(t *catalog.Table) string {
+			if property.Projection.Get(t.Props) {
+				return "" // it computes them by the properties that readCreateTable compares
+			}
+			return "SHOW PARTITIONS " + hive(t)
+		},
+		Recursive: true,
+		Values:    partitionValues,
+		Sync:      func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hive(t) },
+	}}
+}

@@ -1,0 +1,93 @@
+package offload_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/coord/coordtest"
+	"github.com/winnowdb/winnow/cluster/offload"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// TestRights: an engine gets no query on a table of which its user may see a part or nothing.
+func TestRights(t *testing.T) {
+	dir := t.TempDir()
+	rules, err := privileges.ParseRules([]byte(`{"tables": [
+		{"user": "root", "privileges": ["OWNERSHIP"]},
+		{"user": "ann", "table": "sales", "filter": "amount < 25", "columns": [{"name": "customer", "mask": "'someone'"}]}
+	]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy := &privileges.Policy{Admins: []string{"root"}, Rules: rules}
+	there := &offload.Fake{Answers: map[string]offload.FakeAnswer{
+		"SHOW CREATE TABLE": {Types: []string{"varchar"}, End: io.EOF, Rows: [][]string{{
+			"CREATE TABLE hive.default.sales (customer varchar, amount integer) WITH (format = 'TEXTFILE', external_location = 'file:" + dir + "')",
+		}}},
+		"SELECT": {Types: []string{"varchar", "integer"}, Rows: [][]string{{"acme", "10"}}, End: io.EOF},
+	}}
+	c, _ := coordtest.New(t, func(cfg *coord.Config) {
+		cfg.Rights = func() *privileges.Policy { return policy }
+		cfg.Engines = offload.New(time.Now, offload.Trino(there))
+		cfg.Set.Handlers = map[string]connectors.Handler{offload.Handler: cfg.Engines}
+	})
+	ask := func(user, sql string) (string, error) {
+		conn := c.Connect(user)
+		defer conn.Close(t.Context())
+		conn.Option("winnow.engine", "trino")
+		res, err := conn.Query(t.Context(), sql)
+		if err != nil {
+			return "", err
+		}
+		defer res.Close()
+		text := ""
+		for {
+			rec, err := res.Next(t.Context())
+			if err == io.EOF {
+				return text + res.Summary().EngineID, nil
+			}
+			if err != nil {
+				return text, err
+			}
+			for i := range int(rec.NumRows()) {
+				for _, col := range rec.Columns() {
+					text += col.ValueStr(i) + " "
+				}
+			}
+			rec.Release()
+		}
+	}
+	for _, sql := range []string{"create external table sales (customer string, amount int) location '" + dir + "'", "grant select on table sales to user ann"} {
+		if _, err := ask("root", sql); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		user, sql, want string
+		sent            string // part of the SQL that the engine gets; "": nothing is sent
+	}{
+		{"root", "select * from sales", "acme 10 q1", `FROM "default"."sales"`},
+		{"ann", "select * from sales", "UNSUPPORTED", ""},
+		{"ann", "explain select * from sales", "DENIED", ""},
+		{"bob", "select * from sales", "UNKNOWN", ""},
+	} {
+		there.Asked = nil
+		got, err := ask(step.user, step.sql)
+		if err != nil {
+			got = string(diag.KindOf(err))
+		}
+		sent := strings.Join(there.Asked, "\n")
+		if got != step.want || !strings.Contains(sent, step.sent) || step.sent == "" && sent != "" {
+			t.Errorf("%s> %s: got %s, %v, and the engine %q", step.user, step.sql, got, err, sent)
+		}
+	}
+	if _, err := ask("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "no storage handler") {
+		t.Errorf("a table of the handler of questions gives %v", err)
+	}
+}

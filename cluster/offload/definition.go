@@ -1,0 +1,119 @@
+package offload
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// Definition is what decides which rows an engine finds in a table.
+type Definition struct {
+	Columns  []string          // name and type, with a blank between them
+	Location string            // "": the engine does not tell
+	Format   map[string]string // the rest, by the engine's names
+}
+
+// firstMissing returns the first of a that is not in b; both are sorted.
+func firstMissing(a, b []string) string {
+	for _, name := range a {
+		if _, ok := slices.BinarySearch(b, name); !ok {
+			return name
+		}
+	}
+	return ""
+}
+
+// differs returns the first difference between what winnow says and what an engine says, or "".
+func (d *Definition) differs(there *Definition) string {
+	for i := range max(len(d.Columns), len(there.Columns)) {
+		switch {
+		case i >= len(there.Columns):
+			return "column " + d.Columns[i] + " is not there"
+		case i >= len(d.Columns):
+			return "column " + there.Columns[i] + " is not in winnow"
+		case d.Columns[i] != there.Columns[i]:
+			return "column " + there.Columns[i] + " is " + d.Columns[i] + " in winnow"
+		}
+	}
+	if there.Location != "" && place(d.Location) != place(there.Location) {
+		return "it reads " + there.Location + ", and winnow " + d.Location
+	}
+	// Other properties depend on the format.
+	for _, name := range append([]string{"format"}, slices.Sorted(keysOf(d.Format, there.Format))...) {
+		if d.Format[name] != there.Format[name] {
+			return name + " is " + ast.Quote(there.Format[name]) + ", and " + ast.Quote(d.Format[name]) + " in winnow"
+		}
+	}
+	return ""
+}
+
+func keysOf(maps ...map[string]string) func(func(string) bool) {
+	return func(yield func(string) bool) {
+		seen := map[string]bool{}
+		for _, m := range maps {
+			for key := range m {
+				if !seen[key] && !yield(key) {
+					return
+				}
+				seen[key] = true
+			}
+		}
+	}
+}
+
+// place returns a location in a form that is the same for all spellings.
+func place(location string) string {
+	scheme := connectors.Scheme(location)
+	_, path, ok := strings.Cut(location, ":/")
+	if !ok {
+		path = location
+	}
+	switch scheme {
+	case "s3a", "s3n":
+		scheme = "s3"
+	case "file":
+		scheme = ""
+	}
+	return scheme + ":" + strings.Trim(path, "/")
+}
+
+// partitionNames returns the names of partitions, sorted.
+func partitionNames(t *catalog.Table, parts []catalog.PartitionSpec) []string {
+	names := make([]string, len(parts))
+	values := make([]string, len(t.Partition))
+	for i, p := range parts {
+		for j, v := range p.Values {
+			values[j] = v.Text
+		}
+		names[i] = partitionName(t, values)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// partitionName returns the name of a partition with these values, written in one way: engines drop the zero of 07 from integers, and add
+// zeros to fractions.
+func partitionName(t *catalog.Table, values []string) string {
+	parts := make([]string, len(t.Partition))
+	for i, c := range t.Partition {
+		text := ""
+		if i < len(values) {
+			text = values[i]
+		}
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil && datatype.IsInteger(c.Type) {
+			text = strconv.FormatInt(n, 10)
+		}
+		if c.Type.ID() == arrow.DECIMAL128 && strings.Contains(text, ".") { // decimals and timestamps
+			text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+		}
+		parts[i] = c.Name + "=" + text
+	}
+	return strings.Join(parts, "/")
+}

@@ -1,0 +1,71 @@
+package offload
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// otherFiles returns an error if x may read other files of t than winnow does, although both have the same definition.
+func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, replaced func() ([]string, error)) error {
+	if property.Recursive.Get(t.Props) && !x.Tables.Recursive && !x.definesFormat(t) {
+		return diag.Errorf(diag.Unsupported, "%s has the files of subfolders, and %s does not tell whether it reads those", t.FullName(), x.Name()).
+			WithHint("set winnow.engine=local")
+	}
+	if _, pattern := connectors.Glob(t.Location); pattern != nil && t.Kind == catalog.External {
+		return diag.Errorf(diag.Unsupported, "the location of %s is a pattern of names, and %s wants a folder", t.FullName(), x.Name()).
+			WithHint("set winnow.engine=local")
+	}
+	folders := map[string]bool{catalog.Canonical(t.Location): true}
+	for _, p := range parts {
+		if p.Location == t.PartitionLocation(p.Values) && p.Own == "" {
+			continue
+		}
+		if t.Catalog == "" { // else the metastore tells the engine as it tells winnow
+			return diag.Errorf(diag.Unsupported, "partition %s of %s has a folder or a format of its own, and %s does not tell whether it knows that",
+				t.PartitionName(p.Values), t.FullName(), x.Name()).WithHint("keep the table in the metastore of that engine, or set winnow.engine=local")
+		}
+		folders[catalog.Canonical(p.Location)] = true
+	}
+	if replaced == nil {
+		return nil
+	}
+	stale, err := replaced()
+	if err != nil {
+		return err
+	}
+	for _, folder := range stale {
+		file := folder + "/"
+		for i := range len(file) {
+			if file[i] == '/' && folders[file[:i]] {
+				return diag.Errorf(diag.Conflict, "replaced files of %s are still in its folders, and %s would read them too", t.FullName(), x.Name()).
+					WithHint("winnow vacuum deletes them once no statement reads them")
+			}
+		}
+	}
+	return nil
+}
+
+// sample looks at files of the first, the middle and the last partition. It returns the columns that x would misread, or an error for a whole file.
+func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpec) ([]string, error) {
+	parts = slices.DeleteFunc(slices.Clone(parts), func(p catalog.PartitionSpec) bool { return p.Own != "" })
+	if q.Sample == nil || x.definesFormat(t) || t.IsPartitioned() && len(parts) == 0 {
+		return nil, nil
+	}
+	folders := []string{t.Location}
+	if n := len(parts); n > 0 {
+		folders = slices.Compact([]string{parts[0].Location, parts[n/2].Location, parts[n-1].Location})
+	}
+	found, err := q.Sample(t, folders)
+	switch {
+	case diag.KindOf(err) == diag.Denied: // only the engine may read the files
+		return nil, nil
+	case found.File != "":
+		return nil, diag.Errorf(diag.Unsupported, "%s would misread %s: %s", x.Name(), t.FullName(), found.File).
+			WithHint("copy the table to Parquet, or set winnow.engine=local")
+	}
+	return found.Columns, err
+}

@@ -1,0 +1,178 @@
+package offload
+
+import (
+	"context"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"github.com/winnowdb/winnow/connectors/remote"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// reader converts the rows of an answer to the types that winnow's binder has given them. A value that does not fit ends the query.
+type reader struct {
+	ctx    context.Context // of the scan: array.RecordReader has none in its calls
+	q      *Question
+	answer remote.Answer
+	schema *arrow.Schema
+	casts  *funcs.Ctx
+	rec    arrow.Record
+	err    error
+	begun  bool
+}
+
+func newReader(ctx context.Context, q *Question, a remote.Answer) *reader {
+	fields := make([]arrow.Field, len(q.fields))
+	for i, f := range q.fields {
+		fields[i] = arrow.Field{Name: f.Name, Type: f.T, Nullable: true}
+	}
+	return &reader{
+		ctx: ctx, q: q, answer: a, schema: arrow.NewSchema(fields, nil),
+		casts: &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
+	}
+}
+
+// Retain implements array.RecordReader; a reader has one owner.
+func (r *reader) Retain() {}
+
+// Release implements array.RecordReader. It ends the question.
+func (r *reader) Release() {
+	r.drop()
+	r.answer.Close() // whoever reads has what it needs, and an engine ends what nobody asks for
+}
+
+func (r *reader) drop() {
+	if r.rec != nil {
+		r.rec.Release()
+		r.rec = nil
+	}
+}
+
+// Schema implements array.RecordReader.
+func (r *reader) Schema() *arrow.Schema { return r.schema }
+
+// Record implements array.RecordReader.
+func (r *reader) Record() arrow.Record { return r.rec }
+
+// Err implements array.RecordReader.
+func (r *reader) Err() error { return r.err }
+
+// Next implements array.RecordReader.
+func (r *reader) Next() bool {
+	r.drop()
+	if r.err != nil {
+		return false
+	}
+	texts, err := r.answer.Next(r.ctx)
+	if err == io.EOF { // itself: an error that wraps it is of a connection that ended too early
+		return false
+	}
+	if err == nil {
+		defer texts.Release()
+		r.rec, err = r.convert(texts)
+	}
+	r.err = err
+	return err == nil
+}
+
+// convert returns rows with winnow's types.
+func (r *reader) convert(texts arrow.Record) (arrow.Record, error) {
+	columns := r.answer.Columns()
+	if !r.begun {
+		if err := r.check(columns); err != nil {
+			return nil, err
+		}
+		r.begun = true
+	}
+	out := make([]arrow.Array, 0, len(r.q.fields))
+	defer func() {
+		for _, a := range out {
+			a.Release()
+		}
+	}()
+	for i, f := range r.q.fields {
+		a, err := r.column(texts.Column(i), f.T)
+		if err != nil {
+			return nil, diag.Errorf(diag.Protocol, "%s gives column %s as %s: %w", r.q.Engine, f.Name, columns[i].Type, err)
+		}
+		out = append(out, a)
+	}
+	return array.NewRecord(r.schema, out, texts.NumRows()), nil
+}
+
+// check returns an error if the engine has other columns than the query.
+func (r *reader) check(columns []remote.Column) error {
+	if len(columns) != len(r.q.fields) {
+		return diag.Errorf(diag.Protocol, "%s gives %d columns, and the question has %d", r.q.Engine, len(columns), len(r.q.fields))
+	}
+	for i, f := range r.q.fields {
+		if !holds(f.T, columns[i].Type) {
+			return diag.Errorf(diag.Protocol, "%s gives column %s as %s, and the question has %s", r.q.Engine, f.Name, columns[i].Type, datatype.Name(f.T))
+		}
+	}
+	return nil
+}
+
+// families are the types whose texts are alike, by the first words of their names in any engine.
+var families = map[string]string{
+	"tinyint": "integer", "smallint": "integer", "int": "integer", "integer": "integer", "bigint": "integer", "decimal": "decimal", "numeric": "decimal",
+	"real": "floating", "float": "floating", "double": "floating", "boolean": "boolean", "varchar": "text", "char": "text", "string": "text", "json": "text",
+	"varbinary": "bytes", "binary": "bytes", "date": "date", "timestamp": "timestamp", "array": "array", "map": "map", "row": "struct", "struct": "struct",
+	"time": "time", "interval": "interval", "void": "null", "unknown": "null", "null": "null",
+}
+
+func family(name string) string {
+	name = strings.ToLower(name)
+	if end := strings.IndexFunc(name, func(c rune) bool { return c < 'a' || c > 'z' }); end >= 0 {
+		name = name[:end]
+	}
+	return families[name]
+}
+
+// holds reports whether t holds the values of an engine's type without a loss. Whether a value is within its range is seen when it comes.
+func holds(t arrow.DataType, there string) bool {
+	have, want := family(there), family(datatype.Name(t))
+	if d, ok := t.(*arrow.Decimal128Type); ok && have == "decimal" {
+		_, digits, _ := strings.Cut(strings.TrimSuffix(there, ")"), ",")
+		scale, err := strconv.Atoi(strings.TrimSpace(digits))
+		return err != nil || scale <= int(d.Scale)
+	}
+	return have == want || have == "null" || want == "null" || have == "integer" && want == "decimal" || have == "text" && datatype.IsNested(t)
+}
+
+// column converts one column. Casts give NULL for a text that is no value of their type, which here is an error.
+func (r *reader) column(in arrow.Array, t arrow.DataType) (arrow.Array, error) {
+	if datatype.Equal(t, in.DataType()) {
+		in.Retain()
+		return in, nil
+	}
+	if t.ID() == arrow.NULL && in.NullN() == in.Len() {
+		return array.NewNull(in.Len()), nil
+	}
+	cast, err := funcs.CastKernel(datatype.String, t)
+	if datatype.IsNested(t) {
+		cast, err = funcs.FromJSON(t), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	out, err := cast(r.casts, []funcs.Vec{{Array: in}}, in.Len())
+	if err != nil {
+		return nil, err
+	}
+	for i := range in.Len() {
+		if out.IsNull(i) && !in.IsNull(i) {
+			out.Release()
+			return nil, diag.Errorf(diag.BadValue, "%.100q is no %s", in.ValueStr(i), datatype.Name(t))
+		}
+	}
+	return out, nil
+}

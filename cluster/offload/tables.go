@@ -1,0 +1,254 @@
+package offload
+
+import (
+	"context"
+	"crypto/sha256"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/export"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// sameFor is how long a table of an engine is taken to be the same as winnow's once they have been compared. A table that changes in winnow is
+// compared at once.
+const sameFor = 10 * time.Minute
+
+// Tables says how an engine tells of its tables.
+type Tables struct {
+	Name func(t *catalog.Table) string // for queries, with quotes
+	// From returns what stands for a table with these partitions in FROM; nil: its Name.
+	From func(t *catalog.Table, parts []catalog.PartitionSpec) string
+	// Shown removes from a table of a metastore what the engine follows but does not show; nil: it shows all.
+	Shown func(t *catalog.Table)
+	// Texts returns the arrays, maps and structs of a table that are plain texts there; nil: none are.
+	Texts func(t *catalog.Table) []catalog.Column
+	// DataSources: the engine reads Spark's data source tables. Recursive: it reads the folders below those of a table.
+	DataSources, Recursive bool
+	// Define returns the statement that shows the definition, and Read what is in its answer, or in a statement of export.Table.
+	Define func(t *catalog.Table) string
+	Read   func(text string) (*Definition, error)
+	// File returns a query of the path of any file of the table, for definitions without a location; nil: they all have one.
+	File func(t *catalog.Table) string
+	// Partitions returns a query of the values of all partitions, in the order of the columns; "": the definition says which there are.
+	Partitions func(t *catalog.Table) string
+	// Values returns the values in a row of that query; nil: the row has them.
+	Values func(row []string) []string
+	// Sync returns how someone makes the engine know all partitions.
+	Sync func(t *catalog.Table) string
+}
+
+// compared identifies a table that an engine has as winnow has it.
+type compared struct {
+	engine  string
+	version [sha256.Size]byte // of the definition and the partitions in winnow
+}
+
+// outcome is what is kept of a comparison.
+type outcome struct {
+	at      time.Time
+	misread []string
+}
+
+// usable is a table that an engine can be asked about.
+type usable struct {
+	from    string   // what stands for it in FROM
+	misread []string // columns that would have other values there
+}
+
+// table returns how a query for x can use t. It returns an error unless x reads the same rows from it as winnow does.
+func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Table) (usable, error) {
+	if t.Temporary {
+		return usable{}, diag.Errorf(diag.Unsupported, "%s is a temporary table: %s does not have it", t.Name, x.Name())
+	}
+	var parts []catalog.PartitionSpec
+	if t.IsPartitioned() {
+		rec, _, err := q.Source.Partitions(ctx, t, nil)
+		if err != nil {
+			return usable{}, err
+		}
+		defer rec.Release()
+		parts = catalog.Specs(t, rec)
+	}
+	if err := x.otherFiles(t, parts, q.Replaced); err != nil {
+		return usable{}, err
+	}
+	misread, err := e.compare(ctx, x, q, t, parts)
+	if x.Tables.From != nil {
+		return usable{x.Tables.From(t, parts), misread}, err
+	}
+	return usable{x.Tables.Name(t), misread}, err
+}
+
+// definesFormat reports whether the rows of t are by definition those that x finds in its files: winnow reads none, or only imitates x.
+func (x *Engine) definesFormat(t *catalog.Table) bool {
+	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
+}
+
+// sharesDefinition reports whether x reads t by the very definition that winnow reads it by. Athena cannot even show all of those. A data source of
+// Spark has a second definition in its properties, which only winnow follows.
+func (x *Engine) sharesDefinition(t *catalog.Table) bool {
+	return t.Glue != "" && t.Glue == x.Glue && t.SparkProvider() == ""
+}
+
+// expected returns the definition that x should show of t.
+func (x *Engine) expected(t *catalog.Table) (string, error) {
+	shown := t.Clone()
+	if x.definesFormat(t) { // any format that has all types: it is not compared
+		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.ParquetName}
+	} else if t.Catalog != "" && x.Tables.Shown != nil {
+		x.Tables.Shown(shown)
+	}
+	return export.Table(shown, nil, x.Name())
+}
+
+// compare returns an error unless x has t, with these partitions, as winnow has it.
+func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.Table, parts []catalog.PartitionSpec) (misread []string, err error) {
+	text, err := x.expected(t)
+	if err != nil {
+		return nil, err
+	}
+	key := compared{x.Name(), sha256.Sum256([]byte(text + strings.Join(partitionNames(t, parts), "\n")))}
+	e.mu.Lock()
+	last, known := e.same[key]
+	e.mu.Unlock()
+	if known && e.now().Sub(last.at) < sameFor {
+		return last.misread, nil
+	}
+	if !x.sharesDefinition(t) {
+		if err := x.differs(ctx, t, text, parts); err != nil {
+			return nil, err
+		}
+	}
+	if misread, err = x.sample(q, t, parts); err != nil {
+		return nil, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for old, last := range e.same {
+		if e.now().Sub(last.at) >= sameFor {
+			delete(e.same, old)
+		}
+	}
+	e.same[key] = outcome{e.now(), misread}
+	return misread, nil
+}
+
+// differs returns what of a table is different in x. text and parts are its definition for x and its partitions in winnow.
+func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []catalog.PartitionSpec) error {
+	shown, err := x.ask(ctx, x.Tables.Define(t))
+	if diag.KindOf(err) == diag.NotFound {
+		return diag.Errorf(diag.NotFound, "%s has no table %s", x.Name(), t.FullName()).
+			WithHint("winnow export ddl --for %s %s writes the statements that make it there", x.Name(), t.FullName())
+	}
+	if err != nil {
+		return err
+	}
+	var lines []string
+	for _, row := range shown {
+		for _, cell := range row {
+			if len(row) > 1 { // a line for each cell, also for a comment of several lines
+				cell = strings.ReplaceAll(cell, "\n", " ")
+			}
+			lines = append(lines, cell)
+		}
+	}
+	there, err := x.Tables.Read(strings.Join(lines, "\n"))
+	if err != nil {
+		return diag.Errorf(diag.Protocol, "what %s says of %s: %w", x.Name(), t.FullName(), err)
+	}
+	here, err := x.Tables.Read(text)
+	if err != nil {
+		return diag.Errorf(diag.Internal, "the definition of %s for %s: %w", t.FullName(), x.Name(), err)
+	}
+	if there.Location == "" && x.Tables.File != nil {
+		if there.Location, err = x.locate(ctx, t, parts, here.Location); err != nil {
+			return err
+		}
+	}
+	if x.definesFormat(t) {
+		here.Format = there.Format
+	} else if t.Catalog != "" && slices.Contains(trinoOtherFormats, there.Format["format"]) {
+		here.Format["format"] = there.Format["format"]
+	}
+	if what := here.differs(there); what != "" {
+		return diag.Errorf(diag.Conflict, "%s is different in %s: %s", t.FullName(), x.Name(), what).
+			WithHint("winnow export ddl --for %s %s writes it as winnow has it", x.Name(), t.FullName())
+	}
+	if !t.IsPartitioned() || x.Tables.Partitions(t) == "" {
+		return nil
+	}
+	rows, err := x.ask(ctx, x.Tables.Partitions(t))
+	if err != nil {
+		return err
+	}
+	have := make([]string, len(rows))
+	for i, row := range rows {
+		if x.Tables.Values != nil {
+			row = x.Tables.Values(row)
+		}
+		have[i] = partitionName(t, row)
+	}
+	slices.Sort(have)
+	what, want := "", partitionNames(t, parts)
+	if only := firstMissing(want, have); only != "" {
+		what = "does not know partition " + only
+	} else if only := firstMissing(have, want); only != "" {
+		what = "has partition " + only + ", which is not in winnow,"
+	}
+	if what != "" {
+		return diag.Errorf(diag.Conflict, "%s %s of %s", x.Name(), what, t.FullName()).WithHint("%s", x.Tables.Sync(t))
+	}
+	return nil
+}
+
+// locate returns want if x reads files below it or in one of the partitions, else the path of a file that x reads.
+func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, want string) (string, error) {
+	rows, err := x.ask(ctx, x.Tables.File(t))
+	if err != nil {
+		return "", err
+	}
+	if len(rows) == 0 || len(rows[0]) == 0 {
+		return "", diag.Errorf(diag.Conflict, "%s does not tell where the files of %s are, and finds no rows in it", x.Name(), t.FullName()).
+			WithHint("make it there as an external table: winnow export ddl --for %s %s", x.Name(), t.FullName())
+	}
+	below := func(folder string) bool { return strings.HasPrefix(place(rows[0][0]), place(folder)+"/") }
+	if below(want) || slices.ContainsFunc(parts, func(p catalog.PartitionSpec) bool { return below(p.Location) }) {
+		return want, nil
+	}
+	return rows[0][0], nil
+}
+
+// ask returns the rows of a statement about tables; "" stands for NULL.
+func (x *Engine) ask(ctx context.Context, sql string) (rows [][]string, err error) {
+	a, err := x.Run(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Close() // the error of Next is the one to tell
+	for {
+		rec, err := a.Next(ctx)
+		if err == io.EOF {
+			return rows, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		for i := range int(rec.NumRows()) {
+			row := make([]string, rec.NumCols())
+			for j, c := range rec.Columns() {
+				if texts, ok := c.(*array.String); ok && !c.IsNull(i) {
+					row[j] = strings.Clone(texts.Value(i))
+				}
+			}
+			rows = append(rows, row)
+		}
+		rec.Release()
+	}
+}

@@ -1,0 +1,212 @@
+package offload
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors/remote"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/deparse"
+	"github.com/winnowdb/winnow/planner/export"
+)
+
+// Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine for questions.
+func Trino(e remote.Engine) *Engine {
+	name := func(t *catalog.Table) string {
+		return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
+	}
+	return &Engine{Engine: e, Target: deparse.Trino, Tables: Tables{
+		Name:   name,
+		Define: func(t *catalog.Table) string { return "SHOW CREATE TABLE " + name(t) },
+		Read:   readTrino,
+		Shown:  shownByTrino,
+		Texts: func(t *catalog.Table) []catalog.Column {
+			if t.Catalog != "" { // the metastore tells Trino the delimiters
+				return nil
+			}
+			return export.TrinoTexts(t)
+		},
+		File: func(t *catalog.Table) string { return `SELECT "$path" FROM ` + name(t) + " LIMIT 1" }, // of a managed table
+		Partitions: func(t *catalog.Table) string {
+			return "SELECT * FROM " + ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name+"$partitions")
+		},
+		Sync: func(t *catalog.Table) string {
+			return fmt.Sprintf("run this there: CALL system.sync_partition_metadata(%s, %s, 'FULL')", ast.StandardText(t.DatabaseThere()), ast.StandardText(t.Name))
+		},
+	}}
+}
+
+// trinoOtherFormats are what Trino shows for classes in a metastore that export.Table does not write for it. PrestoSQL 350 shows nothing.
+var trinoOtherFormats = []string{"", "REGEX", "OPENX_JSON"}
+
+func shownByTrino(t *catalog.Table) {
+	if strings.HasSuffix(t.Format.SerDe, ".RegexSerDe") {
+		t.Format.SerDe = "delimited"
+	}
+	for name := range strings.FieldsSeq(`collection.delim colelction.delim mapkey.delim serialization.last.column.takes.rest input.regex
+		input.regex.case.insensitive`) {
+		delete(t.Props, name)
+		delete(t.Format.Props, name)
+	}
+}
+
+// trinoDefaults are the properties of tables that decide which rows their files have, with what they are if the engine does not show them.
+var trinoDefaults = map[string]string{
+	"format": "", "partitioned_by": "", "csv_separator": ",", "csv_quote": `"`, "csv_escape": `\`, "textfile_field_separator": "\x01",
+	"textfile_field_separator_escape": "", "skip_header_line_count": "0", "skip_footer_line_count": "0", "null_format": `\N`,
+}
+
+// timePrecision is that of an engine's setting, and not of the table.
+var timePrecision = regexp.MustCompile(`timestamp\(\d+\)`)
+
+// readTrino reads CREATE TABLE name (columns) WITH (properties).
+func readTrino(text string) (*Definition, error) {
+	w, err := words(text)
+	if err != nil {
+		return nil, err
+	}
+	columns, rest := group(w)
+	with, _ := group(rest)
+	if len(columns) == 0 || len(with) == 0 {
+		return nil, errors.New("it is no CREATE TABLE")
+	}
+	d := &Definition{Format: map[string]string{}}
+	for _, c := range columns {
+		for i, w := range c {
+			if i > 1 && strings.EqualFold(w.text, "comment") {
+				c = c[:i]
+				break
+			}
+		}
+		line := ""
+		for i, w := range c {
+			if i == 1 || i > 1 && !strings.Contains("(),", w.text) && !strings.HasSuffix(line, "(") {
+				line += " "
+			}
+			line += strings.ToLower(w.text)
+		}
+		line = timePrecision.ReplaceAllString(line, "timestamp")
+		d.Columns = append(d.Columns, line)
+	}
+	for name, value := range trinoDefaults {
+		d.Format[name] = value
+	}
+	for _, p := range with {
+		if len(p) < 3 {
+			return nil, errors.New("a property has no value")
+		}
+		value := ""
+		for _, w := range p[2:] {
+			value += w.text
+		}
+		name := strings.ToLower(p[0].text)
+		if _, decides := trinoDefaults[name]; decides {
+			d.Format[name] = value
+		} else if name == "external_location" {
+			d.Location = value
+		}
+	}
+	if d.Format["format"] != "CSV" { // the others have no such properties, and some versions show them
+		for _, name := range []string{"csv_separator", "csv_quote", "csv_escape"} {
+			delete(d.Format, name)
+		}
+	}
+	return d, nil
+}
+
+// word is a name, a text or a sign of a statement.
+type word struct {
+	text    string // without quotes
+	literal bool   // it stood in quotes
+}
+
+// words cuts a statement of standard SQL into words.
+func words(text string) (out []word, err error) {
+	for i := 0; i < len(text); {
+		c := text[i]
+		switch {
+		case c <= ' ':
+			i++
+		case c == '\'' || c == '"':
+			value, end := quoted(text, i)
+			if end < 0 {
+				return nil, errors.New("a quote is not closed")
+			}
+			if n := len(out) - 2; c == '\'' && n >= 0 && out[n].text == "U" && out[n+1].text == "&" {
+				value, out = unescape(value), out[:n]
+			}
+			out, i = append(out, word{value, true}), end
+		case strings.IndexByte("(),=[]&;.", c) >= 0:
+			out, i = append(out, word{text: string(c)}), i+1
+		default:
+			end := i
+			for end < len(text) && text[end] > ' ' && strings.IndexByte(`(),=[]&;.'"`, text[end]) < 0 {
+				end++
+			}
+			out, i = append(out, word{text: text[i:end]}), end
+		}
+	}
+	return out, nil
+}
+
+// quoted returns the text in the quotes that begin at i, and where it ends; -1 if it does not.
+func quoted(text string, i int) (string, int) {
+	var b strings.Builder
+	for j := i + 1; j < len(text); j++ {
+		if text[j] != text[i] {
+			b.WriteByte(text[j])
+			continue
+		}
+		if j+1 == len(text) || text[j+1] != text[i] {
+			return b.String(), j + 1
+		}
+		b.WriteByte(text[i])
+		j++
+	}
+	return "", -1
+}
+
+// unescape reads the escapes of U&'\0009'.
+func unescape(text string) string {
+	var b strings.Builder
+	for i := 0; i < len(text); i++ {
+		if text[i] == '\\' && i+4 < len(text) {
+			if n, err := strconv.ParseUint(text[i+1:i+5], 16, 32); err == nil {
+				b.WriteRune(rune(n))
+				i += 4
+				continue
+			}
+		}
+		b.WriteByte(text[i])
+	}
+	return b.String()
+}
+
+// group returns the parts of the first list in parentheses, which commas separate, and what follows the list.
+func group(w []word) (parts [][]word, rest []word) {
+	depth, from := 0, 0
+	for i, x := range w {
+		if x.literal {
+			continue
+		}
+		switch x.text {
+		case "(", "[":
+			if depth++; depth == 1 {
+				from = i + 1
+			}
+		case ")", "]":
+			if depth--; depth == 0 {
+				return append(parts, w[from:i]), w[i+1:]
+			}
+		case ",":
+			if depth == 1 {
+				parts, from = append(parts, w[from:i]), i+1
+			}
+		}
+	}
+	return nil, nil
+}

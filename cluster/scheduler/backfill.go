@@ -1,0 +1,46 @@
+package scheduler
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Backfill adds a run for each time of a query in [from, to], by the clock of its schedule, in order. It returns their number. It skips times whose
+// run has succeeded, because their rows would be added again, unless again is set. If the range is a single day or time without a scheduled time,
+// there is one run.
+func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, again bool) (added int, err error) {
+	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
+		q, err := schedule.Find(s, name)
+		if err != nil {
+			return err
+		}
+		if from.IsZero() {
+			added = 1
+			_, err := schedule.Now(s, q, r.Now())
+			return err
+		}
+		if to.Before(from) {
+			return diag.Errorf(diag.BadValue, "the range ends before it begins")
+		}
+		when, err := q.Schedule()
+		if err != nil {
+			return err
+		}
+		times, err := when.Between(from, to)
+		if err != nil {
+			return err
+		}
+		if len(times) == 0 {
+			times = []schedule.Time{when.At(from)}
+		}
+		if last := times[len(times)-1]; last.At.After(r.Now()) {
+			return diag.Errorf(diag.BadValue, "%s is in the future", last.Clock.Format(time.DateTime))
+		}
+		added, err = schedule.Backfill(s, q, times, r.Now(), again)
+		return err
+	})
+	return added, err
+}

@@ -1,0 +1,99 @@
+package scheduler
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// guardFiles delays a run until its files exist and have been unchanged for a while. Modification times are not reliable, because copies can have
+// old ones, so the run stores when it first saw the files.
+func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Query, e *schedule.Execution, text string) error {
+	quiet := property.WaitQuiet.Get(q.Props)
+	partitions := property.WaitPartitions.Get(q.Props)
+	if quiet == 0 && !partitions {
+		return nil
+	}
+	files, err := conn.Files(ctx, text)
+	if err != nil {
+		return err
+	}
+	if partitions && files.Missing != "" {
+		return &notYet{diag.Errorf(diag.Unavailable, "there is no partition %s yet", files.Missing)}
+	}
+	now := r.Now()
+	if files.Fingerprint != e.Seen {
+		e.Seen, e.Since = files.Fingerprint, now
+	}
+	if still := now.Sub(e.Since); still < quiet {
+		return &notYet{diag.Errorf(diag.Unavailable, "the files that it reads changed %s ago", still.Round(time.Second))}
+	}
+	return nil
+}
+
+// guardRows refuses a result that is probably wrong before it takes effect, and stores how many rows the run has read and written.
+func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.Execution, sum coord.Summary) error {
+	e.Rows = max(sum.Changed, sum.Rows)
+	if sum.Stats != nil {
+		e.Read, e.Bad, e.Warnings = sum.Stats.RowsRead, sum.Stats.BadRows, sum.Stats.Warnings
+	}
+	if share, ok := property.MaxBadRows.Lookup(q.Props); ok && float64(e.Bad) > share*float64(e.Read) {
+		return diag.Errorf(diag.BadValue, "%d of %d rows could not be read, more than max.bad.rows = %s", e.Bad, e.Read, q.Props[property.MaxBadRows.Key])
+	}
+	if e.Rows == 0 {
+		switch property.Empty.Get(q.Props) {
+		case "skip":
+			return &skipped{"no rows"}
+		case "fail":
+			return diag.Errorf(diag.NotFound, "no rows")
+		}
+	}
+	if property.RowCount.Get(q.Props) != "check" {
+		return nil
+	}
+	var counts []float64
+	err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		past, err := s.History(q.ID, e.Planned.AddDate(0, 0, -8*7-1), e.Planned.Add(-time.Second), 8*7*24*60)
+		for _, p := range past {
+			if p.Status == schedule.Done && p.Clock.Weekday() == e.Clock.Weekday() && p.Clock.Hour() == e.Clock.Hour() && len(counts) < 8 {
+				counts = append(counts, float64(p.Rows))
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if usual, far := unusual(float64(e.Rows), counts); far {
+		return diag.Errorf(diag.BadValue, "the result has %d rows; earlier runs of this weekday and hour had about %.0f", e.Rows, usual)
+	}
+	return nil
+}
+
+// unusual reports whether count differs from the median of at least four others by more than half of it, and by more than five times the median
+// deviation. Medians do not change if one week was odd.
+func unusual(count float64, others []float64) (usual float64, far bool) {
+	if len(others) < 4 {
+		return 0, false
+	}
+	usual = median(others)
+	deviations := make([]float64, len(others))
+	for i, o := range others {
+		deviations[i] = math.Abs(o - usual)
+	}
+	const sigma = 1.48 // of a normal distribution, in median deviations
+	off := math.Abs(count - usual)
+	return usual, off > usual/2 && off > 5*sigma*median(deviations)
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	n := len(sorted)
+	return (sorted[(n-1)/2] + sorted[n/2]) / 2
+}

@@ -1,0 +1,253 @@
+package scheduler
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	mail "github.com/wneessen/go-mail"
+
+	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+)
+
+// Notice tells people or programs how a run ended. It is sent at least once. A receiver recognizes a duplicate by its ID.
+type Notice struct {
+	ID      string // of the run
+	Report  string
+	Planned string // as the clock of the report's zone shows it
+	Status  string // success, failure or recovery
+	Subject string // as the report wants it, or ""
+	Reason  string
+	Written int64
+	Table   *Table // nil: the run has none to show
+	Chart   string // line, bar or ""
+	File    *File
+}
+
+// File is an attachment of a mail.
+type File struct {
+	Name string
+	Data []byte
+}
+
+// Senders has the destinations of notices. Their secrets come from the environment, or from files that it names, and no message contains them.
+type Senders struct {
+	SMTP     *url.URL // smtp://user@host:port?from=reports@example.org; smtps:// for TLS from the start
+	Password string
+	Secret   []byte // signs webhooks
+	Dial     func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Guard decides to which machines webhooks may lead; nil: to any. The mail server is the process's own choice.
+	Guard *egress.Guard
+}
+
+// SendersFromEnv reads WINNOW_SMTP, WINNOW_SMTP_PASSWORD and WINNOW_WEBHOOK_SECRET; with _FILE at the end they name files.
+func SendersFromEnv(dial func(ctx context.Context, network, addr string) (net.Conn, error)) (*Senders, error) {
+	s := &Senders{Dial: dial}
+	server, err := secret("WINNOW_SMTP")
+	if err != nil {
+		return nil, err
+	}
+	if server != "" {
+		s.SMTP, err = url.Parse(server)
+		if err != nil || s.SMTP.Scheme != "smtp" && s.SMTP.Scheme != "smtps" || s.SMTP.Hostname() == "" {
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP is not the address of a mail server").WithHint("write smtp://user@host:587?from=reports@example.org")
+		}
+		if _, err := mailServerAt(s.SMTP); err != nil {
+			return nil, err
+		}
+	}
+	if s.Password, err = secret("WINNOW_SMTP_PASSWORD"); err != nil {
+		return nil, err
+	}
+	key, err := secret("WINNOW_WEBHOOK_SECRET")
+	if err != nil {
+		return nil, err
+	}
+	if s.Secret = []byte(key); strings.HasPrefix(key, "whsec_") {
+		if s.Secret, err = base64.StdEncoding.DecodeString(key[len("whsec_"):]); err != nil {
+			return nil, diag.Errorf(diag.Config, "WINNOW_WEBHOOK_SECRET: the text after whsec_ is not Base64")
+		}
+	}
+	return s, nil
+}
+
+func secret(name string) (string, error) {
+	path := os.Getenv(name + "_FILE")
+	if path == "" {
+		return os.Getenv(name), nil
+	}
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return "", diag.Errorf(diag.Config, "%s_FILE: %w", name, err)
+	}
+	return strings.TrimRight(string(b), "\r\n"), nil
+}
+
+// CheckReceiver returns an error if a receiver is neither a mail address nor a URL.
+func (s *Senders) CheckReceiver(to string) error {
+	if address, ok := webhook(to); ok {
+		u, err := url.Parse(address)
+		if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+			return diag.Errorf(diag.BadValue, "notify: %q is no URL", redact.Receivers(to))
+		}
+		return s.Guard.Check(u)
+	}
+	if err := mail.NewMsg().To(to); err != nil {
+		return diag.Errorf(diag.BadValue, "notify: %q is neither a mail address nor a URL", to).WithHint("write ann@example.org, https://… or slack:https://…")
+	}
+	if s.SMTP == nil {
+		return diag.Errorf(diag.Config, "notify: no mail server is known for %s", to).WithHint("start winnow with WINNOW_SMTP=smtp://user@host:587?from=reports@example.org")
+	}
+	return nil
+}
+
+// webhook returns the URL of a receiver that is none of mail.
+func webhook(to string) (string, bool) {
+	address := strings.TrimPrefix(to, "slack:")
+	return address, strings.Contains(address, "://")
+}
+
+// sendLimit is how long one notice may take.
+const sendLimit = time.Minute
+
+// Send delivers n to one receiver.
+func (s *Senders) Send(ctx context.Context, to string, n *Notice, now time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, sendLimit)
+	defer cancel()
+	address, ok := webhook(to)
+	switch {
+	case !ok:
+		return s.mail(ctx, to, n, now)
+	case strings.HasPrefix(to, "slack:"):
+		return s.post(ctx, address, n.ID, map[string]any{"text": n.slack()}, now)
+	}
+	body := map[string]any{
+		"type": "report." + n.Status, "timestamp": now.UTC().Format(time.RFC3339),
+		"data": map[string]any{"report": n.Report, "run": n.ID, "planned": n.Planned, "rows": n.Written, "reason": n.Reason, "table": n.Table},
+	}
+	return s.post(ctx, address, n.ID, body, now)
+}
+
+// post sends JSON with a signature by the Standard Webhooks specification.
+func (s *Senders) post(ctx context.Context, address, id string, body any, now time.Time) error {
+	b, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(b))
+	if err != nil {
+		return err
+	}
+	at := strconv.FormatInt(now.Unix(), 10)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Webhook-Id", id)
+	req.Header.Set("Webhook-Timestamp", at)
+	if len(s.Secret) > 0 {
+		mac := hmac.New(sha256.New, s.Secret)
+		fmt.Fprintf(mac, "%s.%s.%s", id, at, b)
+		req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	}
+	transport := &http.Transport{DialContext: s.Guard.Dial(s.Dial), Proxy: s.Guard.Proxy, DisableKeepAlives: true}
+	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := client.Do(req)
+	if err != nil {
+		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the whole address
+			err = u.Err
+		}
+		return fmt.Errorf("%s: %w", redact.Receivers(address), err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode/100 != 2 {
+		said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only to tell
+		return fmt.Errorf("%s answered %s: %s", redact.Receivers(address), resp.Status, oneLine(string(said)))
+	}
+	return nil
+}
+
+func (s *Senders) mail(ctx context.Context, to string, n *Notice, now time.Time) error {
+	if s.SMTP == nil {
+		return diag.Errorf(diag.Config, "no mail server is known: WINNOW_SMTP is not set")
+	}
+	server, err := mailServerAt(s.SMTP)
+	if err != nil {
+		return err
+	}
+	m := mail.NewMsg(mail.WithNoDefaultUserAgent())
+	if err := m.From(server.from); err != nil {
+		return diag.Errorf(diag.Config, "WINNOW_SMTP: from=%s: %w", server.from, err)
+	}
+	if err := m.To(to); err != nil {
+		return err
+	}
+	m.Subject(oneLine(n.subject()))
+	m.SetDateWithValue(now)
+	m.SetMessageIDWithValue(n.ID + "@" + s.SMTP.Hostname())
+	if err := n.write(m); err != nil {
+		return err
+	}
+	return s.submit(ctx, server, m)
+}
+
+// write adds the text, the page with the chart, and the attached file to a mail.
+func (n *Notice) write(m *mail.Msg) error {
+	text := n.summary() + "\n"
+	if n.Reason != "" {
+		text += "\n" + n.Reason + "\n"
+	}
+	picture := ""
+	if n.Table != nil {
+		text += "\n" + n.Table.Text()
+		if n.Chart != "" {
+			image, err := chart(n.Chart, n.Table)
+			if err != nil {
+				return err
+			}
+			if image != nil {
+				picture = "chart.png"
+				if err := m.EmbedReader(picture, bytes.NewReader(image), mail.WithFileContentID(picture)); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	m.SetBodyString(mail.TypeTextPlain, text)
+	if err := m.AddAlternativeHTMLTemplate(page, map[string]any{"Summary": n.summary(), "Reason": n.Reason, "Picture": picture, "Table": n.Table}); err != nil {
+		return err
+	}
+	if n.File != nil {
+		return m.AttachReader(n.File.Name, bytes.NewReader(n.File.Data))
+	}
+	return nil
+}
+
+func (n *Notice) subject() string {
+	if n.Subject != "" {
+		return n.Subject
+	}
+	return n.Report + ": " + n.Status + " (" + n.Planned + ")"
+}
+
+func (n *Notice) summary() string {
+	switch n.Status {
+	case "failure":
+		return fmt.Sprintf("%s of %s failed.", n.Report, n.Planned)
+	case "recovery":
+		return fmt.Sprintf("%s of %s went well, after a failure: %d rows.", n.Report, n.Planned, n.Written)
+	}
+	return fmt.Sprintf("%s of %s: %d rows.", n.Report, n.Planned, n.Written)
+}

@@ -1,0 +1,375 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Schedules stores the scheduled queries for all processes of a warehouse.
+type Schedules interface {
+	schedule.Owners
+	// Schedules calls f with the stored scheduled queries. ChangeSchedules stores all changes that f makes, or none of them.
+	Schedules(ctx context.Context, f func(schedule.State) error) error
+	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
+	// Own gives this process a number. When a process has ended, other processes may take over the executions with its number.
+	Own(ctx context.Context) (owner uint64, release func(), err error)
+}
+
+// Runner runs scheduled queries when they are due. Any number of Runners, also in different processes, can work on one warehouse.
+type Runner struct {
+	Schedules Schedules
+	Coord     *coord.Coordinator
+	Senders   *Senders
+	Now       func() time.Time
+	Log       *slog.Logger
+	Folder    string // where rows wait for their spreadsheets
+	// Attach returns a file with the saved rows at a path: csv or xlsx.
+	Attach func(ctx context.Context, kind, path string) ([]byte, error)
+}
+
+// look is how often a Runner checks for runs that other processes have planned or abandoned.
+const look = 30 * time.Second
+
+// Serve runs reports until ctx ends, up to n at once.
+func (r *Runner) Serve(ctx context.Context, n int) {
+	places := make(chan struct{}, n)
+	if err := r.warnLeft(ctx); err != nil {
+		r.Log.Error("scheduled queries", "err", err)
+	}
+	for {
+		places <- struct{}{}
+		found := make(chan bool, 1)
+		go func() {
+			defer func() { <-places }()
+			ran, err := r.one(ctx, func() { found <- true })
+			if err != nil && ctx.Err() == nil {
+				r.Log.Error("scheduled queries", "err", err)
+			}
+			if !ran {
+				found <- false
+			}
+		}()
+		wait := time.Duration(0)
+		if !<-found {
+			wait = r.pause(ctx)
+		}
+		select {
+		case <-ctx.Done():
+			for range n { // those under way see ctx too
+				places <- struct{}{}
+			}
+			return
+		case <-time.After(wait):
+		}
+	}
+}
+
+// pause returns the time until the next look.
+func (r *Runner) pause(ctx context.Context) time.Duration {
+	now := r.Now()
+	wait := look
+	err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		all, err := s.Queries()
+		for _, q := range all {
+			if when, err := q.Schedule(); err == nil && !q.Disabled {
+				if next := when.Next(now).At; !next.IsZero() {
+					wait = min(wait, next.Sub(now))
+				}
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return look
+	}
+	return max(wait, time.Millisecond)
+}
+
+// RunDue runs everything that is due now, one after the other, and returns how many runs succeeded and how many failed. Others will be retried.
+func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
+	for ctx.Err() == nil {
+		status := schedule.Status("")
+		ran, err := r.run(ctx, func() {}, &status)
+		if err != nil {
+			return done, failed, err
+		}
+		if !ran {
+			return done, failed, r.warnLeft(ctx)
+		}
+		switch status {
+		case schedule.Done, schedule.Skipped:
+			done++
+		case schedule.Failed:
+			failed++
+		}
+	}
+	return done, failed, ctx.Err()
+}
+
+// warnLeft names the queries whose due runs this process may not execute.
+func (r *Runner) warnLeft(ctx context.Context) error {
+	if r.Coord.Logins() {
+		return nil
+	}
+	return r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		names, err := schedule.Left(s, r.Now())
+		for _, name := range names {
+			r.Log.Warn("left to winnow serve --users-file, which knows the privileges of its user", "report", name)
+		}
+		return err
+	})
+}
+
+func (r *Runner) one(ctx context.Context, claimed func()) (bool, error) {
+	var status schedule.Status
+	return r.run(ctx, claimed, &status)
+}
+
+// run claims one execution, runs it and sends the waiting notices. It reports whether there was one.
+func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Status) (bool, error) {
+	none := false
+	if err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		all, err := s.Queries()
+		none = len(all) == 0 && (s.Logins() || !r.Coord.Logins())
+		return err
+	}); err != nil {
+		return false, err
+	}
+	if none { // a claim writes to the catalog
+		return false, r.deliver(ctx)
+	}
+	owner, release, err := r.Schedules.Own(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+	var q *schedule.Query
+	var e *schedule.Execution
+	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) (err error) {
+		q, e, err = schedule.Claim(s, r.Now(), owner, r.Schedules, r.Coord.Logins())
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	if e == nil {
+		return false, r.deliver(ctx)
+	}
+	claimed()
+	err = r.execute(ctx, q, e)
+	*status = e.Status
+	r.Log.Info("report", "name", e.Name, "planned", e.Clock.Format(time.DateTime), "status", e.Status, "rows", e.Rows, "reason", e.Reason)
+	return true, errors.Join(err, r.deliver(ctx))
+}
+
+// execute runs e and stores how it ended. The returned error is one of the catalog. The error of the statement is stored as the reason of e.
+func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Execution) error {
+	run := ctx
+	if limit := property.TimeLimit.Get(q.Props); limit > 0 {
+		var cancel context.CancelFunc
+		run, cancel = context.WithTimeoutCause(ctx, limit, diag.Errorf(diag.Timeout, "it took longer than %s", limit))
+		defer cancel()
+	}
+	table, committed, err := r.statement(run, q, e)
+	if committed {
+		return nil
+	}
+	if ctx.Err() != nil && err != nil { // this process is asked to end: another goes on
+		return r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
+			e.Owner, e.Status, e.Attempts = 0, schedule.Waiting, e.Attempts-1
+			return s.Put(e)
+		})
+	}
+	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, q, e, table, err) })
+}
+
+// end stores how e ended, with the notices of it.
+func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table, err error) error {
+	now := r.Now()
+	var skip *skipped
+	var wait *notYet
+	switch {
+	case errors.As(err, &skip):
+		e.Status, e.Reason, e.Ended, e.Owner = schedule.Skipped, skip.reason, now, 0
+	case errors.As(err, &wait) && now.Sub(e.Planned) < schedule.Patience:
+		e.Status, e.Reason, e.Owner, e.After, e.Attempts = schedule.Waiting, err.Error(), 0, now.Add(time.Minute), e.Attempts-1
+	case err != nil:
+		e.Fail(q, now, err.Error(), passes(err))
+	default:
+		e.Status, e.Reason, e.Ended, e.Owner = schedule.Done, "", now, 0
+		if err := schedule.Cover(s, q, e); err != nil {
+			return err
+		}
+	}
+	if e.Status.Ended() {
+		if err := r.notices(s, q, e, table); err != nil {
+			return err
+		}
+	}
+	return s.Put(e)
+}
+
+// passes reports whether the next attempt could succeed after err.
+func passes(err error) bool {
+	switch diag.KindOf(err) {
+	case diag.Throttled, diag.Unavailable, diag.Lost, diag.Changed, diag.Conflict:
+		return true
+	}
+	return false
+}
+
+// statement runs the statement of e. Where it writes, its rows and e's end are one change of the catalog, and committed is true.
+func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.Execution) (table *Table, committed bool, err error) {
+	text, err := parse.Expand(q.Statement, e.Variables())
+	if err != nil {
+		return nil, false, err
+	}
+	conn := r.Coord.ConnectFor(q, q.User, e.Settings)
+	defer conn.Close(context.WithoutCancel(ctx)) // temporary tables: none
+	if _, ok := property.MaxBadRows.Lookup(q.Props); ok {
+		// The rows of skipped files are not counted, so the share would depend on what earlier queries have left in the cache.
+		conn.Option(settings.Cache.Key, "false")
+	}
+	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
+		return nil, false, err
+	}
+	open, err := r.open(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	// Rows that an attempt has saved before the query was redefined are not those of this statement.
+	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
+	res, err := conn.Scheduled(ctx, text, &coord.Scheduled{
+		Run: connectors.Run{ID: e.Run, Open: open, Time: e.Clock}, Saved: saved, Keep: property.Attach.Get(q.Props) != "",
+		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
+		Warn:  func(all []string) { e.Warnings = all },
+		Commit: catalog.Schedules{Do: func(s schedule.State) error {
+			committed = true
+			return r.end(s, q, e, nil, nil)
+		}},
+	})
+	if _, kept := os.Stat(saved); kept == nil && err != nil {
+		e.Status = schedule.Delivering
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	defer func() {
+		if err := errors.Join(res.Close(), r.removeSaved(e)); err != nil {
+			r.Log.Warn("rows that were delivered stay", "file", saved, "err", err)
+		}
+	}()
+	if committed || len(res.Schema.Fields()) == 0 {
+		return nil, committed, nil
+	}
+	table, err = r.rows(ctx, res)
+	if err == nil {
+		err = r.guardRows(ctx, q, e, res.Summary())
+	}
+	if kind := property.Attach.Get(q.Props); kind != "" && err == nil {
+		table.File = &File{Name: q.Name + "-" + e.Clock.Format("2006-01-02-1504") + "." + kind}
+		if table.File.Data, err = r.Attach(ctx, kind, saved); len(table.File.Data) > mostAttached {
+			err = diag.Errorf(diag.Limit, "the attached file has %d bytes, more than %d", len(table.File.Data), mostAttached).WithHint("write it into a table or sheet instead")
+		}
+	}
+	return table, false, err
+}
+
+// removeSaved removes the files with the rows of e.
+func (r *Runner) removeSaved(e *schedule.Execution) error {
+	files, err := os.ReadDir(r.Folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, f := range files {
+		if run, _, _ := strings.Cut(f.Name(), "."); run == e.Run {
+			err = errors.Join(err, os.RemoveAll(r.Folder+"/"+f.Name()))
+		}
+	}
+	return err
+}
+
+// mostAttached is the size of the largest file that a mail gets, in bytes: servers refuse more.
+const mostAttached = 8 << 20
+
+// rows reads the result of a SELECT. Notices show its first rows.
+func (r *Runner) rows(ctx context.Context, res *coord.Result) (*Table, error) {
+	t := &Table{}
+	for _, f := range res.Schema.Fields() {
+		t.Columns = append(t.Columns, f.Name)
+		t.Numbers = append(t.Numbers, datatype.IsNumeric(f.Type))
+	}
+	for {
+		rec, err := res.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return t, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		t.add(rec)
+		rec.Release()
+	}
+}
+
+func (t *Table) add(rec arrow.Record) {
+	for i := range int(rec.NumRows()) {
+		if len(t.Rows) == maxShown {
+			t.More += rec.NumRows() - int64(i)
+			return
+		}
+		row := make([]string, rec.NumCols())
+		for c := range row {
+			if a := rec.Column(c); !a.IsNull(i) {
+				row[c] = datatype.Text(a, i)
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+}
+
+// skipped ends a run that has nothing to do, which is not a failure.
+type skipped struct{ reason string }
+
+func (s *skipped) Error() string { return s.reason }
+
+// notYet is the error of a run whose files are not complete yet. The run is tried again later.
+type notYet struct{ error }
+
+// open lists the runs that may still be repeated.
+func (r *Runner) open(ctx context.Context) (runs []string, err error) {
+	err = r.Schedules.Schedules(ctx, func(s schedule.State) error {
+		all, err := s.Queries()
+		for _, q := range all {
+			open, err := s.Open(q.ID)
+			if err != nil {
+				return err
+			}
+			for _, e := range open {
+				runs = append(runs, e.Run)
+			}
+		}
+		return err
+	})
+	return runs, err
+}

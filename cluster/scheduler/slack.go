@@ -1,0 +1,107 @@
+package scheduler
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf16"
+)
+
+// The lengths of a message for Slack and of its parts, in UTF-16 units after escaping. Slack splits a longer message, also within a table.
+const (
+	slackMessage = 4000
+	slackLine    = 300
+	slackReason  = 1500 // if a table follows
+	slackCell    = 80
+	slackNarrow  = 10 // a cell, before columns are left out
+)
+
+// slack returns the notice as one message of Slack.
+func (n *Notice) slack() string {
+	text := "*" + slackText(slackCut(n.subject(), slackLine)) + "*\n" + slackText(slackCut(n.summary(), slackLine))
+	if n.Reason != "" {
+		room := slackMessage - units(text) - 1
+		if n.Table != nil {
+			room = slackReason
+		}
+		text += "\n" + slackText(slackCut(n.Reason, room))
+	}
+	if n.Table != nil {
+		text += n.Table.slack(slackMessage - units(text))
+	}
+	return text
+}
+
+// slack draws as much of the table as fits into room. It first cuts long cells, then leaves out rows, and columns only if not even one row fits.
+func (t *Table) slack(room int) string {
+	if text := t.block(0); units(text) <= room {
+		return text
+	}
+	columns, width := len(t.Columns), slackCell
+	for {
+		draw := func(rows int) string { return t.part(rows, columns, width).block(len(t.Columns) - columns) }
+		rows := min(1, len(t.Rows))
+		if units(draw(rows)) <= room || columns == 1 && width == slackNarrow {
+			for rows < len(t.Rows) && units(draw(rows+1)) <= room {
+				rows++
+			}
+			return draw(rows)
+		}
+		if width > slackNarrow {
+			width /= 2
+		} else {
+			columns = max(1, columns*9/10)
+		}
+	}
+}
+
+// part returns the first rows and columns of t, with cells of at most a width.
+func (t *Table) part(rows, columns, width int) *Table {
+	cut := func(row []string) []string {
+		out := make([]string, columns)
+		for i := range out {
+			out[i] = slackCut(row[i], width)
+		}
+		return out
+	}
+	p := &Table{Columns: cut(t.Columns), Numbers: t.Numbers[:columns], More: t.More + int64(len(t.Rows)-rows)}
+	for _, row := range t.Rows[:rows] {
+		p.Rows = append(p.Rows, cut(row))
+	}
+	return p
+}
+
+// block draws the table as a block of code, with the number of columns that it lacks.
+func (t *Table) block(moreColumns int) string {
+	text := t.Text()
+	if moreColumns > 0 {
+		text += fmt.Sprintf("and %d more columns\n", moreColumns)
+	}
+	return "\n```" + strings.ReplaceAll(slackText(text), "```", "'''") + "```"
+}
+
+// slackText escapes the characters with a special meaning in Slack.
+func slackText(s string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(s, "&", "&amp;"), "<", "&lt;"), ">", "&gt;")
+}
+
+// slackCut returns s, or its beginning and an ellipsis, such that it has at most limit units when it is escaped.
+func slackCut(s string, limit int) string {
+	length, end := 0, 0
+	for i, c := range s {
+		if length < limit {
+			end = i
+		}
+		if length += units(slackText(string(c))); length > limit {
+			return s[:end] + "…"
+		}
+	}
+	return s
+}
+
+// units returns the length of s in UTF-16.
+func units(s string) (n int) {
+	for _, c := range s {
+		n += utf16.RuneLen(c)
+	}
+	return n
+}

@@ -1,0 +1,250 @@
+package auth
+
+import (
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Directory checks passwords by LDAP: whoever can bind as a user is the user.
+//
+// In UserDN and both filters {user} is the user's name, and in GroupFilter {dn} is the distinguished name of the user's entry.
+type Directory struct {
+	Servers     []string // URLs; each is asked only if those before it do not answer
+	UserDN      string   // the entry of a user, such as uid={user},ou=people,dc=corp; "": it is searched below Base
+	Base        string   // below which users and groups are searched; "": there are no groups
+	UserFilter  string   // of a search for a user
+	GroupFilter string   // of a search for a user's groups, whose cn are their names; "": there are none
+	Account     string   // distinguished name that searches; "": UserDN's user, else nobody in particular
+	Password    string   // its password
+	CA          string   // PEM file of the authorities that sign the servers' certificates; "": those of the system
+	Clear       []string // hosts to which passwords may go in clear
+	Log         *slog.Logger
+
+	mu    sync.Mutex
+	known map[[32]byte]checked // by the sum of the login
+}
+
+// checked is what the directory has said of a login.
+type checked struct {
+	right bool
+	until time.Time
+}
+
+const (
+	directoryKept = time.Minute     // how long an answer counts: most clients log in with each call, and directories lock users after a few wrong passwords
+	directoryDial = 3 * time.Second // for a connection
+	directoryWait = 5 * time.Second // for an answer
+)
+
+// Check refuses settings that cannot work. It asks no other machine.
+func (d *Directory) Check() error {
+	for _, server := range d.Servers {
+		at, err := url.Parse(server)
+		if err != nil || at.Scheme != "ldap" && at.Scheme != "ldaps" || at.Hostname() == "" {
+			return diag.Errorf(diag.Config, "--ldap-url %s is no address of a directory", server).WithHint("write ldaps://HOST, or ldap://HOST for StartTLS")
+		}
+	}
+	if d.UserDN == "" && d.Base == "" {
+		return diag.Errorf(diag.Config, "--ldap-user-dn or --ldap-base is missing: where are the users?").
+			WithHint("--ldap-user-dn 'uid={user},ou=people,dc=corp,dc=example'")
+	}
+	if _, err := ldap.ParseDN(fill(d.UserDN, "x", "", ldap.EscapeDN)); err != nil || d.UserDN != "" && !strings.Contains(d.UserDN, "{user}") {
+		return diag.Errorf(diag.Config, "--ldap-user-dn %s is no distinguished name with {user}", d.UserDN).
+			WithHint("--ldap-base searches for users with other names")
+	}
+	for flag, filter := range map[string]string{"--ldap-user-filter": d.UserFilter, "--ldap-group-filter": d.GroupFilter} {
+		if filter == "" && flag == "--ldap-group-filter" {
+			continue
+		}
+		if _, err := ldap.CompileFilter(fill(filter, "x", "cn=x", ldap.EscapeFilter)); err != nil {
+			return diag.Errorf(diag.Config, "%s %s: %w", flag, filter, err)
+		}
+	}
+	if (d.Account == "") != (d.Password == "") {
+		return diag.Errorf(diag.Config, "--ldap-account and its password go together").WithHint("the password is taken from --ldap-password-file or WINNOW_LDAP_PASSWORD")
+	}
+	_, err := d.tls()
+	return err
+}
+
+func (d *Directory) tls() (*tls.Config, error) {
+	conf := &tls.Config{MinVersion: tls.VersionTLS12}
+	var err error
+	if d.CA != "" {
+		conf.RootCAs, err = authorities("--ldap-ca", d.CA)
+	}
+	return conf, err
+}
+
+func fill(pattern, user, dn string, escape func(string) string) string {
+	return strings.NewReplacer("{user}", escape(user), "{dn}", escape(dn)).Replace(pattern)
+}
+
+// check checks a user's password. sum is that of both. The error is ErrRefused, or UNAVAILABLE if the directory cannot tell.
+func (d *Directory) check(name, password string, sum [32]byte) (holder, error) {
+	// A bind without a password is anonymous, and succeeds. Other spellings of a name would be other users here, and the same one there.
+	if password == "" || !isName(name) || !norm.NFKC.IsNormalString(name) {
+		return holder{}, ErrRefused
+	}
+	d.mu.Lock()
+	known, ok := d.known[sum]
+	d.mu.Unlock()
+	if ok && time.Now().Before(known.until) {
+		if !known.right {
+			return holder{}, ErrRefused
+		}
+		return holder{name: name}, nil
+	}
+	of, err := d.ask(name, password)
+	if err != nil && !errors.Is(err, ErrRefused) {
+		d.Log.Error("the directory cannot check a password", "user", name, "err", err)
+		return holder{}, diag.Errorf(diag.Unavailable, "passwords cannot be checked now: the directory does not answer as it should")
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.known == nil || len(d.known) >= mostKnown {
+		d.known = map[[32]byte]checked{}
+	}
+	d.known[sum] = checked{err == nil, time.Now().Add(directoryKept)}
+	return of, err
+}
+
+// ask binds as the user.
+func (d *Directory) ask(name, password string) (holder, error) {
+	conn, err := d.connect()
+	if err != nil {
+		return holder{}, err
+	}
+	defer conn.Close()
+	dn := fill(d.UserDN, name, "", ldap.EscapeDN)
+	if dn == "" {
+		if err := d.searcher(conn); err != nil {
+			return holder{}, err
+		}
+		found, err := d.search(conn, fill(d.UserFilter, name, "", ldap.EscapeFilter))
+		if err != nil {
+			return holder{}, err
+		}
+		if len(found) > 1 {
+			d.Log.Warn("a user is refused: the directory has several of this name", "user", name, "first", found[0].DN, "second", found[1].DN)
+		}
+		if len(found) != 1 || found[0].DN == "" {
+			return holder{}, ErrRefused
+		}
+		dn = found[0].DN
+	}
+	if err := conn.Bind(dn, password); err != nil {
+		return holder{}, bindError(err)
+	}
+	of := holder{name: name, at: time.Now()}
+	if d.GroupFilter == "" || d.Base == "" {
+		return of, nil
+	}
+	if err := d.searcher(conn); err != nil {
+		return holder{}, err
+	}
+	groups, err := d.search(conn, fill(d.GroupFilter, name, dn, ldap.EscapeFilter))
+	if err != nil { // a directory may let nobody search
+		d.Log.Error("the groups of a user stay as they were", "user", name, "err", err)
+		return of, nil
+	}
+	for _, g := range groups {
+		of.groups = append(of.groups, strings.ToLower(g.GetAttributeValue("cn")))
+	}
+	slices.Sort(of.groups)
+	of.groups, of.told = slices.Compact(of.groups), true
+	return of, nil
+}
+
+// bindError returns ErrRefused if the directory has refused a user, and other errors as they are.
+func bindError(err error) error {
+	var e *ldap.Error
+	if !errors.As(err, &e) || e.ResultCode >= ldap.ErrorNetwork || e.ResultCode == ldap.LDAPResultBusy || e.ResultCode == ldap.LDAPResultUnavailable ||
+		e.ResultCode == ldap.LDAPResultConfidentialityRequired {
+		return err
+	}
+	return ErrRefused
+}
+
+// searcher logs the service account in, if there is one.
+func (d *Directory) searcher(conn *ldap.Conn) error {
+	if d.Account == "" {
+		return nil
+	}
+	if err := conn.Bind(d.Account, d.Password); err != nil {
+		return diag.Errorf(diag.Auth, "--ldap-account %s: %w", d.Account, err)
+	}
+	return nil
+}
+
+func (d *Directory) search(conn *ldap.Conn, filter string) ([]*ldap.Entry, error) {
+	found, err := conn.Search(ldap.NewSearchRequest(d.Base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 0, int(directoryWait/time.Second), false, filter, []string{"cn"}, nil))
+	if err != nil {
+		return nil, diag.Errorf(diag.Unavailable, "search %s below %q: %w", filter, d.Base, err)
+	}
+	return found.Entries, nil
+}
+
+// connect returns a connection to the first server that answers.
+func (d *Directory) connect() (*ldap.Conn, error) {
+	conf, err := d.tls()
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, server := range d.Servers {
+		conn, err := d.dial(server, conf.Clone())
+		if err == nil {
+			conn.SetTimeout(directoryWait)
+			return conn, nil
+		}
+		errs = append(errs, diag.Errorf(diag.Unavailable, "%s: %w", server, err))
+	}
+	return nil, errors.Join(errs...)
+}
+
+// dial connects to a server. One at ldap:// has to encrypt by StartTLS, unless passwords may go there in clear.
+func (d *Directory) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
+	at, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+	conf.ServerName = at.Hostname()
+	connect := func() (*ldap.Conn, error) {
+		return ldap.DialURL(server, ldap.DialWithTLSConfig(conf), ldap.DialWithDialer(&net.Dialer{Timeout: directoryDial}))
+	}
+	conn, err := connect()
+	if err != nil || at.Scheme == "ldaps" {
+		return conn, err
+	}
+	conn.SetTimeout(directoryWait)
+	err = conn.StartTLS(conf)
+	if err == nil {
+		return conn, nil
+	}
+	conn.Close()
+	clear := egress.IsHere(at) || slices.Contains(d.Clear, at.Hostname())
+	if !clear || !ldap.IsErrorAnyOf(err, ldap.LDAPResultProtocolError, ldap.LDAPResultUnavailable, ldap.LDAPResultUnwillingToPerform) {
+		return nil, diag.Errorf(diag.Config, "StartTLS: %w", err)
+	}
+	return connect()
+}
+
+// DirectoryFilters are the usual filters for users and for their groups.
+const (
+	DirectoryUsers  = "(uid={user})"
+	DirectoryGroups = "(|(member={dn})(uniqueMember={dn})(memberUid={user}))"
+)

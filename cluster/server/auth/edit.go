@@ -1,0 +1,93 @@
+package auth
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Add adds a user to the file at path, which it makes if there is none, or gives one who is there another password. first tells that the
+// user is the first, an administrator.
+func Add(path, name, password string) (first bool, err error) {
+	name = strings.ToLower(name)
+	if !isName(name) {
+		return false, diag.Errorf(diag.Config, "%q is not a valid user name: a name has letters, digits and . _ @ + - and begins with a letter or digit", name)
+	}
+	if password == "" {
+		return false, diag.Errorf(diag.Config, "the password is empty")
+	}
+	names, hashes, removed, err := parse(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		names, hashes = nil, map[string]string{}
+	} else if err != nil {
+		return false, err
+	}
+	if hashes[name] == "" {
+		names = append(names, name)
+	}
+	h := cost
+	h.salt = make([]byte, 16)
+	rand.Read(h.salt) // never fails
+	h.sum = h.of(password)
+	hashes[name] = h.String()
+	return names[0] == name, write(path, names, hashes, removed)
+}
+
+// Remove takes a user out of the file, and notes when: a later user of that name does not get their rights.
+func Remove(path, name string) error {
+	name = strings.ToLower(name)
+	names, hashes, removed, err := parse(path)
+	if err != nil {
+		return err
+	}
+	if hashes[name] == "" {
+		e := diag.Errorf(diag.Unknown, "no user %q in %s", name, path)
+		e.Hint = diag.DidYouMean(name, names)
+		return e
+	}
+	if names[0] == name && len(names) > 1 {
+		return diag.Errorf(diag.Denied, "%s is the first user of %s, the administrator: the next one would become it", name, path).
+			WithHint("move another line to the top first")
+	}
+	var rest []string
+	for _, n := range names {
+		if n != name {
+			rest = append(rest, n)
+		}
+	}
+	removed[name] = time.Now().UTC()
+	return write(path, rest, hashes, removed)
+}
+
+// write puts the file in place whole, readable for its owner only.
+func write(path string, names []string, hashes map[string]string, removed map[string]time.Time) error {
+	var b strings.Builder
+	b.WriteString("# users of winnow, NAME:HASH; the first one is an administrator\n")
+	for _, n := range names {
+		b.WriteString(n + ":" + hashes[n] + "\n")
+	}
+	for _, n := range slices.Sorted(maps.Keys(removed)) {
+		b.WriteString(removedMark + n + " " + removed[n].Format(time.RFC3339Nano) + "\n")
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // mode 0600
+	if err != nil {
+		return diag.Errorf(diag.Config, "--users-file: %w", err)
+	}
+	_, err = f.WriteString(b.String())
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		os.Remove(f.Name()) // the first error is the one to tell
+		return diag.Errorf(diag.Config, "--users-file: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package auth
+
+import (
+	"crypto/subtle"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+
+	"golang.org/x/crypto/argon2"
+)
+
+// hashed is a password's hash: argon2id with its parameters, in the form that other programs write too.
+type hashed struct {
+	memory, passes uint32 // memory in KiB
+	threads        uint8
+	salt, sum      []byte
+}
+
+// cost is that of new hashes: some 30 ms on one core.
+var cost = hashed{memory: 19 << 10, passes: 2, threads: 1}
+
+func (h hashed) of(password string) []byte {
+	return argon2.IDKey([]byte(password), h.salt, h.passes, h.memory, h.threads, 32)
+}
+
+func (h hashed) String() string {
+	enc := base64.RawStdEncoding
+	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, h.memory, h.passes, h.threads, enc.EncodeToString(h.salt), enc.EncodeToString(h.sum))
+}
+
+func readHash(text string) (h hashed, err error) {
+	parts := strings.Split(text, "$")
+	if len(parts) != 6 || parts[1] != "argon2id" || parts[2] != fmt.Sprintf("v=%d", argon2.Version) {
+		return h, errors.New("no hash of argon2id")
+	}
+	if _, err := fmt.Sscanf(parts[3], "m=%d,t=%d,p=%d", &h.memory, &h.passes, &h.threads); err != nil {
+		return h, err
+	}
+	if h.memory > 1<<20 || h.passes == 0 || h.passes > 100 || h.threads == 0 {
+		return h, errors.New("its cost is out of bounds")
+	}
+	if h.salt, err = base64.RawStdEncoding.DecodeString(parts[4]); err != nil {
+		return h, err
+	}
+	if h.sum, err = base64.RawStdEncoding.DecodeString(parts[5]); err == nil && len(h.sum) != 32 {
+		err = errors.New("its length is wrong")
+	}
+	return h, err
+}
+
+// matches reports whether hash is that of password. An empty hash, of a user who is not there, takes as long.
+func matches(hash, password string) bool {
+	h, err := readHash(hash)
+	if err != nil {
+		h = cost
+		h.salt, h.sum = make([]byte, 16), nil
+	}
+	return subtle.ConstantTimeCompare(h.of(password), h.sum) == 1
+}

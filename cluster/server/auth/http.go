@@ -1,0 +1,76 @@
+package auth
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// unguarded are the paths that need no login. Load balancers request them, and they reveal nothing.
+var unguarded = []string{"/healthz", "/readyz"}
+
+// Handler lets requests pass if their user has logged in: by Basic authentication, for which browsers show a dialog, by a bearer token or by the
+// connection's certificate. next finds the user name as that of Basic authentication. Headers with which clients of Trino name another user are
+// removed. u may be nil: then nobody logs in.
+func Handler(u *Users, next http.Handler) http.Handler {
+	if u == nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if slices.Contains(unguarded, r.URL.Path) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		as, err := u.request(r)
+		if err != nil {
+			code := http.StatusUnauthorized
+			if diag.KindOf(err) == diag.Unavailable {
+				code = http.StatusInternalServerError // the user need not type the password again; clients of Trino would try 503 for minutes
+			} else {
+				w.Header().Set("WWW-Authenticate", `Basic realm="winnow", charset="UTF-8"`)
+			}
+			http.Error(w, Reason(err, "log in with a user and password of this server"), code)
+			return
+		}
+		r.SetBasicAuth(as.User, "")
+		for header := range r.Header {
+			if strings.HasPrefix(header, "X-Trino-") || strings.HasPrefix(header, "X-Presto-") {
+				if name := header[strings.LastIndexByte(header, '-')+1:]; name == "User" || strings.Contains(header, "-Original-") || strings.HasSuffix(header, "-Role") {
+					r.Header.Del(header)
+				}
+			}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// Reason returns what a client is told that may not log in: refused if the error is ErrRefused.
+func Reason(err error, refused string) string {
+	var d *diag.Error
+	if errors.Is(err, ErrRefused) || !errors.As(err, &d) {
+		return refused
+	}
+	return d.Msg
+}
+
+// request finds out who has sent r.
+func (u *Users) request(r *http.Request) (Login, error) {
+	if name, password, ok := r.BasicAuth(); ok {
+		return u.Check(name, password)
+	}
+	given := r.Header.Get("Authorization")
+	if scheme, token, _ := strings.Cut(given, " "); strings.EqualFold(scheme, "Bearer") {
+		return u.Token(strings.TrimSpace(token))
+	}
+	if given != "" {
+		return Login{}, u.refuse("", time.Now(), ErrRefused)
+	}
+	if as, ok := u.Certificate(r.TLS); ok {
+		return as, nil
+	}
+	return Login{}, ErrRefused // at once: a browser asks whether it has to log in
+}

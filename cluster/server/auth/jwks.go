@@ -1,0 +1,224 @@
+package auth
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	keysKept   = 15 * time.Minute // how long the keys of a URL are used before they are asked for again
+	keysPause  = time.Minute      // between two requests for them
+	keysMissed = 5 * time.Second  // the same if a token names a key that is not known
+	keysWait   = 5 * time.Second  // for an answer
+	keysLength = 1 << 20          // bytes, at most
+)
+
+// Check refuses settings that cannot work. It asks no other machine.
+func (i *Issuer) Check() error {
+	if i.Name == "" {
+		return diag.Errorf(diag.Config, "--jwt-issuer is missing: it is what the tokens have as iss")
+	}
+	if i.Keys == "" {
+		return i.secure("--jwt-issuer", i.Name)
+	}
+	if !isURL(i.Keys) {
+		_, err := i.fromFile()
+		return err
+	}
+	return i.secure("--jwt-keys", i.Keys)
+}
+
+// secure refuses an address from which keys would come in clear, unless it is on this machine.
+func (i *Issuer) secure(what, address string) error {
+	at, err := url.Parse(address)
+	switch {
+	case err != nil:
+		return diag.Errorf(diag.Config, "%s: %w", what, err)
+	case !isURL(address):
+		return diag.Errorf(diag.Config, "%s %s is no address at which its keys could be looked up", what, address).WithHint("--jwt-keys takes their file or address")
+	case at.Scheme == "http" && !egress.IsHere(at):
+		return diag.Errorf(diag.Config, "%s %s: keys that come in clear can be replaced on the way", what, address).WithHint("write https://")
+	}
+	return nil
+}
+
+func isURL(text string) bool {
+	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
+}
+
+// keys returns the keys with an ID, or all of them for "". One that is not known may be new.
+func (i *Issuer) keys(id string) []jose.JSONWebKey {
+	found, read := i.named(id)
+	if len(found) > 0 && time.Since(read) < keysKept && (i.Keys == "" || isURL(i.Keys)) {
+		return found
+	}
+	i.asking.Lock() // the keys that are known serve others meanwhile
+	defer i.asking.Unlock()
+	i.refresh(len(found) == 0)
+	found, _ = i.named(id)
+	return found
+}
+
+// named returns the known keys with an ID, and when they came.
+func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, k := range i.set {
+		if id == "" || k.KeyID == id || k.KeyID == "" { // keys in PEM have none
+			out = append(out, k)
+		}
+	}
+	return out, i.read
+}
+
+// refresh reads the keys if they may have changed, or with missed if one was not among them. Keys that cannot be read leave the old ones in
+// force. It holds i.asking.
+func (i *Issuer) refresh(missed bool) {
+	now := time.Now()
+	var set []jose.JSONWebKey
+	var err error
+	if i.Keys == "" || isURL(i.Keys) {
+		pause := keysPause
+		if missed {
+			pause = keysMissed
+		}
+		if now.Sub(i.tried) < pause {
+			return
+		}
+		i.tried = now
+		set, err = i.fetch()
+	} else {
+		stamp, changed, serr := i.stamp.Next(i.Keys)
+		if serr == nil && !changed {
+			return
+		}
+		i.stamp = stamp // a wrong file is told of once
+		set, err = i.fromFile()
+	}
+	if err != nil {
+		i.Log.Error("the keys of the issuer stay as they were", "err", err)
+		return
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.set, i.read = set, now
+}
+
+func (i *Issuer) fromFile() ([]jose.JSONWebKey, error) {
+	text, err := os.ReadFile(i.Keys)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "--jwt-keys: %w", err)
+	}
+	set, err := parseKeys(text)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "--jwt-keys %s: %w", i.Keys, err)
+	}
+	return set, nil
+}
+
+// fetch asks for the keys. Without an address for them it first asks the issuer's discovery document for one.
+func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
+	at := i.Keys
+	if at == "" {
+		page := strings.TrimSuffix(i.Name, "/") + "/.well-known/openid-configuration"
+		text, err := get(page)
+		if err != nil {
+			return nil, err
+		}
+		var found struct {
+			Issuer string
+			Keys   string `json:"jwks_uri"`
+		}
+		if err := json.Unmarshal(text, &found); err != nil {
+			return nil, fmt.Errorf("%s: %w", page, err)
+		}
+		if found.Issuer != i.Name {
+			return nil, fmt.Errorf("%s is of the issuer %q: --jwt-issuer %s is another one", page, found.Issuer, i.Name)
+		}
+		at = found.Keys
+		if err := i.secure("the jwks_uri of "+page, at); err != nil {
+			return nil, err
+		}
+	}
+	text, err := get(at)
+	if err != nil {
+		return nil, err
+	}
+	set, err := parseKeys(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", at, err)
+	}
+	return set, nil
+}
+
+func get(address string) ([]byte, error) {
+	client := http.Client{Timeout: keysWait, CheckRedirect: func(*http.Request, []*http.Request) error {
+		return errors.New("it leads to another address: name that one")
+	}}
+	answer, err := client.Get(address)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(answer.Body, keysLength))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", address, err)
+	}
+	if answer.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s answers %s", address, answer.Status)
+	}
+	return text, nil
+}
+
+// parseKeys reads a JSON Web Key Set, or public keys and certificates in PEM.
+func parseKeys(text []byte) (out []jose.JSONWebKey, err error) {
+	var set struct {
+		Keys []json.RawMessage `json:"keys"`
+	}
+	if json.Unmarshal(text, &set) == nil {
+		for _, raw := range set.Keys {
+			var k jose.JSONWebKey
+			if k.UnmarshalJSON(raw) == nil && k.Valid() && k.IsPublic() { // others are for other uses
+				out = append(out, k)
+			}
+		}
+	}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		var key any
+		switch block.Type {
+		case "PUBLIC KEY":
+			key, err = x509.ParsePKIXPublicKey(block.Bytes)
+		case "RSA PUBLIC KEY":
+			key, err = x509.ParsePKCS1PublicKey(block.Bytes)
+		case "CERTIFICATE":
+			var cert *x509.Certificate
+			if cert, err = x509.ParseCertificate(block.Bytes); err == nil {
+				key = cert.PublicKey
+			}
+		default:
+			err = fmt.Errorf("%s is no public key", block.Type)
+		}
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, jose.JSONWebKey{Key: key})
+	}
+	if len(out) == 0 {
+		return nil, errors.New("there is no public key: want a JSON Web Key Set or PEM")
+	}
+	return out, nil
+}

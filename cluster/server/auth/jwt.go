@@ -1,0 +1,124 @@
+package auth
+
+import (
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Issuer checks JSON Web Tokens that an identity provider has signed.
+type Issuer struct {
+	Name     string // the issuer that tokens name
+	Keys     string // file or URL of its keys, as a JSON Web Key Set or in PEM; "": the discovery document at Name tells where they are
+	Audience string // the program that tokens are for or were given to; "": any
+	Claim    string // that has the user's name, such as preferred_username
+	Groups   string // the claim that has the user's groups; "": none
+	Log      *slog.Logger
+
+	asking sync.Mutex // held while the keys are asked for; it guards tried and stamp
+	tried  time.Time  // when the keys were last asked for
+	stamp  sys.Stamp  // of the file
+
+	mu   sync.Mutex
+	set  []jose.JSONWebKey
+	read time.Time // when they last came
+}
+
+// clockSkew is accepted between the clocks of the issuer and this machine.
+const clockSkew = 30 * time.Second
+
+// algorithms are those that sign with a private key: one that is shared with the issuer would let each of its other servers make tokens.
+var algorithms = []jose.SignatureAlgorithm{
+	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
+}
+
+// user returns who has a token. The error is ErrRefused if the issuer did not sign it. Else it gives the reason, which whoever has
+// the token can read in it.
+func (i *Issuer) user(token string) (holder, error) {
+	t, err := jwt.ParseSigned(token, algorithms)
+	if err != nil || len(t.Headers) != 1 {
+		return holder{}, ErrRefused
+	}
+	var registered jwt.Claims
+	var all map[string]any
+	signed := false
+	for _, key := range i.keys(t.Headers[0].KeyID) {
+		if key.Algorithm != "" && key.Algorithm != t.Headers[0].Algorithm || key.Use == "enc" {
+			continue
+		}
+		if signed = t.Claims(key.Key, &registered, &all) == nil; signed {
+			break
+		}
+	}
+	if !signed {
+		return holder{}, ErrRefused
+	}
+	err = registered.ValidateWithLeeway(jwt.Expected{Issuer: i.Name, Time: time.Now()}, clockSkew)
+	party, _ := all["azp"].(string) // the program that the user has logged in to: Keycloak does not list it as an audience
+	name, _ := claim(all, i.Claim).(string)
+	name = strings.ToLower(name)
+	switch {
+	case errors.Is(err, jwt.ErrExpired), registered.Expiry == nil:
+		return holder{}, diag.Errorf(diag.Auth, "the token has ended")
+	case errors.Is(err, jwt.ErrInvalidIssuer):
+		return holder{}, i.misfit("its issuer is %q, not %q", registered.Issuer, i.Name)
+	case err != nil:
+		return holder{}, i.misfit("it is not valid yet: the clock of its issuer is ahead")
+	case i.Audience != "" && party != i.Audience && !registered.Audience.Contains(i.Audience):
+		return holder{}, i.misfit("it was given to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
+	case !isName(name):
+		return holder{}, i.misfit("its claim %s has no user name; it has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+	}
+	if i.Groups == "" {
+		return holder{name: name}, nil
+	}
+	return holder{name: name, told: true, groups: groupsIn(claim(all, i.Groups)), at: registered.IssuedAt.Time()}, nil
+}
+
+// misfit is the error of a token that this server's flags do not fit. An administrator has to see it.
+func (i *Issuer) misfit(format string, args ...any) error {
+	err := diag.Errorf(diag.Auth, "the token is refused: "+format, args...)
+	i.Log.Warn(err.Msg)
+	return err
+}
+
+// claim returns the claim with this name. Dots lead into nested ones, such as realm_access.roles, unless a claim has them in its name.
+func claim(all map[string]any, name string) any {
+	if v, ok := all[name]; ok {
+		return v
+	}
+	for i := range len(name) {
+		if inner, ok := all[name[:i]].(map[string]any); ok && name[i] == '.' {
+			if v := claim(inner, name[i+1:]); v != nil {
+				return v
+			}
+		}
+	}
+	return nil
+}
+
+// groupsIn returns the groups of a claim, a name or a list of names. Keycloak writes groups as paths: /sales/north is the group sales/north.
+func groupsIn(claim any) []string {
+	list, ok := claim.([]any)
+	if !ok {
+		list = []any{claim}
+	}
+	var groups []string
+	for _, g := range list {
+		if text, ok := g.(string); ok {
+			groups = append(groups, strings.ToLower(strings.TrimPrefix(text, "/")))
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
+}

@@ -1,0 +1,202 @@
+package auth
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// file returns a file with the users root, whose password is r, and bob, whose is b.
+func file(t *testing.T) string {
+	t.Helper()
+	cost.memory, cost.passes = 8, 1 // quick
+	path := filepath.Join(t.TempDir(), "users")
+	for _, name := range []string{"root", "Bob"} {
+		first, err := Add(path, name, strings.ToLower(name[:1]))
+		if err != nil || first != (name == "root") {
+			t.Fatal(first, err)
+		}
+	}
+	return path
+}
+
+func open(t *testing.T, path string) *Users {
+	t.Helper()
+	u, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.refusal = 0
+	return u
+}
+
+func TestCheck(t *testing.T) {
+	path := file(t)
+	u := open(t, path)
+	for _, c := range []struct {
+		name, password string
+		want           bool
+	}{
+		{"bob", "b", true}, {"BOB", "b", true}, {"bob", "b", true}, {"bob", "B", false}, {"bob", "", false}, {"bob", "r", false}, {"ann", "b", false},
+		{"", "", false}, {"bo", "bb", false}, {"bob:b", "", false},
+	} {
+		as, err := u.Check(c.name, c.password)
+		if got := err == nil && as == (Login{"bob", true}); got != c.want || err != nil && !errors.Is(err, ErrRefused) {
+			t.Errorf("%s with %q: %v, %v", c.name, c.password, as, err)
+		}
+	}
+	if st, err := os.Stat(path); err != nil || st.Mode().Perm() != 0o600 {
+		t.Errorf("the file: %v, %v", st.Mode(), err)
+	}
+	if got := u.Admins(); !slices.Equal(got, []string{"root"}) {
+		t.Errorf("administrators: %v", got)
+	}
+}
+
+// TestRefusalTakesItsTime: whatever is wrong with a login, the answer comes after the same time.
+func TestRefusalTakesItsTime(t *testing.T) {
+	u := open(t, file(t))
+	u.refusal = 50 * time.Millisecond
+	for name, try := range map[string]func() (Login, error){
+		"a wrong password": func() (Login, error) { return u.Check("bob", "wrong") },
+		"an unknown name":  func() (Login, error) { return u.Check("nobody", "wrong") },
+		"no password":      func() (Login, error) { return u.Check("bob", "") },
+		"a wrong token":    func() (Login, error) { return u.Token("winnow_x.y") },
+		"garbage":          func() (Login, error) { return u.Token("") },
+	} {
+		began := time.Now()
+		if _, err := try(); err == nil {
+			t.Errorf("%s gets in", name)
+		}
+		if took := time.Since(began); took < u.refusal {
+			t.Errorf("%s is refused after %s", name, took)
+		}
+	}
+}
+
+// TestChangedFile: a server learns of new passwords and removed users by itself, and their tokens end.
+func TestChangedFile(t *testing.T) {
+	path := file(t)
+	u := open(t, path)
+	proof := u.Sign("bob", "text")
+	if !u.Signed("bob", "text", proof, time.Now()) || u.Signed("bob", "other", proof, time.Now()) || u.Signed("root", "text", proof, time.Now()) ||
+		u.Signed("bob", "text", proof, time.Now().Add(-sessionLife)) {
+		t.Error("a token stands for another login than its own")
+	}
+	if _, err := u.Check("bob", "b"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Add(path, "bob", "new password"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := u.Check("bob", "b"); err == nil {
+		t.Error("the old password is still right")
+	}
+	if _, err := u.Check("bob", "new password"); err != nil {
+		t.Error(err)
+	}
+	if u.Signed("bob", "text", proof, time.Now()) {
+		t.Error("a token has survived its password")
+	}
+	if err := Remove(path, "bob"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := u.Check("bob", "new password"); err == nil {
+		t.Error("bob is gone and gets in")
+	}
+	if err := os.WriteFile(path, []byte("garbage"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := u.Check("root", "r"); err != nil {
+		t.Errorf("a damaged file has shut everybody out: %v", err)
+	}
+}
+
+func TestWrongFiles(t *testing.T) {
+	for text, want := range map[string]string{
+		"":              "no user",
+		"# nothing\r\n": "no user",
+		"bob:secret\n":  ":1: this line is not",
+		"\n\nbob\n":     ":3: this line is not",
+		"bob:$argon2id$v=19$m=99999999,t=1,p=1$AAAA$AAAA\n": ":1:",
+	} {
+		path := filepath.Join(t.TempDir(), "users")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var d *diag.Error
+		if _, err := Open(path); !errors.As(err, &d) || d.Kind != diag.Config || !strings.Contains(d.Msg, want) {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+	if _, err := Open(filepath.Join(t.TempDir(), "none")); diag.KindOf(err) != diag.Config {
+		t.Error(err)
+	}
+	for _, name := range []string{"", "a:b", "a b", "-x", "a\nb", strings.Repeat("x", 200)} {
+		if _, err := Add(filepath.Join(t.TempDir(), "users"), name, "p"); err == nil {
+			t.Errorf("%q is taken for a name", name)
+		}
+	}
+}
+
+// TestHandler: a request names who has logged in, whatever other names it has.
+func TestHandler(t *testing.T) {
+	h := Handler(open(t, file(t)), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		user, _, _ := r.BasicAuth()
+		w.Write([]byte(user + r.Header.Get("X-Trino-User") + r.Header.Get("X-Presto-User") + r.Header.Get("X-Trino-Original-User") + r.Header.Get("X-Trino-Schema")))
+	}))
+	for _, c := range []struct {
+		path, user, password string
+		code                 int
+		want                 string
+	}{
+		{"/", "Bob", "b", 200, "bobshop"}, {"/", "bob", "x", 401, ""}, {"/", "", "", 401, ""}, {"/ui/app.js", "", "", 401, ""}, {"/healthz", "", "", 200, "rootrootrootshop"},
+	} {
+		r := httptest.NewRequest("GET", c.path, nil)
+		if c.user != "" {
+			r.SetBasicAuth(c.user, c.password)
+		}
+		for _, name := range []string{"X-Trino-User", "X-Presto-User", "X-Trino-Original-User"} {
+			r.Header.Set(name, "root")
+		}
+		r.Header.Set("X-Trino-Schema", "shop")
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, r)
+		if w.Code != c.code || c.code == 200 && w.Body.String() != c.want {
+			t.Errorf("%s as %s: %d %s", c.path, c.user, w.Code, w.Body)
+		}
+	}
+}
+
+func TestReplaced(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "users")
+	add := func(name string) {
+		t.Helper()
+		if _, err := Add(path, name, "password"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range []string{"root", "ann", "bob"} {
+		add(name)
+	}
+	if err := errors.Join(Remove(path, "ann"), Remove(path, "bob")); err != nil {
+		t.Fatal(err)
+	}
+	add("bob")
+	add("root") // another password
+	u, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := u.Replaced(); len(got) != 1 || got["bob"].IsZero() {
+		t.Errorf("replaced: %v, want bob", got)
+	}
+}

@@ -1,0 +1,136 @@
+package auth
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"sync"
+
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// certificate is a pair of files that is read again when one has changed.
+type certificate struct {
+	cert, key string
+
+	mu     sync.Mutex
+	stamps [2]sys.Stamp
+	read   *tls.Certificate
+}
+
+// ServerTLS returns the configuration of a server with the certificate and key of two PEM files. If the files change, later connections get the new
+// ones, unless certificate and key do not fit each other. Clients can log in by a certificate that an authority in the file clientCA has signed; ""
+// means none.
+func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
+	c := &certificate{cert: cert, key: key}
+	if err := c.load(); err != nil {
+		return nil, err
+	}
+	out := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.load() // the old one stays
+		return c.read, nil
+	}}
+	if clientCA == "" {
+		return out, nil
+	}
+	ca := &clientAuthorities{file: clientCA}
+	if err := ca.load(); err != nil {
+		return nil, err
+	}
+	out.NextProtos = []string{"h2", "http/1.1"}                                    // servers add theirs to a copy, which the function below does not have
+	out.ClientAuth, out.SessionTicketsDisabled = tls.VerifyClientCertIfGiven, true // a session would outlast its authority
+	each := out.Clone()
+	out.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		now := each.Clone()
+		now.ClientCAs = ca.current()
+		return now, nil
+	}
+	return out, nil
+}
+
+// clientAuthorities are those who sign clients' certificates. Their file is read again when it has changed.
+type clientAuthorities struct {
+	file string
+
+	mu    sync.Mutex
+	stamp sys.Stamp
+	read  *x509.CertPool
+}
+
+func (a *clientAuthorities) load() error {
+	stamp, changed, err := a.stamp.Next(a.file)
+	if err != nil {
+		return diag.Errorf(diag.Config, "--tls-client-ca: %w", err)
+	}
+	if !changed {
+		return nil
+	}
+	pool, err := authorities("--tls-client-ca", a.file)
+	if err == nil {
+		a.read, a.stamp = pool, stamp
+	}
+	return err
+}
+
+func (a *clientAuthorities) current() *x509.CertPool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.load() // the old ones stay
+	return a.read
+}
+
+// authorities reads the certificates of a PEM file that a flag names.
+func authorities(flag, file string) (*x509.CertPool, error) {
+	pem, err := os.ReadFile(file)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "%s: %w", flag, err)
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(pem) {
+		return nil, diag.Errorf(diag.Config, "%s: %s has no certificate in PEM", flag, file)
+	}
+	return pool, nil
+}
+
+func (c *certificate) load() error {
+	stamps, either := c.stamps, false
+	for i, name := range []string{c.cert, c.key} {
+		stamp, changed, err := c.stamps[i].Next(name)
+		if err != nil {
+			return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err)
+		}
+		stamps[i], either = stamp, either || changed
+	}
+	if !either {
+		return nil
+	}
+	pair, err := tls.LoadX509KeyPair(c.cert, c.key)
+	if err != nil {
+		return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err).WithHint("both are PEM files; the key is that of the certificate")
+	}
+	c.read, c.stamps = &pair, stamps
+	return nil
+}
+
+// ClientTLS returns the configuration of a client that trusts the certificates of a PEM file, or the system's if ca is "", and shows the
+// certificate of two other files, if there are any.
+func ClientTLS(ca, cert, key string) (*tls.Config, error) {
+	out := &tls.Config{MinVersion: tls.VersionTLS12}
+	var err error
+	if ca != "" {
+		if out.RootCAs, err = authorities("--tls-ca", ca); err != nil {
+			return nil, err
+		}
+	}
+	if cert != "" || key != "" {
+		pair, err := tls.LoadX509KeyPair(cert, key)
+		if err != nil {
+			return nil, diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err)
+		}
+		out.Certificates = []tls.Certificate{pair}
+	}
+	return out, nil
+}

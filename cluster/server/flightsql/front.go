@@ -1,0 +1,153 @@
+package flightsql
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow/flight"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/exec/arrowipc"
+	"github.com/winnowdb/winnow/proto/flightpb"
+)
+
+// front adds requests to Arrow's Flight SQL server that it does not support: the token handshake, session actions, bulk writes, and a check of the
+// Arrow data that clients send.
+type front struct {
+	flight.FlightServer
+	server *server
+}
+
+// Actions of our own.
+const (
+	actionSummary = "winnow.summary" // what the last statement of the session took, as JSON
+	actionState   = "winnow.state"   // client.State, as JSON
+	actionVar     = "winnow.var"     // body name=value: sets a variable
+)
+
+// Handshake returns a bearer token to users who have logged in. If logins are off, any name gets one. A user with a token keeps it.
+func (f *front) Handshake(stream flight.FlightService_HandshakeServer) error {
+	c := stream.Context().Value(callKey{}).(*call)
+	c.told = true
+	t := c.session.current()
+	t.id = handle()
+	text := bearer + " " + cmp.Or(c.access, t.text())
+	if err := stream.SendHeader(metadata.Pairs("authorization", text)); err != nil {
+		return err
+	}
+	return stream.Send(&flight.HandshakeResponse{Payload: []byte(text)})
+}
+
+// DoAction handles session actions itself and passes on the others.
+func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActionServer) error {
+	ss := f.server.session(stream.Context())
+	switch cmd.Type {
+	case "SetSessionOptions":
+		var req flightpb.SetSessionOptionsRequest
+		if err := proto.Unmarshal(cmd.Body, &req); err != nil {
+			return status.Errorf(codes.InvalidArgument, "SetSessionOptions: %v", err)
+		}
+		return sendProto(stream, ss.setOptions(stream.Context(), &req))
+	case "GetSessionOptions":
+		return sendProto(stream, ss.options())
+	case "CloseSession":
+		stream.Context().Value(callKey{}).(*call).told = true
+		f.server.close(ss)
+		return sendProto(stream, &flightpb.CloseSessionResult{Status: flightpb.CloseSessionResult_CLOSED})
+	case actionSummary:
+		ss.mu.Lock()
+		last := ss.last
+		ss.mu.Unlock()
+		if last == nil {
+			last = &coord.Summary{}
+		}
+		return sendJSON(stream, last)
+	case actionState:
+		return sendJSON(stream, client.StateOf(ss.conn))
+	case actionVar:
+		name, value, _ := strings.Cut(string(cmd.Body), "=")
+		ss.conn.SetVar(name, value)
+		return stream.Send(&flight.Result{})
+	}
+	return f.FlightServer.DoAction(cmd, stream)
+}
+
+func sendJSON(stream flight.FlightService_DoActionServer, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return status.Error(codes.Internal, err.Error())
+	}
+	return stream.Send(&flight.Result{Body: b})
+}
+
+func sendProto(stream flight.FlightService_DoActionServer, m proto.Message) error {
+	b, err := proto.Marshal(m)
+	if err != nil {
+		return status.Error(codes.Internal, err.Error())
+	}
+	return stream.Send(&flight.Result{Body: b})
+}
+
+// PollFlightInfo responds at once: statements with an effect have ended by then, and queries begin when their rows are fetched.
+func (f *front) PollFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.PollInfo, error) {
+	info, err := f.GetFlightInfo(ctx, desc)
+	if err != nil {
+		return nil, err
+	}
+	done := 1.0
+	return &flight.PollInfo{Info: info, Progress: &done}, nil
+}
+
+// DoPut accepts only Arrow messages whose lengths fit the received bytes. It runs bulk writes itself.
+func (f *front) DoPut(stream flight.FlightService_DoPutServer) error {
+	in := &checkedPut{FlightService_DoPutServer: stream}
+	head, err := in.Recv()
+	if err != nil {
+		return err
+	}
+	in.head = head
+	var command anypb.Any
+	var ingest flightpb.CommandStatementIngest
+	if proto.Unmarshal(head.GetFlightDescriptor().GetCmd(), &command) == nil && command.MessageIs(&ingest) {
+		if err := command.UnmarshalTo(&ingest); err != nil {
+			return status.Errorf(codes.InvalidArgument, "CommandStatementIngest: %v", err)
+		}
+		return f.server.ingest(&ingest, in)
+	}
+	return f.FlightServer.DoPut(in)
+}
+
+// DoExchange is not part of Flight SQL.
+func (f *front) DoExchange(flight.FlightService_DoExchangeServer) error {
+	return status.Error(codes.Unimplemented, "DoExchange is not part of Flight SQL")
+}
+
+type checkedPut struct {
+	flight.FlightService_DoPutServer
+	check arrowipc.Checker
+	head  *flight.FlightData // that has been received already, nil when it was given out
+}
+
+// Recv checks each message before Arrow's reader, which trusts lengths, sees it.
+func (c *checkedPut) Recv() (*flight.FlightData, error) {
+	if data := c.head; data != nil {
+		c.head = nil
+		return data, nil
+	}
+	data, err := c.FlightService_DoPutServer.Recv()
+	if err != nil {
+		return nil, err
+	}
+	if err := c.check.Message(data.DataHeader, data.DataBody); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	return data, nil
+}

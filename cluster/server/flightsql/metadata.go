@@ -1,0 +1,253 @@
+package flightsql
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/flight"
+	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
+	"github.com/apache/arrow/go/v15/arrow/flight/flightsql/schema_ref"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+)
+
+// catalogName is the one catalog that clients see.
+const catalogName = "winnow"
+
+// describe announces one of the metadata commands.
+func describe(desc *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
+	return info(desc, schema, -1, desc.Cmd), nil
+}
+
+// one sends the rows in b, in types that clients support.
+func one(b *array.RecordBuilder) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	defer b.Release()
+	rec := b.NewRecord()
+	defer rec.Release()
+	parts := cut(rec)
+	out := make(chan flight.StreamChunk, len(parts))
+	for _, part := range parts {
+		out <- flight.StreamChunk{Data: part}
+	}
+	close(out)
+	return b.Schema(), out, nil
+}
+
+// GetFlightInfoCatalogs announces the catalogs.
+func (s *server) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.Catalogs)
+}
+
+// DoGetCatalogs lists the one catalog.
+func (s *server) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.Catalogs)
+	AddRow(b, catalogName)
+	return one(b)
+}
+
+// GetFlightInfoSchemas announces the databases.
+func (s *server) GetFlightInfoSchemas(_ context.Context, _ flightsql.GetDBSchemas, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.DBSchemas)
+}
+
+// DoGetDBSchemas lists the databases.
+func (s *server) DoGetDBSchemas(ctx context.Context, cmd flightsql.GetDBSchemas) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	snap, err := s.session(ctx).conn.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, wire.Status(err)
+	}
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.DBSchemas)
+	for _, name := range slices.Sorted(maps.Keys(snap.Databases)) {
+		if inCatalog(cmd.GetCatalog()) && Matches(cmd.GetDBSchemaFilterPattern(), name) {
+			AddRow(b, catalogName, name)
+		}
+	}
+	return one(b)
+}
+
+// GetFlightInfoTables announces the tables.
+func (s *server) GetFlightInfoTables(_ context.Context, cmd flightsql.GetTables, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	if cmd.GetIncludeSchema() {
+		return describe(desc, schema_ref.TablesWithIncludedSchema)
+	}
+	return describe(desc, schema_ref.Tables)
+}
+
+// DoGetTables lists tables and views, with their columns if asked.
+func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	snap, err := s.session(ctx).conn.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, wire.Status(err)
+	}
+	if err := snap.List(); err != nil {
+		return nil, nil, wire.Status(err)
+	}
+	schema := schema_ref.Tables
+	if cmd.GetIncludeSchema() {
+		schema = schema_ref.TablesWithIncludedSchema
+	}
+	names := !cmd.GetIncludeSchema() && byADBC(ctx)
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
+	for _, db := range slices.Sorted(maps.Keys(snap.Databases)) {
+		if !inCatalog(cmd.GetCatalog()) || !Matches(cmd.GetDBSchemaFilterPattern(), db) {
+			continue
+		}
+		for t := range snap.Databases[db].Tables.All() {
+			name, kind := strings.ToLower(t.Name), TableType(t)
+			if !Matches(cmd.GetTableNameFilterPattern(), name) || !WantedType(cmd.GetTableTypes(), kind) {
+				continue
+			}
+			if names {
+				kind = strings.ToLower(kind)
+			}
+			row := []any{catalogName, db, name, kind}
+			if cmd.GetIncludeSchema() {
+				row = append(row, flight.SerializeSchema(tableSchema(t), memory.DefaultAllocator))
+			}
+			AddRow(b, row...)
+		}
+	}
+	return one(b)
+}
+
+// byADBC reports whether the caller is ADBC's driver. SQLAlchemy uses it to list tables without their columns, and expects the type "table"; JDBC's
+// tools expect "TABLE".
+func byADBC(ctx context.Context) bool {
+	md, _ := metadata.FromIncomingContext(ctx) // nil has no values
+	return slices.ContainsFunc(md.Get("user-agent"), func(agent string) bool { return strings.Contains(agent, "ADBC") })
+}
+
+// remarksKey is the field metadata for a column's comment.
+const remarksKey = "ARROW:FLIGHT:SQL:REMARKS"
+
+// tableSchema returns a table's columns with the metadata that JDBC and ODBC read.
+func tableSchema(t *catalog.Table) *arrow.Schema {
+	var fields []arrow.Field
+	for _, c := range t.AllColumns() {
+		more := []string{flightsql.CatalogNameKey, catalogName, flightsql.SchemaNameKey, t.Database, flightsql.TableNameKey, t.Name}
+		if c.Comment != "" {
+			more = append(more, remarksKey, redact.Text(c.Comment))
+		}
+		fields = append(fields, arrow.Field{Name: c.Name, Type: clientType(c.Type), Nullable: true, Metadata: columnMetadata(c.Type, more...)})
+	}
+	return arrow.NewSchema(fields, nil)
+}
+
+const (
+	typeTable = "TABLE"
+	typeView  = "VIEW"
+)
+
+// TableType returns TABLE or VIEW.
+func TableType(t *catalog.Table) string {
+	if t.Kind == catalog.View {
+		return typeView
+	}
+	return typeTable
+}
+
+// WantedType reports whether a client asks for tables of this kind. Some clients use the names of the SQL standard.
+func WantedType(kinds []string, kind string) bool {
+	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k string) bool {
+		return strings.EqualFold(k, kind) || kind == typeTable && strings.EqualFold(k, "BASE TABLE")
+	})
+}
+
+// GetFlightInfoTableTypes announces the kinds of tables.
+func (s *server) GetFlightInfoTableTypes(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.TableTypes)
+}
+
+// DoGetTableTypes lists the kinds of tables.
+func (s *server) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.TableTypes)
+	AddRow(b, typeTable)
+	AddRow(b, typeView)
+	return one(b)
+}
+
+// Text tables have no keys: these lists are empty.
+
+// GetFlightInfoPrimaryKeys announces no keys.
+func (s *server) GetFlightInfoPrimaryKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.PrimaryKeys)
+}
+
+// DoGetPrimaryKeys lists no keys.
+func (s *server) DoGetPrimaryKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.PrimaryKeys))
+}
+
+// GetFlightInfoImportedKeys announces no keys.
+func (s *server) GetFlightInfoImportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.ImportedKeys)
+}
+
+// DoGetImportedKeys lists no keys.
+func (s *server) DoGetImportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ImportedKeys))
+}
+
+// GetFlightInfoExportedKeys announces no keys.
+func (s *server) GetFlightInfoExportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.ExportedKeys)
+}
+
+// DoGetExportedKeys lists no keys.
+func (s *server) DoGetExportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ExportedKeys))
+}
+
+// GetFlightInfoCrossReference announces no keys.
+func (s *server) GetFlightInfoCrossReference(_ context.Context, _ flightsql.CrossTableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	return describe(desc, schema_ref.CrossReference)
+}
+
+// DoGetCrossReference lists no keys.
+func (s *server) DoGetCrossReference(context.Context, flightsql.CrossTableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.CrossReference))
+}
+
+func inCatalog(c *string) bool { return c == nil || *c == "" || *c == catalogName }
+
+// Matches reports whether name matches an SQL pattern with % and _. nil and "" match every name.
+func Matches(pattern *string, name string) bool {
+	return pattern == nil || *pattern == "" || like(strings.ToLower(*pattern), name)
+}
+
+func like(p, s string) bool {
+	for p != "" {
+		switch p[0] {
+		case '%':
+			for i := range len(s) + 1 {
+				if like(p[1:], s[i:]) {
+					return true
+				}
+			}
+			return false
+		case '\\':
+			if len(p) > 1 {
+				p = p[1:]
+			}
+		case '_':
+			if s == "" {
+				return false
+			}
+			p, s = p[1:], s[1:]
+			continue
+		}
+		if s == "" || s[0] != p[0] {
+			return false
+		}
+		p, s = p[1:], s[1:]
+	}
+	return s == ""
+}

@@ -1,0 +1,275 @@
+package flightsql
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"reflect"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/stats"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// An unused session is closed: after gone if its client has no connection any more, after silent if it has one, because that can be the connection
+// of a proxy. The client's token restores everything except temporary tables.
+const (
+	gone   = 15 * time.Minute
+	silent = 24 * time.Hour
+)
+
+// session is the state of one client. It belongs to the token that the client sends on any connection. A client that keeps neither cookies nor
+// tokens has one session for each connection.
+type session struct {
+	id   string
+	conn *coord.Conn
+	end  *time.Timer // nil if it ends with its connection
+
+	mu       sync.Mutex
+	token    token // as told last
+	prepared map[string]*prepared
+	last     *coord.Summary // of the last statement, for our own shell
+	lines    int            // connections that it is used by
+}
+
+// newSession begins the session of t. Headers with the names of settings are options of the connection: JDBC and ADBC send options that their
+// drivers do not know like that.
+func (s *server) newSession(t token, md metadata.MD) *session {
+	t.id = cmp.Or(t.id, handle())
+	ss := &session{id: t.id, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
+	ss.conn.SetClient(strings.Join(md["user-agent"], " "))
+	for key, values := range md {
+		if _, set := t.State.Settings[key]; !set && coord.IsSetting(key) {
+			ss.conn.Option(key, values[len(values)-1])
+		}
+	}
+	ss.conn.Resume(t.State)
+	return ss
+}
+
+// current returns the token for the present state of the session.
+func (ss *session) current() token {
+	state := ss.conn.State()
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if !reflect.DeepEqual(state, ss.token.State) {
+		ss.token.State = state
+		ss.token.Changes++
+	}
+	return ss.token
+}
+
+// resume returns the session of t. It begins it anew if this server does not have it, or has only an earlier state than t.
+func (s *server) resume(t token, md metadata.MD) *session {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ss := s.sessions[t.key()]
+	if ss == nil {
+		ss = s.newSession(t, md)
+		ss.end = time.AfterFunc(silent, func() { s.close(ss) })
+		s.sessions[t.key()] = ss
+		return ss
+	}
+	ss.end.Reset(silent)
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if t.Changes > ss.token.Changes { // another coordinator has served the client meanwhile
+		ss.token = t
+		ss.conn.Resume(t.State)
+	}
+	return ss
+}
+
+// close ends a session.
+func (s *server) close(ss *session) {
+	if ss.end != nil {
+		ss.end.Stop()
+	}
+	s.mu.Lock()
+	if key := ss.token.key(); s.sessions[key] == ss {
+		delete(s.sessions, key)
+	}
+	s.mu.Unlock()
+	ss.conn.Close(context.Background()) // nobody is left to tell of an error
+}
+
+// line is a network connection. It stores the sessions of clients that keep no token.
+type line struct {
+	mu    sync.Mutex
+	plain map[string]*session // by the authorization that they send
+	used  map[*session]bool   // those of tokens
+}
+
+// lineKey and callKey are the keys of the line and the call in a context.
+type (
+	lineKey struct{}
+	callKey struct{}
+)
+
+// TagConn, HandleConn, TagRPC and HandleRPC implement stats.Handler, which reports the end of a connection.
+func (s *server) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+	return context.WithValue(ctx, lineKey{}, &line{plain: map[string]*session{}, used: map[*session]bool{}})
+}
+
+// HandleConn closes the sessions of a connection that has ended. Sessions with a token wait for another connection.
+func (s *server) HandleConn(ctx context.Context, st stats.ConnStats) {
+	l, _ := ctx.Value(lineKey{}).(*line)
+	if _, ended := st.(*stats.ConnEnd); !ended || l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, ss := range l.plain {
+		s.close(ss)
+	}
+	for ss := range l.used {
+		ss.mu.Lock()
+		if ss.lines--; ss.lines == 0 {
+			ss.end.Reset(gone)
+		}
+		ss.mu.Unlock()
+	}
+	clear(l.plain)
+	clear(l.used)
+}
+
+// TagRPC does nothing.
+func (s *server) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+
+// HandleRPC does nothing.
+func (s *server) HandleRPC(context.Context, stats.RPCStats) {}
+
+// call is one call of a client and whose it is.
+type call struct {
+	session *session
+	sent    string // the token that came, "" if none did
+	foreign bool   // the client logs in with each call by something that is not ours to replace
+	access  string // that is a token
+	told    bool   // the answer carries all that the client has to know
+
+	mu    sync.Mutex
+	stats winnowpb.Stats // with the warnings of the statements that the call has run
+}
+
+// warn adds the warnings of a statement to those of ctx's call.
+func warn(ctx context.Context, sum coord.Summary) {
+	c := ctx.Value(callKey{}).(*call)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	op.MergeStats(&c.stats, sum.Stats)
+}
+
+// trailers returns the warnings of the call, for which Flight SQL has no message.
+func (c *call) trailers() metadata.MD {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return metadata.MD{render.WarningHeader: render.HeaderWarnings(&c.stats)}
+}
+
+// begin finds out whose call this is.
+func (s *server) begin(ctx context.Context) (*call, error) {
+	md, _ := metadata.FromIncomingContext(ctx)
+	who, err := s.caller(ctx, md)
+	if err != nil {
+		return nil, err
+	}
+	l, _ := ctx.Value(lineKey{}).(*line)
+	c := &call{sent: who.sent, foreign: who.foreign, access: who.access}
+	if who.sent != "" {
+		c.session = s.resume(who.token, md)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if !l.used[c.session] {
+			l.used[c.session] = true
+			c.session.mu.Lock()
+			c.session.lines++
+			c.session.mu.Unlock()
+		}
+		return c, nil
+	}
+	key := who.user + "\x00" + first(md, "authorization")
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.session = l.plain[key]; c.session == nil {
+		c.session = s.newSession(who.token, md)
+		l.plain[key] = c.session
+	}
+	return c, nil
+}
+
+// headers returns the token that the client must send from now on. A client that has sent none gets its own, with the options that were set on its
+// connection, because a proxy can share a connection among clients.
+func (c *call) headers() metadata.MD {
+	if c.told {
+		return nil
+	}
+	c.told = true
+	t := c.session.current()
+	if c.sent == "" {
+		t.id = handle()
+	}
+	text := t.text()
+	if text == c.sent {
+		return nil
+	}
+	md := metadata.Pairs("set-cookie", (&http.Cookie{Name: cookie, Value: text, Path: "/", HttpOnly: true}).String())
+	if !c.foreign {
+		md.Set("authorization", bearer+" "+text)
+	}
+	return md
+}
+
+// session returns the session of a call.
+func (s *server) session(ctx context.Context) *session { return ctx.Value(callKey{}).(*call).session }
+
+// unary and stream are interceptors. They find the session of each call, and return its token to the client.
+func (s *server) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	c, err := s.begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	res, err := next(context.WithValue(ctx, callKey{}, c), req)
+	grpc.SetHeader(ctx, c.headers()) // fails only for a client that has gone
+	grpc.SetTrailer(ctx, c.trailers())
+	return res, err
+}
+
+func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	c, err := s.begin(stream.Context())
+	if err != nil {
+		return err
+	}
+	t := &telling{ServerStream: stream, ctx: context.WithValue(stream.Context(), callKey{}, c), call: c}
+	err = next(srv, t)
+	stream.SetHeader(c.headers()) // fails only for a client that has gone, or has all headers
+	stream.SetTrailer(c.trailers())
+	return err
+}
+
+// telling sends the session's token before the first message.
+type telling struct {
+	grpc.ServerStream
+	ctx  context.Context
+	call *call
+}
+
+// Context returns the context that has the call.
+func (t *telling) Context() context.Context { return t.ctx }
+
+// SendMsg sends m.
+func (t *telling) SendMsg(m any) error {
+	if md := t.call.headers(); md != nil {
+		if err := t.SetHeader(md); err != nil {
+			return err
+		}
+	}
+	return t.ServerStream.SendMsg(m)
+}

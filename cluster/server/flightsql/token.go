@@ -1,0 +1,196 @@
+package flightsql
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/timezone"
+)
+
+// token identifies a client. It has the state of the client's session, so that another or a restarted coordinator can continue the session.
+type token struct {
+	user, id    string
+	users       *auth.Users // who sign it; nil where nobody logs in
+	Changes     int         `json:"n,omitempty"` // how often the state has changed
+	Login       int64       `json:"l,omitempty"` // when the user has logged in, in seconds of Unix time
+	coord.State             // as of then
+}
+
+// key is what the server knows the session of t by: nobody gets at that of another user.
+func (t token) key() string { return t.user + ":" + t.id }
+
+const (
+	cookie = "winnow-session"
+	bearer = "Bearer"
+	// anonymous is the name of users who do not send one.
+	anonymous = "anonymous"
+	// maxState is the size limit in bytes of the state in a token, because some clients accept only 8 KiB of headers. A longer state is stored only
+	// on this server.
+	maxState = 3 << 10
+)
+
+// text returns t as headers carry it: user:id:state in base64.
+func (t token) text() string {
+	b, err := json.Marshal(t)
+	if err != nil || len(b) > maxState {
+		b, _ = json.Marshal(token{Login: t.Login, State: coord.State{Database: t.Database, Zone: t.Zone, InTransaction: t.InTransaction}}) // strings can always be written
+	}
+	text := base64.RawURLEncoding.EncodeToString([]byte(t.user + ":" + t.id + ":" + string(b)))
+	if t.users != nil {
+		text += "." + t.users.Sign(t.user, text)
+	}
+	return text
+}
+
+// readToken is the inverse of text. ok is false for a token that this server has not signed, and for one that is no longer valid. proven: the token
+// proves a login by itself.
+func readToken(users *auth.Users, text string) (t token, ok, proven bool) {
+	text, proof, _ := strings.Cut(text, ".")
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || !utf8.Valid(b) {
+		return t, false, false
+	}
+	user, rest, _ := strings.Cut(string(b), ":")
+	id, state, ok := strings.Cut(rest, ":")
+	if !ok || user == "" || len(id) != len(handle()) || json.Unmarshal([]byte(state), &t) != nil {
+		return token{}, false, false
+	}
+	t.user, t.id, t.users = user, id, users
+	return t, true, users == nil || users.Signed(user, text, proof, time.Unix(t.Login, 0))
+}
+
+// who describes the client of a call, by the headers.
+type who struct {
+	token
+	sent    string // the newest token of ours, "" if there is none
+	foreign bool   // the client logs in with each call by something that is not ours to replace
+	access  string // that is a token
+}
+
+// caller reads the headers: a cookie or token of this server, else the user name of Basic authentication, and the database and time zone with which
+// the client begins. JDBC sends unknown options of its URL as headers. A user name takes precedence over a cookie, because a proxy can store one
+// cookie for all its clients.
+func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
+	w := who{token: token{user: anonymous, users: s.users}}
+	w.Database, w.Zone = strings.ToLower(first(md, "schema")), first(md, "zone")
+	if _, err := timezone.Load(w.Zone); err != nil {
+		return w, status.Errorf(codes.InvalidArgument, "no time zone %q: write a region such as Europe/Berlin, or UTC", w.Zone)
+	}
+	named := false
+	kept := func(text string) bool {
+		t, ok, proven := readToken(s.users, text)
+		if !ok || !proven && !named || named && t.user != w.user {
+			return false
+		}
+		if !proven { // it only says what the client has set
+			t.Login = w.Login
+		}
+		if w.sent == "" || t.Changes > w.Changes {
+			w.token, w.sent = t, text
+		}
+		return true
+	}
+	entered := func(as auth.Login, token string) {
+		w.user, named = as.User, true
+		if as.Password {
+			w.Login = time.Now().Unix()
+		} else {
+			w.foreign, w.access = true, token
+		}
+	}
+	given := md.Get("authorization")
+	for _, v := range given {
+		scheme, value, _ := strings.Cut(strings.TrimSpace(v), " ")
+		switch {
+		case strings.EqualFold(scheme, "Basic"):
+			b, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimSpace(value), "="))
+			if err != nil {
+				return w, status.Error(codes.Unauthenticated, "the authorization header is not valid base64")
+			}
+			w.user, named = userIn(string(b)), true
+			if s.users != nil {
+				_, password, _ := strings.Cut(string(b), ":")
+				as, err := s.users.Check(w.user, password)
+				if err != nil {
+					return w, loginStatus(err, auth.ErrRefused.Msg)
+				}
+				entered(as, password)
+			}
+		case strings.EqualFold(scheme, bearer):
+			if kept(value) {
+				continue
+			}
+			w.foreign = w.sent == ""
+			if s.users != nil {
+				as, err := s.users.Token(strings.TrimSpace(value))
+				if err != nil {
+					return w, loginStatus(err, "the token is wrong or has ended")
+				}
+				entered(as, value)
+			}
+		}
+	}
+	if s.users != nil && len(given) == 0 {
+		if p, ok := peer.FromContext(ctx); ok {
+			if over, ok := p.AuthInfo.(credentials.TLSInfo); ok {
+				if as, ok := s.users.Certificate(&over.State); ok {
+					entered(as, "")
+				}
+			}
+		}
+	}
+	for _, line := range md.Get("cookie") {
+		cookies, err := http.ParseCookie(line)
+		if err != nil {
+			continue // another server's, which a proxy has passed on
+		}
+		for _, c := range cookies {
+			if c.Name == cookie {
+				kept(c.Value)
+			}
+		}
+	}
+	if s.users != nil && !named && w.sent == "" {
+		return w, status.Error(codes.Unauthenticated, "log in with a user and password of this server")
+	}
+	return w, nil
+}
+
+// loginStatus returns the gRPC status of a failed login; refused is the message for a wrong one. A login that could not be checked is UNAVAILABLE,
+// so that clients keep their password and try again.
+func loginStatus(err error, refused string) error {
+	if diag.KindOf(err) == diag.Unavailable {
+		return wire.Status(err)
+	}
+	return status.Error(codes.Unauthenticated, auth.Reason(err, refused))
+}
+
+// userIn returns the name in name:secret.
+func userIn(pair string) string {
+	if user, _, _ := strings.Cut(pair, ":"); user != "" && utf8.ValidString(user) {
+		return user
+	}
+	return anonymous
+}
+
+func first(md metadata.MD, key string) string {
+	if v := md.Get(key); len(v) > 0 {
+		return v[0]
+	}
+	return ""
+}

@@ -1,0 +1,65 @@
+package hiveserver2
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/server/auth"
+)
+
+const thriftType = "application/x-thrift"
+
+// certificateKey is the key of a connection's TLS state in the contexts of its requests.
+type certificateKey struct{}
+
+// withCertificate implements http.Server.ConnContext.
+func withCertificate(ctx context.Context, c net.Conn) context.Context {
+	return context.WithValue(ctx, certificateKey{}, c.(*peeked).tls)
+}
+
+// handler answers calls over HTTP, of users who have logged in. The path is a setting of each client, usually /cliservice: all are taken, and
+// none is open to everybody.
+func (s *Server) handler() http.Handler {
+	guarded := auth.Handler(s.cfg.Users, http.HandlerFunc(s.serveHTTP))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.TLS, _ = r.Context().Value(certificateKey{}).(*tls.ConnectionState)
+		r.URL.Path = "/"
+		guarded.ServeHTTP(w, r)
+	})
+}
+
+// serveHTTP answers a call that is the body of a request. Pages in browsers are not answered: programs name no origin.
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":
+		http.Error(w, "this port answers no browser", http.StatusForbidden)
+		return
+	case r.Method != http.MethodPost || !strings.HasPrefix(r.Header.Get("Content-Type"), thriftType):
+		w.Header().Set("Allow", http.MethodPost)
+		http.Error(w, "this is HiveServer2's protocol: POST a call as "+thriftType, http.StatusMethodNotAllowed)
+		return
+	}
+	control := http.NewResponseController(w)
+	control.SetReadDeadline(time.Now().Add(s.rest))
+	message, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxMessage))
+	if err != nil {
+		w.Header().Set("Connection", "close")
+		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+		return
+	}
+	control.SetReadDeadline(time.Time{})
+	user, _, _ := r.BasicAuth() // it has been checked
+	answer, err := (&client{server: s, user: cmp.Or(user, anonymous)}).answer(r.Context(), message)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Content-Type", thriftType)
+	w.Write(answer) // fails if the client is gone
+}

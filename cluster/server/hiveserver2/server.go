@@ -1,0 +1,198 @@
+// Package hiveserver2 speaks HiveServer2's protocol over a coordinator: beeline, Hive's JDBC and ODBC drivers, PyHive, impyla and Hue connect
+// by it. One port answers binary Thrift, with SASL or without, and Thrift over HTTP. It only encodes.
+//
+// Read Server first, then client, which has a method for each call of the service.
+package hiveserver2
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	maxMessage   = 16 << 20         // bytes that a client may send at once
+	loginTimeout = 20 * time.Second // for a client that has connected to say who it is
+	idleSession  = 4 * time.Hour    // after which a session without a call ends
+	abandoned    = 5 * time.Minute  // after which a statement over HTTP ends that nobody asks for: its client may be gone
+	sweepEvery   = 30 * time.Second // for these two
+)
+
+// Config is what a Server needs.
+type Config struct {
+	Coordinator *coord.Coordinator
+	Version     string
+	Users       *auth.Users // nil: nobody logs in
+	TLS         *tls.Config // nil: in clear
+	Now         func() time.Time
+}
+
+// Server answers the clients of one port.
+type Server struct {
+	cfg  Config
+	rest time.Duration // that a client has to send the rest of a message
+	http *http.Server
+	web  *handedOver // connections that speak HTTP
+	stop chan struct{}
+	done sync.WaitGroup // connections
+
+	mu       sync.Mutex
+	open     map[net.Conn]bool
+	listener net.Listener
+	sessions map[string]*session
+	closed   bool
+}
+
+// New returns a Server, which Serve starts and Close ends.
+func New(cfg Config) *Server {
+	s := &Server{cfg: cfg, rest: time.Minute, stop: make(chan struct{}), open: map[net.Conn]bool{}, sessions: map[string]*session{}}
+	s.http = &http.Server{Handler: s.handler(), ConnContext: withCertificate, ReadHeaderTimeout: loginTimeout, IdleTimeout: idleSession}
+	s.web = &handedOver{conns: make(chan net.Conn), stop: s.stop}
+	return s
+}
+
+// Serve answers the clients that l accepts until Close.
+func (s *Server) Serve(l net.Listener) error {
+	s.mu.Lock()
+	s.listener = l
+	if s.closed {
+		l.Close()
+	}
+	s.mu.Unlock()
+	s.web.address = l.Addr()
+	s.done.Go(func() { s.http.Serve(s.web) }) // ends with s.stop
+	s.done.Go(s.sweep)
+	for {
+		c, err := l.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return nil
+		}
+		if err != nil { // too many open files, for one
+			select {
+			case <-s.stop:
+				return nil
+			case <-time.After(100 * time.Millisecond):
+			}
+			continue
+		}
+		if tcp, ok := c.(*net.TCPConn); ok { // a client whose machine is gone ends nothing by itself
+			tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3})
+		}
+		s.done.Go(func() {
+			if s.track(c, true) && !s.greet(c) {
+				c.Close()
+			}
+			s.track(c, false)
+		})
+	}
+}
+
+// track notes that c is open or no longer; false if the server has ended.
+func (s *Server) track(c net.Conn, open bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		c.Close()
+		return false
+	}
+	if open {
+		s.open[c] = true
+	} else {
+		delete(s.open, c)
+	}
+	return true
+}
+
+// Drain takes no new clients, and returns when no statement runs or ctx has ended.
+func (s *Server) Drain(ctx context.Context) {
+	s.mu.Lock()
+	if s.listener != nil {
+		s.listener.Close()
+	}
+	var running []*operation
+	for _, ss := range s.sessions {
+		running = append(running, ss.all()...)
+	}
+	s.mu.Unlock()
+	for _, o := range running {
+		select {
+		case <-o.ready:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Close ends all connections, sessions and statements, and returns when nothing of them is left.
+func (s *Server) Close() {
+	s.mu.Lock()
+	if s.closed {
+		s.mu.Unlock()
+		return
+	}
+	s.closed = true
+	close(s.stop)
+	if s.listener != nil {
+		s.listener.Close()
+	}
+	for c := range s.open {
+		c.Close()
+	}
+	var all []*session
+	for _, ss := range s.sessions {
+		all = append(all, ss)
+	}
+	s.mu.Unlock()
+	s.http.Close()
+	for _, ss := range all {
+		s.end(ss, errServerEnds)
+	}
+	s.done.Wait()
+}
+
+var (
+	errServerEnds = diag.Errorf(diag.Cancelled, "the server ends")
+	errGone       = diag.Errorf(diag.Cancelled, "the client has gone")
+)
+
+// handedOver gives an HTTP server the connections that turned out to speak HTTP.
+type handedOver struct {
+	address net.Addr
+	conns   chan net.Conn
+	stop    chan struct{}
+}
+
+// Accept implements net.Listener.
+func (h *handedOver) Accept() (net.Conn, error) {
+	select {
+	case c := <-h.conns:
+		return c, nil
+	case <-h.stop:
+		return nil, net.ErrClosed
+	}
+}
+
+// Close implements net.Listener; stop ends it.
+func (h *handedOver) Close() error { return nil }
+
+// Addr implements net.Listener.
+func (h *handedOver) Addr() net.Addr { return h.address }
+
+// peeked is a connection whose first bytes have been looked at.
+type peeked struct {
+	net.Conn
+	in  *bufio.Reader
+	tls *tls.ConnectionState // nil: in clear
+}
+
+// Read implements net.Conn.
+func (p *peeked) Read(b []byte) (int, error) { return p.in.Read(b) }

@@ -1,0 +1,217 @@
+// Package monitor exports metrics for Prometheus, and traces over OTLP. Both are made when a statement has ended, from the coordinator's record of
+// it, so they do not slow statements down.
+//
+// Read Metrics first.
+package monitor
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/connectors/client/breaker"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+)
+
+// Metrics are the figures of a node.
+type Metrics struct {
+	registry     *prometheus.Registry
+	statements   *prometheus.CounterVec
+	errors       *prometheus.CounterVec
+	duration     prometheus.Histogram
+	bytes        *prometheus.CounterVec
+	files        prometheus.Counter
+	rows         prometheus.Counter
+	spilled      prometheus.Counter
+	avoidedFiles *prometheus.CounterVec
+	avoidedBytes *prometheus.CounterVec
+}
+
+// Node has the sources of the metrics that are read only when they are requested.
+type Node struct {
+	Coordinator *coord.Coordinator // nil on a worker
+	Members     member.Members
+	Memory      *op.Budget
+	Cache       *diskcache.Cache // nil: none
+	Outside     *breaker.Services
+	Slots       int
+	Version     string
+}
+
+// NewMetrics returns figures that are all zero.
+func NewMetrics() *Metrics {
+	counter := func(name, help string) prometheus.Counter {
+		return prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
+	}
+	by := func(label, name, help string) *prometheus.CounterVec {
+		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
+	}
+	m := &Metrics{
+		registry:   prometheus.NewRegistry(),
+		statements: by("state", "winnow_statements_total", "Statements that have ended, by state."),
+		errors:     by("kind", "winnow_statement_errors_total", "Statements that have failed, by kind of error."),
+		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "winnow_statement_duration_seconds", Help: "Time from the arrival of a statement to its last row.",
+			Buckets: []float64{.005, .02, .1, .5, 1, 2, 5, 10, 30, 60, 300, 1800},
+		}),
+		bytes:   by("store", "winnow_read_bytes_total", "Bytes that statements have read, as stored, by scheme of the store."),
+		files:   counter("winnow_read_files_total", "Files that statements have read."),
+		rows:    counter("winnow_read_rows_total", "Rows that statements have read."),
+		spilled: counter("winnow_spilled_bytes_total", "Bytes that statements have put on disk for want of memory."),
+
+		avoidedFiles: by("reason", "winnow_avoided_files_total", "Files that statements have skipped or got from a cache, by reason."),
+		avoidedBytes: by("reason", "winnow_avoided_bytes_total", "Bytes of those files, as stored, by reason."),
+	}
+	m.countAvoided(history.Avoided{})
+	for _, state := range []string{history.Finished, history.Failed, history.Cancelled} {
+		m.statements.WithLabelValues(state) // a rate needs the zero before the first one
+	}
+	m.registry.MustRegister(m.statements, m.errors, m.duration, m.bytes, m.files, m.rows, m.spilled, m.avoidedFiles, m.avoidedBytes,
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return m
+}
+
+// Ended counts a statement.
+func (m *Metrics) Ended(s *history.Statement) {
+	m.statements.WithLabelValues(s.State).Inc()
+	if s.State == history.Failed {
+		m.errors.WithLabelValues(string(s.Kind)).Inc()
+	}
+	m.duration.Observe(s.Wall.Seconds())
+	for store, n := range s.ReadBy {
+		m.bytes.WithLabelValues(store).Add(float64(n))
+	}
+	m.files.Add(float64(s.Files))
+	m.rows.Add(float64(s.RowsRead))
+	m.spilled.Add(float64(s.Spilled))
+	m.countAvoided(s.Avoided)
+}
+
+func (m *Metrics) countAvoided(all history.Avoided) {
+	for _, u := range all.ByReason() {
+		m.avoidedFiles.WithLabelValues(u.Reason).Add(float64(u.Files))
+		m.avoidedBytes.WithLabelValues(u.Reason).Add(float64(u.Bytes))
+	}
+}
+
+// Handler serves the metrics, including the present values of n.
+func (m *Metrics) Handler(n Node) http.Handler {
+	m.registry.MustRegister(n)
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
+}
+
+func gauge(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, labels, nil)
+}
+
+var (
+	buildInfo       = gauge("winnow_build_info", "1, with the version of this node.", "version")
+	statements      = gauge("winnow_statements", "Statements that run, or wait for their turn.", "state")
+	tasks           = gauge("winnow_tasks", "Tasks of this coordinator's statements that run or wait.")
+	workers         = gauge("winnow_workers", "Workers that take tasks of this coordinator.")
+	workersWanted   = gauge("winnow_workers_wanted", "Workers whose slots would hold all tasks that run or wait.")
+	reports         = gauge("winnow_reports", "Scheduled queries whose last run has failed, or that are late.", "state")
+	nodes           = gauge("winnow_nodes", "Nodes that this one sees, by role and state.", "role", "state")
+	slots           = gauge("winnow_slots", "Tasks that this node runs at once.")
+	memoryUsed      = gauge("winnow_memory_used_bytes", "Memory that the operators of all queries hold on this node.")
+	memoryLimit     = gauge("winnow_memory_limit_bytes", "Memory that they may hold before they spill.")
+	cacheUsed       = gauge("winnow_cache_used_bytes", "Size of the cache on the disk of this node.")
+	cacheLimit      = gauge("winnow_cache_limit_bytes", "Bound on that size; 0 without a cache.")
+	serviceRequests = gauge("winnow_service_requests_total", "Requests to an outside service.", "kind", "name")
+	serviceRetries  = gauge("winnow_service_retries_total", "Requests that were sent again.", "kind", "name")
+	serviceErrors   = gauge("winnow_service_errors_total", "Requests that have failed, by reason.", "kind", "name", "reason")
+	serviceOpen     = gauge("winnow_service_refused", "1 while calls to an outside service are refused, since it has failed again and again.", "kind", "name")
+)
+
+// Describe implements prometheus.Collector.
+func (n Node) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(n, out) }
+
+// Collect implements prometheus.Collector.
+func (n Node) Collect(out chan<- prometheus.Metric) {
+	send := func(kind prometheus.ValueType, desc *prometheus.Desc, v float64, labels ...string) {
+		out <- prometheus.MustNewConstMetric(desc, kind, v, labels...)
+	}
+	now := func(desc *prometheus.Desc, v float64, labels ...string) {
+		send(prometheus.GaugeValue, desc, v, labels...)
+	}
+	now(buildInfo, 1, n.Version)
+	now(slots, float64(n.Slots))
+	now(memoryUsed, float64(n.Memory.Used()))
+	now(memoryLimit, float64(n.Memory.Limit()))
+	now(cacheUsed, float64(n.Cache.Size()))
+	now(cacheLimit, float64(n.Cache.Limit()))
+	seen := map[[2]string]int{}
+	for _, node := range n.Members.Status() {
+		state := "alive"
+		switch {
+		case node.Trouble != "":
+			state = "trouble"
+		case node.Draining:
+			state = "draining"
+		}
+		seen[[2]string{node.Role, state}]++
+	}
+	for key, count := range seen {
+		now(nodes, float64(count), key[0], key[1])
+	}
+	if n.Coordinator != nil {
+		load := n.Coordinator.Load()
+		now(statements, float64(load.Running), history.Running)
+		now(statements, float64(load.Queued), history.Queued)
+		now(tasks, float64(load.Tasks))
+		ready := 0
+		for _, w := range n.Members.Workers() {
+			if !w.Draining {
+				ready++
+			}
+		}
+		now(workers, float64(ready))
+		now(workersWanted, float64(n.wanted(load.Tasks)))
+		n.collectReports(out)
+	}
+	for _, s := range n.Outside.All() {
+		st, name := s.Status(), redact.Text(s.Name)
+		send(prometheus.CounterValue, serviceRequests, float64(st.Requests), s.Kind, name)
+		send(prometheus.CounterValue, serviceRetries, float64(st.Retries), s.Kind, name)
+		for reason, count := range st.Errors {
+			send(prometheus.CounterValue, serviceErrors, float64(count), s.Kind, name, reason)
+		}
+		open := 0.0
+		if st.State != "closed" {
+			open = 1
+		}
+		now(serviceOpen, open, s.Kind, name)
+	}
+}
+
+func (n Node) collectReports(out chan<- prometheus.Metric) {
+	failed, late, ok, err := n.Coordinator.Behind(context.Background())
+	switch {
+	case err != nil:
+		out <- prometheus.NewInvalidMetric(reports, err)
+	case ok:
+		out <- prometheus.MustNewConstMetric(reports, prometheus.GaugeValue, float64(failed), "failed")
+		out <- prometheus.MustNewConstMetric(reports, prometheus.GaugeValue, float64(late), "late")
+	}
+}
+
+// wanted returns how many workers, of the same size as the present ones, could run all tasks at once.
+func (n Node) wanted(tasks int) int {
+	each, all := 0, n.Members.Workers()
+	for _, w := range all {
+		each += w.Slots
+	}
+	if len(all) > 0 {
+		each /= len(all)
+	}
+	each = max(each, 1)
+	return (tasks + each - 1) / each
+}

@@ -1,0 +1,391 @@
+// Package trino serves the HTTP protocol of Trino's and Presto's clients: their command lines, JDBC drivers, Python, SQLAlchemy, Superset and
+// Grafana. It is a front end of the coordinator and stores only the pages of running statements.
+//
+// Read Server first.
+package trino
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	mostText   = 1 << 20          // bytes of a statement
+	pageBytes  = 1 << 20          // of rows in one answer, about
+	patience   = time.Second      // that a request waits for rows
+	abandoned  = 5 * time.Minute  // after which a client that asks no more is taken for gone
+	sweepEvery = 30 * time.Second // for such clients
+	statement  = "/v1/statement"
+)
+
+// Server is the handler of /v1/statement and /v1/info. Close ends the statements under way.
+type Server struct {
+	coord   *coord.Coordinator
+	version string
+	now     func() time.Time
+	// Logins: users have logged in by Basic authentication. Users cannot access statements of others.
+	Logins bool
+
+	mu      sync.Mutex
+	running map[string]*query
+	stop    chan struct{}
+}
+
+// New returns a Server over c.
+func New(c *coord.Coordinator, version string, now func() time.Time) *Server {
+	s := &Server{coord: c, version: version, now: now, running: map[string]*query{}, stop: make(chan struct{})}
+	go func() {
+		for {
+			select {
+			case <-s.stop:
+				return
+			case <-time.After(sweepEvery):
+				s.sweep()
+			}
+		}
+	}()
+	return s
+}
+
+// Register adds the routes to mux.
+func (s *Server) Register(mux *http.ServeMux) {
+	mux.HandleFunc("POST "+statement, s.post)
+	mux.HandleFunc("GET "+statement+"/{id}/{page}", s.get)
+	mux.HandleFunc("DELETE "+statement+"/{id}/{page}", s.cancel)
+	mux.HandleFunc("DELETE /v1/query/{id}", s.cancel)
+	mux.HandleFunc("GET /v1/info", func(w http.ResponseWriter, _ *http.Request) {
+		write(w, map[string]any{"nodeVersion": map[string]string{"version": s.version}, "environment": "winnow", "coordinator": true, "starting": false, "uptime": "1.00m"})
+	})
+}
+
+// Close ends all statements.
+func (s *Server) Close() {
+	close(s.stop)
+	s.mu.Lock()
+	all := s.running
+	s.running = map[string]*query{}
+	s.mu.Unlock()
+	for _, q := range all {
+		q.end(errors.New("the server ends"))
+	}
+}
+
+func (s *Server) sweep() {
+	s.mu.Lock()
+	var gone []*query
+	for id, q := range s.running {
+		if s.now().Sub(q.asked) > abandoned {
+			gone = append(gone, q)
+			delete(s.running, id)
+		}
+	}
+	s.mu.Unlock()
+	for _, q := range gone {
+		q.end(errors.New("its client no longer asks for rows"))
+	}
+}
+
+// query is a running statement. It keeps the last page until the next one is requested: a client that has lost a response requests the page again,
+// and gets the same one.
+type query struct {
+	id      string
+	session session
+	cancel  context.CancelCauseFunc
+	ctx     context.Context
+	asked   time.Time // last; under Server.mu
+
+	mu      sync.Mutex // one request at a time
+	pages   chan page
+	columns []column
+	sent    int // number of the page kept
+	kept    *answer
+}
+
+// page is a piece of the rows, or the end.
+type page struct {
+	columns []column
+	rows    []byte // JSON lists with commas between
+	done    bool
+	err     error
+	text    string      // in which err has its place
+	headers http.Header // how the session has changed
+	changed int64
+	update  string
+	summary coord.Summary
+}
+
+// answer is the JSON of each response.
+type answer struct {
+	ID          string          `json:"id"`
+	InfoURI     string          `json:"infoUri"`
+	NextURI     string          `json:"nextUri,omitempty"`
+	Columns     []column        `json:"columns,omitempty"`
+	Data        json.RawMessage `json:"data,omitempty"`
+	Stats       stats           `json:"stats"`
+	Error       *fault          `json:"error,omitempty"`
+	UpdateType  string          `json:"updateType,omitempty"`
+	UpdateCount *int64          `json:"updateCount,omitempty"`
+	Warnings    []warning       `json:"warnings"`
+
+	headers http.Header
+}
+
+// send writes a as a response.
+func (a *answer) send(w http.ResponseWriter) {
+	maps.Copy(w.Header(), a.headers)
+	write(w, a)
+}
+
+type warning struct {
+	Code    warningCode `json:"warningCode"`
+	Message string      `json:"message"`
+}
+
+type warningCode struct {
+	Code int    `json:"code"`
+	Name string `json:"name"`
+}
+
+type stats struct {
+	State              string  `json:"state"`
+	Queued             bool    `json:"queued"`
+	Scheduled          bool    `json:"scheduled"`
+	Nodes              int     `json:"nodes"`
+	TotalSplits        int     `json:"totalSplits"`
+	QueuedSplits       int     `json:"queuedSplits"`
+	RunningSplits      int     `json:"runningSplits"`
+	CompletedSplits    int     `json:"completedSplits"`
+	CPUTimeMillis      int64   `json:"cpuTimeMillis"`
+	WallTimeMillis     int64   `json:"wallTimeMillis"`
+	QueuedTimeMillis   int64   `json:"queuedTimeMillis"`
+	ElapsedTimeMillis  int64   `json:"elapsedTimeMillis"`
+	ProcessedRows      int64   `json:"processedRows"`
+	ProcessedBytes     int64   `json:"processedBytes"`
+	PhysicalInputBytes int64   `json:"physicalInputBytes"`
+	PeakMemoryBytes    int64   `json:"peakMemoryBytes"`
+	SpilledBytes       int64   `json:"spilledBytes"`
+	ProgressPercentage float64 `json:"progressPercentage"`
+}
+
+func write(w http.ResponseWriter, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	json.NewEncoder(w).Encode(v) // fails if the client is gone
+}
+
+func (s *Server) post(w http.ResponseWriter, r *http.Request) {
+	ses, ok, err := sessionOf(r)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if !ok {
+		w.Header().Set("WWW-Authenticate", `Basic realm="winnow"`)
+		http.Error(w, "say who asks: "+ses.family+"User", http.StatusUnauthorized)
+		return
+	}
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, mostText))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+		return
+	}
+	q := &query{id: s.coord.NewID(), asked: s.now(), session: ses, pages: make(chan page, 2)}
+	q.ctx, q.cancel = context.WithCancelCause(coord.WithTrace(context.Background(), r.Header.Get("traceparent")))
+	s.mu.Lock()
+	s.running[q.id] = q
+	s.mu.Unlock()
+	go q.run(s.coord, string(text))
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	s.reply(w, r, q, 0)
+}
+
+func (s *Server) find(r *http.Request) *query {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q := s.running[r.PathValue("id")]
+	if q == nil {
+		return nil
+	}
+	if user, _, _ := r.BasicAuth(); s.Logins && user != q.session.user {
+		return nil
+	}
+	q.asked = s.now()
+	return q
+}
+
+func (s *Server) get(w http.ResponseWriter, r *http.Request) {
+	q := s.find(r)
+	number, err := strconv.Atoi(r.PathValue("page"))
+	if q == nil || err != nil {
+		http.Error(w, "no such statement is running", http.StatusNotFound)
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	switch {
+	case number == q.sent && q.kept != nil: // its answer was lost on the way
+		q.kept.send(w)
+	case number == q.sent+1:
+		s.reply(w, r, q, number)
+	default:
+		http.Error(w, "this page was sent, and so was the page after it", http.StatusGone)
+	}
+}
+
+func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
+	if q := s.find(r); q != nil {
+		// It stays known until sweep: another thread of the client may be about to ask for rows, and learns that it was cancelled.
+		q.end(diag.Errorf(diag.Cancelled, "the client cancelled the statement"))
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// reply sends the next page, or an empty one after some time. The caller holds q.mu.
+func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number int) {
+	p := page{}
+	select {
+	case next, more := <-q.pages:
+		if p = next; !more {
+			p = page{done: true, err: context.Cause(q.ctx)}
+		}
+	case <-time.After(patience):
+	case <-r.Context().Done():
+	}
+	if p.columns != nil {
+		q.columns = p.columns
+	}
+	a := q.answer(r, p, number)
+	q.sent, q.kept = number, a
+	a.send(w)
+}
+
+// end stops the statement and releases its resources.
+func (q *query) end(cause error) {
+	q.cancel(cause)
+	for range q.pages { // until run has ended
+	}
+}
+
+// run runs the statement and passes its rows on in pages.
+func (q *query) run(c *coord.Coordinator, sql string) {
+	defer close(q.pages)
+	conn, base := q.session.connect(q.ctx, c)
+	defer conn.Close(context.Background()) // there are no temporary tables
+	send := func(p page) bool {
+		select {
+		case q.pages <- p:
+			return true
+		case <-q.ctx.Done():
+			return false
+		}
+	}
+	before := conn.State()
+	a, res, err := start(q.ctx, conn, q.id, sql)
+	if err != nil {
+		send(page{done: true, err: err, text: a.text})
+		return
+	}
+	defer res.Close() // its error has come out of Next
+	style := style{parametric: q.session.parametric, zone: conn.Zone()}
+	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.State(), prepared: conn.PreparedTexts()})}
+	if len(res.Schema.Fields()) == 0 {
+		p.update, p.changed, p.done, p.summary = a.updateType(), res.Summary().Changed, true, res.Summary()
+		p.columns, p.rows = []column{style.column(arrow.Field{Name: "rows", Type: datatype.BigInt})}, fmt.Appendf(nil, "[%d]", p.changed)
+		if coord.OfSession(a.statement) {
+			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true]")
+		}
+		send(p)
+		return
+	}
+	for _, f := range res.Schema.Fields() {
+		p.columns = append(p.columns, style.column(f))
+	}
+	if show, ok := a.statement.(*ast.Show); ok && !show.Extended && listed[show.Kind] != "" {
+		p.columns[0].Name = listed[show.Kind]
+	}
+	for {
+		rec, err := res.Next(q.ctx)
+		p.summary = res.Summary()
+		if err != nil {
+			p.done = true
+			if !errors.Is(err, io.EOF) {
+				p.err, p.text = err, a.text
+			}
+			send(p)
+			return
+		}
+		for i := range int(rec.NumRows()) {
+			if len(p.rows) > 0 {
+				p.rows = append(p.rows, ',')
+			}
+			for c := range int(rec.NumCols()) {
+				p.rows = append(p.rows, map[bool]byte{true: '[', false: ','}[c == 0])
+				p.rows = style.appendValue(p.rows, rec.Column(c), i)
+			}
+			p.rows = append(p.rows, ']')
+			if len(p.rows) >= pageBytes {
+				if !send(p) {
+					rec.Release()
+					return
+				}
+				p = page{summary: p.summary}
+			}
+		}
+		rec.Release()
+	}
+}
+
+// answer returns p in the form of the protocol. URLs are absolute, because clients accept no others.
+func (q *query) answer(r *http.Request, p page, number int) *answer {
+	scheme := "http"
+	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
+		scheme = "https"
+	}
+	base := scheme + "://" + r.Host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
+	a := &answer{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []warning{}, headers: p.headers}
+	if a.Columns == nil {
+		a.Columns = q.columns
+	}
+	if len(p.rows) > 0 {
+		a.Data = json.RawMessage("[" + string(p.rows) + "]")
+	}
+	sum := p.summary
+	a.Stats = stats{State: "RUNNING", Scheduled: true, Nodes: 1, ElapsedTimeMillis: sum.Elapsed.Milliseconds(), WallTimeMillis: sum.Elapsed.Milliseconds()}
+	if sum.Stats != nil {
+		a.Stats.ProcessedRows, a.Stats.ProcessedBytes, a.Stats.SpilledBytes = sum.Stats.RowsRead, sum.Stats.BytesRead, sum.Stats.SpilledBytes
+		a.Stats.PhysicalInputBytes = sum.Stats.BytesRead
+		a.Stats.ProcessedBytes += sum.Stats.BytesCached + sum.Stats.BytesReused // ProcessedRows has their rows
+	}
+	switch {
+	case p.err != nil:
+		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", faultOf(p.text, p.err), nil, nil
+	case p.done:
+		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
+		for i, text := range render.Warnings(sum.Stats) { // JDBC keeps one warning for each code
+			a.Warnings = append(a.Warnings, warning{warningCode{i + 1, "WINNOW_WARNING"}, text})
+		}
+		if p.update != "" && p.update != "EMPTY" {
+			a.UpdateCount = &p.changed
+		}
+	default:
+		a.NextURI = base + statement + "/" + q.id + "/" + strconv.Itoa(number+1)
+	}
+	return a
+}

@@ -1,0 +1,43 @@
+package engineflags
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/instance"
+)
+
+// RegisterCachePlace adds the flags for the folder and the size of the disk cache to fs.
+func RegisterCachePlace(fs *pflag.FlagSet, c *instance.CacheConfig) {
+	if dir, err := os.UserCacheDir(); err == nil && filepath.IsAbs(dir) {
+		c.DefaultDir = filepath.Join(dir, "winnow")
+	}
+	fs.StringVar(&c.Dir, "cache-dir", os.Getenv("WINNOW_CACHE_DIR"),
+		"folder of the cache, which then also keeps copies of files read from S3 (default: winnow in the user's cache folder)")
+	fs.StringVar(&c.Bytes, "cache-bytes", Env("WINNOW_CACHE_BYTES", instance.DefaultCacheBytes),
+		"largest size of the cache; without --cache-dir, also at most a tenth of the free disk")
+}
+
+func (f *Flags) registerCache(fs *pflag.FlagSet) {
+	RegisterCachePlace(fs, &f.Cache)
+	f.cacheOn = cmp.Or(os.Getenv("WINNOW_CACHE"), "true")
+	flag := fs.VarPF((*switchText)(&f.cacheOn), "cache", "", "keep statistics of files, columns and results for later queries; --cache=false: keep nothing")
+	flag.NoOptDefVal = "true"
+}
+
+// switchText is a flag that is true or false. It is text, because a wrong value in the environment is reported only when the flag is used.
+type switchText string
+
+func (s *switchText) String() string { return string(*s) }
+func (s *switchText) Type() string   { return "bool" }
+func (s *switchText) Set(v string) error {
+	_, err := strconv.ParseBool(v)
+	if err == nil {
+		*s = switchText(v)
+	}
+	return err
+}

@@ -1,0 +1,96 @@
+// Package engineflags has the flags and environment variables that all commands with an engine share, and turns them into the engine's
+// configuration.
+//
+// Read Flags first.
+package engineflags
+
+import (
+	"cmp"
+	"os"
+	"runtime"
+	"strconv"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cmd/internal/heap"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Flags are the flags of every command that runs queries. Most of them set a field of Config directly. Resolve adds the rest.
+type Flags struct {
+	instance.Config
+	set                *pflag.FlagSet // that the flags are registered in
+	cacheOn            string         // true or false; "": true
+	trino, spark, hive remoteFlags
+}
+
+// Register adds the flags to fs.
+func (f *Flags) Register(fs *pflag.FlagSet) {
+	f.RegisterWarehouse(fs)
+	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory of a query in one process before it spills (default: half of what there is beyond 256MiB, at most 4GiB)")
+	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for spilled rows (default: the system's)")
+	f.registerCache(fs)
+	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
+		"metastore whose tables are hive.db.table: thrift://HOST:PORT of Hive, several separated by commas, a hive-site.xml with them, or glue://REGION of AWS")
+	fs.BoolVar(&f.MetastoreOnly, "metastore-only", false, "the databases of --metastore are all that there are, under their own names")
+	fs.StringVar(&f.KerberosKeytab, "kerberos-keytab", os.Getenv("WINNOW_KERBEROS_KEYTAB"), "file with the keys to log in to HDFS and Hive with (default: the tickets of kinit)")
+	fs.StringVar(&f.KerberosPrincipal, "kerberos-principal", os.Getenv("WINNOW_KERBEROS_PRINCIPAL"), "who logs in with --kerberos-keytab: USER@REALM (default: the only one in it)")
+	fs.StringVar(&f.Engine, "engine", os.Getenv("WINNOW_ENGINE"),
+		"where queries run: local or cluster (winnow itself), trino, spark, hive, athena, or auto: in one of these if they read much (default: local)")
+	f.registerRemotes(fs)
+	fs.StringVar(&f.TimeZone, "time-zone", "", "time zone of sessions (default: $TZ, else UTC)")
+	fs.StringVar(&f.Dialect, "dialect", os.Getenv("WINNOW_DIALECT"), "SQL dialect of sessions: hive or athena (default: hive)")
+	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that select transform may run; * for any")
+	fs.Lookup("allow-transform").NoOptDefVal = "*"
+	fs.IntVar(&f.Slots, "slots", runtime.NumCPU(), "tasks that run at once in this process")
+}
+
+// WithDefaults returns the configuration with the defaults that depend on the environment: the nearest warehouse, and the time zone of TZ.
+func (f *Flags) WithDefaults() instance.Config {
+	c := f.Config
+	c.Warehouse, c.TimeZone, c.Slots = f.findWarehouse(), cmp.Or(c.TimeZone, os.Getenv("TZ")), max(1, c.Slots)
+	return c
+}
+
+// Resolve returns the complete configuration: that of WithDefaults, with the switch of the caches and the passwords.
+func (f *Flags) Resolve() (instance.Config, error) {
+	c := f.WithDefaults()
+	on, err := strconv.ParseBool(cmp.Or(f.cacheOn, "true"))
+	if err != nil {
+		return c, diag.Errorf(diag.Config, "WINNOW_CACHE must be true or false, not %q", f.cacheOn)
+	}
+	c.Cache.Off = !on
+	err = cmp.Or(f.trino.readPassword(&c.Trino), f.spark.readPassword(&c.Spark), f.hive.readPassword(&c.Hive))
+	return c, err
+}
+
+// Open returns the engine that the flags describe.
+func (f *Flags) Open(version string, cl instance.Cluster) (*instance.Engine, error) {
+	c, err := f.Resolve()
+	if err != nil {
+		return nil, err
+	}
+	return instance.Open(c, version, cl)
+}
+
+// BoundHeap sets the memory limit of this process. With oneQuery, one query runs at a time, so the limit is little more than --memory.
+func (f *Flags) BoundHeap(oneQuery bool) error {
+	bytes, err := f.QueryBytes()
+	if err != nil {
+		return err
+	}
+	if !oneQuery {
+		bytes = 0
+	}
+	heap.Limit(instance.AvailableMemory(), bytes)
+	return nil
+}
+
+// Env returns the value of an environment variable, or def if it is not set.
+func Env(key, def string) string {
+	if v, ok := os.LookupEnv(key); ok {
+		return v
+	}
+	return def
+}

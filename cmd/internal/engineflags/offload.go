@@ -1,0 +1,62 @@
+package engineflags
+
+import (
+	"os"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// remoteFlags are the flags of one engine to which queries can be offloaded.
+type remoteFlags struct {
+	name         string
+	passwordFile string
+}
+
+// variable returns the name of the environment variable that stands for a flag, such as WINNOW_SPARK_PASSWORD for _PASSWORD.
+func (f *remoteFlags) variable(suffix string) string {
+	return "WINNOW_" + strings.ToUpper(f.name) + suffix
+}
+
+// register adds --NAME, which sets url, and --NAME-password-file. tokens is the end of the second flag's description.
+func (f *remoteFlags) register(fs *pflag.FlagSet, name string, url *string, usage, tokens string) {
+	f.name = name
+	fs.StringVar(url, name, os.Getenv(f.variable("")), usage)
+	fs.StringVar(&f.passwordFile, name+"-password-file", os.Getenv(f.variable("_PASSWORD_FILE")),
+		"file with the password for --"+name+tokens+" (default: "+f.variable("_PASSWORD")+")")
+}
+
+// readPassword sets the password of r, if r has an address.
+func (f *remoteFlags) readPassword(r *instance.Remote) (err error) {
+	if r.URL != "" {
+		r.Password, err = Password("--"+f.name+"-password-file", f.passwordFile, f.variable("_PASSWORD"))
+	}
+	return err
+}
+
+func (f *Flags) registerRemotes(fs *pflag.FlagSet) {
+	const hiveServer = " for queries: hive2://USER@HOST:PORT/DATABASE;ssl=true, as for JDBC"
+	f.trino.register(fs, "trino", &f.Trino.URL, "Trino or PrestoSQL for queries: https://USER@HOST:PORT/CATALOG", ", or with Bearer and a token")
+	f.spark.register(fs, "spark", &f.Spark.URL, "Spark or Kyuubi"+hiveServer, "")
+	f.hive.register(fs, "hive", &f.Hive.URL, "HiveServer2 of Hive 4"+hiveServer, "")
+	fs.StringVar(&f.Athena, "athena", os.Getenv("WINNOW_ATHENA"), "workgroup of AWS Athena for queries: athena://REGION/WORKGROUP?output=s3://BUCKET/FOLDER")
+}
+
+// Password returns the first line of the file that flag names, or the value of an environment variable if file is "".
+func Password(flag, file, variable string) (string, error) {
+	if file == "" {
+		return os.Getenv(variable), nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", diag.Errorf(diag.Config, "%s: %w", flag, err)
+	}
+	line, _, _ := strings.Cut(string(text), "\n")
+	if line = strings.TrimSuffix(line, "\r"); line == "" {
+		return "", diag.Errorf(diag.Config, "%s: the first line of %s is empty", flag, file)
+	}
+	return line, nil
+}

@@ -1,0 +1,60 @@
+package engineflags
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/catalog/store"
+)
+
+const defaultWarehouse = "warehouse"
+
+// RegisterWarehouse adds only --warehouse to fs, for commands that run no queries.
+func (f *Flags) RegisterWarehouse(fs *pflag.FlagSet) {
+	f.set = fs
+	fs.StringVar(&f.Warehouse, "warehouse", Env("WINNOW_WAREHOUSE", defaultWarehouse),
+		"folder of the catalog and of managed tables; by default also searched for in the folders above and in the user's data folder")
+}
+
+// findWarehouse returns the folder of the catalog: that of the flag, else the nearest folder called warehouse with a catalog, in this folder or
+// above it, else the user's own if it exists, else one in this folder, which the first change creates. It ignores folders that another user could
+// have made.
+func (f *Flags) findWarehouse() string {
+	if f.Warehouse != defaultWarehouse || f.set.Changed("warehouse") || os.Getenv("WINNOW_WAREHOUSE") != "" {
+		return f.Warehouse
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return f.Warehouse
+	}
+	for last := ""; dir != last; last, dir = dir, filepath.Dir(dir) {
+		if at := filepath.Join(dir, defaultWarehouse); hasCatalog(at) {
+			return at
+		}
+	}
+	if data := dataHome(); data != "" {
+		if at := filepath.Join(data, "winnow", defaultWarehouse); hasCatalog(at) {
+			return at
+		}
+	}
+	return f.Warehouse
+}
+
+func hasCatalog(warehouse string) bool {
+	st, err := os.Stat(filepath.Join(warehouse, store.File))
+	return err == nil && ownFile(st)
+}
+
+// dataHome returns the folder for a user's data by the XDG specification; "" if there is no home folder.
+func dataHome() string {
+	if dir := os.Getenv("XDG_DATA_HOME"); dir != "" {
+		return dir
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(home, ".local", "share")
+}

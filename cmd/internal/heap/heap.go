@@ -1,0 +1,63 @@
+// Package heap tunes the garbage collector of the winnow program. The engine leaves the collector alone, because other programs embed it.
+package heap
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+
+	"github.com/winnowdb/winnow/cmd/internal/start"
+)
+
+// The cost of a garbage collection depends on the number of pointers in use. Most memory of a query has no pointers: batches, hash tables. So the
+// heap may grow by about 60 MB before a collection, and by a quarter if it is large. The runtime alone would collect a small heap many times a
+// second.
+//
+// The limit is set by a ballast: a large allocation that is never touched, so the system gives it no memory. The limit is then a percentage of the
+// ballast. A percentage of the memory in use alone would have to change after each collection. The runtime would also return memory to the system
+// whenever the process is idle, and would have to fetch and clear it again page by page.
+const (
+	ballastBytes = 1 << 30
+	leastPercent = 6  // of what is in use with the ballast
+	largePercent = 25 // of what is in use without it
+
+	// A process that ends before this time avoids the collection that the ballast causes.
+	ballastAfter = 50 * time.Millisecond
+)
+
+// hasBallast: there is a ballast, or there will be one soon.
+var hasBallast bool
+
+// Pace sets when this process collects garbage. If GOGC is set, it decides instead. So does the runtime on systems that count memory before it
+// is touched.
+func Pace() {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	if hasBallast = reservable(); !hasBallast {
+		debug.SetGCPercent(100) // the runtime's own
+		return
+	}
+	debug.SetGCPercent(start.HeapPercent)
+	time.AfterFunc(ballastAfter, func() {
+		ballast := make([]byte, ballastBytes)
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		type cycle struct{ _ *byte } // with a pointer, as the runtime may keep tiny objects without one
+		var after func(*cycle)       // each collection, sooner or later
+		after = func(*cycle) {
+			metrics.Read(live)
+			debug.SetGCPercent(percentOver(live[0].Value.Uint64()))
+			runtime.SetFinalizer(&cycle{}, after)
+			runtime.KeepAlive(ballast)
+		}
+		after(nil)
+	})
+}
+
+// percentOver returns by how many percent a heap of live bytes, including the ballast, may grow.
+func percentOver(live uint64) int {
+	live = max(live, ballastBytes)
+	return max(leastPercent, int(largePercent*(live-ballastBytes)/live))
+}

@@ -1,0 +1,31 @@
+package heap
+
+import (
+	"math"
+	"runtime/debug"
+)
+
+const (
+	// processBytes is the memory of a process without the rows of its query.
+	processBytes = 64 << 20
+	// leastSpare is the memory left for data that the collector does not count, and for allocations during a collection.
+	leastSpare = 128 << 20
+	// heapPercent is the share of the available memory at which garbage is collected.
+	heapPercent = 90
+)
+
+// Limit sets the runtime's memory limit, so that garbage is collected before the process uses all of the available memory (0: unknown). Without it
+// the heap grows to twice the memory in use. A process that runs one query at a time passes that query's memory limit as queryBytes, others pass 0.
+func Limit(available, queryBytes int64) {
+	limit := int64(math.MaxInt64)
+	if available > 0 {
+		limit = max(min(available/100*heapPercent, available-leastSpare), available/2)
+	}
+	if queryBytes > 0 {
+		limit = min(limit, queryBytes+processBytes)
+	}
+	if hasBallast && limit < math.MaxInt64-ballastBytes {
+		limit += ballastBytes
+	}
+	debug.SetMemoryLimit(limit)
+}

@@ -1,0 +1,85 @@
+// Package awsclient has what the clients of Amazon's services share: their configuration and credentials, how failed requests are tried again, and
+// what users read about them. The services are S3, Glue and Athena, and servers that speak as they do.
+//
+// Read Load first, then Service, which makes the calls of all services but S3.
+package awsclient
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/smithy-go/logging"
+
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	dialTimeout = 5 * time.Second
+	// Outside of Amazon's network, nothing answers at the metadata address, so the timeout is short.
+	metadataTimeout = 2 * time.Second
+)
+
+// Config says how to reach a service. The zero value uses the environment and the shared files of the AWS tools.
+type Config struct {
+	Region  string        // "" is the environment's
+	Profile string        // of the shared files; "" is AWS_PROFILE, then "default"
+	Stall   time.Duration // an answer that does not begin for so long is broken
+
+	RetryFor time.Duration // how long a Service tries one call again; 0: a minute
+}
+
+// Load returns the configuration for the SDK's clients, which do not retry then, and what sends their requests. Its provider of
+// credentials is a *Credentials. It sends nothing.
+func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
+	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return m.Dial(ctx, network, addr)
+	}
+	httpClient := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
+		t.DialContext = dial
+		t.TLSHandshakeTimeout = 10 * time.Second
+		t.ResponseHeaderTimeout = cfg.Stall
+		// As many as there can be requests at once.
+		t.MaxIdleConnsPerHost = 512
+		t.MaxIdleConns = 1024
+		// An object with Content-Encoding gzip is read as the bytes that are stored.
+		t.DisableCompression = true
+		// Several HTTP/1.1 connections carry more than one of HTTP/2.
+		t.ForceAttemptHTTP2 = false
+	})
+	out, err := config.LoadDefaultConfig(context.Background(),
+		config.WithRegion(cfg.Region),
+		config.WithSharedConfigProfile(cfg.Profile),
+		config.WithHTTPClient(httpClient),
+		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) {
+			o.Client = imds.New(imds.Options{
+				HTTPClient: &http.Client{Timeout: metadataTimeout, Transport: &http.Transport{DialContext: dial}},
+				Retryer:    aws.NopRetryer{},
+			})
+		}),
+	)
+	if err != nil {
+		return out, nil, diag.Errorf(diag.Config, "AWS configuration: %w", err)
+	}
+	transport := http.RoundTripper(httpClient.GetTransport())
+	if b, ok := out.HTTPClient.(*awshttp.BuildableClient); ok {
+		transport = b.GetTransport() // with the certificates of AWS_CA_BUNDLE
+	}
+	// After a redirect to another host, that host would get the request, and its response would be trusted.
+	out.HTTPClient = &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
+		return http.ErrUseLastResponse
+	}}
+	out.Credentials = &Credentials{source: out.Credentials, profile: cfg.Profile, now: m.Now}
+	out.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
+	out.Logger = logging.Nop{} // it would warn on stderr of each connection that a retry heals
+	return out, transport, nil
+}

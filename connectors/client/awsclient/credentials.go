@@ -1,0 +1,146 @@
+package awsclient
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	// renewAhead is how long before their end temporary credentials are renewed.
+	renewAhead = 5 * time.Minute
+	// lastMoments is the time before their end in which requests wait for the new ones. Before it, they go on with the old ones.
+	lastMoments = time.Minute
+	// renewPause is the least time between two renewals that no server has asked for.
+	renewPause = time.Second
+	// renewTimeout is a little more than the minute that the SDK gives a credential_process, which may have to ask the user.
+	renewTimeout = 70 * time.Second
+)
+
+// Credentials provides the credentials of a configuration, and renews temporary ones before they end.
+//
+// The SDK's own ExpiryWindow will not do: it asks the source for each request while that has none that outlive the window, and it fails requests
+// if the source is away although the old ones still hold.
+type Credentials struct {
+	source  aws.CredentialsProvider
+	profile string // that of Config
+	now     func() time.Time
+
+	mu      sync.Mutex
+	have    aws.Credentials
+	renewAt time.Time // of those that can expire
+	running *renewal  // nil: the source is not being asked
+}
+
+// renewal is one question to the source. Its answer is valid once done is closed.
+type renewal struct {
+	done  chan struct{}
+	creds aws.Credentials
+	err   error
+}
+
+// Retrieve implements aws.CredentialsProvider. Its error is for users, so that missing credentials are not reported as a refused request.
+func (c *Credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	c.mu.Lock()
+	have, now := c.have, c.now()
+	if have.HasKeys() && (!have.CanExpire || now.Before(c.renewAt)) {
+		c.mu.Unlock()
+		return have, nil
+	}
+	r := c.begin()
+	c.mu.Unlock()
+	if have.HasKeys() && have.Expires.Sub(now) > lastMoments {
+		return have, nil
+	}
+	return r.wait(ctx)
+}
+
+// Renew reports whether a request that was signed with used and has failed with err is worth another attempt: the server says that the credentials
+// have ended, and there are others now.
+func (c *Credentials) Renew(ctx context.Context, used aws.Credentials, err error) bool {
+	if !expired(Code(err)) {
+		return false
+	}
+	c.mu.Lock()
+	if !sameKeys(c.have, used) {
+		c.mu.Unlock()
+		return true
+	}
+	r := c.begin()
+	c.mu.Unlock()
+	fresh, err := r.wait(ctx)
+	return err == nil && !sameKeys(fresh, used)
+}
+
+// expired reports whether the code of an error says that temporary credentials have ended.
+func expired(code string) bool {
+	return code == "ExpiredToken" || code == "ExpiredTokenException" || code == "TokenRefreshRequired"
+}
+
+func sameKeys(a, b aws.Credentials) bool {
+	return a.AccessKeyID == b.AccessKeyID && a.SessionToken == b.SessionToken
+}
+
+// begin returns the running renewal, which it starts if there is none. The caller holds c.mu.
+func (c *Credentials) begin() *renewal {
+	if c.running == nil {
+		c.running = &renewal{done: make(chan struct{})}
+		go c.ask(c.running) // it ends within renewTimeout
+	}
+	return c.running
+}
+
+func (r *renewal) wait(ctx context.Context) (aws.Credentials, error) {
+	select {
+	case <-r.done:
+		return r.creds, r.err
+	case <-ctx.Done():
+		return aws.Credentials{}, ctx.Err()
+	}
+}
+
+// ask asks the source. If that fails, the old credentials stay while they hold. Those of the machine's role stay longer, because Amazon extends them
+// while the metadata service is away.
+func (c *Credentials) ask(r *renewal) {
+	defer close(r.done)
+	ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
+	defer cancel()
+	if cache, ok := c.source.(*aws.CredentialsCache); ok {
+		cache.Invalidate()
+	}
+	fresh, err := c.source.Retrieve(ctx)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.running = nil
+	now := c.now()
+	switch {
+	case err == nil:
+		c.have = fresh
+	case !c.have.HasKeys() || !now.Before(c.have.Expires) && c.have.Source != ec2rolecreds.ProviderName:
+		r.err = c.missing(err)
+		return
+	}
+	left := c.have.Expires.Sub(now)
+	pause := max(left-renewAhead, left/2, renewPause)
+	if err != nil && left <= 0 {
+		pause = renewAhead
+	}
+	c.renewAt, r.creds = now.Add(pause), c.have
+}
+
+// missing returns the error for users if the source has failed with err.
+func (c *Credentials) missing(err error) error {
+	name := "the profile of AWS_PROFILE or \"default\""
+	if c.profile != "" {
+		name = fmt.Sprintf("the profile %q", c.profile)
+	}
+	return diag.Errorf(diag.Auth, "no AWS credentials: %w", shortened{err}).WithHint(
+		"tried AWS_ACCESS_KEY_ID in the environment, %s in the shared files, AWS_WEB_IDENTITY_TOKEN_FILE, the container's role and the machine's role (waited %v)",
+		name, metadataTimeout)
+}

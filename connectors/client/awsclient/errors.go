@@ -1,0 +1,114 @@
+package awsclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/smithy-go"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Explain turns err, the last error of a request, into an error for users. subject is what the request was about, and server who was asked.
+func Explain(err error, subject, server string) error {
+	var d *diag.Error
+	if errors.As(err, &d) {
+		return d
+	}
+	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	f := Classify(err)
+	reason := Reason(f.Err)
+	switch f.Class {
+	case Throttled:
+		return diag.Errorf(diag.Throttled, "%s: %s asks to slow down: %w", subject, server, reason)
+	case Broken:
+		return diag.Errorf(diag.Unavailable, "%s: %s does not answer properly: %w", subject, server, reason)
+	case Refused:
+		return diag.Errorf(diag.Unavailable, "%s: cannot reach %s: %w", subject, server, reason).WithHint("check the endpoint and the network")
+	}
+	status := 0
+	re := Response(err)
+	if re != nil {
+		status = re.StatusCode
+	}
+	switch code := Code(f.Err); {
+	case code == "InvalidAccessKeyId", code == "SignatureDoesNotMatch", expired(code), code == "InvalidToken",
+		code == "UnrecognizedClientException", code == "InvalidSignatureException",
+		code == "MissingAuthenticationToken", code == "MissingAuthenticationTokenException", status == http.StatusUnauthorized:
+		return diag.Errorf(diag.Auth, "%s: the AWS credentials are not accepted: %w", subject, reason)
+	case code == "RequestTimeTooSkewed":
+		return diag.Errorf(diag.Auth, "%s: %w", subject, reason).WithHint("set this machine's clock")
+	case status == http.StatusForbidden, code == "AllAccessDisabled", code == "AccessDeniedException", strings.HasPrefix(code, "KMS."):
+		return diag.Errorf(diag.Denied, "%s: %w", subject, reason)
+	case status >= 300 && status < 400:
+		return diag.Errorf(diag.Denied, "%s: %s redirects to %q, which is not followed", subject, server, re.Header.Get("Location")).
+			WithHint("set the endpoint and region")
+	case status == http.StatusNotFound:
+		return diag.Errorf(diag.NotFound, "%s: %w", subject, reason)
+	}
+	if re != nil {
+		return diag.Errorf(diag.Protocol, "%s: %w", subject, reason)
+	}
+	return fmt.Errorf("%s: %w", subject, reason)
+}
+
+// Response returns the HTTP response behind err, or nil.
+func Response(err error) *http.Response {
+	var re *awshttp.ResponseError
+	if errors.As(err, &re) && re.Response != nil {
+		return re.Response.Response
+	}
+	return nil
+}
+
+// Code returns the code of an error document, such as "SlowDown", or "".
+func Code(err error) string {
+	var api smithy.APIError
+	if errors.As(err, &api) {
+		return api.ErrorCode()
+	}
+	return ""
+}
+
+// Reason returns err with a text that names the server's code and message without the SDK's layers.
+func Reason(err error) error {
+	var api smithy.APIError
+	if errors.As(err, &api) {
+		text := api.ErrorCode()
+		if api.ErrorMessage() != "" && api.ErrorMessage() != text {
+			text += ": " + api.ErrorMessage()
+		}
+		return told{err, text}
+	}
+	return shortened{err}
+}
+
+// told is an error with another text.
+type told struct {
+	error
+	text string
+}
+
+func (e told) Error() string { return e.text }
+func (e told) Unwrap() error { return e.error }
+
+// shortened is an error of the SDK without the names of the SDK's layers before its reason.
+type shortened struct{ error }
+
+func (e shortened) Unwrap() error { return e.error }
+
+func (e shortened) Error() string {
+	text := e.error.Error()
+	for _, mark := range []string{"api error ", "request send failed, ", "no EC2 IMDS role found, "} {
+		if i := strings.LastIndex(text, mark); i >= 0 {
+			return text[i+len(mark):]
+		}
+	}
+	return text
+}

@@ -1,0 +1,241 @@
+package awsclient
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+	"github.com/failsafe-go/failsafe-go"
+
+	"github.com/winnowdb/winnow/connectors/client/breaker"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	defaultRetryFor = time.Minute
+	// refusedFor is how long a refused connection is.
+	refusedFor = time.Second
+	// callTime is how long one attempt may take.
+	callTime = time.Minute
+	// longestAnswer is in bytes. Glue's and Athena's pages have a few megabytes.
+	longestAnswer = 256 << 20
+)
+
+// API describes a service with Amazon's JSON protocol.
+type API struct {
+	Name   string // in AWS_ENDPOINT_URL_NAME, such as Glue
+	Target string // before the name of an operation, such as AWSGlue
+}
+
+// Service calls the operations of an API. The SDK has clients for them, but that of Glue alone would add 9 MB to the binary and 15 ms to each start.
+type Service struct {
+	api       API
+	endpoint  string
+	region    string
+	creds     *Credentials
+	transport http.RoundTripper
+	signer    *v4.Signer
+	machine   *sys.Machine
+	retry     *Retrier
+	figures   *breaker.Service
+}
+
+// NewService returns a client with the configuration of the environment and of the shared files, as far as cfg has none. It sends nothing.
+func NewService(api API, cfg Config, m *sys.Machine) (*Service, error) {
+	loaded, transport, err := Load(cfg, m)
+	if err != nil {
+		return nil, err
+	}
+	if loaded.Region == "" {
+		return nil, diag.Errorf(diag.Config, "no AWS region for %s", api.Name).WithHint("set AWS_REGION, such as eu-central-1")
+	}
+	endpoint, err := endpointOf(api, loaded)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "no endpoint of %s in region %q: %w", api.Name, loaded.Region, err)
+	}
+	return &Service{
+		api: api, endpoint: endpoint, region: loaded.Region, creds: loaded.Credentials.(*Credentials), transport: transport, signer: v4.NewSigner(),
+		machine: m, retry: NewRetrier(cmp.Or(cfg.RetryFor, defaultRetryFor), refusedFor, m), figures: m.Outside.Of(strings.ToLower(api.Name), endpoint),
+	}, nil
+}
+
+// endpointOf returns the URL that is configured for the API, else Amazon's own. Its host is like that of STS, which is in each region.
+func endpointOf(api API, cfg aws.Config) (string, error) {
+	ctx := context.Background()
+	ignored := false
+	var fips aws.FIPSEndpointState
+	for _, source := range cfg.ConfigSources {
+		if s, ok := source.(interface {
+			GetIgnoreConfiguredEndpoints(context.Context) (bool, bool, error)
+		}); ok && !ignored {
+			ignored, _, _ = s.GetIgnoreConfiguredEndpoints(ctx)
+		}
+		if s, ok := source.(interface {
+			GetUseFIPSEndpoint(context.Context) (aws.FIPSEndpointState, bool, error)
+		}); ok && fips == aws.FIPSEndpointStateUnset {
+			fips, _, _ = s.GetUseFIPSEndpoint(ctx)
+		}
+	}
+	for _, source := range cfg.ConfigSources {
+		if s, ok := source.(interface {
+			GetServiceBaseEndpoint(context.Context, string) (string, bool, error)
+		}); ok && !ignored {
+			if url, found, err := s.GetServiceBaseEndpoint(ctx, api.Name); found || err != nil {
+				return strings.TrimSuffix(url, "/"), err
+			}
+		}
+	}
+	if cfg.BaseEndpoint != nil {
+		return strings.TrimSuffix(*cfg.BaseEndpoint, "/"), nil
+	}
+	at, err := sts.NewDefaultEndpointResolverV2().ResolveEndpoint(ctx, sts.EndpointParameters{
+		Region: &cfg.Region, UseFIPS: aws.Bool(fips == aws.FIPSEndpointStateEnabled), UseDualStack: aws.Bool(false), UseGlobalEndpoint: aws.Bool(false),
+	})
+	return strings.Replace(at.URI.String(), "//sts", "//"+strings.ToLower(api.Name), 1), err
+}
+
+// Region returns the region of the service.
+func (s *Service) Region() string { return s.region }
+
+// server names the service for users.
+func (s *Service) server() string { return "AWS " + s.api.Name + " at " + s.endpoint }
+
+// Call calls an operation with in as its input until it succeeds, the server refuses, or the time is up. It stores the answer in out, which may be
+// nil. Errors are for users: subject says what the call is about. Code returns the server's code of an error.
+//
+// A call with again set may be carried out twice, so it is repeated when its answer was lost. Others are repeated only if the server has not begun.
+func (s *Service) Call(ctx context.Context, operation, subject string, again bool, in, out any) error {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return err
+	}
+	if err := s.figures.Enter(); err != nil {
+		return err
+	}
+	lost, renewed := false, false
+	err = s.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+		creds, err := s.creds.Retrieve(ctx)
+		if err != nil {
+			return err
+		}
+		f := Classify(s.send(ctx, creds, operation, body, out))
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if f == nil {
+			s.figures.Tried(exec.Attempts(), "")
+			return nil
+		}
+		s.figures.Tried(exec.Attempts(), f.Class.String())
+		if !renewed && s.creds.Renew(ctx, creds, f.Err) {
+			f.Class, renewed = Renewed, true
+			return f
+		}
+		lost = f.Class == Broken && !again
+		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || s.figures.Open()
+		return f
+	})
+	if ctx.Err() != nil {
+		s.figures.Leave(context.Canceled)
+		return context.Cause(ctx)
+	}
+	s.figures.Leave(Unanswered(err))
+	if lost {
+		return diag.Errorf(diag.Unavailable, "%s: %s did not answer: %w", subject, s.server(), Reason(err)).
+			WithHint("it may or may not have made the change: look before you run the statement again")
+	}
+	return Explain(err, subject, s.server())
+}
+
+// Insist calls batch until nothing is left of it, with the pauses and for as long as a call is repeated that the service throttles. It is for calls
+// that succeed although the service has put off items. batch returns how many those are.
+func (s *Service) Insist(ctx context.Context, subject string, batch func() (left int, err error)) error {
+	var failed error
+	err := s.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+		left := 0
+		if left, failed = batch(); failed != nil || left == 0 {
+			return nil
+		}
+		f := &Failure{Class: Throttled, Err: fmt.Errorf("it puts off %d of them again and again", left)}
+		f.Stop = s.retry.Enough(exec, f)
+		return f
+	})
+	switch {
+	case failed != nil:
+		return failed
+	case err != nil && ctx.Err() != nil:
+		return context.Cause(ctx)
+	}
+	return Explain(err, subject, s.server())
+}
+
+// send makes one attempt.
+func (s *Service) send(ctx context.Context, creds aws.Credentials, operation string, body []byte, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, callTime)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.endpoint+"/", bytes.NewReader(body))
+	if err != nil {
+		return diag.Errorf(diag.Config, "the endpoint of %s: %w", s.api.Name, err)
+	}
+	req.Header.Set("Content-Type", "application/x-amz-json-1.1")
+	req.Header.Set("X-Amz-Target", s.api.Target+"."+operation)
+	hash := sha256.Sum256(body)
+	if err := s.signer.SignHTTP(ctx, creds, req, hex.EncodeToString(hash[:]), strings.ToLower(s.api.Name), s.region, s.machine.Now()); err != nil {
+		return err
+	}
+	resp, err := s.transport.RoundTrip(req)
+	if err != nil {
+		return &smithyhttp.RequestSendError{Err: err}
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, longestAnswer+1))
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", io.ErrUnexpectedEOF, err)
+	case len(answer) > longestAnswer:
+		return diag.Errorf(diag.Protocol, "%s has answered with more than %d bytes", s.server(), longestAnswer)
+	case resp.StatusCode != http.StatusOK:
+		return refusal(resp, answer)
+	case out == nil:
+		return nil
+	}
+	if err := json.Unmarshal(answer, out); err != nil {
+		return diag.Errorf(diag.Protocol, "%s does not answer as %s does: %w", s.endpoint, s.api.Name, err).WithHint("check the endpoint")
+	}
+	return nil
+}
+
+// refusal returns the error in an answer.
+func refusal(resp *http.Response, body []byte) error {
+	var document struct {
+		Type    string `json:"__type"`
+		Message string `json:"message"` // or Message
+	}
+	code := resp.Header.Get("X-Amzn-Errortype")
+	if err := json.Unmarshal(body, &document); err == nil && document.Type != "" {
+		code = document.Type
+	}
+	code, _, _ = strings.Cut(code, ":") // a URL may follow
+	code = code[strings.LastIndexByte(code, '#')+1:]
+	if code == "" {
+		code = http.StatusText(resp.StatusCode)
+	}
+	return &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{
+		Response: &smithyhttp.Response{Response: resp}, Err: &smithy.GenericAPIError{Code: code, Message: document.Message},
+	}}
+}

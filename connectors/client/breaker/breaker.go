@@ -1,0 +1,165 @@
+// Package breaker monitors the services that winnow calls. It counts the requests to each service, and refuses calls to a service for a while if it
+// has failed repeatedly. It sends no requests and does not retry; connectors do that.
+//
+// Read Service first.
+package breaker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/failsafe-go/failsafe-go/circuitbreaker"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// After this many calls in a row that failed despite retries, a service gets no calls for the pause. Then one call is allowed. If it succeeds, all
+// are.
+const (
+	failuresToOpen = 5
+	pause          = 30 * time.Second
+)
+
+// Services are the services that this process has called.
+type Services struct {
+	pause time.Duration
+	now   func() time.Time
+
+	mu   sync.Mutex
+	list map[[2]string]*Service
+}
+
+// New returns an empty set of services. now is the clock for the times that are shown.
+func New(now func() time.Time) *Services {
+	return &Services{pause: pause, now: now, list: map[[2]string]*Service{}}
+}
+
+// Of returns the service of a kind, such as "s3", with a name, such as that of a bucket.
+func (s *Services) Of(kind, name string) *Service {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := [2]string{kind, name}
+	if s.list[key] == nil {
+		s.list[key] = &Service{
+			Kind: kind, Name: name, now: s.now, errors: map[string]int64{},
+			breaker: circuitbreaker.NewBuilder[any]().WithFailureThreshold(failuresToOpen).WithDelay(s.pause).WithSuccessThreshold(1).Build(),
+		}
+	}
+	return s.list[key]
+}
+
+// All returns all services, by kind and name.
+func (s *Services) All() []*Service {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var out []*Service
+	for _, x := range s.list {
+		out = append(out, x)
+	}
+	slices.SortFunc(out, func(a, b *Service) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	return out
+}
+
+// Service is one outside service: a bucket, an HDFS cluster, Google Sheets, a mail server.
+type Service struct {
+	Kind, Name string
+	now        func() time.Time
+	breaker    circuitbreaker.CircuitBreaker[any]
+	requests   atomic.Int64
+	retries    atomic.Int64
+
+	mu     sync.Mutex
+	errors map[string]int64 // of attempts, by reason
+	last   error            // of the last call that failed with all its tries
+	failed time.Time
+}
+
+// Enter begins a call, which can have several attempts. An error, of kind Unavailable, refuses the call. Otherwise Leave must end it.
+func (s *Service) Enter() error {
+	if s.breaker.TryAcquirePermit() {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := "a test call has ended"
+	if s.breaker.IsOpen() {
+		next = s.now().Add(s.breaker.RemainingDelay()).UTC().Format("15:04:05 MST")
+	}
+	return diag.Errorf(diag.Unavailable, "%s gets no calls until %s, because %d calls in a row failed: %w", s.title(), next, failuresToOpen, s.last).
+		WithHint("select * from sys.breakers shows the state of each service")
+}
+
+// Open reports whether the service gets no calls now. Callers then stop retrying.
+func (s *Service) Open() bool { return s.breaker.IsOpen() }
+
+func (s *Service) title() string {
+	if s.Name == "" {
+		return s.Kind
+	}
+	return fmt.Sprintf("%s %s", s.Kind, s.Name)
+}
+
+// Leave ends a call. err is nil if there was a response, even a refusal, else the reason why there was none. A call that was cancelled says nothing
+// about the service.
+func (s *Service) Leave(err error) {
+	switch {
+	case errors.Is(err, context.Canceled):
+		if s.breaker.IsHalfOpen() {
+			s.breaker.Open() // the next call is the one that tries
+		}
+		return
+	case err == nil:
+		s.breaker.RecordSuccess()
+		return
+	}
+	s.mu.Lock()
+	s.last, s.failed = err, s.now()
+	s.mu.Unlock()
+	s.breaker.RecordFailure()
+}
+
+// Tried counts an attempt: the first one of a call is 1. reason is why it failed, in a word, or "".
+func (s *Service) Tried(attempt int, reason string) {
+	s.requests.Add(1)
+	if attempt > 1 {
+		s.retries.Add(1)
+	}
+	if reason != "" {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.errors[reason]++
+	}
+}
+
+// Status describes the state of a service.
+type Status struct {
+	State             string // closed: calls go through; open: they are refused; half-open: one tries
+	Requests, Retries int64
+	Errors            map[string]int64
+	Failed            time.Time // when a call failed last with all its tries; zero: none has
+	Reason            string    // of that
+	Next              time.Time // of the next try if calls are refused
+}
+
+// Status returns the present state.
+func (s *Service) Status() Status {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := Status{State: s.breaker.State().String(), Requests: s.requests.Load(), Retries: s.retries.Load(), Errors: map[string]int64{}, Failed: s.failed}
+	for reason, n := range s.errors {
+		st.Errors[reason] = n
+	}
+	if s.last != nil {
+		st.Reason = s.last.Error()
+	}
+	if s.breaker.IsOpen() {
+		st.Next = s.now().Add(s.breaker.RemainingDelay())
+	}
+	return st
+}

@@ -1,0 +1,45 @@
+package breaker
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// TestBreaker: a service that fails again and again is left alone, another one is not; one call then closes it again.
+func TestBreaker(t *testing.T) {
+	all := New(time.Now)
+	all.pause = 50 * time.Millisecond
+	bad, good := all.Of("s3", "bad"), all.Of("s3", "good")
+	for i := range failuresToOpen {
+		if err := bad.Enter(); err != nil {
+			t.Fatalf("call %d: %v", i, err)
+		}
+		bad.Tried(1, "broken")
+		bad.Leave(errors.New("no answer"))
+	}
+	err := bad.Enter()
+	if diag.KindOf(err) != diag.Unavailable || !strings.Contains(err.Error(), "s3 bad gets no calls until") || !strings.Contains(err.Error(), "no answer") {
+		t.Errorf("refused with %v", err)
+	}
+	if err := good.Enter(); err != nil {
+		t.Error(err)
+	}
+	if st := bad.Status(); st.State != "open" || st.Next.IsZero() || st.Requests != failuresToOpen || st.Errors["broken"] != failuresToOpen {
+		t.Errorf("%+v", st)
+	}
+	time.Sleep(2 * all.pause)
+	if err := bad.Enter(); err != nil {
+		t.Fatal("no trial call:", err)
+	}
+	if bad.Enter() == nil {
+		t.Error("two trial calls at once")
+	}
+	bad.Leave(nil)
+	if err := bad.Enter(); err != nil {
+		t.Error("still refused after a call went well:", err)
+	}
+}

@@ -1,0 +1,319 @@
+// Package egress decides which machines statements may make a server talk to: a receiver of messages or the host of a location that
+// a user writes could else be the server itself, its cloud's service of keys, or a machine that only it can reach. The address that is
+// dialled is judged, not the name, so that no spelling and no name server leads round it.
+//
+// Read Guard first.
+package egress
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Dial connects to an address such as "host:443".
+type Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Lookup returns the addresses of a host.
+type Lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+
+// Guard refuses connections to addresses that are not public, but for those that are allowed. A nil Guard refuses none.
+type Guard struct {
+	lookup  Lookup
+	allowed []rule
+}
+
+// rule allows a host or a range of addresses, on one port or, with port 0, on all.
+type rule struct {
+	host     string // in lower case; one that begins with a dot stands for all below it
+	prefix   netip.Prefix
+	port     uint16
+	addressy bool // prefix is set
+}
+
+// New returns a Guard that allows the given hosts, addresses and ranges, each with or without a port: nn1, .corp.example, 10.0.0.7:9000,
+// 10.1.0.0/16, [fd00::1]:80. lookup nil is the system's.
+func New(allow []string, lookup Lookup) (*Guard, error) {
+	if lookup == nil {
+		lookup = net.DefaultResolver.LookupNetIP
+	}
+	g := &Guard{lookup: lookup}
+	for _, text := range allow {
+		r, err := parseRule(text)
+		if err != nil {
+			return nil, err
+		}
+		g.allowed = append(g.allowed, r)
+	}
+	return g, nil
+}
+
+func parseRule(text string) (r rule, err error) {
+	text = strings.TrimSpace(text)
+	bad := func() (rule, error) {
+		return r, diag.Errorf(diag.Config, "%q is not a host, address or range", text).WithHint("write a host such as nn1.example.org, 10.0.0.7:9000 or 10.1.0.0/16")
+	}
+	if r.prefix, err = netip.ParsePrefix(text); err == nil {
+		r.addressy = true
+		return r, nil
+	}
+	host := text
+	if h, port, err := net.SplitHostPort(text); err == nil {
+		n, err := strconv.ParseUint(port, 10, 16)
+		if err != nil || n == 0 {
+			return bad()
+		}
+		host, r.port = h, uint16(n)
+	}
+	host = strings.Trim(host, "[]")
+	if at, err := netip.ParseAddr(host); err == nil {
+		at = at.Unmap().WithZone("")
+		r.prefix, r.addressy = netip.PrefixFrom(at, at.BitLen()), true
+		return r, nil
+	}
+	if r.host = plain(host); r.host == "" || strings.ContainsAny(r.host, "/:@ *") {
+		return bad()
+	}
+	return r, nil
+}
+
+// plain is a host without what does not tell it from others.
+func plain(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
+
+func (r rule) matches(host string, at netip.AddrPort) bool {
+	switch {
+	case r.port != 0 && r.port != at.Port():
+		return false
+	case r.addressy:
+		return r.prefix.Contains(at.Addr().Unmap().WithZone(""))
+	case r.host[0] == '.':
+		return strings.HasSuffix(plain(host), r.host)
+	}
+	return plain(host) == r.host
+}
+
+// Judge returns an error of kind DENIED unless a connection to host, which leads to at, may be made.
+func (g *Guard) Judge(host string, at netip.AddrPort) error {
+	if g == nil || slices.ContainsFunc(g.allowed, func(r rule) bool { return r.matches(host, at) }) {
+		return nil
+	}
+	what := kind(at.Addr())
+	if what == "" {
+		return nil
+	}
+	return diag.Errorf(diag.Denied, "%s leads to %s address, which this server does not talk to for users", host, what).
+		WithHint("an administrator of the server can allow it with --allow-endpoint %s", host)
+}
+
+// ranges are addresses that are not public and that the methods of netip.Addr do not know.
+var ranges = []struct {
+	prefix netip.Prefix
+	what   string
+}{
+	{netip.MustParsePrefix("0.0.0.0/8"), "the machine's own"},
+	{netip.MustParsePrefix("100.64.0.0/10"), "a private"}, // of providers, and some clouds' services
+	{netip.MustParsePrefix("192.0.0.0/24"), "a reserved"},
+	{netip.MustParsePrefix("198.18.0.0/15"), "a private"}, // of measuring labs
+	{netip.MustParsePrefix("240.0.0.0/4"), "a reserved"},
+	{netip.MustParsePrefix("fec0::/10"), "a private"},
+	{netip.MustParsePrefix("100::/64"), "a reserved"},
+	{netip.MustParsePrefix("64:ff9b:1::/48"), "a private"},
+}
+
+// carriers are ranges of IPv6 whose addresses have one of IPv4 in them, from a byte on.
+var carriers = []struct {
+	prefix netip.Prefix
+	at     int
+}{
+	{netip.MustParsePrefix("::/96"), 12},
+	{netip.MustParsePrefix("::ffff:0:0:0/96"), 12},
+	{netip.MustParsePrefix("64:ff9b::/96"), 12},
+	{netip.MustParsePrefix("2002::/16"), 2},
+}
+
+// kind says in words what sort of address a is if it is not public, or "".
+func kind(a netip.Addr) string {
+	a = a.Unmap().WithZone("")
+	switch {
+	case !a.IsValid():
+		return "no"
+	case a.IsLoopback(), a.IsUnspecified():
+		return "the machine's own"
+	case a.IsLinkLocalUnicast(), a.IsLinkLocalMulticast(), a.IsInterfaceLocalMulticast():
+		return "a link-local"
+	case a.IsPrivate():
+		return "a private"
+	case a.IsMulticast():
+		return "a multicast"
+	}
+	for _, r := range ranges {
+		if r.prefix.Contains(a) {
+			return r.what
+		}
+	}
+	for _, c := range carriers {
+		if c.prefix.Contains(a) {
+			b := a.As16()
+			return kind(netip.AddrFrom4([4]byte(b[c.at : c.at+4])))
+		}
+	}
+	return ""
+}
+
+// Dial returns a Dial that looks a name up, and connects by next to the first of its addresses that may be dialled: next gets no names.
+func (g *Guard) Dial(next Dial) Dial {
+	if g == nil {
+		return next
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		host, found, err := g.resolve(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		var refused error
+		var failed []error
+		for _, at := range found {
+			if err := g.Judge(host, at); err != nil {
+				refused = err
+				continue
+			}
+			conn, err := next(ctx, network, at.String())
+			if err == nil {
+				return conn, nil
+			}
+			failed = append(failed, err)
+		}
+		if failed == nil {
+			return nil, refused
+		}
+		return nil, errors.Join(failed...)
+	}
+}
+
+// resolve returns the host of an address and where it leads.
+func (g *Guard) resolve(ctx context.Context, network, address string) (string, []netip.AddrPort, error) {
+	host, service, err := net.SplitHostPort(address)
+	if err != nil {
+		return "", nil, diag.Errorf(diag.BadValue, "%q is not an address: %w", address, err)
+	}
+	port, err := strconv.ParseUint(service, 10, 16)
+	if err != nil {
+		return "", nil, diag.Errorf(diag.BadValue, "%q has no port number", address)
+	}
+	if at, err := netip.ParseAddr(host); err == nil {
+		return host, []netip.AddrPort{netip.AddrPortFrom(at, uint16(port))}, nil
+	}
+	if numeric(host) {
+		return "", nil, diag.Errorf(diag.Denied, "%q is not a host", host).WithHint("write an address as 192.0.2.1 or [2001:db8::1]")
+	}
+	if name := plain(host); name == "localhost" || strings.HasSuffix(name, ".localhost") { // no name server is asked for these
+		return host, []netip.AddrPort{
+			netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port)), netip.AddrPortFrom(netip.IPv6Loopback(), uint16(port)),
+		}, nil
+	}
+	family := "ip"
+	if strings.HasSuffix(network, "4") || strings.HasSuffix(network, "6") {
+		family += network[len(network)-1:]
+	}
+	found, err := g.lookup(ctx, family, host)
+	if err != nil {
+		return "", nil, err
+	}
+	if len(found) == 0 {
+		return "", nil, diag.Errorf(diag.Unavailable, "%s has no address", host)
+	}
+	out := make([]netip.AddrPort, len(found))
+	for i, at := range found {
+		out[i] = netip.AddrPortFrom(at, uint16(port))
+	}
+	return host, out, nil
+}
+
+// numeric reports whether the last part of a host is a number: some systems take 0x7f.1 and 2130706433 for addresses.
+func numeric(host string) bool {
+	host = plain(host)
+	last := host[strings.LastIndexByte(host, '.')+1:]
+	_, err := strconv.ParseUint(last, 0, 64)
+	return err == nil || last != "" && strings.Trim(last, "0123456789") == "" || strings.HasPrefix(last, "0x")
+}
+
+// Check refuses a URL that names a closed address itself, or localhost. It asks nobody: what a name leads to is judged when it is dialled.
+func (g *Guard) Check(u *url.URL) error {
+	if g == nil {
+		return nil
+	}
+	unasked := func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("not asked") }
+	host, found, err := (&Guard{lookup: unasked}).resolve(context.Background(), "tcp", hostPort(u))
+	if found == nil && diag.KindOf(err) != diag.Denied {
+		return nil
+	}
+	for _, at := range found {
+		if err = g.Judge(host, at); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// hostPort is where a URL of HTTP, or that of a proxy, leads.
+func hostPort(u *url.URL) string {
+	port := u.Port()
+	if port == "" {
+		port = map[string]string{"http": "80", "https": "443", "socks5": "1080"}[u.Scheme]
+	}
+	return net.JoinHostPort(u.Hostname(), port)
+}
+
+// IsHere reports whether a URL names this machine itself: localhost or a loopback address.
+func IsHere(u *url.URL) bool {
+	ip := net.ParseIP(u.Hostname())
+	return ip != nil && ip.IsLoopback() || u.Hostname() == "localhost"
+}
+
+// judgeAll refuses a URL if any of the addresses is closed to which its host leads. One that cannot be looked up is none.
+func (g *Guard) judgeAll(ctx context.Context, u *url.URL) error {
+	host, found, err := g.resolve(ctx, "tcp", hostPort(u))
+	if diag.KindOf(err) == diag.Denied {
+		return err
+	}
+	for _, at := range found {
+		if err := g.Judge(host, at); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Proxy is http.ProxyFromEnvironment for requests of users. A proxy reaches what this machine does, so the host is judged before it is asked;
+// one that only the proxy can look up is its business.
+func (g *Guard) Proxy(r *http.Request) (*url.URL, error) {
+	proxy, err := http.ProxyFromEnvironment(r)
+	if proxy == nil || err != nil || g == nil {
+		return proxy, err
+	}
+	return proxy, g.judgeAll(r.Context(), r.URL)
+}
+
+// Proxies returns the proxies that the environment names, as New takes them.
+func Proxies() []string {
+	var out []string
+	for _, name := range []string{"HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy"} {
+		text := os.Getenv(name)
+		if text != "" && !strings.Contains(text, "://") {
+			text = "http://" + text
+		}
+		if u, err := url.Parse(text); err == nil && u.Hostname() != "" {
+			out = append(out, hostPort(u))
+		}
+	}
+	return out
+}

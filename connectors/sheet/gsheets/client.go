@@ -1,0 +1,341 @@
+package gsheets
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/failsafe-go/failsafe-go"
+	"github.com/failsafe-go/failsafe-go/retrypolicy"
+	"google.golang.org/api/googleapi"
+	"google.golang.org/api/option"
+	"google.golang.org/api/sheets/v4"
+	transport "google.golang.org/api/transport/http"
+
+	"github.com/winnowdb/winnow/connectors/client/breaker"
+	"github.com/winnowdb/winnow/connectors/client/egress"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+const (
+	driveURL       = "https://www.googleapis.com"
+	driveScope     = "https://www.googleapis.com/auth/drive.metadata.readonly"
+	dialTimeout    = 5 * time.Second
+	requestTimeout = 190 * time.Second // the service itself gives up after 180
+	firstDelay     = 500 * time.Millisecond
+	maxDelay       = 30 * time.Second
+	// After a refused connection there are few retries, because the machine is probably offline.
+	refusedFor = 5 * time.Second
+)
+
+// client talks to the service with one set of credentials.
+type client struct {
+	machine  *sys.Machine
+	service  *sheets.Service
+	http     *http.Client
+	drive    string
+	executor failsafe.Executor[any]
+	retryFor time.Duration
+	watched  *breaker.Service
+}
+
+// client returns the client with the credentials of file, or of the configuration or the environment.
+func (h *Handler) client(ctx context.Context, file string) (*client, error) {
+	if file == "" {
+		file = h.cfg.Credentials
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if c, ok := h.clients[file]; ok {
+		return c, nil
+	}
+	c, err := h.connect(context.WithoutCancel(ctx), file)
+	if err == nil {
+		h.clients[file] = c
+	}
+	return c, err
+}
+
+// connect makes a client. It sends nothing.
+func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
+	endpoint := h.cfg.Endpoint
+	if endpoint == "" {
+		endpoint = os.Getenv("WINNOW_GSHEETS_ENDPOINT")
+	}
+	base := http.DefaultTransport.(*http.Transport).Clone()
+	base.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return h.machine.Dial(ctx, network, addr)
+	}
+	var round http.RoundTripper = base
+	if !loopback(endpoint) {
+		options := []option.ClientOption{option.WithScopes(sheets.SpreadsheetsScope, driveScope)}
+		if file != "" {
+			options = append(options, option.WithAuthCredentialsFile(option.ServiceAccount, file))
+		}
+		var err error
+		if round, err = transport.NewTransport(ctx, base, options...); err != nil {
+			return nil, diag.Errorf(diag.Auth, "no Google credentials: %w", err).
+				WithHint("set %q or GOOGLE_APPLICATION_CREDENTIALS to the file of a service account, and share the spreadsheet with it", property.Credentials.Key)
+		}
+	}
+	c := &client{machine: h.machine, drive: driveURL, retryFor: h.cfg.RetryFor, executor: newExecutor(h.machine), watched: h.machine.Outside.Of("google sheets", "")}
+	c.http = &http.Client{Transport: round, Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
+		return http.ErrUseLastResponse // credentials go to no other host
+	}}
+	options := []option.ClientOption{option.WithHTTPClient(c.http)}
+	if endpoint != "" {
+		c.drive = strings.TrimSuffix(endpoint, "/")
+		options = append(options, option.WithEndpoint(c.drive+"/"))
+	}
+	var err error
+	c.service, err = sheets.NewService(ctx, options...)
+	if err != nil {
+		return nil, diag.Errorf(diag.Config, "google sheets: %w", err)
+	}
+	return c, nil
+}
+
+// loopback reports whether the service at address is on this machine.
+func loopback(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && egress.IsHere(u)
+}
+
+// failure is an error after which a repeated request can succeed.
+type failure struct {
+	err       error
+	throttled bool
+	refused   bool
+	after     time.Duration
+	stop      bool // tried for long enough
+}
+
+func (f *failure) Error() string { return f.err.Error() }
+func (f *failure) Unwrap() error { return f.err }
+
+// reason returns the failure in a word, for figures.
+func (f *failure) reason() string {
+	switch {
+	case f.throttled:
+		return "throttled"
+	case f.refused:
+		return "refused"
+	}
+	return "broken"
+}
+
+func newExecutor(m *sys.Machine) failsafe.Executor[any] {
+	return failsafe.With[any](retrypolicy.NewBuilder[any]().
+		HandleIf(func(_ any, err error) bool {
+			var f *failure
+			return errors.As(err, &f) && !f.stop
+		}).
+		WithMaxRetries(-1).
+		WithDelayFunc(func(exec failsafe.ExecutionAttempt[any]) time.Duration {
+			var f *failure
+			if errors.As(exec.LastError(), &f) && f.after > 0 {
+				return f.after
+			}
+			d := min(maxDelay, firstDelay<<min(exec.Attempts()-1, 10))
+			return d/2 + time.Duration(m.Rand()%uint64(d/2+1))
+		}).
+		ReturnLastFailure().
+		Build())
+}
+
+// do repeats call until it gets a response or time is up. A call that changes something must find out itself whether an attempt without a response
+// has changed it. what names the object in errors.
+func (c *client) do(ctx context.Context, what string, call func(ctx context.Context) error) error {
+	if err := c.watched.Enter(); err != nil {
+		return err
+	}
+	err := c.executor.WithContext(ctx).RunWithExecution(func(exec failsafe.Execution[any]) error {
+		err := c.machine.Fault("gsheets.call")
+		if err != nil {
+			err = &failure{err: err}
+		} else {
+			err = call(ctx)
+		}
+		f := classify(err)
+		if f == nil || ctx.Err() != nil {
+			c.watched.Tried(exec.Attempts(), "")
+			return err
+		}
+		c.watched.Tried(exec.Attempts(), f.reason())
+		f.stop = exec.ElapsedTime() > c.retryFor || f.refused && exec.ElapsedTime() > refusedFor || c.watched.Open()
+		return f
+	})
+	if ctx.Err() != nil {
+		c.watched.Leave(context.Canceled)
+		return ctx.Err()
+	}
+	if f := classify(err); f != nil && !f.throttled {
+		c.watched.Leave(f.err)
+	} else {
+		c.watched.Leave(nil)
+	}
+	return explain(err, what)
+}
+
+// classify returns a failure if the next attempt could succeed, and nil if err is a final response.
+func classify(err error) *failure {
+	var f *failure
+	var api *googleapi.Error
+	var dial *net.OpError
+	var dns *net.DNSError
+	var d *diag.Error
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &f):
+		return f
+	case errors.As(err, &d), strings.Contains(err.Error(), "oauth2:"), strings.Contains(err.Error(), "auth:"):
+		return nil
+	case errors.As(err, &api):
+		f = &failure{err: err}
+		if seconds, err := strconv.Atoi(api.Header.Get("Retry-After")); err == nil && seconds > 0 {
+			f.after = min(time.Duration(seconds)*time.Second, time.Minute)
+		}
+		switch {
+		case api.Code == http.StatusTooManyRequests, api.Code == http.StatusForbidden && hasReason(api, "rateLimitExceeded", "userRateLimitExceeded", "quotaExceeded"):
+			f.throttled = true
+			return f
+		case api.Code >= 500, api.Code == http.StatusRequestTimeout:
+			return f
+		}
+		return nil
+	case errors.As(err, &dns), errors.As(err, &dial) && dial.Op == "dial":
+		return &failure{err: err, refused: true}
+	}
+	return &failure{err: err} // lost, cut, or a page that is no answer of the service
+}
+
+func hasReason(api *googleapi.Error, reasons ...string) bool {
+	for _, e := range api.Errors {
+		for _, r := range reasons {
+			if e.Reason == r {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// explain turns err into an error for users. what names the object.
+func explain(err error, what string) error {
+	var d *diag.Error
+	var f *failure
+	var api *googleapi.Error
+	switch {
+	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &f):
+		return err
+	case errors.As(err, &d):
+		return d
+	case errors.As(err, &f) && f.throttled:
+		return diag.Errorf(diag.Throttled, "spreadsheet %s: Google's quota is used up: %w", what, short{f.err})
+	case errors.As(err, &f):
+		return diag.Errorf(diag.Unavailable, "spreadsheet %s: Google Sheets does not answer properly: %w", what, short{f.err})
+	case errors.As(err, &api):
+		switch api.Code {
+		case http.StatusUnauthorized:
+			return diag.Errorf(diag.Auth, "spreadsheet %s: the Google credentials are not accepted: %w", what, short{err})
+		case http.StatusForbidden:
+			return diag.Errorf(diag.Denied, "spreadsheet %s: %w", what, short{err}).WithHint("share the spreadsheet with the service account")
+		case http.StatusNotFound:
+			return diag.Errorf(diag.NotFound, "there is no spreadsheet %s, or it is not shared with these credentials", what)
+		}
+		return diag.Errorf(diag.Protocol, "spreadsheet %s: %w", what, short{err})
+	}
+	return diag.Errorf(diag.Auth, "spreadsheet %s: Google gave no token: %w", what, err)
+}
+
+// short is an error of the service without its second and further lines.
+type short struct{ error }
+
+func (e short) Unwrap() error { return e.error }
+
+func (e short) Error() string {
+	var api *googleapi.Error
+	if errors.As(e.error, &api) && api.Message != "" {
+		return fmt.Sprintf("%d: %s", api.Code, api.Message)
+	}
+	line, _, _ := strings.Cut(e.error.Error(), "\n")
+	return line[:min(len(line), 300)]
+}
+
+// findByName returns the id of the spreadsheet with a title.
+func (c *client) findByName(ctx context.Context, name string) (string, error) {
+	escaped := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(name)
+	query := url.Values{
+		"q":      {"name = '" + escaped + "' and mimeType = 'application/vnd.google-apps.spreadsheet' and trashed = false"},
+		"fields": {"nextPageToken,files(id)"},
+		// These include spreadsheets on shared drives.
+		"supportsAllDrives": {"true"}, "includeItemsFromAllDrives": {"true"},
+	}
+	var ids []string
+	for { // a page may have few files or none, and still be followed by others
+		page, err := c.searchDrive(ctx, name, query)
+		if err != nil {
+			return "", err
+		}
+		for _, f := range page.Files {
+			ids = append(ids, f.ID)
+		}
+		if page.NextPageToken == "" {
+			break
+		}
+		if page.NextPageToken == query.Get("pageToken") {
+			return "", diag.Errorf(diag.Protocol, "spreadsheet %q: Google Drive repeats a page of its search", name)
+		}
+		query.Set("pageToken", page.NextPageToken)
+	}
+	slices.Sort(ids)
+	switch ids = slices.Compact(ids); len(ids) {
+	case 0:
+		return "", diag.Errorf(diag.NotFound, "there is no spreadsheet called %q, or it is not shared with these credentials", name)
+	case 1:
+		return ids[0], nil
+	}
+	return "", diag.Errorf(diag.Conflict, "%d spreadsheets are called %q", len(ids), name).
+		WithHint("set %q to one of %s", property.SpreadsheetID.Key, strings.Join(ids, ", "))
+}
+
+// drivePage is a page of the result of a search in Google Drive.
+type drivePage struct {
+	Files         []struct{ ID string }
+	NextPageToken string
+}
+
+// searchDrive returns the page that query asks for. name is for errors.
+func (c *client) searchDrive(ctx context.Context, name string, query url.Values) (page drivePage, err error) {
+	err = c.do(ctx, strconv.Quote(name), func(ctx context.Context) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.drive+"/drive/v3/files?"+query.Encode(), nil)
+		if err != nil {
+			return err
+		}
+		resp, err := c.http.Do(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if err := googleapi.CheckResponse(resp); err != nil {
+			return err
+		}
+		return json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&page)
+	})
+	return page, err
+}

@@ -1,0 +1,181 @@
+// Package diskcache keeps what queries have read and computed on the local disk, for later queries and other processes of this machine: copies of
+// remote objects, statistics of files, outputs of tasks, and decoded columns. It does not know what their bytes mean.
+//
+// The cache is one folder with a bound on its size, and each entry is a file whose name is a hash of its key. An entry appears by a rename and
+// has checksums, so a partial or damaged one is never used. Nothing is invalidated: if the folder is full, the least recently used entries are
+// deleted. Whatever goes wrong with the folder means a miss, never an error.
+//
+// Read Cache first, then Entry and Writer. The bound is kept by ledger.
+package diskcache
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Kind says what an entry holds. It is the extension of the entry's file.
+type Kind string
+
+// The kinds of entries.
+const (
+	Objects    Kind = "part" // copies of ranges of remote objects; see Cache.Keep
+	Statistics Kind = "statistics"
+	Fragments  Kind = "fragments"
+	Columns    Kind = "columns"
+)
+
+// Key names an entry. Entries of other builds of winnow are not found.
+type Key struct {
+	Table string   // as it is shown to users
+	Kind  Kind     // not Objects
+	Sum   [32]byte // a digest of all that decides the contents, apart from the files
+	Pack  uint64   // the group of files
+}
+
+// Member names the part of an entry that is about one range of a file.
+type Member struct {
+	Name    uint64 // a hash of the path and the offset
+	Version uint64 // a hash of the ETag, size, time and length
+}
+
+const (
+	hashBytes      = 20 // of the name of an entry
+	tableHashBytes = 6  // the first of these, which are the same for all entries of a table
+	// A use is noted only if the last one is older than this.
+	useInterval = 10 * time.Second
+	// The free space of the disk is measured again after this time.
+	limitInterval = 5 * time.Second
+	bufferBytes   = 128 << 10
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Cache is a folder with a bound on its size. Several processes and goroutines may use it at the same time. A nil *Cache has no entries and
+// stores none.
+type Cache struct {
+	dir   string
+	most  int64
+	own   bool // the folder is winnow's own choice; see NewDefault
+	now   func() time.Time
+	free  func(dir string) (int64, error)
+	build [32]byte
+
+	trusted    atomic.Bool  // the folder was seen to be private
+	pausedTill atomic.Int64 // nothing is written before this time, in nanoseconds
+	limit      atomic.Int64
+	limitTill  atomic.Int64 // limit is valid before this time, in nanoseconds
+	buffers    sync.Pool    // of *[]byte
+
+	mu    sync.Mutex // held with the ledger
+	swept time.Time  // when this process last looked for drafts of killed processes
+}
+
+// New returns a cache of at most most bytes in a folder that the user chose, and creates the folder if necessary.
+func New(dir string, most int64, now func() time.Time) (*Cache, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	return &Cache{dir: dir, most: most, now: now, build: buildID()}, nil
+}
+
+// NewDefault returns a cache in a folder that the user did not ask for. The folder is created by the first write, and is marked so that backups
+// leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
+func NewDefault(dir string, most int64, now func() time.Time) *Cache {
+	return &Cache{dir: dir, most: most, own: true, now: now, free: freeBytes, build: buildID()}
+}
+
+// Dir returns the folder.
+func (c *Cache) Dir() string {
+	if c == nil {
+		return ""
+	}
+	return c.dir
+}
+
+// Limit returns the bound on the size of the folder.
+func (c *Cache) Limit() int64 {
+	if c == nil {
+		return 0
+	}
+	if !c.own {
+		return c.most
+	}
+	if now := c.now(); now.UnixNano() >= c.limitTill.Load() {
+		c.limit.Store(c.measureLimit())
+		c.limitTill.Store(now.Add(limitInterval).UnixNano())
+	}
+	return c.limit.Load()
+}
+
+// measureLimit counts the cache's own size as free space. Otherwise the bound would fall as the cache grows.
+func (c *Cache) measureLimit() int64 {
+	for dir := c.dir; ; dir = filepath.Dir(dir) {
+		if free, err := c.free(dir); err == nil {
+			return min(c.most, (free+c.Size())/10)
+		}
+		if dir == filepath.Dir(dir) {
+			return c.most
+		}
+	}
+}
+
+// name returns the name of the file of an entry.
+func (c *Cache) name(k Key) string {
+	table := sha256.Sum256([]byte(k.Table))
+	b := make([]byte, 0, 128)
+	b = append(append(append(b, c.build[:]...), table[:]...), k.Sum[:]...)
+	h := sha256.Sum256(binary.LittleEndian.AppendUint64(b, k.Pack))
+	copy(h[:], table[:tableHashBytes])
+	return hex.EncodeToString(h[:hashBytes]) + "." + string(k.Kind)
+}
+
+func (c *Cache) path(name string) string { return c.dir + string(filepath.Separator) + name }
+
+// open opens the file of an entry. It returns nil if there is none that this user has written.
+func (c *Cache) open(name string) (*os.File, os.FileInfo) {
+	if c.own && !c.trusted.Load() {
+		if _, err := c.statFolder(); err != nil {
+			return nil, nil
+		}
+	}
+	f, err := os.OpenFile(c.path(name), os.O_RDONLY|openFlags, 0)
+	if err != nil {
+		return nil, nil
+	}
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || c.own && !mine(info) {
+		f.Close()
+		return nil, nil
+	}
+	return f, info
+}
+
+// used notes the use of an entry in the time of its file. If that fails, the entry is only evicted earlier.
+func (c *Cache) used(name string, info os.FileInfo) {
+	if now := c.now(); now.Sub(info.ModTime()).Abs() > useInterval {
+		os.Chtimes(c.path(name), now, now)
+	}
+}
+
+// writable reports whether a write is worth trying.
+func (c *Cache) writable() bool { return c != nil && c.now().UnixNano() >= c.pausedTill.Load() }
+
+// pause stops writes for a while after one has failed, so that callers do not prepare entries that cannot be stored.
+func (c *Cache) pause(d time.Duration) { c.pausedTill.Store(c.now().Add(d).UnixNano()) }
+
+// buffer returns an empty buffer with room for at least bufferBytes. It is given back to c.buffers.
+func (c *Cache) buffer() *[]byte {
+	if b, ok := c.buffers.Get().(*[]byte); ok {
+		*b = (*b)[:0]
+		return b
+	}
+	b := make([]byte, 0, bufferBytes)
+	return &b
+}

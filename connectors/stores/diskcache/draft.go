@@ -1,0 +1,217 @@
+package diskcache
+
+import (
+	"errors"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+)
+
+const (
+	// Writes of at least this many bytes are not copied to the buffer if they do not fit into it.
+	directBytes = 32 << 10
+	// A growing draft reserves up to this many bytes more than it needs, so that it seldom locks the ledger.
+	mostAhead = 4 << 20
+	// After a write has failed, none is tried for this time.
+	failurePause = 2 * time.Second
+)
+
+// draft is the file of an entry that is being written. It is created when its buffer is full or it is committed, and it is locked while it is open.
+// Its length is always what the ledger has noted for it. After a failure, its methods do nothing.
+type draft struct {
+	c        *Cache
+	name     string // of the entry
+	f        *os.File
+	buf      *[]byte // the bytes after written
+	written  int64
+	reserved int64 // the length of the file
+	ended    bool  // committed or given up
+}
+
+// size returns the number of bytes so far.
+func (d *draft) size() int64 {
+	if d.buf == nil {
+		return d.written
+	}
+	return d.written + int64(len(*d.buf))
+}
+
+func (d *draft) write(p []byte) {
+	if d.ended {
+		return
+	}
+	if d.buf == nil {
+		d.buf = d.c.buffer()
+	}
+	if len(*d.buf)+len(p) > bufferBytes {
+		if len(p) >= directBytes {
+			d.flush(p)
+			return
+		}
+		if d.flush(nil); d.ended {
+			return
+		}
+	}
+	*d.buf = append(*d.buf, p...)
+}
+
+// flush writes the buffer and then p.
+func (d *draft) flush(p []byte) {
+	var err error
+	if end := d.size() + int64(len(p)); end > d.reserved {
+		if most := d.c.Limit() / 2; end > most {
+			err = errNoRoom
+		} else {
+			err = d.c.withLedger(func(l *ledger) error { return d.resize(l, end+min(end, mostAhead, most/32, most-end)) })
+		}
+	}
+	if err == nil {
+		err = d.put(*d.buf)
+	}
+	if err == nil {
+		err = d.put(p)
+	}
+	*d.buf = (*d.buf)[:0]
+	d.failIf(err)
+}
+
+func (d *draft) put(p []byte) error {
+	n, err := d.f.WriteAt(p, d.written)
+	d.written += int64(n)
+	return err
+}
+
+// cut takes back all but the first n bytes.
+func (d *draft) cut(n int64) {
+	if d.buf != nil {
+		d.written = min(d.written, n)
+		*d.buf = (*d.buf)[:n-d.written]
+	}
+}
+
+// resize makes the file n bytes long.
+func (d *draft) resize(l *ledger, n int64) error {
+	if err := d.reserve(l, n); err != nil {
+		return err
+	}
+	return d.f.Truncate(n)
+}
+
+// reserve notes that the file will be n bytes long, and creates it if necessary.
+func (d *draft) reserve(l *ledger, n int64) error {
+	if d.f != nil {
+		// If the folder was deleted, the ledger does not know the file.
+		if _, err := os.Lstat(d.f.Name()); err != nil {
+			return err
+		}
+	}
+	if more := onDisk(n) - onDisk(d.reserved); more <= 0 {
+		l.size += more
+	} else if err := l.reserve(more); err != nil {
+		return err
+	}
+	d.reserved = n
+	if d.f != nil {
+		return nil
+	}
+	return d.create()
+}
+
+func (d *draft) create() (err error) {
+	path := filepath.Join(d.c.dir, draftsFolder, d.name+"-"+strconv.FormatUint(rand.Uint64(), 10))
+	const flags = os.O_WRONLY | os.O_CREATE | os.O_EXCL | openFlags
+	if d.f, err = os.OpenFile(path, flags, 0o600); errors.Is(err, fs.ErrNotExist) {
+		if err = d.c.createDraftsFolder(); err == nil {
+			d.f, err = os.OpenFile(path, flags, 0o600)
+		}
+	}
+	if err == nil {
+		_, err = tryLock(d.f) // nobody else has it: drafts are swept only with the ledger
+	}
+	return err
+}
+
+// createDraftsFolder gives the folder the mode of the cache's, which several users may share.
+func (c *Cache) createDraftsFolder() error {
+	folder, err := os.Stat(c.dir)
+	if err != nil {
+		return err
+	}
+	if err := os.Mkdir(c.path(draftsFolder), 0o700); err != nil {
+		return err
+	}
+	os.Chmod(c.path(draftsFolder), folder.Mode()|0o700) // some file systems have no modes
+	return nil
+}
+
+// commit makes the draft the entry.
+func (d *draft) commit() {
+	switch {
+	case d.ended:
+	case d.size() > d.c.Limit()/2:
+		d.abort()
+	default:
+		d.failIf(d.c.withLedger(d.publish))
+		d.end()
+	}
+}
+
+func (d *draft) publish(l *ledger) error {
+	// The old entry goes first. That makes room, and ext4 starts to write a file to the disk at once if it replaces another.
+	if old, err := os.Lstat(d.c.path(d.name)); err == nil {
+		if err := l.remove(d.name, old.Size()); err != nil {
+			return errors.Join(errNoRoom, err) // other entries can still be written
+		}
+	}
+	grow := d.reserve
+	if d.size() < d.reserved {
+		grow = d.resize
+	}
+	if err := grow(l, d.size()); err != nil {
+		return err
+	}
+	if err := d.put(*d.buf); err != nil {
+		return err
+	}
+	if err := d.f.Close(); err != nil {
+		return err
+	}
+	return os.Rename(d.f.Name(), d.c.path(d.name))
+}
+
+// failIf gives up if err is not nil. Most errors would also hit the next entry, but not a lack of room or a folder that was deleted.
+func (d *draft) failIf(err error) {
+	if err == nil {
+		return
+	}
+	d.abort()
+	if !errors.Is(err, errNoRoom) && !errors.Is(err, errBusy) && !errors.Is(err, fs.ErrNotExist) {
+		d.c.pause(failurePause)
+	}
+}
+
+// abort deletes the draft. It does nothing after commit.
+func (d *draft) abort() {
+	if !d.ended && d.f != nil {
+		name := filepath.Join(draftsFolder, filepath.Base(d.f.Name()))
+		err := d.c.withLedger(func(l *ledger) error {
+			d.f.Close()
+			return l.remove(name, d.reserved)
+		})
+		if err != nil { // its space counts until the next walk
+			d.f.Close()
+			os.Remove(d.f.Name())
+		}
+	}
+	d.end()
+}
+
+func (d *draft) end() {
+	if d.buf != nil {
+		d.c.buffers.Put(d.buf)
+	}
+	d.f, d.buf, d.ended = nil, nil, true
+}

@@ -1,0 +1,206 @@
+package diskcache
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"os"
+	"slices"
+)
+
+// The file of an entry has these parts. All numbers are little-endian.
+//
+//	blocks   for each block: its length (4 bytes), its checksum (4) and its bytes; those of one member follow each other
+//	index    for each member, in the order of names: name, version, offset and length of its blocks (8 bytes each)
+//	table    the name of the table
+//	trailer  the number of members (4 bytes), the length of the table's name (4), and a checksum of the index, the table and these two (4)
+//
+// Checksums start from the name of the file, and those of blocks also from their member and their place in it. So intact bytes in the wrong place
+// are found too.
+const (
+	blockHeaderBytes = 8
+	placeBytes       = 32
+	trailerBytes     = 12
+	// Reads are at least this long, so that one of them serves many small members.
+	readAhead = 64 << 10
+)
+
+// ErrDamaged is returned for a block that is not as it was written. The entry has been removed.
+var ErrDamaged = errors.New("an entry of the cache is damaged")
+
+// place says where the blocks of a member are.
+type place struct {
+	Member
+	offset, length int64
+}
+
+func nameSeed(name string) uint32 { return crc32.Checksum([]byte(name), castagnoli) }
+
+// blockSum returns the checksum of a block that starts at an offset within member m.
+func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
+	const odd = 0x9e3779b97f4a7c15
+	h := ((m.Name*odd+m.Version)*odd + uint64(offset)) * odd
+	return crc32.Update(seed^uint32(h>>32), castagnoli, data)
+}
+
+// Entry is an open entry: a list of blocks of bytes for each of its members. It is for one goroutine. A nil *Entry has no members.
+type Entry struct {
+	c      *Cache
+	f      *os.File // nil once it is closed
+	info   os.FileInfo
+	seed   uint32
+	table  string
+	places []place // in the order of names
+	window *[]byte // the bytes that were read last
+	start  int64   // their offset
+}
+
+// Entry opens an entry and notes its use. It returns nil if there is none, or if its index is damaged.
+func (c *Cache) Entry(k Key) *Entry {
+	if c == nil {
+		return nil
+	}
+	name := c.name(k)
+	e, err := c.openEntry(name)
+	if err != nil {
+		e.damaged()
+		return nil
+	}
+	if e != nil {
+		c.used(name, e.info)
+	}
+	return e
+}
+
+// openEntry returns nil if there is no such entry. If it returns an error, the entry is open but has no members.
+func (c *Cache) openEntry(name string) (*Entry, error) {
+	f, info := c.open(name)
+	if f == nil {
+		return nil, nil
+	}
+	e := &Entry{c: c, f: f, info: info, seed: nameSeed(name), window: c.buffer()}
+	return e, e.readIndex()
+}
+
+func (e *Entry) readIndex() error {
+	le, size := binary.LittleEndian, e.info.Size()
+	tail := size // a small entry is read at once
+	if size > readAhead {
+		tail = diskBlock
+	}
+	b, err := e.read(size-tail, tail)
+	if err != nil || len(b) < trailerBytes {
+		return ErrDamaged
+	}
+	b = b[len(b)-trailerBytes:]
+	members, table, sum := int64(le.Uint32(b)), int64(le.Uint32(b[4:])), le.Uint32(b[8:])
+	blocks := size - trailerBytes - table - members*placeBytes
+	if b, err = e.read(blocks, size-blocks); err != nil || crc32.Update(e.seed, castagnoli, b[:len(b)-4]) != sum {
+		return ErrDamaged
+	}
+	places := make([]place, members)
+	for i := range places {
+		p := place{Member{le.Uint64(b), le.Uint64(b[8:])}, int64(le.Uint64(b[16:])), int64(le.Uint64(b[24:]))}
+		if p.offset < 0 || p.length < 0 || p.length > blocks-p.offset {
+			return ErrDamaged
+		}
+		places[i], b = p, b[placeBytes:]
+	}
+	e.places, e.table = places, string(b[:table])
+	return nil
+}
+
+// read returns n bytes from offset. They are valid until the next call.
+func (e *Entry) read(offset, n int64) ([]byte, error) {
+	if e.f == nil || offset < 0 || n > e.info.Size()-offset {
+		return nil, ErrDamaged
+	}
+	w := *e.window
+	if offset < e.start || offset+n > e.start+int64(len(w)) {
+		// The header of the next block comes along, so a large block takes one read.
+		length := int(min(max(n+blockHeaderBytes, readAhead), e.info.Size()-offset))
+		w = slices.Grow(w[:0], length)[:length]
+		if _, err := e.f.ReadAt(w, offset); err != nil {
+			*e.window = w[:0]
+			return nil, err
+		}
+		*e.window, e.start = w, offset
+	}
+	return w[offset-e.start:][:n:n], nil
+}
+
+// damaged removes the entry. Its window is not given back, because the caller may still have a block of it.
+func (e *Entry) damaged() error {
+	if e.f != nil {
+		e.f.Close()
+		e.f, e.places = nil, nil
+		e.c.forget(e.info.Name(), e.info)
+	}
+	return ErrDamaged
+}
+
+func (e *Entry) find(m Member) (place, bool) {
+	if e == nil {
+		return place{}, false
+	}
+	i, ok := slices.BinarySearchFunc(e.places, m.Name, func(p place, name uint64) int { return cmp.Compare(p.Name, name) })
+	if !ok || e.places[i].Version != m.Version {
+		return place{}, false
+	}
+	return e.places[i], true
+}
+
+// Has reports whether the entry has this version of a member.
+func (e *Entry) Has(m Member) bool {
+	_, ok := e.find(m)
+	return ok
+}
+
+// Blocks returns the blocks of a member, or nil if the entry does not have this version of it.
+func (e *Entry) Blocks(m Member) *Blocks {
+	p, ok := e.find(m)
+	if !ok {
+		return nil
+	}
+	return &Blocks{e: e, place: p}
+}
+
+// Close closes the entry. Its blocks are no longer valid.
+func (e *Entry) Close() {
+	if e != nil && e.f != nil {
+		e.f.Close()
+		e.c.buffers.Put(e.window)
+		e.f, e.window, e.places = nil, nil, nil
+	}
+}
+
+// Blocks reads the blocks of one member in order.
+type Blocks struct {
+	e *Entry
+	place
+	done int64 // bytes of the member that were read
+}
+
+// Next returns the next block, io.EOF after the last one, or ErrDamaged. The block is valid until Next is called for any member of the entry. It
+// must not be changed, and it is not aligned.
+func (b *Blocks) Next() ([]byte, error) {
+	if b.done == b.length {
+		return nil, io.EOF
+	}
+	header, err := b.e.read(b.offset+b.done, blockHeaderBytes)
+	if err != nil {
+		return nil, b.e.damaged()
+	}
+	n, sum := int64(binary.LittleEndian.Uint32(header)), binary.LittleEndian.Uint32(header[4:])
+	if n > b.length-b.done-blockHeaderBytes {
+		return nil, b.e.damaged()
+	}
+	data, err := b.e.read(b.offset+b.done+blockHeaderBytes, n)
+	if err != nil || blockSum(b.e.seed, b.Member, b.done, data) != sum {
+		return nil, b.e.damaged()
+	}
+	b.done += blockHeaderBytes + n
+	return data, nil
+}

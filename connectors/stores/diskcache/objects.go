@@ -1,0 +1,143 @@
+package diskcache
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// The copy of a range of an object is its bytes, followed by a checksum of its name and these bytes. Objects without a version (ETag) are not
+// copied.
+const sumBytes = 4
+
+// objectName returns the name of the copy of a range. It does not depend on the build, because the bytes do not. Older releases have other
+// checksums, and so other names.
+func objectName(o connectors.Object, off, n int64) string {
+	h := sha256.Sum256(fmt.Appendf(nil, "2 %d %q %q %d %d", o.Size, o.Path, o.ETag, off, n))
+	return hex.EncodeToString(h[:hashBytes]) + "." + string(Objects)
+}
+
+func nameSum(name string) uint32 { return crc32.Checksum([]byte(name), castagnoli) }
+
+// Open returns a reader of n bytes of o from off, or nil if the cache does not have them or they are damaged. If they are damaged while they are
+// read, the error of the reader is connectors.ErrChanged.
+func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
+	if c == nil || o.ETag == "" {
+		return nil
+	}
+	name := objectName(o, off, n)
+	f, info := c.open(name)
+	if f == nil {
+		return nil
+	}
+	if info.Size() != n+sumBytes || !c.intact(f, name, n) {
+		f.Close()
+		c.forget(name, info)
+		return nil
+	}
+	c.used(name, info)
+	return &reader{c: c, f: f, info: info, path: o.Path, left: n, sum: nameSum(name)}
+}
+
+// intact compares the checksum of a copy of n bytes. That comes before the first read, because bytes that were passed on cannot be taken back.
+func (c *Cache) intact(f *os.File, name string, n int64) bool {
+	buf := c.buffer()
+	defer c.buffers.Put(buf)
+	sum := nameSum(name)
+	for at := int64(0); at < n; at += bufferBytes {
+		part := (*buf)[:min(bufferBytes, n-at)]
+		if _, err := f.ReadAt(part, at); err != nil {
+			return false
+		}
+		sum = crc32.Update(sum, castagnoli, part)
+	}
+	var want [sumBytes]byte
+	_, err := f.ReadAt(want[:], n)
+	return err == nil && binary.LittleEndian.Uint32(want[:]) == sum
+}
+
+type reader struct {
+	c    *Cache
+	f    *os.File
+	info os.FileInfo
+	path string
+	left int64
+	sum  uint32
+}
+
+// Read returns the last byte only after it has compared the checksum.
+func (r *reader) Read(p []byte) (int, error) {
+	if r.left == 0 {
+		return 0, io.EOF
+	}
+	n, err := r.f.Read(p[:min(int64(len(p)), r.left)])
+	r.sum = crc32.Update(r.sum, castagnoli, p[:n])
+	if r.left -= int64(n); err == nil && r.left == 0 {
+		var want [sumBytes]byte
+		if _, err = io.ReadFull(r.f, want[:]); err == nil && binary.LittleEndian.Uint32(want[:]) != r.sum {
+			err = io.ErrUnexpectedEOF
+		}
+	}
+	if err != nil {
+		r.f.Close() // Windows removes no open file
+		r.c.forget(r.info.Name(), r.info)
+		return 0, fmt.Errorf("%s: its copy %s is damaged: %w", r.path, r.f.Name(), connectors.ErrChanged)
+	}
+	return n, nil
+}
+
+// Close implements io.Closer.
+func (r *reader) Close() error {
+	if err := r.f.Close(); !errors.Is(err, os.ErrClosed) {
+		return err
+	}
+	return nil
+}
+
+// Keep returns a reader of src, n bytes of o from off, which also stores them in the cache once all have been read. If they cannot be written, they
+// are not stored, and there is no error.
+func (c *Cache) Keep(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
+	if o.ETag == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
+		return src
+	}
+	name := objectName(o, off, n)
+	return &keeper{ReadCloser: src, draft: draft{c: c, name: name}, left: n, sum: nameSum(name)}
+}
+
+type keeper struct {
+	io.ReadCloser
+	draft draft
+	left  int64
+	sum   uint32
+}
+
+// Read implements io.Reader.
+func (k *keeper) Read(p []byte) (int, error) {
+	n, err := k.ReadCloser.Read(p)
+	if n == 0 || k.draft.ended {
+		return n, err
+	}
+	k.sum = crc32.Update(k.sum, castagnoli, p[:n])
+	k.left -= int64(n)
+	k.draft.write(p[:n])
+	if k.left < 0 {
+		k.draft.abort()
+	} else if k.left == 0 {
+		k.draft.write(binary.LittleEndian.AppendUint32(nil, k.sum))
+		k.draft.commit()
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (k *keeper) Close() error {
+	k.draft.abort()
+	return k.ReadCloser.Close()
+}

@@ -1,0 +1,42 @@
+//go:build unix
+
+package diskcache
+
+import (
+	"errors"
+	"os"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// openFlags keep a link or a pipe with the name of one of the cache's files from being followed or waited for.
+const openFlags = unix.O_NOFOLLOW | unix.O_NONBLOCK
+
+// tryLock locks f until it is closed. It returns false if somebody else has the lock.
+func tryLock(f *os.File) (bool, error) {
+	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, unix.EINTR) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// freeBytes returns the space that this user can still fill on the disk of dir.
+func freeBytes(dir string) (int64, error) {
+	var s unix.Statfs_t
+	err := unix.Statfs(dir, &s)
+	return int64(s.Bavail) * int64(s.Bsize), err
+}
+
+// mine reports whether a file belongs to the user of this process, and nobody else may write to it.
+func mine(info os.FileInfo) bool {
+	s, ok := info.Sys().(*syscall.Stat_t)
+	return ok && int(s.Uid) == os.Geteuid() && info.Mode().Perm()&0o022 == 0
+}
+
+// mayCreateIn reports whether a folder belongs to the user of this process or to the system.
+func mayCreateIn(info os.FileInfo) bool {
+	s, ok := info.Sys().(*syscall.Stat_t)
+	return ok && (s.Uid == 0 || int(s.Uid) == os.Geteuid())
+}

@@ -1,0 +1,94 @@
+package diskcache
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+)
+
+// Usage is what the cache holds for a table.
+type Usage struct {
+	Table string         // "" for copies of objects, which belong to no table, and for entries that cannot be read
+	Bytes map[Kind]int64 // that count towards the bound
+}
+
+// Total returns the bytes of all kinds.
+func (u Usage) Total() (n int64) {
+	for _, bytes := range u.Bytes {
+		n += bytes
+	}
+	return n
+}
+
+// Usage returns what the cache holds, in the order of the tables' names. It includes the entries of other builds.
+func (c *Cache) Usage() ([]Usage, error) {
+	if _, err := c.statFolder(); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	// The names of a table's entries begin alike, so one entry of each table is opened.
+	byPrefix := map[string]*Usage{}
+	err := eachFile(c.dir, isEntry, func(f os.FileInfo) {
+		kind, _ := kindOf(f.Name())
+		prefix := f.Name()[:2*tableHashBytes]
+		if kind == Objects {
+			prefix = ""
+		}
+		u := byPrefix[prefix]
+		if u == nil {
+			u = &Usage{Bytes: map[Kind]int64{}}
+			byPrefix[prefix] = u
+		}
+		u.Bytes[kind] += onDisk(f.Size())
+		if u.Table == "" && kind != Objects {
+			if e, _ := c.openEntry(f.Name()); e != nil { // a damaged one has no table
+				u.Table = e.table
+				e.Close()
+			}
+		}
+	})
+	byTable := map[string]Usage{}
+	for _, u := range byPrefix {
+		for kind, n := range byTable[u.Table].Bytes {
+			u.Bytes[kind] += n
+		}
+		byTable[u.Table] = *u
+	}
+	return slices.SortedFunc(maps.Values(byTable), func(a, b Usage) int { return cmp.Compare(a.Table, b.Table) }), err
+}
+
+// Clear deletes the entries of some tables, or all entries if it is given none. It returns the bytes that it has freed. Queries that run at the
+// same time may add entries.
+func (c *Cache) Clear(tables ...string) (freed int64, err error) {
+	if _, err := c.statFolder(); errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	prefixes := map[string]bool{}
+	for _, table := range tables {
+		prefixes[c.name(Key{Table: table})[:2*tableHashBytes]] = true
+	}
+	wanted := func(name string) bool {
+		kind, ok := kindOf(name)
+		return ok && (len(tables) == 0 || kind != Objects && prefixes[name[:2*tableHashBytes]])
+	}
+	// The entries are deleted without the ledger, which a full disk may have no room for. The walk afterwards corrects it.
+	var failed error
+	err = eachFile(c.dir, wanted, func(f os.FileInfo) {
+		if err := os.Remove(c.path(f.Name())); err == nil {
+			freed += onDisk(f.Size())
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			failed = err
+		}
+	})
+	if err = cmp.Or(err, failed); err != nil {
+		return freed, err
+	}
+	return freed, c.withLedger(func(l *ledger) error {
+		_, err := l.walk()
+		return err
+	})
+}

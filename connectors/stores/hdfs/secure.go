@@ -1,0 +1,123 @@
+package hdfs
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/colinmarc/hdfs/v2"
+	"github.com/colinmarc/hdfs/v2/hadoopconf"
+
+	"github.com/winnowdb/winnow/connectors/client/kerberos"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// sessionLife is how long new operations use a session with a cluster that wants Kerberos. The library asks only once for the key by which data nodes
+// encrypt, which ends after 10 hours.
+const sessionLife = time.Hour
+
+// security is how to speak with a cluster that wants Kerberos.
+type security struct {
+	login      *kerberos.Login
+	principal  string                 // of the name nodes, such as nn/_HOST@EXAMPLE.COM
+	protection string                 // dfs.data.transfer.protection
+	user       atomic.Pointer[string] // who has logged in last; "" before
+}
+
+func newSecurity(login *kerberos.Login, conf hadoopconf.HadoopConf) *security {
+	s := &security{login: login, principal: conf["dfs.namenode.kerberos.principal"], protection: conf["dfs.data.transfer.protection"]}
+	s.user.Store(new(string))
+	return s
+}
+
+// logIn returns options with the tickets for the name nodes.
+func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error) {
+	if s.principal == "" {
+		return options, diag.Errorf(diag.Config, "the Hadoop configuration wants Kerberos, but does not say the principal of the name node").
+			WithHint("copy dfs.namenode.kerberos.principal from the hdfs-site.xml of the cluster")
+	}
+	var err error
+	if options.DataTransferProtection, err = weakest(s.protection); err != nil {
+		return options, err
+	}
+	session, err := s.login.Session()
+	if err != nil {
+		return options, err
+	}
+	s.user.Store(&session.User)
+	// The library puts the host of an address into the principal, so it gets addresses with the hosts that the KDC knows.
+	dialled := map[string]string{}
+	var known []string
+	var refused error
+	for _, address := range options.Addresses {
+		host, port, err := net.SplitHostPort(address)
+		if err != nil {
+			return options, diag.Errorf(diag.Config, "the address of a name node: %w", err)
+		}
+		service, err := session.Ticket(s.principal, host)
+		if err != nil {
+			refused = err
+			continue
+		}
+		kind, name, _ := strings.Cut(service, "/")
+		options.KerberosServicePrincipleName = service
+		if strings.Contains(s.principal, "/_HOST") {
+			options.KerberosServicePrincipleName = kind + "/_HOST"
+			host = name
+		}
+		named := net.JoinHostPort(host, port)
+		dialled[named] = address
+		known = append(known, named)
+	}
+	if len(known) == 0 {
+		return options, refused
+	}
+	dial := options.NamenodeDialFunc
+	options.NamenodeDialFunc = func(ctx context.Context, network, named string) (net.Conn, error) {
+		return dial(ctx, network, dialled[named])
+	}
+	options.Addresses, options.KerberosClient = known, session.Client
+	return options, nil
+}
+
+// weakest returns the weakest of the protections in a value of dfs.data.transfer.protection, which the library takes for the least. A data node decides
+// itself which it wants, and without a value too it wants one, unless its port is privileged.
+func weakest(value string) (string, error) {
+	known := []string{hdfs.DataTransferProtectionAuthentication, hdfs.DataTransferProtectionIntegrity, hdfs.DataTransferProtectionPrivacy}
+	least := len(known)
+	for v := range strings.SplitSeq(value, ",") {
+		v = strings.ToLower(strings.TrimSpace(v))
+		if v == "" {
+			continue
+		}
+		i := 0
+		for i < len(known) && known[i] != v {
+			i++
+		}
+		if i == len(known) {
+			return "", diag.Errorf(diag.Config, "dfs.data.transfer.protection is %q in the Hadoop configuration", v).
+				WithHint("it is %s, or several of these", strings.Join(known, ", "))
+		}
+		least = min(least, i)
+	}
+	if least == len(known) {
+		least = 0
+	}
+	return known[least], nil
+}
+
+// explain turns an error of a session that cannot be made into one for users, where a retry does not help.
+func (s *security) explain(err error) error {
+	text := err.Error()
+	switch {
+	case strings.Contains(text, "kerberos authentication not supported"):
+		return diag.Errorf(diag.Config, "the name node takes no Kerberos, but the Hadoop configuration wants it").
+			WithHint("hadoop.security.authentication of core-site.xml is simple for such a cluster")
+	case strings.Contains(text, "GSS initiate failed"):
+		return diag.Errorf(diag.Auth, "the name node refuses the Kerberos ticket of %s", *s.user.Load()).
+			WithHint("its log says why: the clocks may differ, or its keytab may be older than its keys")
+	}
+	return err
+}

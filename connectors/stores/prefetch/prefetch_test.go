@@ -1,0 +1,215 @@
+package prefetch
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// text is what an object holds from off to end.
+func text(o connectors.Object, off, end int64) []byte {
+	b := make([]byte, end-off)
+	for i := range b {
+		b[i] = byte((off + int64(i)) * int64(len(o.Path)+7) >> 3)
+	}
+	return b
+}
+
+func open(_ context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	return io.NopCloser(bytes.NewReader(text(o, off, off+n))), nil
+}
+
+// left returns what a queue still holds.
+func (q *Queue) left() string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return fmt.Sprint(len(q.known), " announced, ", q.held, " bytes, ", len(q.active), " active")
+}
+
+// drained waits until nothing is held.
+func drained(t *testing.T, q *Queue) {
+	t.Helper()
+	for range 1000 {
+		if q.left() == "0 announced, 0 bytes, 0 active" {
+			return
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+	t.Errorf("left: %s", q.left())
+}
+
+// TestRead reads what several tasks have announced, and some that nobody has, in any order and not always to the end.
+func TestRead(t *testing.T) {
+	q, limit := New(open), NewLimit(time.Now)
+	ctx, cancel := context.WithCancel(t.Context())
+	var wg sync.WaitGroup
+	for task := range 6 {
+		rnd := rand.New(rand.NewPCG(uint64(task), 1))
+		var all []connectors.Range
+		for i := range 40 {
+			o := connectors.Object{Path: fmt.Sprintf("s3://b/%d/%d", task, i), Size: rnd.Int64N(100_000) + 1}
+			if i%20 == 7 {
+				o.Size += 3 * PartSize
+			}
+			all = append(all, connectors.Range{Object: o, Len: o.Size})
+		}
+		q.Expect(ctx, limit, all, task%2 == 0)
+		wg.Go(func() {
+			for i, r := range all {
+				if i%5 == 4 {
+					continue // left out, as by a join
+				}
+				src, ok := q.Open(ctx, limit, r.Object, 0, r.Size)
+				if !ok {
+					t.Errorf("%s was announced and is not known", r.Path)
+					return
+				}
+				most := r.Size
+				if i%7 == 3 {
+					most /= 2
+				}
+				got, err := io.ReadAll(io.LimitReader(src, most))
+				if err != nil || !bytes.Equal(got, text(r.Object, 0, most)) {
+					t.Errorf("%s: %d bytes, want %d: %v", r.Path, len(got), most, err)
+				}
+				src.Close()
+			}
+		})
+	}
+	wg.Wait()
+	cancel()
+	drained(t, q)
+}
+
+// TestFew asks for little where the reader may stop soon, and gives up what is not read.
+func TestFew(t *testing.T) {
+	q, limit := New(open), NewLimit(time.Now)
+	var all []connectors.Range
+	for i := range 100 {
+		all = append(all, connectors.Range{Object: connectors.Object{Path: fmt.Sprint("s3://b/", i), Size: 10}, Len: 10})
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	q.Expect(ctx, limit, all, true)
+	if got := q.left(); got != "100 announced, 20 bytes, 0 active" {
+		t.Error(got)
+	}
+	cancel()
+	drained(t, q)
+	if _, ok := q.Open(t.Context(), limit, all[0].Object, 0, 10); ok {
+		t.Error("an object was given out after its announcement ended")
+	}
+}
+
+// TestOutlives reads on after who announced the object is gone, as when two scans of a query read the same file.
+func TestOutlives(t *testing.T) {
+	more := make(chan struct{})
+	q := New(func(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+		select {
+		case <-more:
+			return open(ctx, o, off, n)
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	})
+	limit, o := NewLimit(time.Now), connectors.Object{Path: "s3://b/a", Size: 5000}
+	ctx, cancel := context.WithCancel(t.Context())
+	q.Expect(ctx, limit, []connectors.Range{{Object: o, Len: o.Size}}, false)
+	r, ok := q.Open(t.Context(), limit, o, 0, o.Size)
+	if !ok {
+		t.Fatal("not known")
+	}
+	cancel()
+	close(more)
+	if got, err := io.ReadAll(r); err != nil || len(got) != 5000 {
+		t.Errorf("%d bytes, %v", len(got), err)
+	}
+	r.Close()
+	drained(t, q)
+}
+
+// TestCancel ends a Read whose object does not come.
+func TestCancel(t *testing.T) {
+	q := New(func(ctx context.Context, _ connectors.Object, _, _ int64) (io.ReadCloser, error) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	r, ok := q.Open(ctx, NewLimit(time.Now), connectors.Object{Path: "s3://b/a", Size: 5 * PartSize}, 0, 5*PartSize)
+	if !ok {
+		t.Fatal("a long range is read by parts")
+	}
+	time.AfterFunc(time.Millisecond, cancel)
+	if _, err := r.Read(make([]byte, 1)); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	r.Close()
+	drained(t, q)
+}
+
+// TestLimit follows the places from the first on.
+func TestLimit(t *testing.T) {
+	now := time.Unix(0, 0)
+	l := NewLimit(func() time.Time { return now })
+	trip := func(refused int) { // as many requests as there are places, a reader waiting
+		n := int(l.places)
+		for range n {
+			if err := l.Enter(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		l.Want(1)
+		defer l.Want(-1)
+		for i := range n {
+			if i < refused {
+				l.Refused()
+			}
+			l.Leave(i >= refused)
+		}
+	}
+	want := func(what string, least, most float64) {
+		t.Helper()
+		if l.places < least || l.places > most {
+			t.Errorf("%s: %v places, want %v to %v", what, l.places, least, most)
+		}
+	}
+	trip(0)
+	want("good answers", 128, 128)
+	for range 5 {
+		trip(0)
+	}
+	want("for long", mostPlaces, mostPlaces)
+	trip(mostPlaces)
+	want("all refused", mostPlaces/2, mostPlaces/2)
+	trip(0)
+	want("soon after", mostPlaces/2+1, mostPlaces/2+3)
+	now = now.Add(calm)
+	trip(0)
+	want("later", mostPlaces, mostPlaces)
+	for range 20 {
+		trip(int(l.places))
+	}
+	want("refused for long", leastPlaces, leastPlaces)
+
+	for range leastPlaces {
+		if err := l.Enter(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	time.AfterFunc(time.Millisecond, cancel)
+	if err := l.Enter(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("a request beyond the places: %v", err)
+	}
+	l.Leave(true)
+	if err := l.Enter(t.Context()); err != nil {
+		t.Error(err)
+	}
+}

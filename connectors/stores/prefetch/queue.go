@@ -1,0 +1,298 @@
+// Package prefetch reads objects before they are needed, many at a time, because their servers answer slowly.
+//
+// A store announces to a Queue which ranges will be read soon, and opens objects through it. The Queue reads announced ranges in parts of up to
+// PartSize bytes, across the ends of files and tasks, as fast as the server's Limit and the memory of the Queue allow. A reader returns the bytes
+// as they arrive. If a reader waits for a part that has not been requested yet, the part is requested at once, even if the memory is used up.
+// Otherwise readers that each hold some memory could wait for each other forever.
+//
+// Read Queue first.
+package prefetch
+
+import (
+	"context"
+	"io"
+	"math/bits"
+	"slices"
+	"sync"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+const (
+	// PartSize is the most bytes that one request is for.
+	PartSize = 8 << 20
+	// memory is the size limit in bytes of parts that were requested and are not used up.
+	memory = 64 << 20
+	// fewParts is the number of parts that are requested at first if a reader may stop soon. Each part that it uses up allows two more.
+	fewParts = 2
+)
+
+// Open opens a range of an object at its server; see connectors.Store.OpenRange. Its reader retries after errors.
+type Open func(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error)
+
+// Queue reads ahead for one store.
+type Queue struct {
+	open Open
+
+	mu     sync.Mutex
+	known  map[string][]*part // announced and not yet opened, by path
+	active []*soon            // of which something was opened
+	later  []*soon
+	held   int64        // bytes of the parts that were begun and not released
+	free   [32][][]byte // buffers, by the power of two that they hold
+}
+
+// New returns a queue of objects that open opens.
+func New(open Open) *Queue { return &Queue{open: open, known: map[string][]*part{}} }
+
+// soon has the ranges that one task will read, in order.
+type soon struct {
+	limit  *Limit
+	parts  []*part
+	next   int // the first part that may not have been begun
+	came   int // the last one that a reader has opened, and those before it, are not wanted any more
+	opened bool
+	unread int // parts that were begun and not released
+	most   int // of unread; 0 is any number
+}
+
+// part is a stretch of an object that a goroutine fills while its reader empties it.
+type part struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	of     *soon
+	object connectors.Object
+	off, n int64
+
+	place int // in the parts of of
+
+	begun, ended, opened, released bool // guarded by the queue's mu
+
+	buf    []byte
+	mu     sync.Mutex
+	filled int
+	err    error
+	more   chan struct{} // holds a token when filled or err has changed
+}
+
+// Expect announces that ranges will be read soon, in this order. few: the reader may stop early. Ranges that are already announced are skipped.
+// Unused ranges are dropped when ctx ends.
+func (q *Queue) Expect(ctx context.Context, limit *Limit, ranges []connectors.Range, few bool) {
+	s := &soon{limit: limit}
+	if few {
+		s.most = fewParts
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, r := range ranges {
+		if r.Len > 0 && q.find(r.Object, r.Off, r.Len) < 0 {
+			p := newPart(ctx, s, r.Object, r.Off, min(r.Len, PartSize))
+			p.place = len(s.parts)
+			q.known[r.Path] = append(q.known[r.Path], p)
+			s.parts = append(s.parts, p)
+		}
+	}
+	if len(s.parts) == 0 {
+		return
+	}
+	q.later = append(q.later, s)
+	context.AfterFunc(ctx, func() {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.drop(s.parts)
+		q.pump()
+	})
+	q.pump()
+}
+
+func newPart(ctx context.Context, s *soon, o connectors.Object, off, n int64) *part {
+	p := &part{of: s, object: o, off: off, n: n, more: make(chan struct{}, 1)}
+	// Who opens it may need it for longer than who announced it.
+	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	return p
+}
+
+// find returns the index in known of a part with which a reader of n bytes from off can begin, or -1.
+func (q *Queue) find(o connectors.Object, off, n int64) int {
+	return slices.IndexFunc(q.known[o.Path], func(p *part) bool {
+		return p.object.ETag == o.ETag && p.object.Size == o.Size && p.off <= off && off < p.off+p.n && p.off+p.n <= off+n && p.ctx.Err() == nil
+	})
+}
+
+// forget removes p from known.
+func (q *Queue) forget(p *part) {
+	path := p.object.Path
+	left := slices.DeleteFunc(q.known[path], func(other *part) bool { return other == p })
+	if q.known[path] = left; len(left) == 0 {
+		delete(q.known, path)
+	}
+}
+
+// drop drops the parts that no reader has opened. The caller holds mu.
+func (q *Queue) drop(parts []*part) {
+	for _, p := range parts {
+		if !p.opened && !p.released {
+			q.forget(p)
+			q.release(p)
+		}
+	}
+}
+
+// pump requests parts as far as the limits allow. The caller holds mu.
+func (q *Queue) pump() {
+	for p := q.next(); p != nil; p = q.next() {
+		q.begin(p)
+	}
+}
+
+// next returns the next part to request, with a slot of the limit; nil if there is none. The caller holds mu.
+func (q *Queue) next() *part {
+	s := q.turn()
+	if s == nil {
+		return nil
+	}
+	p := s.parts[s.next]
+	if q.held > 0 && q.held+p.n > memory || !s.limit.begin(false) {
+		return nil
+	}
+	return p
+}
+
+// turn returns the reader whose part is requested next: of the readers in use, the one with the fewest bytes ahead; then the others in turn. It is
+// nil if no reader wants more.
+func (q *Queue) turn() *soon {
+	q.active = slices.DeleteFunc(q.active, (*soon).done)
+	var best *soon
+	for _, s := range q.active {
+		if !s.full() && (best == nil || s.unread < best.unread) {
+			best = s
+		}
+	}
+	for best == nil && len(q.later) > 0 {
+		if s := q.later[0]; !s.opened && !s.done() {
+			if s.full() {
+				return nil
+			}
+			return s
+		}
+		q.later = q.later[1:]
+	}
+	return best
+}
+
+// done reports whether all parts were begun or cancelled.
+func (s *soon) done() bool {
+	for s.next < len(s.parts) && (s.parts[s.next].begun || s.parts[s.next].released) {
+		s.next++
+	}
+	return s.next == len(s.parts)
+}
+
+func (s *soon) full() bool { return s.most > 0 && s.unread >= s.most }
+
+// begin reads p, which the limit has allowed. The caller holds mu.
+func (q *Queue) begin(p *part) {
+	q.hold(p)
+	// This ends when no part may be begun. A part ends when it is full, has failed, or when its context ends.
+	go func() {
+		for p != nil {
+			p.fill(q.open)
+			p = q.end(p)
+		}
+	}()
+}
+
+// hold allocates memory for p and counts it as requested. The caller holds mu.
+func (q *Queue) hold(p *part) {
+	p.begun = true
+	p.of.unread++
+	q.held += p.n
+	p.buf = q.buffer(p.n)
+}
+
+// end records that p is not read any more. It returns a part that the goroutine of p should read next, since its stack has grown already.
+func (q *Queue) end(p *part) *part {
+	p.of.limit.end()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	p.ended = true
+	if p.released {
+		q.recycle(p)
+	}
+	p = q.next()
+	if p != nil {
+		q.hold(p)
+		q.pump()
+	}
+	return p
+}
+
+// fill reads the part to its end.
+func (p *part) fill(open Open) {
+	src, err := open(p.ctx, p.object, p.off, p.n)
+	if err == nil {
+		defer src.Close()
+	}
+	for at := 0; ; {
+		p.mu.Lock()
+		p.filled, p.err = at, err
+		p.mu.Unlock()
+		select {
+		case p.more <- struct{}{}:
+		default:
+		}
+		if err != nil || at == len(p.buf) {
+			return
+		}
+		var n int
+		n, err = src.Read(p.buf[at:])
+		at += n
+		if err == io.EOF {
+			if err = nil; at < len(p.buf) {
+				err = io.ErrUnexpectedEOF
+			}
+		}
+	}
+}
+
+// release releases p, which its reader has used or no longer needs. The caller holds mu.
+func (q *Queue) release(p *part) {
+	if p.released {
+		return
+	}
+	p.released = true
+	p.cancel()
+	if !p.begun {
+		return
+	}
+	p.of.unread--
+	if p.of.most > 0 {
+		p.of.most++
+	}
+	if p.ended {
+		q.recycle(p)
+	}
+}
+
+// sizeClass returns the power of two that n bytes need, at least 4 kB.
+func sizeClass(n int64) int { return max(12, bits.Len64(uint64(n-1))) }
+
+func (q *Queue) buffer(n int64) []byte {
+	c := sizeClass(n)
+	if k := len(q.free[c]); k > 0 {
+		b := q.free[c][k-1]
+		q.free[c] = q.free[c][:k-1]
+		return b[:n]
+	}
+	return make([]byte, n, 1<<c)
+}
+
+// recycle reuses the memory of p, which has no user any more. If no part is left, all memory is freed.
+func (q *Queue) recycle(p *part) {
+	c := sizeClass(p.n)
+	q.free[c] = append(q.free[c], p.buf)
+	p.buf = nil
+	if q.held -= p.n; q.held == 0 && len(q.known) == 0 {
+		q.free = [32][][]byte{}
+	}
+}

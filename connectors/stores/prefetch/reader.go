@@ -1,0 +1,153 @@
+package prefetch
+
+import (
+	"context"
+	"io"
+
+	"github.com/winnowdb/winnow/connectors"
+)
+
+// partsAhead is how many parts of a long range are asked for at once.
+const partsAhead = 4
+
+// reader returns a range part by part. It stores the context because Read has none.
+type reader struct {
+	q      *Queue
+	ctx    context.Context
+	cancel context.CancelFunc
+	o      connectors.Object
+	of     *soon
+
+	pos, end int64 // of the next part to ask for
+	left     int64 // bytes to give out
+	parts    []*part
+	used     int // bytes of the first part
+}
+
+// Open returns a reader of n bytes of o from off. It reports false, and opens nothing, if the range is short and was not announced.
+func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off, n int64) (io.ReadCloser, bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	i := q.find(o, off, n)
+	if i < 0 && n <= 2*PartSize {
+		return nil, false
+	}
+	r := &reader{q: q, o: o, pos: off, end: off + n, left: n}
+	r.ctx, r.cancel = context.WithCancel(ctx)
+	if i < 0 {
+		r.of = &soon{limit: limit}
+	} else {
+		p := q.known[o.Path][i]
+		q.forget(p)
+		q.opened(p)
+		r.of, r.parts = p.of, append(r.parts, p)
+		r.used, r.pos = int(off-p.off), p.off+p.n
+	}
+	r.ask()
+	q.pump()
+	return r, true
+}
+
+// opened records that a reader has reached p: its task is running, and needs none of the parts before it.
+func (q *Queue) opened(p *part) {
+	s := p.of
+	if !s.opened {
+		s.opened = true
+		q.active = append(q.active, s)
+	}
+	p.opened = true
+	if p.place > s.came {
+		q.drop(s.parts[s.came:p.place])
+		s.came = p.place
+	}
+	if !p.begun {
+		s.limit.begin(true)
+		q.begin(p)
+	}
+}
+
+// ask requests the next parts of the range: one if there is none, more if there is memory. The caller holds the queue's mu.
+func (r *reader) ask() {
+	most := partsAhead
+	if r.of.most > 0 {
+		most = min(most, r.of.most-1)
+	}
+	for r.pos < r.end && len(r.parts) < most {
+		n := min(PartSize, r.end-r.pos)
+		must := len(r.parts) == 0
+		if !must && r.q.held+n > memory || !r.of.limit.begin(must) {
+			return
+		}
+		p := newPart(r.ctx, r.of, r.o, r.pos, n)
+		r.parts = append(r.parts, p)
+		r.pos += n
+		r.q.begin(p)
+	}
+}
+
+// Read returns bytes of the first part, or waits for them.
+func (r *reader) Read(b []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	if r.left == 0 {
+		return 0, io.EOF
+	}
+	if len(b) == 0 {
+		return 0, nil
+	}
+	p := r.parts[0]
+	ready, err := p.ready(r.used)
+	if len(ready) == 0 && err == nil {
+		r.of.limit.Want(1)
+		defer r.of.limit.Want(-1)
+	}
+	for len(ready) == 0 {
+		if err != nil {
+			return 0, err
+		}
+		select {
+		case <-p.more:
+		case <-r.ctx.Done():
+			return 0, r.ctx.Err()
+		}
+		ready, err = p.ready(r.used)
+	}
+	n := copy(b, ready)
+	r.used += n
+	r.left -= int64(n)
+	if r.used == int(p.n) {
+		r.next()
+	}
+	return n, nil
+}
+
+// ready returns the bytes that have arrived from used on, and the reason if there will be no more.
+func (p *part) ready(used int) ([]byte, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.buf[min(used, p.filled):p.filled], p.err
+}
+
+// next drops the first part, which is used up.
+func (r *reader) next() {
+	r.q.mu.Lock()
+	defer r.q.mu.Unlock()
+	r.q.release(r.parts[0])
+	r.parts, r.used = r.parts[1:], 0
+	r.ask()
+	r.q.pump()
+}
+
+// Close drops the parts that were not read.
+func (r *reader) Close() error {
+	r.cancel()
+	r.q.mu.Lock()
+	defer r.q.mu.Unlock()
+	for _, p := range r.parts {
+		r.q.release(p)
+	}
+	r.parts, r.left = nil, 0
+	r.q.pump()
+	return nil
+}

@@ -1,0 +1,39 @@
+package s3
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// explain turns err, the last error of do, into an error for users. It names path.
+func (b *bucket) explain(err error, path string) error {
+	if awsclient.Code(err) == "NoSuchBucket" {
+		return diag.Errorf(diag.NotFound, "no bucket %q at %s", b.name, b.conn.where())
+	}
+	return awsclient.Explain(err, path, b.conn.where())
+}
+
+// explainArchived returns the error for an object that cannot be read before it is restored. The setting helps only with what a listing shows as
+// archived, and the archive tiers of Intelligent-Tiering do not show.
+func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
+	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
+	set := settings.Archived.OfBucket(b.name).Get(settings.FromContext(ctx))
+	if state.StorageClass == types.StorageClassIntelligentTiering || set != settings.ReadAll {
+		return err.WithHint("restore it, or leave it out by a condition on its partition or on $path: listings do not show the archive tiers of Intelligent-Tiering")
+	}
+	return err.WithHint("restore it, or leave out what is archived: set %s=%s", settings.Archived.Key, strings.ToUpper(settings.SkipArchived))
+}
+
+// status returns the HTTP status of the response behind err, or 0.
+func status(err error) int {
+	if re := awsclient.Response(err); re != nil {
+		return re.StatusCode
+	}
+	return 0
+}

@@ -1,0 +1,280 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
+)
+
+// Expect reads ranges ahead; see connectors.Expecter.
+func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool) {
+	for len(ranges) > 0 {
+		b, _, err := s.object(ranges[0].Path)
+		n := 1
+		for n < len(ranges) && sameBucket(ranges[0].Path, ranges[n].Path) {
+			n++
+		}
+		if err == nil { // else OpenRange tells of it
+			s.queue.Expect(ctx, b.limit, ranges[:n], few)
+		}
+		ranges = ranges[n:]
+	}
+}
+
+// sameBucket reports whether two paths begin with the same scheme and bucket.
+func sameBucket(a, b string) bool {
+	base := strings.IndexByte(a, ':') + len("://")
+	if end := strings.IndexByte(a[base:], '/'); end >= 0 {
+		return strings.HasPrefix(b, a[:base+end+1])
+	}
+	return false
+}
+
+// OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a response breaks or stalls, the reader continues after the last
+// good byte of the same version. Ranges that were announced by Expect have been read ahead, and long ranges are read with several requests at once
+// (see package ahead).
+func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if off < 0 || n < 0 || off+n > o.Size {
+		return nil, fmt.Errorf("open %s: range %d+%d is not within its %d bytes", o.Path, off, n, o.Size)
+	}
+	b, key, err := s.object(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	if r, ok := s.queue.Open(ctx, b.limit, o, off, n); ok {
+		return r, nil
+	}
+	if r := s.kept(o, off, n); r != nil {
+		return r, nil
+	}
+	r := newStream(ctx, b, key, o, off, n)
+	if n > 0 {
+		if err := r.reopen(); err != nil {
+			r.Close()
+			return nil, err
+		}
+	}
+	return s.keep(o, off, n, r), nil
+}
+
+// kept opens a range in the cache. It returns nil if the cache does not have it.
+func (s *Store) kept(o connectors.Object, off, n int64) io.ReadCloser {
+	if s.cfg.Cache == nil || n == 0 {
+		return nil
+	}
+	return s.cfg.Cache.Open(o, off, n)
+}
+
+// keep returns a reader that also stores the bytes of r in the cache.
+func (s *Store) keep(o connectors.Object, off, n int64, r io.ReadCloser) io.ReadCloser {
+	if s.cfg.Cache == nil || n == 0 {
+		return r
+	}
+	return s.cfg.Cache.Keep(o, off, n, r)
+}
+
+// openPart opens a range for the queue. Its reader sends the first request when it is read.
+func (s *Store) openPart(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
+	b, key, err := s.object(o.Path)
+	if err != nil {
+		return nil, err
+	}
+	if r := s.kept(o, off, n); r != nil {
+		return r, nil
+	}
+	return s.keep(o, off, n, newStream(ctx, b, key, o, off, n)), nil
+}
+
+// stream reads one range with one request. If that breaks, another request continues from there. The context is stored because Read has no
+// parameter for it.
+type stream struct {
+	ctx      context.Context
+	b        *bucket
+	key      string
+	o        connectors.Object
+	pos, end int64
+
+	body   io.ReadCloser // nil: not open
+	cancel context.CancelFunc
+	watch  *time.Timer // ends the request when no byte comes
+}
+
+func newStream(ctx context.Context, b *bucket, key string, o connectors.Object, off, n int64) *stream {
+	return &stream{ctx: ctx, b: b, key: key, o: o, pos: off, end: off + n}
+}
+
+// Read returns bytes of the response. If the response has broken, it sends a new request.
+func (r *stream) Read(p []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	if r.pos >= r.end {
+		return 0, io.EOF
+	}
+	if len(p) == 0 {
+		return 0, nil
+	}
+	if r.body != nil {
+		if n, err := r.fromBody(p); err == nil {
+			return n, nil
+		}
+		r.drop()
+	}
+	n := 0
+	err := r.b.do(r.ctx, "s3.get", 0, func(context.Context, func(*s3.Options)) (err error) {
+		if err = r.open(); err == nil {
+			n, err = r.fromBody(p)
+		}
+		if err != nil {
+			r.drop()
+		}
+		return err
+	})
+	return n, r.explain(err)
+}
+
+// reopen sends the first request.
+func (r *stream) reopen() error {
+	return r.explain(r.b.do(r.ctx, "s3.get", 0, func(context.Context, func(*s3.Options)) error {
+		err := r.open()
+		if err != nil {
+			r.drop()
+		}
+		return err
+	}))
+}
+
+// open requests the rest of the range and checks the response.
+func (r *stream) open() error {
+	ctx, cancel := context.WithCancel(r.ctx)
+	r.cancel = cancel
+	resp, err := r.b.get(ctx, r.key, r.o, r.pos, r.end-1)
+	if err != nil {
+		return err
+	}
+	r.body = resp.Body
+	r.watch = time.AfterFunc(time.Hour, cancel)
+	r.watch.Stop()
+	return r.check(resp)
+}
+
+// check compares the headers of a response with the request. It detects servers that ignore the range or the condition, or that send an error
+// document with status 200.
+func (r *stream) check(resp *http.Response) error {
+	var first, last, size int64
+	got := resp.Header.Get("Content-Range")
+	if !readRange(got, &first, &last, &size) {
+		return fmt.Errorf("%w: no range", errAnswer)
+	}
+	etag := resp.Header.Get("ETag")
+	switch {
+	case r.o.ETag != "" && version(&etag) != "" && etag != r.o.ETag, size != r.o.Size:
+		return connectors.ErrChanged
+	case first != r.pos || last != r.end-1 || resp.ContentLength >= 0 && resp.ContentLength != r.end-r.pos:
+		return fmt.Errorf("%w: bytes %s", errAnswer, got)
+	}
+	if changed, err := http.ParseTime(resp.Header.Get("Last-Modified")); r.o.ETag == "" && err == nil && !r.o.ModTime.IsZero() && !sameTime(changed, r.o.ModTime) {
+		return connectors.ErrChanged
+	}
+	return nil
+}
+
+// readRange reads "bytes 0-9/10".
+func readRange(text string, first, last, size *int64) bool {
+	text, ok := strings.CutPrefix(text, "bytes ")
+	a, text, ok1 := strings.Cut(text, "-")
+	b, c, ok2 := strings.Cut(text, "/")
+	for _, n := range []struct {
+		text string
+		into *int64
+	}{{a, first}, {b, last}, {c, size}} {
+		v, err := strconv.ParseInt(n.text, 10, 64)
+		if err != nil {
+			return false
+		}
+		*n.into = v
+	}
+	return ok && ok1 && ok2
+}
+
+// fromBody reads at least one byte of the open body, or says how it broke.
+func (r *stream) fromBody(p []byte) (int, error) {
+	if err := r.b.s.machine.Fault("s3.body"); err != nil {
+		return 0, &awsclient.Failure{Class: awsclient.Broken, Err: err}
+	}
+	p = p[:min(int64(len(p)), r.end-r.pos)]
+	for {
+		r.watch.Reset(r.b.s.cfg.Stall)
+		n, err := r.body.Read(p)
+		stalled := !r.watch.Stop()
+		if n > 0 {
+			r.pos += int64(n)
+			return n, nil
+		}
+		switch {
+		case err == nil:
+		case err == io.EOF:
+			return 0, errCut
+		case stalled && r.ctx.Err() == nil:
+			return 0, fmt.Errorf("%w for %v", errStall, r.b.s.cfg.Stall)
+		default:
+			return 0, fmt.Errorf("%w: %w", errCut, err)
+		}
+	}
+}
+
+// explain turns err into an error for the reader. It is ErrChanged if the listed version no longer exists.
+func (r *stream) explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	if errors.Is(err, connectors.ErrChanged) {
+		return fmt.Errorf("%s: %w", r.o.Path, connectors.ErrChanged)
+	}
+	if state := (*types.InvalidObjectState)(nil); errors.As(err, &state) {
+		return r.b.explainArchived(r.ctx, state, r.o.Path)
+	}
+	if re := awsclient.Response(err); re != nil && awsclient.Code(err) != "NoSuchBucket" {
+		switch re.StatusCode {
+		case http.StatusPreconditionFailed, http.StatusRequestedRangeNotSatisfiable:
+			return fmt.Errorf("%s: %w", r.o.Path, connectors.ErrChanged)
+		case http.StatusNotFound:
+			return fmt.Errorf("%s: %w (%w)", r.o.Path, connectors.ErrChanged, fs.ErrNotExist)
+		}
+	}
+	return r.b.explain(err, r.o.Path)
+}
+
+// drop ends the open request.
+func (r *stream) drop() {
+	if r.cancel != nil {
+		r.cancel()
+		r.cancel = nil
+	}
+	if r.body != nil {
+		r.body.Close()
+		r.body = nil
+	}
+}
+
+// Close ends the request.
+func (r *stream) Close() error {
+	r.drop()
+	r.end = r.pos
+	return nil
+}

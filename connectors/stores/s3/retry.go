@@ -1,0 +1,124 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/failsafe-go/failsafe-go"
+
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+var (
+	errAnswer = errors.New("the answer is not what was asked for")
+	errStall  = errors.New("no byte came")
+	errCut    = errors.New("the answer ended early")
+)
+
+// maxMoves is how often a request follows its bucket to another region.
+const maxMoves = 2
+
+// classify returns how to handle the error of an attempt, or nil if there is no error.
+func classify(err error) *awsclient.Failure {
+	f := awsclient.Classify(err)
+	if f != nil && f.Class == awsclient.Final && (errors.Is(err, errAnswer) || errors.Is(err, errStall) || errors.Is(err, errCut)) {
+		f.Class = awsclient.Broken
+	}
+	return f
+}
+
+// do calls call until it succeeds, is refused, or the time is up. point is the name of a fault point that tests use. limit is the time of one
+// attempt; 0: no limit. The error is the one of the last attempt, as returned by the SDK; explain converts it for the user.
+func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call func(ctx context.Context, o func(*s3.Options)) error) error {
+	if err := b.service.Enter(); err != nil {
+		return err
+	}
+	moves, renewed, placed, well := 0, false, false, false
+	defer func() {
+		if placed {
+			b.limit.Leave(well)
+		}
+	}()
+	err := b.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+		creds, err := b.conn.authorize(ctx)
+		if err != nil {
+			return err
+		}
+		take := b.limit.Enter
+		if placed {
+			take = b.limit.Again
+		}
+		err = take(ctx)
+		if placed = err == nil; !placed {
+			return err
+		}
+		tried := b.knownRoute()
+		err = b.s.machine.Fault(point)
+		if err != nil {
+			err = &awsclient.Failure{Class: awsclient.Broken, Err: err}
+		} else {
+			one, cancel := ctx, context.CancelFunc(func() {})
+			if limit > 0 {
+				one, cancel = context.WithTimeout(ctx, limit)
+			}
+			err = call(one, b.as(one))
+			cancel()
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		f := classify(err)
+		if f == nil {
+			b.service.Tried(exec.Attempts(), "")
+			well = true
+			return nil
+		}
+		b.service.Tried(exec.Attempts(), f.Class.String())
+		if f.Class == awsclient.Throttled {
+			b.limit.Refused()
+		}
+		if f.Class == awsclient.Moved {
+			if moves++; moves > maxMoves || !b.moveTo(f.Err, tried) {
+				f.Class = awsclient.Final
+			}
+		}
+		if !renewed && b.conn.creds != nil && b.conn.creds.Renew(ctx, creds, f.Err) {
+			f.Class, renewed = awsclient.Renewed, true
+			return f
+		}
+		f.Stop = b.retry.Enough(exec, f) || b.service.Open()
+		return f
+	})
+	if ctx.Err() != nil {
+		b.service.Leave(context.Canceled)
+		return ctx.Err()
+	}
+	b.service.Leave(awsclient.Unanswered(err))
+	return err
+}
+
+// expecting is how a server names the right region in a message.
+var expecting = lazyregexp.New(`expecting '([a-z0-9-]+)'`)
+
+// moveTo learns from the response to a failed request that the bucket is in another region, or that its name must be in the host. It reports
+// whether the route is now another one than that request has tried, whichever request has learnt it first.
+func (b *bucket) moveTo(err error, tried route) bool {
+	region := ""
+	if re := awsclient.Response(err); re != nil {
+		region = re.Header.Get("X-Amz-Bucket-Region")
+	}
+	if m := expecting().FindStringSubmatch(err.Error()); region == "" && m != nil {
+		region = m[1]
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if code := awsclient.Code(err); code == awsclient.HostWanted || code == awsclient.DomainWanted {
+		b.hosted = true
+	} else if region != "" {
+		b.region = region
+	}
+	return b.route != tried
+}

@@ -1,0 +1,71 @@
+package s3
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Swap returns a writer of an object that replaces only the version old; see connectors.Swapper. Where the server knows no conditions for writes, or
+// no versions, it is Create.
+func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (io.WriteCloser, error) {
+	var only condition
+	switch {
+	case old == nil:
+		only.ifNoneMatch = aws.String("*")
+	case old.ETag != "":
+		only.ifMatch = aws.String(old.ETag)
+	}
+	return s.create(ctx, path, only)
+}
+
+// condition has the headers of a write that depends on the object that is there. The zero value is none.
+type condition struct{ ifMatch, ifNoneMatch *string }
+
+// commit makes one attempt at the request that makes the object appear: send sends it with a condition. If an earlier response was lost, that
+// request may have succeeded and be the reason why this one is refused. The object's metadata tells.
+func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send func(condition) error) error {
+	err := send(u.only)
+	if u.only != (condition{}) && (awsclient.Code(err) == "NotImplemented" || status(err) == http.StatusNotImplemented) {
+		u.only = condition{}
+		return errAnswer // the next attempt goes without
+	}
+	overtaken := u.only != (condition{}) && isOvertaken(err)
+	if !overtaken && awsclient.Code(err) != "NoSuchUpload" {
+		if f := classify(err); f != nil && f.Class == awsclient.Broken {
+			u.lost = true
+		}
+		return err
+	}
+	if !u.lost {
+		if overtaken {
+			return connectors.Overtaken(u.path)
+		}
+		return err
+	}
+	head, headErr := u.b.conn.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &u.b.name, Key: &u.key}, region)
+	switch f := classify(headErr); {
+	case f == nil && head.Metadata[writerKey] == u.id:
+		return nil
+	case f != nil && f.Class != awsclient.Final:
+		return headErr
+	case u.only == condition{}:
+		return err
+	}
+	return diag.Errorf(diag.Unavailable, "%s: an answer of %s was lost, and another program has written the object since", u.path, u.b.conn.where()).
+		WithHint("it may or may not have the new rows: look before you run the statement again")
+}
+
+// isOvertaken reports whether a conditional write was refused because the object was written or deleted by somebody else.
+func isOvertaken(err error) bool {
+	code := awsclient.Code(err)
+	return status(err) == http.StatusPreconditionFailed || code == "PreconditionFailed" || code == "ConditionalRequestConflict" || code == "NoSuchKey" ||
+		status(err) == http.StatusConflict && code != "OperationAborted"
+}

@@ -1,0 +1,246 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+	"unicode/utf8"
+
+	"github.com/aws/aws-sdk-go-v2/feature/s3/transfermanager"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+const (
+	partSize      = 8 << 20 // bytes of one request of a large upload
+	uploadsAtOnce = 3
+	abortTimeout  = 30 * time.Second
+	// The slowest connection over which an upload must still succeed, in bytes per second.
+	slowestUpload = 50 << 10
+	// writerKey is the metadata key that identifies winnow's own upload if a response was lost.
+	writerKey = "winnow-write"
+)
+
+// Create returns a writer of a new object, which replaces an existing one; see connectors.Store. Nothing appears before Close. A small object is
+// sent by Close in one request, and a large one in parts that Close joins. The writer is a connectors.Aborter.
+func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error) {
+	return s.create(ctx, path, condition{})
+}
+
+// create is Create for an object that appears only on a condition.
+func (s *Store) create(ctx context.Context, path string, only condition) (io.WriteCloser, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	b, key, err := s.object(path)
+	if err != nil {
+		return nil, err
+	}
+	if !utf8.ValidString(key) {
+		return nil, diag.Errorf(diag.BadValue, "%q is not UTF-8, as the keys of S3 must be", path)
+	}
+	u := &uploader{
+		S3APIClient: b.conn.client, b: b, path: path, key: key, id: fmt.Sprintf("%016x", s.machine.Rand()), only: only, settings: settings.FromContext(ctx),
+	}
+	in := &transfermanager.UploadObjectInput{Bucket: &b.name, Key: &key, Metadata: map[string]string{writerKey: u.id}}
+	if err := b.encrypt(ctx, in); err != nil {
+		return nil, err
+	}
+	w := &writer{b: b, path: path, done: make(chan struct{})}
+	w.ctx, w.cancel = context.WithCancel(ctx)
+	var body *io.PipeReader
+	body, w.pipe = io.Pipe()
+	in.Body = body
+	// Ends when the pipe is closed, by Close or Abort, or the upload has failed.
+	go func() {
+		defer close(w.done)
+		w.err = u.upload(w.ctx, in)
+		body.CloseWithError(fs.ErrClosed)
+	}()
+	return w, nil
+}
+
+// writer is an unfinished object. The context is stored because Write and Close have no parameter for it.
+type writer struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	b      *bucket
+	path   string
+	pipe   *io.PipeWriter
+	done   chan struct{} // closed when the upload has ended
+	err    error         // of the upload; valid once done is closed
+	closed bool
+}
+
+var errAborted = errors.New("the write was given up")
+
+// Write hands p to the upload.
+func (w *writer) Write(p []byte) (int, error) {
+	if w.closed {
+		return 0, fs.ErrClosed
+	}
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := w.pipe.Write(p)
+	if err != nil {
+		<-w.done
+		return n, w.b.explain(w.err, w.path)
+	}
+	return n, nil
+}
+
+// Close completes the upload.
+func (w *writer) Close() error {
+	if w.closed {
+		return w.err
+	}
+	w.closed = true
+	err := w.ctx.Err()
+	w.pipe.CloseWithError(err) // nil is the end of the data
+	<-w.done
+	w.cancel()
+	if err == nil {
+		err = w.b.explain(w.err, w.path)
+	}
+	w.err = err
+	return err
+}
+
+// Abort drops the object and deletes the parts that were sent. After Close it does nothing.
+func (w *writer) Abort() error {
+	if w.closed {
+		return nil
+	}
+	w.closed = true
+	w.pipe.CloseWithError(errAborted)
+	w.cancel() // requests under way end; the manager deletes the parts by a context of its own
+	<-w.done
+	w.err = fs.ErrClosed
+	return nil
+}
+
+// upload sends the object.
+func (u *uploader) upload(ctx context.Context, in *transfermanager.UploadObjectInput) error {
+	manager := transfermanager.New(u, func(o *transfermanager.Options) {
+		o.PartSizeBytes = partSize
+		o.Concurrency = uploadsAtOnce
+		o.FailTimeout = abortTimeout
+		o.RequestChecksumCalculation = u.b.conn.client.Options().RequestChecksumCalculation
+	})
+	_, err := manager.UploadObject(ctx, in)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return cmp.Or(u.overtaken, err)
+}
+
+// uploader sends the manager's requests through the bucket's retry loop.
+type uploader struct {
+	transfermanager.S3APIClient
+	b             *bucket
+	path, key, id string
+	only          condition
+	lost          bool              // a request that makes the object appear has had no proper response
+	overtaken     error             // why the parts were not joined
+	settings      map[string]string // of the session, also for requests that the manager sends after it
+}
+
+// send sends one request. Each attempt sends body, if there is one, from its start.
+func (u *uploader) send(ctx context.Context, body io.Reader, call func(context.Context, func(*s3.Options)) error) error {
+	ctx = settings.NewContext(ctx, u.settings)
+	limit := 3 * u.b.s.cfg.Stall
+	seeker, ok := body.(io.ReadSeeker)
+	if ok {
+		size, err := seeker.Seek(0, io.SeekEnd)
+		if err != nil {
+			return err
+		}
+		limit += time.Duration(size) * time.Second / slowestUpload
+	}
+	return u.b.do(ctx, "s3.put", limit, func(ctx context.Context, region func(*s3.Options)) error {
+		if ok {
+			if _, err := seeker.Seek(0, io.SeekStart); err != nil {
+				return err
+			}
+		}
+		return call(ctx, region)
+	})
+}
+
+// PutObject sends a small object in one request. Nobody reads its output.
+func (u *uploader) PutObject(ctx context.Context, in *s3.PutObjectInput, opts ...func(*s3.Options)) (*s3.PutObjectOutput, error) {
+	return &s3.PutObjectOutput{}, u.send(ctx, in.Body, func(ctx context.Context, region func(*s3.Options)) error {
+		return u.commit(ctx, region, func(only condition) error {
+			in.IfMatch, in.IfNoneMatch = only.ifMatch, only.ifNoneMatch
+			_, err := u.b.conn.client.PutObject(ctx, in, with(opts, region, u.b.sum)...)
+			return err
+		})
+	})
+}
+
+// UploadPart sends one part.
+func (u *uploader) UploadPart(ctx context.Context, in *s3.UploadPartInput, opts ...func(*s3.Options)) (out *s3.UploadPartOutput, err error) {
+	err = u.send(ctx, in.Body, func(ctx context.Context, region func(*s3.Options)) (err error) {
+		out, err = u.b.conn.client.UploadPart(ctx, in, with(opts, region, u.b.sum)...)
+		return err
+	})
+	return out, err
+}
+
+// CreateMultipartUpload begins a large object.
+func (u *uploader) CreateMultipartUpload(ctx context.Context, in *s3.CreateMultipartUploadInput, opts ...func(*s3.Options)) (out *s3.CreateMultipartUploadOutput, err error) {
+	err = u.send(ctx, nil, func(ctx context.Context, region func(*s3.Options)) (err error) {
+		out, err = u.b.conn.client.CreateMultipartUpload(ctx, in, with(opts, region)...)
+		if err == nil && out.UploadId == nil {
+			err = errAnswer
+		}
+		return err
+	})
+	return out, err
+}
+
+// CompleteMultipartUpload makes the object appear. Nobody reads its output.
+func (u *uploader) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput, opts ...func(*s3.Options)) (*s3.CompleteMultipartUploadOutput, error) {
+	ctx = settings.NewContext(ctx, u.settings)
+	// A server may take minutes to put the parts together, and sends blanks meanwhile.
+	err := u.b.do(ctx, "s3.put", 0, func(ctx context.Context, region func(*s3.Options)) error {
+		ctx, wait := newPatience(ctx, 3*u.b.s.cfg.Stall)
+		defer wait.end()
+		return u.commit(ctx, region, func(only condition) error {
+			in.IfMatch, in.IfNoneMatch = only.ifMatch, only.ifNoneMatch
+			_, err := u.b.conn.client.CompleteMultipartUpload(ctx, in, with(opts, region, func(o *s3.Options) { o.Interceptors.AddAfterTransmit(wait) })...)
+			return err
+		})
+	})
+	if errors.Is(err, connectors.ErrOvertaken) { // the manager would log it on stderr, although the caller begins again
+		u.overtaken = err
+		_, err = u.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: in.Bucket, Key: in.Key, UploadId: in.UploadId}, opts...)
+	}
+	return &s3.CompleteMultipartUploadOutput{}, err
+}
+
+// AbortMultipartUpload deletes the parts of an object that is given up.
+func (u *uploader) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput, opts ...func(*s3.Options)) (out *s3.AbortMultipartUploadOutput, err error) {
+	err = u.send(ctx, nil, func(ctx context.Context, region func(*s3.Options)) (err error) {
+		out, err = u.b.conn.client.AbortMultipartUpload(ctx, in, with(opts, region)...)
+		if awsclient.Code(err) == "NoSuchUpload" {
+			err = nil
+		}
+		return err
+	})
+	return out, err
+}
+
+// with returns opts and more in a new slice, because several parts share opts.
+func with(opts []func(*s3.Options), more ...func(*s3.Options)) []func(*s3.Options) {
+	return append(opts[:len(opts):len(opts)], more...)
+}

@@ -1,0 +1,94 @@
+package privileges
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Catalog returns the databases, tables and columns that the user has a right to. Names that are not in it need no further check.
+func (r *Rights) Catalog() *catalog.Snapshot {
+	out := *r.whole
+	out.Whole = r.whole // without the temporary tables that a connection adds
+	if r.admin && r.free() {
+		return &out
+	}
+	out.Databases = map[string]*catalog.Database{}
+	for name, db := range r.whole.Databases {
+		if db.Catalog != "" && !r.admin && r.whole.Only == "" { // no grants are kept for them; others read them by views, or where there are none by rules
+			continue
+		}
+		seen := *db
+		tables := &visible{r: r, of: db.Tables}
+		seen.Tables = catalog.NewTables(tables)
+		if db.Name == catalog.DefaultDatabase || r.ownsDatabase(db) || slices.ContainsFunc(r.live(db.Grants, nil), func(g catalog.Grant) bool { return r.is(g.To) }) || tables.any() {
+			out.Databases[name] = &seen
+		}
+	}
+	return &out
+}
+
+// visible has the tables of a database to which r has any right.
+type visible struct {
+	r  *Rights
+	of *catalog.Tables
+}
+
+// Table implements catalog.Stored.
+func (v *visible) Table(name string) *catalog.Table {
+	t := v.of.Table(name)
+	if t == nil {
+		return nil
+	}
+	return v.r.shown(t)
+}
+
+// List implements catalog.Stored.
+func (v *visible) List() error { return v.of.List() }
+
+// Names implements catalog.Stored.
+func (v *visible) Names() []string {
+	return slices.DeleteFunc(slices.Clone(v.of.Names()), func(n string) bool { return v.Table(n) == nil })
+}
+
+// any reports whether there is any visible table.
+func (v *visible) any() bool {
+	return slices.ContainsFunc(v.of.Names(), func(n string) bool { return v.Table(n) != nil })
+}
+
+// shown returns the part of t's definition that r may see; nil without a right to t.
+func (r *Rights) shown(t *catalog.Table) *catalog.Table {
+	a := r.to(t)
+	writes := a.owner || a.has[Insert].any() || a.has[Delete].any()
+	if !writes && !a.has[Select].any() {
+		return nil
+	}
+	if a.owner && !a.rule.limits() || t.Damaged != nil {
+		return t
+	}
+	out := t.Clone()
+	hidden := func(c catalog.Column) bool {
+		return !writes && !a.has[Select].has(c.Name) || a.rule != nil && a.rule.closes(c.Name)
+	}
+	out.Columns, out.Partition = slices.DeleteFunc(out.Columns, hidden), slices.DeleteFunc(out.Partition, hidden)
+	if !a.owner {
+		out.View = catalog.ViewDef{} // its text is the owner's
+		out.Grants = nil
+	}
+	if !writes && !r.SeesAll(t) {
+		out.Props = maps.Clone(out.Props)
+		for k := range out.Props {
+			if k != "comment" && plainProps.Find(k) == nil {
+				delete(out.Props, k)
+			}
+		}
+		out.Location, out.Format.Props = "", nil
+	}
+	return out
+}
+
+// plainProps are the properties that planning needs and that reveal nothing about the data or its location.
+var plainProps = settings.ListOf(property.Recursive, property.Strict, property.Partitions)

@@ -1,0 +1,101 @@
+package privileges
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+)
+
+// Has reports whether the user is p, or has the role p.
+func (r *Rights) Has(p catalog.Principal) bool { return r.is(p) }
+
+// Grants returns the rights to t that were given and still count.
+func (r *Rights) Grants(t *catalog.Table) []catalog.Grant {
+	t = r.Original(t)
+	return r.live(t.Grants, r.whole.Database(t.Database))
+}
+
+// DatabaseGrants is Grants for a database.
+func (r *Rights) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
+
+// Decided reports whether a rule of the file decides the rights of p to t, so that grants to p have no effect. It is false for roles.
+func (r *Rights) Decided(p catalog.Principal, t *catalog.Table) bool {
+	if p.Role {
+		return false
+	}
+	rule := r.policy.Of(p.Name, r.whole).table(t)
+	return rule != nil && rule.decides
+}
+
+// Sweep returns the change that removes the grants which no longer count: those to a role that does not exist, and those that were passed on
+// with a grant option that has ended. If they stayed, a new role of that name or a new grant option would bring them back.
+func (r *Rights) Sweep() catalog.Change {
+	return catalog.KeepGrants{Keep: func(s *catalog.Snapshot, db *catalog.Database, grants []catalog.Grant) []catalog.Grant {
+		return r.policy.Of(r.user, s).live(slices.DeleteFunc(slices.Clone(grants), func(g catalog.Grant) bool {
+			return g.To.Role && g.To.Name != Public && g.To.Name != Admin && s.Roles[g.To.Name] == nil
+		}), db)
+	}}
+}
+
+// Give returns old with the rights of list. A right that exists is replaced, but keeps its grant option.
+func Give(old, list []catalog.Grant) []catalog.Grant {
+	out := slices.Clone(old)
+	for _, g := range list {
+		same := func(o catalog.Grant) bool { return sameRight(o, g) && o.By == g.By }
+		g.Option = g.Option || slices.ContainsFunc(out, func(o catalog.Grant) bool { return same(o) && o.Option })
+		out = append(slices.DeleteFunc(out, same), g)
+	}
+	return out
+}
+
+func sameRight(a, b catalog.Grant) bool {
+	return a.To == b.To && a.Right == b.Right && slices.Equal(a.Columns, b.Columns)
+}
+
+// Revoke returns old without the rights of list, or only without their grant options. With own, it revokes only the rights that the user has
+// granted, because a grant option allows no more. Rights that depend on a revoked right are revoked too.
+func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
+	var out []catalog.Grant
+	for _, o := range old {
+		for _, g := range list {
+			if o.To != g.To || o.Right != g.Right || own && o.By != g.By {
+				continue
+			}
+			switch {
+			case option:
+				o.Option = false
+			case g.Columns == nil:
+				o.Right = ""
+			case o.Columns != nil:
+				o.Columns = slices.DeleteFunc(slices.Clone(o.Columns), func(c string) bool { return slices.Contains(g.Columns, c) })
+				if len(o.Columns) == 0 {
+					o.Right = ""
+				}
+			}
+		}
+		if o.Right != "" {
+			out = append(out, o)
+		}
+	}
+	for _, g := range list {
+		gone := !slices.ContainsFunc(out, func(o catalog.Grant) bool { return o.To == g.To && o.Right == g.Right && o.Option })
+		if !gone || g.To.Role {
+			continue
+		}
+		var passed []catalog.Grant
+		for _, o := range out {
+			if o.Passed && o.By == g.To.Name && o.Right == g.Right {
+				passed = append(passed, catalog.Grant{To: o.To, Right: o.Right, Columns: o.Columns, By: o.By})
+			}
+		}
+		if len(passed) > 0 {
+			out = Revoke(out, passed, false, true)
+		}
+	}
+	return out
+}
+
+// SeesGrant reports whether the user may know of g. owner: they own what it is for.
+func (r *Rights) SeesGrant(g catalog.Grant, owner bool) bool {
+	return owner || r.Has(g.To) || g.By == r.User()
+}

@@ -1,0 +1,358 @@
+// Package privileges decides who may see and do what. No other package does. The binder asks it which part of a table a query may see, and the
+// coordinator which statements are allowed. Both use the reduced catalog that it makes for each user.
+//
+// A right comes from the rules of a file if one of them matches, else from GRANT, from owning the table, or from being an administrator. Limits
+// (row filters, masks and hidden columns) come only from the rules and apply to everybody.
+//
+// Read Policy and Rights first.
+package privileges
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/dialect"
+)
+
+// Right is something that a user may do with a table, a view or all tables of a database.
+type Right string
+
+// The rights.
+const (
+	Select Right = "SELECT"
+	Insert Right = "INSERT"
+	Delete Right = "DELETE"
+	Create Right = "CREATE" // tables and views in a database
+)
+
+// All are the rights in the order in which they are shown.
+var All = []Right{Select, Insert, Delete, Create}
+
+// Roles that exist without CREATE ROLE.
+const (
+	Public = "public" // everybody
+	Admin  = "admin"  // the administrators
+)
+
+// Dialect is the dialect of expressions in rules.
+var Dialect = dialect.Athena
+
+// Policy has the data that rights depend on besides the catalog.
+type Policy struct {
+	Rules  *Rules   // nil: none
+	Admins []string // users who are administrators whatever the catalog says
+	// Replaced are the users who were removed and added again, with the time of the removal. They get nothing of the earlier user of their name.
+	Replaced map[string]time.Time
+}
+
+// Rights are the rights of one user in one snapshot of the catalog.
+type Rights struct {
+	policy *Policy
+	user   string
+	admin  bool
+	roles  map[string]bool
+	whole  *catalog.Snapshot
+	// through are the users who read through views that r owns, beginning with the one who runs the statement.
+	through []*Rights
+}
+
+// Of returns the rights of a user in s. s may already be the view that another user has of a snapshot.
+func (p *Policy) Of(user string, s *catalog.Snapshot) *Rights {
+	if s.Whole != nil {
+		s = s.Whole
+	}
+	user = strings.ToLower(user)
+	r := &Rights{policy: p, user: user, whole: s, roles: map[string]bool{Public: true}}
+	if slices.Contains(p.Admins, user) {
+		r.roles[Admin] = true
+	}
+	if groups := s.Groups[user]; groups != nil {
+		for _, group := range groups.Names {
+			if group != Admin { // who manages groups elsewhere makes no administrators here
+				r.roles[group] = true
+			}
+		}
+	}
+	for more := true; more; {
+		more = false
+		for name, role := range s.Roles {
+			if !r.roles[name] && slices.ContainsFunc(role.Members, r.is) {
+				r.roles[name], more = true, true
+			}
+		}
+	}
+	r.admin = r.roles[Admin]
+	return r
+}
+
+// is reports whether a right of p is one of r.
+func (r *Rights) is(p catalog.Principal) bool {
+	if p.Role {
+		return r.roles[p.Name]
+	}
+	return p.Name == r.user
+}
+
+// User returns the user's name.
+func (r *Rights) User() string { return r.user }
+
+// Admin reports whether r is an administrator's.
+func (r *Rights) Admin() bool { return r.admin }
+
+// Roles returns the names of the user's roles, sorted.
+func (r *Rights) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
+
+// Quota returns what the user may ask for. Each limit is the user's own, else the largest of the user's roles, else that of everybody; nil if none of
+// them has it.
+func (r *Rights) Quota() catalog.Quota {
+	var roles catalog.Quota
+	for name := range r.roles {
+		if q := r.whole.Quotas[catalog.Principal{Role: true, Name: name}.Key()]; q != nil && name != Public {
+			roles.Queries, roles.Bytes = larger(roles.Queries, q.Queries), larger(roles.Bytes, q.Bytes)
+		}
+	}
+	out := catalog.Quota{}
+	for _, q := range []*catalog.Quota{r.whole.Quotas[catalog.Principal{Name: r.user}.Key()], &roles, r.whole.Quotas[catalog.Principal{Role: true, Name: Public}.Key()]} {
+		if q != nil {
+			out.Queries, out.Bytes = cmp.Or(out.Queries, q.Queries), cmp.Or(out.Bytes, q.Bytes)
+		}
+	}
+	return out
+}
+
+// larger returns the limit that allows more; nil is none, and 0 any number.
+func larger(a, b *int64) *int64 {
+	if a == nil || b != nil && *a != 0 && (*b == 0 || *b > *a) {
+		return b
+	}
+	return a
+}
+
+// Whole returns the snapshot with all tables.
+func (r *Rights) Whole() *catalog.Snapshot { return r.whole }
+
+// held describes one right of a user.
+type held struct {
+	all     bool            // of all columns
+	columns map[string]bool // else of these
+}
+
+func (h held) any() bool { return h.all || len(h.columns) > 0 }
+
+func (h held) has(column string) bool { return h.all || h.columns[column] }
+
+func (h held) with(columns []string) held {
+	if h.all || columns == nil {
+		return held{all: true}
+	}
+	out := held{columns: maps.Clone(h.columns)}
+	if out.columns == nil {
+		out.columns = map[string]bool{}
+	}
+	for _, c := range columns {
+		out.columns[c] = true
+	}
+	return out
+}
+
+// access has the rights to one table.
+type access struct {
+	has, passes map[Right]held // passes: with grant option
+	owner       bool
+	rule        *tableRule // whose limits hold; nil: no rule matches
+}
+
+// everything returns the access of an owner.
+func everything(owner bool) access {
+	a := access{has: map[Right]held{}, passes: map[Right]held{}, owner: owner}
+	for _, right := range All {
+		a.has[right], a.passes[right] = held{all: true}, held{all: true}
+	}
+	return a
+}
+
+// to returns the rights of r to t.
+func (r *Rights) to(t *catalog.Table) access {
+	if t.Temporary {
+		return everything(true)
+	}
+	rule := r.table(t)
+	if rule != nil && rule.decides {
+		return rule.access()
+	}
+	db := r.whole.Database(t.Database)
+	var a access
+	switch {
+	case r.admin, t.Claimed && t.Owner == r.user:
+		a = everything(true)
+	case db != nil && r.ownsDatabase(db):
+		a = everything(false)
+	default:
+		a = access{has: map[Right]held{}, passes: map[Right]held{}}
+		if db != nil {
+			a.add(r, r.live(db.Grants, nil))
+		}
+		a.add(r, r.live(t.Grants, db))
+	}
+	a.rule = rule
+	return a
+}
+
+func (a *access) add(r *Rights, grants []catalog.Grant) {
+	for _, g := range grants {
+		if !r.is(g.To) {
+			continue
+		}
+		right := Right(g.Right)
+		a.has[right] = a.has[right].with(g.Columns)
+		if g.Option {
+			a.passes[right] = a.passes[right].with(g.Columns)
+		}
+	}
+}
+
+func (rule *tableRule) access() access {
+	if slices.Contains(rule.privileges, "OWNERSHIP") {
+		a := everything(true)
+		a.rule = rule
+		return a
+	}
+	a := access{has: map[Right]held{}, passes: map[Right]held{}, rule: rule}
+	for _, p := range rule.privileges {
+		switch p {
+		case "GRANT_SELECT":
+			a.has[Select], a.passes[Select] = held{all: true}, held{all: true}
+		case "SELECT", "INSERT", "DELETE":
+			a.has[Right(p)] = held{all: true}
+		}
+	}
+	return a
+}
+
+// live returns the grants whose grantor may still grant them. db is the database of their table; nil if they are for a database.
+func (r *Rights) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant {
+	if !slices.ContainsFunc(grants, func(g catalog.Grant) bool { return g.Passed }) {
+		return grants
+	}
+	var out, open []catalog.Grant
+	for _, g := range grants {
+		if g.Passed {
+			open = append(open, g)
+		} else {
+			out = append(out, g)
+		}
+	}
+	for more := true; more; {
+		more = false
+		for i, g := range open {
+			if g.By == "" {
+				continue
+			}
+			by := r.policy.Of(g.By, r.whole)
+			a := access{has: map[Right]held{}, passes: map[Right]held{}}
+			if db != nil {
+				a.add(by, r.live(db.Grants, nil))
+			}
+			a.add(by, out)
+			if by.admin || covers(a.passes[Right(g.Right)], g.Columns) {
+				out, more = append(out, g), true
+				open[i].By = "" // done
+			}
+		}
+	}
+	return out
+}
+
+// covers reports whether h has all of columns; nil is every column.
+func covers(h held, columns []string) bool {
+	if h.all || columns == nil {
+		return h.all
+	}
+	return !slices.ContainsFunc(columns, func(c string) bool { return !h.columns[c] })
+}
+
+func (r *Rights) ownsDatabase(db *catalog.Database) bool {
+	if decides, owner := r.schema(db); decides {
+		return owner
+	}
+	return r.admin || db.Owner != "" && db.Owner == r.user
+}
+
+// OwnsDatabase reports whether the user may alter and drop a database and grant rights to it.
+func (r *Rights) OwnsDatabase(db *catalog.Database) bool { return r.ownsDatabase(db) }
+
+// MayCreate reports whether the user may make tables and views in a database.
+func (r *Rights) MayCreate(db *catalog.Database) bool {
+	a := r.toDatabase(db)
+	return a.has[Create].any()
+}
+
+func (r *Rights) toDatabase(db *catalog.Database) access {
+	if r.ownsDatabase(db) {
+		return everything(true)
+	}
+	a := access{has: map[Right]held{}, passes: map[Right]held{}}
+	a.add(r, r.live(db.Grants, nil))
+	return a
+}
+
+// May reports whether the user has a right to the whole of t.
+func (r *Rights) May(right Right, t *catalog.Table) bool { return r.to(r.Original(t)).has[right].all }
+
+// Owns reports whether the user may alter, drop and grant t.
+func (r *Rights) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
+
+// SeesAll reports whether the user may read every row and column of t unchanged.
+func (r *Rights) SeesAll(t *catalog.Table) bool {
+	a := r.to(r.Original(t))
+	return a.has[Select].all && !a.rule.limits()
+}
+
+// MayUseFiles reports whether the user may read the files of t and add others without going through t.
+func (r *Rights) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
+
+// MayPass reports whether the user may grant others a right to t, or to some of its columns.
+func (r *Rights) MayPass(right Right, columns []string, t *catalog.Table) bool {
+	a := r.to(r.Original(t))
+	return a.owner || covers(a.passes[right], columns)
+}
+
+// MayPassDatabase is MayPass for a right to a database.
+func (r *Rights) MayPassDatabase(right Right, db *catalog.Database) bool {
+	a := r.toDatabase(db)
+	return a.owner || a.passes[right].all
+}
+
+func (rule *tableRule) limits() bool {
+	return rule != nil && (rule.filter != "" || len(rule.columns) > 0)
+}
+
+// hides reports whether the rule closes or masks a column.
+func (rule *tableRule) hides(column string) bool {
+	return rule != nil && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.name == column && (c.closed || c.mask != "") })
+}
+
+// Original returns the complete table of t, which can be a reduced one.
+func (r *Rights) Original(t *catalog.Table) *catalog.Table {
+	if t.Temporary {
+		return t
+	}
+	if full := r.whole.Table(t.Database, t.Name); full != nil && full.ID == t.ID {
+		return full
+	}
+	return t
+}
+
+// As returns the rights of a view's owner for a user who reads the view. They include only tables whose rows the owner may pass on.
+func (r *Rights) As(owner string) *Rights {
+	if owner == r.user {
+		return r
+	}
+	out := r.policy.Of(owner, r.whole)
+	out.through = append(slices.Clip(r.through), r)
+	return out
+}

@@ -1,0 +1,82 @@
+package privileges
+
+import (
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Reading describes the part of a table or view that a query may see.
+type Reading struct {
+	Table   *catalog.Table // its whole definition
+	All     bool           // every row and column, hidden ones too, and so for everybody who reads through views
+	Filters []string       // conditions that hold for the rows that are shown, in Dialect
+	masks   []*tableRule   // innermost first
+	shown   held
+}
+
+// Shows reports whether there is a column of this name.
+func (g *Reading) Shows(column string) bool {
+	if !g.shown.has(column) {
+		return false
+	}
+	return len(g.masks) == 0 || !g.masks[0].closes(column)
+}
+
+// Masks returns the expressions that replace a column, innermost first. They are in Dialect, over the table's columns.
+func (g *Reading) Masks(column string) []string {
+	var out []string
+	for i, rule := range g.masks {
+		for _, c := range rule.columns {
+			switch {
+			case c.name != column:
+			case c.closed && i > 0: // closed to one who reads through a view that shows it
+				out = append(out, "null")
+			case c.mask != "":
+				out = append(out, c.mask)
+			}
+		}
+	}
+	return out
+}
+
+func (rule *tableRule) closes(column string) bool {
+	return slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.closed && c.name == column })
+}
+
+// Read returns the part of t that a query may see. t is from the Catalog of r. The error is DENIED if there is no such part.
+func (r *Rights) Read(t *catalog.Table) (*Reading, error) {
+	t = r.Original(t)
+	a := r.to(t)
+	g := &Reading{Table: t, shown: a.has[Select], All: a.has[Select].all && !a.rule.limits()}
+	// The limits of all users in a chain of views apply. A rule that several share applies once. r's own is first.
+	seen := []*tableRule{a.rule}
+	through := true // everybody on the way may read t themselves
+	for i := len(r.through) - 1; i >= 0; i-- {
+		other := r.through[i].to(t)
+		g.All = g.All && other.has[Select].all && !other.rule.limits()
+		through = through && other.has[Select].all
+		if !slices.Contains(seen, other.rule) {
+			seen = append(seen, other.rule)
+		}
+	}
+	if !through && !a.owner {
+		g.shown = a.passes[Select]
+	}
+	if !g.shown.any() {
+		return nil, diag.Errorf(diag.Denied, "%s has no right to read %s", r.user, t.FullName()).WithHint("its owner or an administrator may GRANT SELECT")
+	}
+	for i, rule := range seen {
+		if rule == nil {
+			rule = &tableRule{}
+		}
+		if rule.filter != "" {
+			g.Filters = append(g.Filters, rule.filter)
+		}
+		if i == 0 || len(rule.columns) > 0 {
+			g.masks = append(g.masks, rule)
+		}
+	}
+	return g, nil
+}

@@ -1,0 +1,169 @@
+package privileges
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Rules name tables and columns, and grants name columns, while the files have values by position or under names of their own. A change that
+// would move values out from under such a name is refused here.
+
+// Redefine checks that the table or view old may get the definition next, and returns the grants that it has then: those to a column follow it
+// when action renames it, and end when it is dropped. r is nil in a process without logins, which knows no rules.
+func Redefine(r *Rights, old, next *catalog.Table, action ast.AlterAction) ([]catalog.Grant, error) {
+	if r != nil {
+		if err := r.policy.Rules.redefine(old, next, true); err != nil {
+			return nil, err
+		}
+	}
+	moved := ""
+	grants := catalog.ColumnGrants(old.Grants, func(column string) string {
+		name := column
+		if change, ok := action.(*ast.ChangeColumn); ok && change.Old.Name == column {
+			name = change.New.Name.Name
+		}
+		if change, ok := action.(*ast.RenameColumn); ok && change.Old.Name == column {
+			name = change.New.Name
+		}
+		if !old.Has(column) || !next.Has(name) {
+			return ""
+		}
+		if !sameValues(old, column, next, name) {
+			moved = column
+		}
+		return name
+	})
+	if moved != "" {
+		return nil, errGranted(old, moved)
+	}
+	return grants, nil
+}
+
+// Replace checks that the rules for the table old hold for next, which takes its place. sameFiles: next reads the files that old has now.
+func Replace(r *Rights, old, next *catalog.Table, sameFiles bool) error {
+	if r == nil {
+		return nil
+	}
+	return r.policy.Rules.redefine(old, next, sameFiles)
+}
+
+// RedefinePartition checks that a partition of t, whose files are read as old, may be read as next. Their columns give their values to those of
+// t at the same positions, and may have other names.
+func RedefinePartition(r *Rights, t, old, next *catalog.Table) error {
+	for i, c := range t.Columns[:min(len(t.Columns), len(old.Columns), len(next.Columns))] {
+		if sameValues(old, old.Columns[i].Name, next, next.Columns[i].Name) {
+			continue
+		}
+		if r != nil && slices.ContainsFunc(r.policy.Rules.of(t), func(rule *tableRule) bool { return rule.hides(c.Name) || slices.Contains(rule.reads, c.Name) }) {
+			return errRuled(t, c.Name)
+		}
+		if slices.ContainsFunc(t.Grants, func(g catalog.Grant) bool { return slices.Contains(g.Columns, c.Name) }) {
+			return errGranted(t, c.Name)
+		}
+	}
+	return nil
+}
+
+func errGranted(t *catalog.Table, column string) error {
+	return diag.Errorf(diag.Denied, "column %s of %s is granted by itself, and could show the values of other columns afterwards", column, t.FullName()).
+		WithHint("revoke the grants of columns first: SHOW GRANT ON TABLE %s lists them", t.FullName())
+}
+
+func errRuled(t *catalog.Table, column string) error {
+	return diag.Errorf(diag.Denied, "a rule that hides a part of %s depends on column %s as it is: change the rules first", t.FullName(), column)
+}
+
+// redefine returns an error if a rule that limits old, for whichever user, would hide other values in next. Without sameFiles next has
+// files of its own, in which a column may have any position.
+func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
+	for _, rule := range rules.of(old) {
+		for _, c := range old.AllColumns() {
+			read := slices.Contains(rule.reads, c.Name)
+			if !read && !rule.hides(c.Name) {
+				continue
+			}
+			kept := next.Has(c.Name) && (!sameFiles || sameValues(old, c.Name, next, c.Name))
+			if !kept || read && !datatype.Equal(c.Type, next.AllColumns()[position(next, c.Name)].Type) {
+				return errRuled(old, c.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// follow returns an error unless the rules that restrict from would hold for its rows in to.
+func (rules *Rules) follow(from, to *catalog.Table) error {
+	before, after := rules.of(from), rules.of(to)
+	for _, rule := range before {
+		if !rule.restricts() {
+			continue
+		}
+		// The first rule that matches decides, so a new one before it would take its place.
+		at := slices.Index(after, rule)
+		if at < 0 || rule.limits() && slices.ContainsFunc(after[:at], func(first *tableRule) bool { return !slices.Contains(before, first) }) {
+			return diag.Errorf(diag.Denied, "a rule that hides a part of %s goes by its name: change the rules first", from.FullName())
+		}
+	}
+	for _, rule := range after {
+		if rule.single && !slices.Contains(before, rule) && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return rule.hides(c.name) && !to.Has(c.name) }) {
+			return diag.Errorf(diag.Denied, "a rule for %s hides a column that %s does not have: change the rules first", to.FullName(), from.FullName())
+		}
+	}
+	return nil
+}
+
+// of returns the rules that name t, for any user.
+func (rules *Rules) of(t *catalog.Table) []*tableRule {
+	if rules == nil || t.Temporary {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(rules.tables), func(rule *tableRule) bool { return !rule.names(t.Catalog, t.Database, t.Name) })
+}
+
+// restricts reports whether the rule keeps its users from reading a part of a table, or all of it.
+func (rule *tableRule) restricts() bool {
+	return rule.limits() || rule.decides && !rule.access().has[Select].all
+}
+
+// sameValues reports whether column b of next exists and reads the same part of the files as column a of old.
+func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) bool {
+	i, j := position(old, a), position(next, b)
+	switch {
+	case j < 0:
+		return false
+	case old.Kind == catalog.View:
+		return true
+	case i >= len(old.Columns) || j >= len(next.Columns): // the values of partition columns are not in the files
+		return i-len(old.Columns) == j-len(next.Columns)
+	}
+	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next, j))
+}
+
+// byName reports whether column i of t may read other values under another name. A storage handler may look for it in a header.
+func byName(t *catalog.Table, i int) bool {
+	f, err := serde.Lookup(t.Format.Reader())
+	return t.Handler != "" || err != nil || f.NameDecides(t.Properties(), i)
+}
+
+// position returns the index of a column in t.AllColumns, or -1.
+func position(t *catalog.Table, column string) int {
+	return slices.IndexFunc(t.AllColumns(), func(c catalog.Column) bool { return c.Name == column })
+}
+
+// layout returns the SerDe of t and the properties by which it splits files into columns.
+func layout(t *catalog.Table) map[string]string {
+	name := t.Format.Reader()
+	out := t.Properties()
+	maps.DeleteFunc(out, func(key, _ string) bool { return !serde.Splits(name, key) })
+	if f, err := serde.Lookup(name); err == nil {
+		name = f.Name
+	}
+	out[""] = name
+	return out
+}

@@ -1,0 +1,263 @@
+package privileges
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Rules are the rules of a file, in the format of Trino's file-based access control. The first rule of a list that matches decides.
+type Rules struct {
+	schemas []schemaRule
+	tables  []*tableRule
+}
+
+// match are the regular expressions of a rule; each has to match the whole name. nil matches all.
+type match struct{ user, role, catalog, schema, table *regexp.Regexp }
+
+// schemaRule says whether its users own databases.
+type schemaRule struct {
+	match
+	owner bool
+}
+
+// tableRule grants rights to tables, and sets limits.
+type tableRule struct {
+	match
+	decides    bool // it has privileges; else grants decide, and it only limits
+	privileges []string
+	filter     string
+	columns    []columnRule
+	reads      []string // names in the filter and the masks
+	single     bool     // its table is one name, and no pattern
+}
+
+// columnRule closes or masks a column.
+type columnRule struct {
+	name   string
+	closed bool
+	mask   string
+}
+
+// The JSON form. Keys that are not here are refused: a rule that is half understood would show too much.
+type (
+	storedRules struct {
+		Schemas []storedSchema `json:"schemas"`
+		Tables  []storedTable  `json:"tables"`
+	}
+	storedMatch struct {
+		User    *string `json:"user"`
+		Role    *string `json:"role"`
+		Group   *string `json:"group"`
+		Catalog *string `json:"catalog"`
+		Schema  *string `json:"schema"`
+	}
+	storedSchema struct {
+		storedMatch
+		Owner *bool `json:"owner"`
+	}
+	storedTable struct {
+		storedMatch
+		Table      *string        `json:"table"`
+		Privileges *[]string      `json:"privileges"`
+		Filter     string         `json:"filter"`
+		Columns    []storedColumn `json:"columns"`
+	}
+	storedColumn struct {
+		Name  string `json:"name"`
+		Allow *bool  `json:"allow"`
+		Mask  string `json:"mask"`
+	}
+)
+
+// privileges are the words for rights in a rule. OWNERSHIP is all of them, and GRANT_SELECT is SELECT with grant option. UPDATE is accepted but has
+// no effect, because no statement needs it.
+var privileges = []string{"SELECT", "INSERT", "DELETE", "UPDATE", "OWNERSHIP", "GRANT_SELECT"}
+
+// ParseRules reads a file of rules. Its error names the rule that is wrong.
+func ParseRules(text []byte) (*Rules, error) {
+	var in storedRules
+	d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
+	d.DisallowUnknownFields()
+	if err := d.Decode(&in); err != nil {
+		if errors.Is(err, io.EOF) {
+			err = errors.New("the file is empty")
+		}
+		return nil, diag.Errorf(diag.Config, "%s", strings.TrimPrefix(err.Error(), "json: ")).
+			WithHint("the file is one JSON object with the lists schemas and tables")
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return nil, diag.Errorf(diag.Config, "there is text after the JSON object")
+	}
+	out := &Rules{}
+	for i, s := range in.Schemas {
+		m, err := s.compile(nil)
+		if err == nil && s.Owner == nil {
+			err = errors.New("owner: want true or false")
+		}
+		if err != nil {
+			return nil, diag.Errorf(diag.Config, "rule %d of schemas: %s", i+1, err)
+		}
+		out.schemas = append(out.schemas, schemaRule{m, *s.Owner})
+	}
+	for i, t := range in.Tables {
+		r, err := t.rule()
+		if err != nil {
+			return nil, diag.Errorf(diag.Config, "rule %d of tables: %s", i+1, err)
+		}
+		out.tables = append(out.tables, r)
+	}
+	return out, nil
+}
+
+func (m storedMatch) compile(table *string) (out match, err error) {
+	if m.Role != nil && m.Group != nil {
+		return out, errors.New("role and group are the same here: give one of them")
+	}
+	role := m.Role
+	if role == nil {
+		role = m.Group
+	}
+	for _, f := range []struct {
+		key  string
+		text *string
+		into **regexp.Regexp
+	}{{"user", m.User, &out.user}, {"role", role, &out.role}, {"catalog", m.Catalog, &out.catalog}, {"schema", m.Schema, &out.schema}, {"table", table, &out.table}} {
+		if f.text == nil {
+			continue
+		}
+		if *f.into, err = regexp.Compile("^(?i:" + *f.text + ")$"); err != nil {
+			return out, errors.New(f.key + ": " + strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+		}
+	}
+	return out, nil
+}
+
+func (t storedTable) rule() (*tableRule, error) {
+	m, err := t.compile(t.Table)
+	if err != nil {
+		return nil, err
+	}
+	r := &tableRule{match: m, filter: t.Filter, decides: t.Privileges != nil, single: t.Table != nil && regexp.QuoteMeta(*t.Table) == *t.Table}
+	if t.Privileges != nil {
+		for _, p := range *t.Privileges {
+			if p = strings.ToUpper(p); !slices.Contains(privileges, p) {
+				return nil, errors.New("no privilege " + p + ": there are " + strings.Join(privileges, ", "))
+			}
+			r.privileges = append(r.privileges, p)
+		}
+	}
+	if t.Filter != "" {
+		if err := r.expression(t.Filter); err != nil {
+			return nil, errors.New("filter: " + err.Error())
+		}
+	}
+	for _, c := range t.Columns {
+		if c.Name == "" {
+			return nil, errors.New("a column has no name")
+		}
+		if c.Mask != "" {
+			if err := r.expression(c.Mask); err != nil {
+				return nil, errors.New("mask of " + c.Name + ": " + err.Error())
+			}
+		}
+		r.columns = append(r.columns, columnRule{name: strings.ToLower(c.Name), closed: c.Allow != nil && !*c.Allow, mask: c.Mask})
+	}
+	return r, nil
+}
+
+// expression checks that text is one expression, and notes the names in it.
+func (rule *tableRule) expression(text string) error {
+	e, err := parse.ParseExprIn(Dialect, text)
+	if err != nil {
+		return err
+	}
+	ast.Walk(e, func(n ast.Node) bool {
+		if name, ok := n.(*ast.Name); ok {
+			for _, part := range name.Parts {
+				rule.reads = append(rule.reads, part.Name)
+			}
+		}
+		return true
+	})
+	return nil
+}
+
+func (m match) forUser(r *Rights) bool {
+	if m.user != nil && !m.user.MatchString(r.user) {
+		return false
+	}
+	if m.role == nil {
+		return true
+	}
+	for role := range r.roles {
+		if m.role.MatchString(role) {
+			return true
+		}
+	}
+	return false
+}
+
+// fits reports whether the rule is one for r and a table, or with an empty name for a database. in is the attached catalog that they are in.
+func (m match) fits(r *Rights, in, database, table string) bool {
+	return m.forUser(r) && m.names(in, database, table)
+}
+
+// names reports whether the rule is one for tables of these names. winnow's own catalog is also called hive, as in files written for Trino.
+func (m match) names(in, database, table string) bool {
+	catalogs := []string{"winnow", "hive"}
+	if in != "" {
+		catalogs, database = []string{in}, strings.TrimPrefix(database, in+".")
+	}
+	return (m.catalog == nil || slices.ContainsFunc(catalogs, m.catalog.MatchString)) &&
+		(m.schema == nil || m.schema.MatchString(database)) && (m.table == nil || m.table.MatchString(table))
+}
+
+// table returns the rule that is the first to match, or nil.
+func (r *Rights) table(t *catalog.Table) *tableRule {
+	if r.policy.Rules == nil || t.Temporary {
+		return nil
+	}
+	for _, rule := range r.policy.Rules.tables {
+		if rule.fits(r, t.Catalog, t.Database, t.Name) {
+			return rule
+		}
+	}
+	return nil
+}
+
+// schema reports whether a rule decides who owns a database, and whether r does.
+func (r *Rights) schema(db *catalog.Database) (decides, owner bool) {
+	if r.policy.Rules == nil {
+		return false, false
+	}
+	for _, rule := range r.policy.Rules.schemas {
+		if rule.fits(r, db.Catalog, db.Name, "") {
+			return true, rule.owner
+		}
+	}
+	return false, false
+}
+
+// free reports whether no rule can limit r: there are no rules, or the first one for r allows all tables.
+func (r *Rights) free() bool {
+	if r.policy.Rules == nil {
+		return true
+	}
+	for _, rule := range r.policy.Rules.tables {
+		if !rule.forUser(r) {
+			continue
+		}
+		return rule.catalog == nil && rule.schema == nil && rule.table == nil && slices.Contains(rule.privileges, "OWNERSHIP") && rule.filter == "" && rule.columns == nil
+	}
+	return true
+}

@@ -1,0 +1,75 @@
+package privileges
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// ownerOf returns the rights of the user who owns t; nil if it belongs to an administrator.
+func (r *Rights) ownerOf(t *catalog.Table) *Rights {
+	if !t.Claimed {
+		return nil
+	}
+	if owner := r.policy.Of(t.Owner, r.whole); !owner.admin {
+		return owner
+	}
+	return nil
+}
+
+// MayShare reports whether a use of t depends on the other tables that have its files; see CheckShared. removes: the use removes files.
+func (r *Rights) MayShare(t *catalog.Table, removes bool) bool {
+	t = r.Original(t)
+	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)
+}
+
+// CheckShared returns an error if neither the user nor the owner of t has the privileges of a table whose files t shares. owners are those of the
+// locations of t. Only tables that take precedence count, so that nobody is locked out by a table that a user has put over theirs: a table of an
+// administrator precedes that of a user, and otherwise the one that had the location first. warehouse is its resolved folder.
+func (r *Rights) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
+	t = r.Original(t)
+	owner := r.ownerOf(t)
+	var own, closed []catalog.Owner
+	open := map[*catalog.Table]bool{}
+	for _, o := range owners {
+		switch {
+		case !o.Live():
+		case o.Is(t) && owner != nil && strings.HasPrefix(o.Folder, warehouse+"/"): // no user can name such a folder: winnow has made it for t
+		case o.Is(t):
+			own = append(own, o)
+		default:
+			if _, known := open[o.Table]; !known {
+				open[o.Table] = r.mayShare(o.Table, removes) || owner != nil && owner.mayShare(o.Table, removes)
+			}
+			if !open[o.Table] {
+				closed = append(closed, o)
+			}
+		}
+	}
+	for _, other := range closed {
+		byUser := r.ownerOf(other.Table) != nil
+		for _, o := range own {
+			older := cmp.Or(cmp.Compare(other.Since, o.Since), cmp.Compare(other.Table.ID, t.ID)) < 0
+			precedes := older && byUser == (owner != nil) || !byUser && owner != nil
+			if precedes && catalog.Overlaps(o.Folder, other.Folder) {
+				return errShared(t, removes)
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Rights) mayShare(t *catalog.Table, removes bool) bool {
+	return r.MayUseFiles(t) && (!removes || r.May(Delete, t))
+}
+
+func errShared(t *catalog.Table, removes bool) error {
+	needed := "SELECT and INSERT"
+	if removes {
+		needed = "SELECT, INSERT and DELETE"
+	}
+	return diag.Errorf(diag.Denied, "%s shares its files with another table, for which you lack privileges", t.FullName()).
+		WithHint("ask for %s on all of that table, or give %s another location", needed, t.Name)
+}
