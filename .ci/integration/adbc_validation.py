@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Arrow's own validation suite of ADBC passes, with its Flight SQL driver.
+"""Runs Arrow's ADBC validation suite against winnow, with the Flight SQL driver.
 
 usage: adbc_validation.py WINNOW
 
-It needs Go, which fetches the modules of adbc-validation/go.mod once (about 60 MB). Three parts are left out: two that no Flight SQL
-server can pass, for which TestIngestErrors stands in, and transactions, which winnow does not have.
+Go downloads the modules of adbc-validation/go.mod once (about 60 MB). Three parts are skipped: transactions, which winnow does not have,
+and two that no Flight SQL server can pass, which TestIngestErrors replaces.
 """
 
 import os
@@ -23,7 +23,7 @@ def main() -> int:
         return 2
     said = subprocess.run([sys.argv[1], "version"], check=True, capture_output=True, text=True).stdout
     with Server(sys.argv[1]) as server:
-        environment = {**os.environ, "WINNOW_FLIGHT": server.flight, "WINNOW_VERSION": said.split()[1], "GOFLAGS": "-mod=readonly"}
+        environment = {**os.environ, "WINNOW_FLIGHT": server.flight, "WINNOW_VERSION": said.split()[1], "GOFLAGS": os.environ.get("GOFLAGS", "") + " -mod=readonly"}
         command = ["go", "test", "-count=1", "-v", "-skip", LEFT_OUT, "."]
         done = subprocess.run(command, check=False, cwd=Path(__file__).parent / "adbc-validation", env=environment, capture_output=True, text=True)
     passed, failed = done.stdout.count("--- PASS"), done.stdout.count("--- FAIL")

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""winnow hands queries over to Athena, which moto plays here: it takes statements, and returns rows that it was told before.
+"""Offloads queries to Athena. moto stands in for it: it accepts statements and returns rows that the test has prepared.
 
 usage: athena.py WINNOW
 
-The rows are those of winnow's own answer, written as Athena writes them, so both answers must be equal. It needs the packages moto[server] and
-boto3, and unshare.
+The prepared rows are winnow's own result in Athena's format, so both results must be equal. It needs moto[server] and boto3.
 """
 
 import json
@@ -45,10 +44,10 @@ TBLPROPERTIES (
   'transient_lastDdlTime'='1700000000')""".format(blank=" ")
 
 
-class Proof:
+class Checker:
     def __init__(self, winnow: str, moto: Moto) -> None:
         self.winnow, self.moto, self.failed = os.path.abspath(winnow), moto, 0
-        self.folder = tempfile.TemporaryDirectory(prefix="winnow-proof-")
+        self.folder = tempfile.TemporaryDirectory(prefix="winnow-test-")
 
     def tell(self, path: str, what: object) -> None:
         request = urllib.request.Request(f"{self.moto.url}/moto-api/{path}", json.dumps(what).encode(), {"Content-Type": "application/json"})
@@ -80,46 +79,46 @@ def statements(athena: Any) -> list[dict[str, Any]]:
     return [athena.get_query_execution(QueryExecutionId=i)["QueryExecution"] for i in ids]
 
 
-def check(proof: Proof) -> None:
+def check(checker: Checker) -> None:
     s3, athena = boto3.client("s3"), boto3.client("athena")
     s3.create_bucket(Bucket="lake", CreateBucketConfiguration={"LocationConstraint": "eu-central-1"})
     s3.put_object(Bucket="lake", Key="orders/day=1/a.csv", Body=b"1,,1.50,2024-01-01 08:00:00\n2,rum,12.50,2024-01-01 10:00:00.5\n")
     s3.put_object(Bucket="lake", Key="orders/day=2/a.csv", Body=b"3,,2.25,2024-01-02 09:30:00\n")
-    made = proof.run("create database hive.shop location 's3://lake/shop'; create external table hive.shop.orders (id int, item string, price decimal(10,2), at timestamp) "
+    made = checker.run("create database hive.shop location 's3://lake/shop'; create external table hive.shop.orders (id int, item string, price decimal(10,2), at timestamp) "
         "partitioned by (day string) row format delimited fields terminated by ',' location 's3://lake/orders'; msck repair table hive.shop.orders")
-    proof.want("the table is made", made.returncode == 0, made)
-    here = proof.run(QUERY)
+    checker.want("the table is made", made.returncode == 0, made)
+    here = checker.run(QUERY)
     shown: tuple[list[str], list[list[str]]] = (["string"], [[line] for line in SHOWN.split("\n")])
     partitions: tuple[list[str], list[list[str]]] = (["string"], [["day=1"], ["day=2"]])
-    proof.prepare(shown, partitions, (TYPES, ROWS))
-    there = proof.run("set winnow.engine=athena; " + QUERY)
-    proof.want("Athena's rows are winnow's", there.returncode == 0 and len(here.stdout.splitlines()) == 3 and
+    checker.prepare(shown, partitions, (TYPES, ROWS))
+    there = checker.run("set winnow.engine=athena; " + QUERY)
+    checker.want("Athena's rows are winnow's", there.returncode == 0 and len(here.stdout.splitlines()) == 3 and
         sorted(here.stdout.splitlines()) == sorted(there.stdout.splitlines()), (here.stdout, there.stdout, there.stderr))
     asked = statements(athena)
-    proof.want("three statements were sent", [a["Query"].split()[0] for a in asked] == ["SHOW", "SHOW", "SELECT"], asked)
-    proof.want("the last line names the one with the rows", asked[-1]["QueryExecutionId"] in there.stderr, there.stderr)
+    checker.want("three statements were sent", [a["Query"].split()[0] for a in asked] == ["SHOW", "SHOW", "SELECT"], asked)
+    checker.want("the last line names the one with the rows", asked[-1]["QueryExecutionId"] in there.stderr, there.stderr)
 
-    proof.prepare(shown, (["string"], [["day=1"]]))
-    missing = proof.run("set winnow.engine=athena; " + QUERY)
-    proof.want("a missing partition is seen before the query is sent", missing.returncode == 1 and "does not know partition day=2" in missing.stderr and
+    checker.prepare(shown, (["string"], [["day=1"]]))
+    missing = checker.run("set winnow.engine=athena; " + QUERY)
+    checker.want("a missing partition is seen before the query is sent", missing.returncode == 1 and "does not know partition day=2" in missing.stderr and
         len(statements(athena)) == 5, missing)
 
     auto = "set winnow.engine=auto; set winnow.engine.auto.bytes=1; "
-    free = proof.run(auto + "explain " + QUERY)
-    proof.want("auto does not choose what costs money", "charges for what it reads" in free.stdout and len(statements(athena)) == 5, free)
-    proof.prepare(shown, partitions)
-    paid = proof.run(auto + "set winnow.engine.auto.billed=true; explain " + QUERY)
-    proof.want("auto chooses it where that is allowed", "runs in athena" in paid.stdout, paid)
+    free = checker.run(auto + "explain " + QUERY)
+    checker.want("auto does not choose what costs money", "charges for what it reads" in free.stdout and len(statements(athena)) == 5, free)
+    checker.prepare(shown, partitions)
+    paid = checker.run(auto + "set winnow.engine.auto.billed=true; explain " + QUERY)
+    checker.want("auto chooses it where that is allowed", "runs in athena" in paid.stdout, paid)
 
     before = len(statements(athena))
-    proof.prepare((TYPES, ROWS))
-    own = proof.run("set winnow.engine=athena; " + QUERY, glue="glue://eu-central-1")
-    proof.want("tables of Athena's own catalog are not compared", own.stdout == there.stdout and len(statements(athena)) == before + 1, own)
+    checker.prepare((TYPES, ROWS))
+    own = checker.run("set winnow.engine=athena; " + QUERY, glue="glue://eu-central-1")
+    checker.want("tables of Athena's own catalog are not compared", own.stdout == there.stdout and len(statements(athena)) == before + 1, own)
 
-    proof.tell("state-manager/set-transition", {"model_name": "athena::execution", "transition": {"progression": "manual", "times": 100000}})
-    ends = proof.run("set winnow.engine=athena; select id from hive.shop.orders", "--timeout", "2s")
-    proof.want("a query that takes too long ends", ends.returncode == 124, ends)
-    proof.want("it ends in Athena too", statements(athena)[-1]["Status"]["State"] == "CANCELLED", statements(athena)[-1])
+    checker.tell("state-manager/set-transition", {"model_name": "athena::execution", "transition": {"progression": "manual", "times": 100000}})
+    ends = checker.run("set winnow.engine=athena; select id from hive.shop.orders", "--timeout", "2s")
+    checker.want("a query that takes too long ends", ends.returncode == 124, ends)
+    checker.want("it ends in Athena too", statements(athena)[-1]["Status"]["State"] == "CANCELLED", statements(athena)[-1])
 
 
 def main() -> int:
@@ -127,11 +126,11 @@ def main() -> int:
         print(__doc__)
         return 2
     with Moto() as moto:
-        proof = Proof(sys.argv[1], moto)
-        check(proof)
-        proof.folder.cleanup()
-    print("all right" if proof.failed == 0 else f"{proof.failed} failed")
-    return 1 if proof.failed else 0
+        checker = Checker(sys.argv[1], moto)
+        check(checker)
+        checker.folder.cleanup()
+    print("all right" if checker.failed == 0 else f"{checker.failed} failed")
+    return 1 if checker.failed else 0
 
 
 if __name__ == "__main__":

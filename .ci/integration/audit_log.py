@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The audit log has every login, statement and refusal that a client has heard the answer of, though the server is killed again and again.
+"""Kills a server repeatedly. The audit log must have every login, statement and refusal whose response a client received.
 
-usage: audited.py WINNOW
+usage: audit_log.py WINNOW
 """
 
 import base64
@@ -18,7 +18,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from support.serving import Server
+from support.serving import Server, wait_until
 
 KILLS = 12  # at least
 ANSWERS = 100  # at least, however busy the machine is
@@ -32,7 +32,7 @@ def main() -> int:
     answered: list[str] = []
     ended = threading.Event()
     numbers = itertools.count(1)
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as text:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as text:
         folder = Path(text)
         env = {**os.environ, "WINNOW_PASSWORD": "secret"}
         command = [sys.argv[1], "user", "add", "root", "ann", "--users-file", str(folder / "users")]
@@ -65,7 +65,8 @@ def main() -> int:
                 server.process.wait()
                 server.start()
                 kills += 1
-            time.sleep(0.5)
+            before = len(answered)
+            wait_until(lambda: len(answered) > before + CLIENTS)
             ended.set()
             for c in clients:
                 c.join()

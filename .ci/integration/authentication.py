@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Who does not belong to a cluster gets in 0 times of 50, and 60 wrong logins are refused, all after the same time.
+"""Checks that a cluster refuses 50 attempts to join without its key, and 60 logins with wrong credentials.
 
-usage: intruders.py WINNOW
+usage: authentication.py WINNOW
 
-All of it is on the loopback of a network namespace of its own, which needs root or namespaces of users, and openssl.
+It runs on the loopback of its own network namespace, and needs openssl.
 """
 
 import base64
@@ -201,7 +201,7 @@ def main() -> int:
         return 2
     isolate()
     run("ip", "link", "set", "lo", "up")
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as text:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as text:
         folder = Path(text)
         winnow = os.path.abspath(sys.argv[1])
         subprocess.run([winnow, "key", "new", folder / "cluster.key"], check=True, stdout=subprocess.DEVNULL)

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Three nodes on three hosts find each other by one name with several addresses, as a headless service of Kubernetes has,
-and again after the coordinator was killed, a worker was killed, both were killed, the coordinator came back at another
-address, and the network was cut. The first query after that uses all workers, within 10 seconds.
+"""Checks that three nodes, which know each other by one DNS name, form a cluster again after faults.
 
-The hosts are network namespaces on a bridge of their own, with a DNS stand-in; nothing else is reached.
+usage: cluster_recovery.py WINNOW [TIMES [SECONDS OF THE NETWORK PARTITION]]
 
-usage: heal.py WINNOW [TIMES [SECONDS OF THE CUT]]
+The faults: the coordinator, a worker or all nodes are killed, the coordinator moves to another address, and the network is partitioned.
+Within 10 seconds after each, a query must use all workers. The hosts are network namespaces with a DNS server of their own.
 """
 
 import json
@@ -131,7 +130,7 @@ def break_it(cluster: Cluster, fault: str, seconds: float) -> None:
 
 def main() -> int:
     if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
-        sys.exit("usage: heal.py WINNOW [TIMES [SECONDS OF THE CUT]]")
+        sys.exit("usage: cluster_recovery.py WINNOW [TIMES [SECONDS OF THE CUT]]")
     isolate()
     times = int(sys.argv[2]) if len(sys.argv) > 2 else 2
     seconds = float(sys.argv[3]) if len(sys.argv) > 3 else 12

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The manual's commands make a cluster of three hosts with TLS and two users; every client logs in by password and by token; the cluster gets a
-new key while queries run.
+"""Sets up a cluster of three hosts with TLS and two users, with the commands of docs/security.md.
 
-usage: secured_cluster.py WINNOW
+usage: cluster_security.py WINNOW
 
-The hosts are network namespaces, which need root or namespaces of users. $WINNOW_SHARED/real fetches the clients; it needs Java 17.
+Every client then authenticates with a password and with a token, and the cluster key is rotated while queries run.
+The hosts are network namespaces. It needs Java 17 and Maven.
 """
 
 import base64
@@ -23,11 +23,13 @@ import urllib.request
 from pathlib import Path
 
 from support.hosts import Hosts, ip_of, isolate, run
+from support.servers import SERVERS, class_path, client_python
+from support.serving import wait_until
 
 HOSTS = {"db1": 1, "db2": 2, "db3": 3}
 MOST = 8  # commands
 FOLLOWED = "the key of gossip has changed"  # what the manual says to wait for
-QUESTION = "select sum(n) as answer from t"
+QUERY = "select sum(n) as answer from t"
 ANSWER = "120"
 ADBC = """
 import sys, adbc_driver_flightsql.dbapi as f
@@ -72,8 +74,10 @@ class Cluster(Hosts):
         """Runs a command at a terminal. The password of ann is ann's."""
         line = [*self.at(host), "sh", "-c", f"cd {self.folder / host} && exec {command}"]
         if command.startswith("winnow serve"):
+            ready = self.folder / f"{host}.ready"
             with (self.folder / f"{host}.log").open("wb") as log:
-                self.nodes.append(subprocess.Popen(line, stdout=log, stderr=log, env=self.env))
+                self.nodes.append(subprocess.Popen(line, stdout=log, stderr=log, env={**self.env, "WINNOW_READY_FILE": str(ready)}))
+            wait_until(lambda: ready.exists() or self.nodes[-1].poll() is not None)
             return
         pid, terminal = pty.fork()
         if pid == 0:
@@ -102,17 +106,11 @@ class Cluster(Hosts):
 class Clients:
     """What logs in to db1, each by a password or a token."""
 
-    def __init__(self, cluster: Cluster, real: Path, python: str) -> None:
-        self.cluster, self.python = cluster, python
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.python = cluster, client_python()
         self.ca = str(cluster.folder / "db1/db1.crt")
-        cache = Path(os.environ.get("WINNOW_REAL_CACHE", Path.home() / ".cache/winnow-real"))
-        self.real = real
-        self.flight = ["java", "-Xmx256m", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", self.jars(cache, "flight-jdbc"), str(real / "BrowseJdbc.java")]
-        self.trino = ["java", "-Xmx256m", "-cp", self.jars(cache, "trino-clients"), str(real / "BrowseJdbc.java")]
-
-    @staticmethod
-    def jars(cache: Path, name: str) -> str:
-        return ":".join(str(jar) for jar in cache.glob(name + "-*/lib/*.jar") if "executable" not in jar.name)
+        self.flight = ["java", "-Xmx256m", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", class_path("flight-jdbc"), str(SERVERS / "BrowseJdbc.java")]
+        self.trino = ["java", "-Xmx256m", "-cp", class_path("trino-clients"), str(SERVERS / "BrowseJdbc.java")]
 
     def said(self, command: list[str], password: str = "") -> str:
         env = {**self.cluster.env, "BROWSE": "0", "WINNOW_USER": "ann", "WINNOW_PASSWORD": password, "WINNOW_CA": self.ca}
@@ -121,7 +119,7 @@ class Clients:
         done = subprocess.run(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
         return done.stdout
 
-    def shell(self, password: str, sql: str = QUESTION, user: str = "ann") -> str:
+    def shell(self, password: str, sql: str = QUERY, user: str = "ann") -> str:
         command = ["winnow", "sql", "-q", "--server", "grpc+tls://db1", "--tls-ca", self.ca, "--user", user, "--format", "csv", "--no-header", "-e", sql]
         return self.said(["env", "-C", str(self.cluster.folder), *command], password)
 
@@ -132,7 +130,7 @@ class Clients:
         site = "https://db1:8080"
         try:
             urllib.request.urlopen(site + "/", context=trust, timeout=60)
-            return "the page opens without a login"
+            return "the web UI opens without a login"
         except urllib.error.HTTPError as e:
             if e.code != 401 or not e.headers["WWW-Authenticate"].startswith("Basic"):
                 return f"{e.code}: a browser would not ask for the password"
@@ -144,7 +142,7 @@ class Clients:
 
         get("/")
         get("/ui/app.js")
-        query = json.loads(get("/ui/run", json.dumps({"session": "tab", "state": {}, "sql": QUESTION}).encode()))
+        query = json.loads(get("/ui/run", json.dumps({"session": "tab", "state": {}, "sql": QUERY}).encode()))
         end = time.monotonic() + 60
         while query["state"] == "running" and time.monotonic() < end:
             query = json.loads(get(f"/ui/result/{query['id']}?wait=10000"))
@@ -152,20 +150,20 @@ class Clients:
 
     def all(self, password: str, token: str) -> dict[str, str]:
         """What each client says, by its name."""
-        adbc = [self.python, str(self.real / "flight_adbc.py"), "grpc+tls://db1:32010", QUESTION]
+        adbc = [self.python, str(SERVERS / "flight_adbc.py"), "grpc+tls://db1:32010", QUERY]
         flight = f"jdbc:arrow-flight-sql://db1:32010/?useEncryption=true&tlsRootCerts={self.ca}"
         trino = f"jdbc:trino://db1:8080/winnow/default?SSL=true&SSLTrustStorePath={self.ca}"
         return {
             "the shell, password": self.shell(password),
             "the shell, token": self.shell(token),
-            "the page, password": self.page(password),
-            "the page, token": self.page(token),
+            "the web UI, password": self.page(password),
+            "the web UI, token": self.page(token),
             "ADBC, password": self.said(adbc, password),
-            "ADBC, token": self.said([self.python, "-c", ADBC, "grpc+tls://db1:32010", self.ca, token, QUESTION]),
-            "JDBC of Flight, password": self.said([*self.flight, flight, "ann", QUESTION], password),
-            "JDBC of Flight, token": self.said([*self.flight, f"{flight}&token={token}", "", QUESTION]),
-            "JDBC of Trino, password": self.said([*self.trino, trino, "ann", QUESTION], password),
-            "JDBC of Trino, token": self.said([*self.trino, f"{trino}&accessToken={token}", "ann", QUESTION]),
+            "ADBC, token": self.said([self.python, "-c", ADBC, "grpc+tls://db1:32010", self.ca, token, QUERY]),
+            "JDBC of Flight, password": self.said([*self.flight, flight, "ann", QUERY], password),
+            "JDBC of Flight, token": self.said([*self.flight, f"{flight}&token={token}", "", QUERY]),
+            "JDBC of Trino, password": self.said([*self.trino, trino, "ann", QUERY], password),
+            "JDBC of Trino, token": self.said([*self.trino, f"{trino}&accessToken={token}", "ann", QUERY]),
         }
 
 
@@ -176,7 +174,7 @@ def change_key(cluster: Cluster, clients: Clients) -> int:
 
     def ask() -> None:
         while not ended.is_set():
-            answers.append(clients.shell("ann's", "set winnow.cache=false; set winnow.split.bytes=1; " + QUESTION).strip())
+            answers.append(clients.shell("ann's", "set winnow.cache=false; set winnow.split.bytes=1; " + QUERY).strip())
 
     def at_work(since: str) -> int:
         """The number of nodes that have begun a task since then."""
@@ -222,23 +220,20 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__)
         return 2
-    real = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
-    if not os.environ.get("ISOLATED"):
-        for client in ("flight_jdbc.sh", "trino_clients.sh"):
-            subprocess.run([str(real / client), "install"], check=True, stdout=sys.stderr)
-        said = subprocess.run([str(real / "py.sh"), "install"], check=True, stdout=subprocess.PIPE, text=True).stdout
-        os.environ["WINNOW_REAL_PY"] = said.strip().rpartition("=")[2]
+    # The hosts cannot reach a registry, so the clients are installed first.
+    class_path("flight-jdbc")
+    class_path("trino-clients")
+    client_python()
     isolate()
     steps = commands()
     failed = int(len(steps) > MOST)
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as text:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as text:
         cluster = Cluster(os.path.abspath(sys.argv[1]), Path(text))
         try:
             begun = time.monotonic()
             for host, command in steps:
                 cluster.type(host, command)
-                time.sleep(0.5 if command.startswith("winnow serve") else 0)
-            clients = Clients(cluster, real, os.environ["WINNOW_REAL_PY"])
+            clients = Clients(cluster)
             alive = 0
             while alive < 3 and time.monotonic() < begun + 60:
                 alive = len(clients.shell("root's", "select name from sys.nodes where state = 'alive'", "root").split())

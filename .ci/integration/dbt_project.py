@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""dbt with its Trino adapter builds the project in dbt-project twice, with new requests in between, and each model has the right rows.
+"""Builds dbt-project twice with dbt's Trino adapter, with new rows in between, and checks the rows of each model.
 
 usage: dbt_project.py WINNOW DBT
 
@@ -20,7 +20,7 @@ REQUESTS = [
     "(200, 1, 'mon'), (500, 1, 'mon'), (200, 1, 'tue')",
     "(200, 1, 'tue'), (500, 2, 'tue'), (200, 1, 'wed')",
 ]
-# Each question with its rows after the first and after the second run.
+# Each query with its rows after the first and after the second run.
 ANSWERS = {
     "select status, weight, since from marts.statuses order by 1": ["200,0.25,2024-01-01 500,1.50,2024-01-02"] * 2,
     "select weight from marts.meanings order by meaning": ["1.50 0.50", "3.00 1.00"],

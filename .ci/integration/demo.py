@@ -1,4 +1,4 @@
-"""Runs `winnow demo` and asks DuckDB the same nine questions of the same files; every row must be equal.
+"""Runs `winnow demo` and compares the results of its nine queries with DuckDB's.
 
 usage: demo.py WINNOW WORKDIR     (needs the Python package duckdb)
 """
@@ -23,8 +23,8 @@ create view access as select f.time, f.status::int as status, f.size::bigint as 
   where f.time <> '';
 """
 
-# The questions of the demo in DuckDB's words, in the demo's order.
-QUESTIONS = [
+# The queries of the demo in DuckDB's words, in the demo's order.
+QUERIES = [
     """select hour, count(*), sum(bytes) from events where year = '2011' and month = '12' and day = '06' and hour::int between 6 and 9
        group by hour order by hour""",
     """select d['campaign'] as campaign, count(*) as hits from events where day between '01' and '07' and d['campaign'] is not null
@@ -41,9 +41,10 @@ QUESTIONS = [
 ]
 
 
-def tables(text: str) -> list:
+def tables(text: str) -> list[list[list[str]]]:
     """The rows of each table that the demo printed, as lists of trimmed cells."""
-    found, rows = [], None
+    found = []
+    rows: list[list[str]] | None = None
     for line in text.splitlines():
         if "┼" in line:
             rows = []
@@ -59,18 +60,18 @@ def main() -> int:
     winnow, folder = sys.argv[1], pathlib.Path(sys.argv[2]).resolve() / "demo"
     said = subprocess.run([winnow, "demo", "--dir", str(folder)], check=True, capture_output=True, text=True).stdout
     answers = tables(said)
-    if len(answers) != len(QUESTIONS):
-        print(f"the demo printed {len(answers)} tables, want {len(QUESTIONS)}:\n{said}")
+    if len(answers) != len(QUERIES):
+        print(f"the demo printed {len(answers)} tables, want {len(QUERIES)}:\n{said}")
         return 1
     peer = duckdb.connect()
     peer.execute(TABLES.format(dir=folder))
     wrong = 0
-    for n, (got, sql) in enumerate(zip(answers, QUESTIONS), 1):
+    for n, (got, sql) in enumerate(zip(answers, QUERIES), 1):
         want = [[str(cell) for cell in row] for row in peer.execute(sql).fetchall()]
         if got != want or not want:
             wrong += 1
-            print(f"question {n}: winnow {got}\n            DuckDB {want}")
-    print(f"{len(QUESTIONS) - wrong} of {len(QUESTIONS)} answers of the demo equal DuckDB's")
+            print(f"query {n}: winnow {got}\n            DuckDB {want}")
+    print(f"{len(QUERIES) - wrong} of {len(QUERIES)} answers of the demo equal DuckDB's")
     return 1 if wrong else 0
 
 

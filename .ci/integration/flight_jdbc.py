@@ -1,18 +1,18 @@
 #!/usr/bin/env python3
-"""What tools ask through the JDBC driver of Flight SQL when they connect and browse is answered, and what they write is there. The example of docs/clients.md runs.
+"""Connects, browses and writes with the Flight SQL JDBC driver as BI tools do, and runs the Java example of docs/clients.md.
 
-usage: jdbc.py WINNOW
+usage: flight_jdbc.py WINNOW
 
-It needs Java 17 and $WINNOW_SHARED/real, which fetches the driver with Maven into its cache (60 MB).
+It needs Java 17 and Maven.
 """
 
-import os
 import re
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+from support.servers import class_path
 from support.serving import Server
 
 
@@ -21,15 +21,12 @@ def main() -> int:
         print(__doc__)
         return 2
     here = Path(__file__).resolve().parent
-    real = Path(os.environ.get("WINNOW_SHARED", here / "../../../shared"), "real")
-    subprocess.run([str(real / "flight_jdbc.sh"), "install"], check=True, stdout=sys.stderr)
-    cache = Path(os.environ.get("WINNOW_REAL_CACHE", Path.home() / ".cache/winnow-real"))
-    jars = ":".join(str(jar) for jar in cache.glob("flight-jdbc-*/lib/*.jar"))
+    jars = class_path("flight-jdbc")
     java = ["java", "-Xmx256m", "-Duser.timezone=UTC", "--add-opens=java.base/java.nio=ALL-UNNAMED", "-cp", jars]
     example = re.search(r"^```java\n(.*?)^```$", (here / "../../docs/clients.md").read_text(), re.MULTILINE | re.DOTALL)
     with Server(sys.argv[1]) as server, tempfile.TemporaryDirectory() as folder:
         url = f"jdbc:arrow-flight-sql://{server.flight}/?useEncryption=false"
-        browsed = subprocess.run([*java, str(here / "jdbc/Browse.java"), url], check=False, stderr=subprocess.DEVNULL, timeout=300).returncode
+        browsed = subprocess.run([*java, str(here / "flight-jdbc/Browse.java"), url], check=False, stderr=subprocess.DEVNULL, timeout=300).returncode
         program = Path(folder, "Visits.java")
         program.write_text(example[1].replace("127.0.0.1:32010", server.flight) if example else "")
         said = subprocess.run([*java, str(program)], check=False, capture_output=True, text=True, timeout=300)

@@ -1,12 +1,11 @@
-"""A query by the plain Flight calls of pyarrow, which knows no Flight SQL: GetFlightInfo, GetSchema and DoGet of a packed
-CommandStatementQuery, and ListActions.
+"""Runs a query with pyarrow's plain Flight calls, without Flight SQL support: GetFlightInfo, GetSchema, DoGet and ListActions.
 
 usage: flight_raw.py URI
 """
 import sys
 
 import pyarrow as pa
-import pyarrow.flight as flight
+from pyarrow import flight
 
 
 def field(number: int, data: bytes) -> bytes:

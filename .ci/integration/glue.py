@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""winnow reads, changes and outlives an AWS Glue Data Catalog, which moto plays here, with its files in S3.
+"""Reads and changes an AWS Glue Data Catalog whose files are in S3. moto stands in for both.
 
 usage: glue.py WINNOW [PARTITIONS]
 
-It lists, prunes and adds PARTITIONS partitions (default 2000) while the catalog asks to slow down, loses answers and goes away. It needs the
-packages moto[server] and boto3, and unshare: all of it runs in a network of its own, so nothing can reach Amazon.
+It lists, prunes and adds PARTITIONS partitions (default 2000) while the catalog throttles, loses responses and has an outage. It needs
+moto[server] and boto3, and runs in its own network namespace, so nothing can reach AWS.
 """
 
 import http.client
@@ -18,7 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 import boto3
-from metastore import Proof, ask, outlives
+from metastore import Checker, ask, outlives
 from support.moto_server import Moto
 from support.serving import Server
 
@@ -90,9 +90,9 @@ class Passing(BaseHTTPRequestHandler):
         """Nothing is logged."""
 
 
-def equal(proof: Proof, what: str, got: object, want: object) -> None:
+def equal(checker: Checker, what: str, got: object, want: object) -> None:
     if got != want:
-        proof.failed += 1
+        checker.failed += 1
         print(f"  FAILED: {what}: {str(got)[:300]}, want {str(want)[:300]}")
 
 
@@ -124,45 +124,45 @@ def check(winnow: str, partitions: int, moto: int) -> int:
         s3.put_object(Bucket="lake", Key=f"hits/day={i:05}/a.csv", Body=f"{i},x\n".encode())
     with Server(winnow, "--metastore", "glue://eu-central-1") as server:
         print(f"catalog of Glue, {partitions} partitions")
-        proof = Proof(server)
-        proof.want("a table of others", "select day, count(*), max(item) from hive.Shop.Orders group by day order by day", "2024-01-01,1,tea\n2024-01-02,1,tea")
+        checker = Checker(server)
+        checker.want("a table of others", "select day, count(*), max(item) from hive.Shop.Orders group by day order by day", "2024-01-01,1,tea\n2024-01-02,1,tea")
         ask(server, "create database hive.Logs location 's3://lake/logs'")
         ask(server, "create external table hive.Logs.Hits (N int, s string) partitioned by (Day string) "
             "row format delimited fields terminated by ',' location 's3://lake/hits'")
         made = glue.get_table(DatabaseName="logs", Name="hits")["Table"]
-        equal(proof, "columns that others see", [c["Name"] for c in made["StorageDescriptor"]["Columns"] + made["PartitionKeys"]], ["n", "s", "day"])
-        proof.want("found by msck repair", "msck repair table hive.logs.hits", "")
-        proof.want("read", "select sum(n), count(*) from hive.logs.hits", "45,10")
+        equal(checker, "columns that others see", [c["Name"] for c in made["StorageDescriptor"]["Columns"] + made["PartitionKeys"]], ["n", "s", "day"])
+        checker.want("found by msck repair", "msck repair table hive.logs.hits", "")
+        checker.want("read", "select sum(n), count(*) from hive.logs.hits", "45,10")
         more = " ".join(f"partition (day='{i:05}')" for i in range(10, partitions))
         between.lose = 2
-        proof.want("added, two answers were lost", f"alter table hive.logs.hits add {more}", "")
-        equal(proof, "partitions that others see", listed(glue, "hits"), partitions)
+        checker.want("added, two answers were lost", f"alter table hive.logs.hits add {more}", "")
+        equal(checker, "partitions that others see", listed(glue, "hits"), partitions)
         print(f"  calls to add them: {between.calls['BatchCreatePartition']}")
         with Server(winnow, "--metastore", "glue://eu-central-1") as other:
-            first = Proof(other)
+            first = Checker(other)
             first.want("two of them read by another server", "select sum(n) from hive.logs.hits where day between '00007' and '00008'", "15")
             equal(first, "the catalog finds them", "day >= '00007' AND day <= '00008'" in between.conditions, True)
             first.want("all listed", 'select count(*) from hive.logs."hits$partitions"', str(partitions))
-            proof.failed += first.failed
+            checker.failed += first.failed
         between.slow = True
         with Server(winnow, "--metastore", "glue://eu-central-1") as other:
-            first = Proof(other)
+            first = Checker(other)
             first.want("read while every second call is refused", "select n from hive.logs.hits where day = '00007'", "7")
             first.want("all listed", 'select count(*) from hive.logs."hits$partitions"', str(partitions))
-            proof.failed += first.failed
+            checker.failed += first.failed
         between.slow = False
-        proof.want("all listed", 'select count(*) from hive.logs."hits$partitions"', str(partitions))
-        outlives(proof, "hive.logs.hits", between.pause)
-        proof.want("inserted", "insert into hive.logs.hits partition (day='99999') values (1, 'y')", "")
+        checker.want("all listed", 'select count(*) from hive.logs."hits$partitions"', str(partitions))
+        outlives(checker, "hive.logs.hits", between.pause)
+        checker.want("inserted", "insert into hive.logs.hits partition (day='99999') values (1, 'y')", "")
         own = glue.get_partition(DatabaseName="logs", TableName="hits", PartitionValues=["99999"])["Partition"]["StorageDescriptor"]
-        equal(proof, "folder of the new partition", own["Location"], "s3://lake/hits/day=99999")
-        proof.want("read", "select s from hive.logs.hits where day = '99999'", "y")
-        proof.want("a partition dropped", "alter table hive.logs.hits drop partition (day='99999')", "")
-        equal(proof, "partitions left", listed(glue, "hits"), partitions)
-        proof.want("the table dropped", "drop table hive.logs.hits", "")
-        equal(proof, "tables left", glue.get_tables(DatabaseName="logs")["TableList"], [])
-        equal(proof, "files left", s3.list_objects_v2(Bucket="lake", Prefix="hits/")["KeyCount"], 11)
-        return proof.failed
+        equal(checker, "folder of the new partition", own["Location"], "s3://lake/hits/day=99999")
+        checker.want("read", "select s from hive.logs.hits where day = '99999'", "y")
+        checker.want("a partition dropped", "alter table hive.logs.hits drop partition (day='99999')", "")
+        equal(checker, "partitions left", listed(glue, "hits"), partitions)
+        checker.want("the table dropped", "drop table hive.logs.hits", "")
+        equal(checker, "tables left", glue.get_tables(DatabaseName="logs")["TableList"], [])
+        equal(checker, "files left", s3.list_objects_v2(Bucket="lake", Prefix="hits/")["KeyCount"], 11)
+        return checker.failed
 
 
 def main() -> int:

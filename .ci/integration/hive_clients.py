@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The clients of HiveServer2 connect, browse and get the answers of the shell: beeline, hive-jdbc 4.0.1 and 3.1.3, PyHive and impyla, by binary
-Thrift and over HTTP, and the JDBC ones over TLS. 100,000 rows through hive-jdbc 4.0.1 take fewer than 200 calls.
+"""Checks that HiveServer2 clients connect, browse and get the same results as the shell.
 
 usage: hive_clients.py WINNOW
 
-It needs Java 17 and $WINNOW_SHARED/real, which fetches the clients into its cache (Maven 116 MB, Python packages 350 MB).
+The clients are beeline, hive-jdbc 4.0.1 and 3.1.3, PyHive and impyla, over binary Thrift and HTTP, and the JDBC ones also over TLS.
+Fetching 100,000 rows with hive-jdbc 4.0.1 must take fewer than 200 calls. It needs Java 17 and Maven.
 """
 
 import json
@@ -17,14 +17,14 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable
-from pathlib import Path
 
+from support.servers import SERVERS, client_python
 from support.serving import Server
 
 SETUP = """create database shop; use shop;
 create table orders as select id, concat('it''s ', cast(id as string)) as note, cast(id * 1.5 as decimal(9,2)) as price from unnest(sequence(1, 1000)) t (id);
 create table days (n int) partitioned by (day string); insert into days partition (day = '2024-01-02') values (1), (null)"""
-QUESTIONS = [
+QUERIES = [
     "select count(*) as n, sum(price) as s, min(note) as first from orders",
     "select id, note, price from orders where id between 7 and 9 order by id",
     "select n, day from days order by n",
@@ -90,8 +90,8 @@ def beeline(output: str) -> list[Rows]:
 def python(client: str) -> Callable[[str], list[Rows]]:
     def read(output: str) -> list[Rows]:
         answers = []
-        for question in QUESTIONS:
-            found = re.search(rf"^{client} {re.escape(question)} \| (.*)$", output, re.MULTILINE)
+        for query in QUERIES:
+            found = re.search(rf"^{client} {re.escape(query)} \| (.*)$", output, re.MULTILINE)
             answers.append([[plain(v) for v in row] for row in json.loads(found[1])] if found else [])
         return answers
 
@@ -143,15 +143,13 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__)
         return 2
-    real = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
-    java = str(real / "hive_clients.sh")
+    java = str(SERVERS / "hive_clients.sh")
     subprocess.run([java, "install"], check=True, stdout=sys.stderr)
-    said = subprocess.run([str(real / "py.sh"), "install"], check=True, stdout=subprocess.PIPE, text=True).stdout
-    python_client = [said.strip().rpartition("=")[2], str(real / "hive_client.py")]
+    python_client = [client_python(), str(SERVERS / "hive_client.py")]
     failed = 0
 
-    def run(command: list[str], url: str, questions: list[str], browse: str = "1") -> str:
-        done = subprocess.run([*command, url, *questions], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False,
+    def run(command: list[str], url: str, queries: list[str], browse: str = "1") -> str:
+        done = subprocess.run([*command, url, *queries], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False,
                               env={**os.environ, "BROWSE": browse, "TZ": "UTC"})
         if done.returncode:
             print(f"{command}: exit {done.returncode}\n{done.stdout[-4000:]}")
@@ -161,11 +159,11 @@ def main() -> int:
         shell = [sys.argv[1], "sql", "--server", f"grpc://{server.flight}"]
         subprocess.run([*shell, "-e", SETUP], check=True)
         want = []
-        for question in QUESTIONS:
-            said = subprocess.run([*shell, "-q", "-d", "shop", "--no-header", "--format", "tsv2", "-e", question], check=True, stdout=subprocess.PIPE, text=True).stdout
+        for query in QUERIES:
+            said = subprocess.run([*shell, "-q", "-d", "shop", "--no-header", "--format", "tsv2", "-e", query], check=True, stdout=subprocess.PIPE, text=True).stdout
             want.append([[plain(v) for v in line.split("\t")] for line in said.splitlines()])
         if not all(want):
-            print(f"the shell has no rows for a question: {want}")
+            print(f"the shell has no rows for a query: {want}")
             return 1
         url = f"hive2://me@{server.hive}/shop"
         http = url + ";transportMode=http;httpPath=cliservice"
@@ -176,9 +174,9 @@ def main() -> int:
         ]
         for name, command, address, read in clients:
             begun = time.monotonic()
-            got = read(run(command, address, QUESTIONS))[-len(QUESTIONS):]
-            wrong = [f"{q}\n  shell:  {w}\n  client: {g}" for q, w, g in zip(QUESTIONS, want, got, strict=False) if w != g]
-            if wrong or len(got) != len(QUESTIONS):
+            got = read(run(command, address, QUERIES))[-len(QUERIES):]
+            wrong = [f"{q}\n  shell:  {w}\n  client: {g}" for q, w, g in zip(QUERIES, want, got, strict=False) if w != g]
+            if wrong or len(got) != len(QUERIES):
                 failed += 1
                 print(f"{name}: {len(got)} answers, {len(wrong)} of them wrong\n" + "\n".join(wrong))
             else:

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""winnow reads and writes a real HDFS and a real Hive metastore that want Kerberos, with the tickets of kinit and with a keytab.
+"""Reads and writes a real HDFS and a real Hive metastore that require Kerberos, with tickets from kinit and with a keytab.
 
 usage: kerberos.py WINNOW [PROTECTION…]
 
-PROTECTION is authentication, integrity or privacy; without one, all three are tried. Everything runs on the loopback of a network namespace of the
-proof's own. It needs Debian's krb5-kdc, krb5-admin-server and krb5-user, Java 17, Maven and $WINNOW_SHARED/real.
+PROTECTION is authentication, integrity or privacy; the default is all three. It runs on the loopback of its own network namespace,
+and needs MIT Kerberos with its KDC, Java 17 and Maven.
 """
 
 import os
@@ -15,13 +15,14 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from support.engines import REAL, script
-from support.hosts import isolate, run
 from metastore import Metastore, ask
+from support.hosts import isolate, run
+from support.servers import SERVERS, script
 from support.serving import Server, daemon
 
-REALM = "PROOF.TEST"
+REALM = "WINNOW.TEST"
 KDC_PORT = 88
+JAVA_OPTIONS = os.environ.get("JAVA_TOOL_OPTIONS", "")
 ROWS = 500_000  # more than a block of HDFS
 PARTITIONS = 200  # more than a message of SASL
 
@@ -68,10 +69,10 @@ def hadoop(folder: Path, protection: str) -> Iterator[str]:
     })
     hive = {"hive.metastore.sasl.enabled": "true", "hive.metastore.kerberos.principal": principal, "hive.metastore.kerberos.keytab.file": keytab}
     write_site(conf / "hive-site.xml", hive)
-    os.environ.update(HADOOP_CONF_DIR=str(conf), JAVA_TOOL_OPTIONS=f"-Xbootclasspath/a:{conf} -Djava.security.krb5.conf={folder}/krb5.conf -XX:TieredStopAtLevel=1")
+    os.environ.update(HADOOP_CONF_DIR=str(conf), JAVA_TOOL_OPTIONS=f"-Xbootclasspath/a:{conf} -Djava.security.krb5.conf={folder}/krb5.conf {JAVA_OPTIONS}")
     with ExitStack() as running:
-        said = script(REAL / "hdfs.sh", "start")
-        running.callback(script, REAL / "hdfs.sh", "stop")
+        said = script(SERVERS / "hdfs.sh", "start")
+        running.callback(script, SERVERS / "hdfs.sh", "stop")
         metastore = Metastore("4")
         running.callback(metastore.stop)
         write_site(conf / "hive-site.xml", {**hive, "hive.metastore.uris": metastore.uri})
@@ -114,11 +115,11 @@ def main() -> None:
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     for server in ("hdfs.sh", "metastore.sh"):
-        script(REAL / server, "install")
+        script(SERVERS / server, "install")
     isolate()
     run("ip", "link", "set", "lo", "up")
     os.environ["WINNOW_REAL_NAME"] = f"kerberos-{os.getpid()}"
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as text:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as text:
         folder = Path(text)
         (folder / "hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n")  # _HOST is localhost on every machine
         run("mount", "--bind", f"{folder}/hosts", "/etc/hosts")

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Users of a real OpenLDAP log in with its passwords, by TLS and by StartTLS, and have the rights of their groups.
+"""Authenticates users against a real OpenLDAP, over TLS and StartTLS, and checks that they have the privileges of their groups.
 
-usage: directory.py WINNOW
+usage: ldap.py WINNOW
 
-Everything runs on the loopback of a network namespace of the proof's own. It needs Debian's slapd.
+It runs on the loopback of its own network namespace, and needs slapd.
 """
 
 import os
@@ -20,7 +20,7 @@ LDAPS_PORT = 636
 PEOPLE = "".join(f"dn: uid={name},{BASE}\nobjectClass: inetOrgPerson\ncn: {name}\nsn: {name}\nuserPassword: {name}'s\n\n" for name in ("ann", "bob", "searcher"))
 GROUPS = "".join(f"dn: cn={name},{BASE}\nobjectClass: groupOfNames\nmember: uid={member},{BASE}\n\n" for name, member in (("Sellers", "ann"), ("admin", "bob")))
 ENTRIES = f"dn: {BASE}\nobjectClass: domain\n\n" + PEOPLE + GROUPS
-# The directory takes nothing in clear, and shows nothing without a login.
+# The server accepts nothing without TLS, and shows nothing without a login.
 CONFIGURATION = f"""include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
@@ -54,7 +54,7 @@ def check(winnow: str, flags: list[str]) -> None:
             assert want in (said := ask(server, user, password, "select n from sales")), f"{user} with {password}: {said}"
     with Server(winnow, *flags) as server:
         said = ask(server, "ann", "ann's", "select 1")
-        assert "UNAVAILABLE: passwords cannot be checked" in said, f"a directory with an unknown certificate: {said}"
+        assert "UNAVAILABLE: passwords cannot be checked" in said, f"an LDAP server with an unknown certificate: {said}"
 
 
 def main() -> None:
@@ -64,7 +64,7 @@ def main() -> None:
     run("ip", "link", "set", "lo", "up")
     winnow = os.path.abspath(sys.argv[1])
     os.environ.update(WINNOW_PASSWORD="root's", WINNOW_LDAP_PASSWORD="searcher's")
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as folder:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as folder:
         os.chdir(folder)
         run(winnow, "key", "cert", "localhost")
         run(winnow, "user", "add", "root", "--users-file", "users")

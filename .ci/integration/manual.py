@@ -1,19 +1,17 @@
 #!/usr/bin/env python3
-"""Every command of README.md and docs/*.md runs as it stands there.
-
-go test ./cmd/winnow -run TestManual runs the statements, and the commands whose output a page shows. This script runs the other blocks: on
-three hosts db1, db2 and db3, which are network namespaces, with copies of /etc, /var/lib and /usr/local/bin. Nothing else is reached or changed.
-
-    ```sh               a command a line; servers run until the next block that starts some
-    ```sql ann          statements that the page's server gets from ann
-    ```crontab          what cron would run
-    ```yaml /etc/x      a file that is there from the start, of any language
-
-What needs more than this machine, such as a package registry, is run elsewhere: see ELSEWHERE.
-
-secured_cluster.py runs the commands of docs/security.md.
+"""Runs every command of README.md and docs/*.md as it is written.
 
 usage: manual.py WINNOW [PAGE…]
+
+`go test ./cmd/winnow -run TestManual` runs the statements, and the commands whose output a page shows. This script runs the other blocks
+on three hosts db1, db2 and db3. They are network namespaces with copies of /etc, /var/lib and /usr/local/bin, so the machine is not changed.
+
+    ```sh               one command a line; servers run until the next block that starts one
+    ```sql ann          statements that the user ann sends to the page's server
+    ```crontab          commands that cron would run
+    ```yaml /etc/x      a file, in any language, that exists from the start
+
+ELSEWHERE lists the commands that other checks run. cluster_security.py runs those of docs/security.md.
 """
 
 import os
@@ -26,7 +24,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from support.hosts import new_host
+from support.hosts import isolate, new_host, run
 
 ROOT = Path(__file__).resolve().parents[2]
 HOSTS = {"db1": "10.79.0.1", "db2": "10.79.0.2", "db3": "10.79.0.3"}
@@ -34,17 +32,17 @@ PASSWORD = "the reader's"
 SERVER = re.compile(r"^winnow (serve|ui)\b(?!.*--print-config)")
 # Commands that this script does not run, by how they begin, and the check of .ci/run that does. A measurement has none: it takes an hour.
 ELSEWHERE = {
-    "go run ./cmd/winnow demo": "newcomer",
-    "go test ./...": "newcomer",
+    "go run ./cmd/winnow demo": "readme",
+    "go test ./...": "readme",
     ".ci/package dist": "packages",
-    "curl --data": "clients",
-    "curl http": "clients",
+    "curl --data": "python_clients",
+    "curl http": "python_clients",
     "kinit ": "kerberos",
     "winnow serve --kerberos-keytab": "kerberos",
     ".ci/bench": "",
-    ".ci/proofs/cache_speed.py": "",
+    ".ci/tests/cache_speed.py": "",
     "BENCH/wide/": "",
-    "WINNOW_SHARED=FOLDER .ci/proofs/s3_speed.py": "",
+    "WINNOW_SHARED=FOLDER .ci/tests/s3_speed.py": "",
 }
 # The reader's tables, which pages ask without making them.
 TABLES = """
@@ -58,7 +56,7 @@ HIVE_SITE = """<configuration>
 # The server with users for the statements of a named user.
 USERS = "winnow key new cluster.key; winnow key cert db1; winnow user add root ann bob --users-file users"
 SECURED = "winnow serve --listen 0.0.0.0 --cluster-key-file cluster.key --users-file users --tls-cert db1.crt"
-# Programs that need more than a host of this proof: a copy to another one, and systemd, which runs ExecStart.
+# Programs that need more than a host of this test: a copy to another one, and systemd, which runs ExecStart.
 STAND_INS = {
     "scp": '#!/bin/sh\n[ -f "$1" ] && [ "${2%:}" != "$2" ]\n',
     "systemctl": """#!/bin/sh
@@ -69,10 +67,6 @@ for i in $(seq 600); do winnow nodes >/dev/null 2>&1 && exit; sleep 0.1; done
 exit 1
 """,
 }
-
-
-def run(*command: str) -> None:
-    subprocess.run(command, check=True)
 
 
 class Machines:
@@ -131,7 +125,7 @@ class Machines:
             time.sleep(0.05)
         return ""
 
-    def carry_out(self, line: str, folder: Path, stdin: str = "") -> str:
+    def execute(self, line: str, folder: Path, stdin: str = "") -> str:
         """Runs a command on db1. The answer is what went wrong, or nothing."""
         done = subprocess.run([*self.on("db1"), "bash", "-ec", line], cwd=folder, env=environment(folder), input=stdin, text=True, capture_output=True,
                               timeout=120, check=False)
@@ -153,7 +147,7 @@ def surroundings(machines: Machines, folder: Path) -> None:
     (folder / "password").write_text(PASSWORD + "\n")
     Path("/etc/hive/conf").mkdir(parents=True, exist_ok=True)
     Path("/etc/hive/conf/hive-site.xml").write_text(HIVE_SITE)
-    if wrong := machines.carry_out(USERS + "; winnow sql -q", folder, TABLES):
+    if wrong := machines.execute(USERS + "; winnow sql -q", folder, TABLES):
         sys.exit("the reader's users and tables: " + wrong)
 
 
@@ -173,7 +167,7 @@ def blocks_of(page: Path) -> list[tuple[str, str, str]]:
     return [(m[1], m[2], m[3]) for m in found if m.end() + 1 not in shown]
 
 
-def carry_out_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[str]]:
+def run_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[str]]:
     """Runs the blocks of a page. The answer is how many commands ran, and what went wrong."""
     blocks = blocks_of(page)
     surroundings(machines, folder)
@@ -189,7 +183,7 @@ def carry_out_page(machines: Machines, page: Path, folder: Path) -> tuple[int, l
             if why := machines.serve(SECURED, folder):
                 sys.exit("the server with users: " + why)
             server = f"winnow sql -q --server grpc+tls://db1 --tls-ca db1.crt --user {name}"
-            wrong += [f"{page.name}: {text}\n    {why}" for why in [machines.carry_out(server, folder, text)] if why]
+            wrong += [f"{page.name}: {text}\n    {why}" for why in [machines.execute(server, folder, text)] if why]
         if language not in ("sh", "crontab"):
             continue
         lines = [line for line in commands(language, text, folder) if not any(line.startswith(begin) for begin in ELSEWHERE)]
@@ -199,7 +193,7 @@ def carry_out_page(machines: Machines, page: Path, folder: Path) -> tuple[int, l
             machines.serve("winnow serve", folder)
         for line in lines:
             ran += 1
-            why = machines.serve(line, folder) if SERVER.match(line) else machines.carry_out(line, folder)
+            why = machines.serve(line, folder) if SERVER.match(line) else machines.execute(line, folder)
             wrong += [f"{page.name}: {line}\n    {why}"] if why else []
     machines.stop()
     return ran, wrong
@@ -207,18 +201,17 @@ def carry_out_page(machines: Machines, page: Path, folder: Path) -> tuple[int, l
 
 def stale() -> list[str]:
     """What ELSEWHERE says and is not so any more."""
-    checks = (ROOT / ".ci/run").read_text()
+    checks = (ROOT / ".ci/checks.sh").read_text()
     text = "".join(p.read_text() for p in [ROOT / "README.md", *ROOT.glob("docs/*.md")])
     return [f"no page has {begin!r}" for begin in ELSEWHERE if "\n" + begin not in text] + [
-        f".ci/run does not run {check!r}, which {begin!r} is left to" for begin, check in ELSEWHERE.items() if check not in checks
+        f".ci/run does not run {check!r}, which {begin!r} is left to" for begin, check in ELSEWHERE.items() if check and f"\ncheck {check} " not in checks
     ]
 
 
 def main() -> int:
     if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
         sys.exit("usage: manual.py WINNOW [PAGE…]")
-    if not os.environ.get("ISOLATED"):
-        os.execvpe("unshare", ["unshare", "-rnm", sys.executable, *sys.argv], {**os.environ, "ISOLATED": "1"})
+    isolate()
     pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if not sys.argv[2:] or p.stem in sys.argv[2:]]
     total, failed = 0, stale()
     with tempfile.TemporaryDirectory() as text:
@@ -227,7 +220,7 @@ def main() -> int:
             for page in pages:
                 folder = Path(text, "pages", page.stem)
                 folder.mkdir(parents=True)
-                ran, wrong = carry_out_page(machines, page, folder)
+                ran, wrong = run_page(machines, page, folder)
                 total, failed = total + ran, failed + wrong
         finally:
             machines.stop()

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Asks a server in a container of 512 MiB for more than it has, and a small question beside that.
+"""Runs 40 statements that need more memory than a server in a 512 MiB cgroup has.
 
-usage: hostile.py WINNOW [NUMBER…]
+usage: memory_limit.py WINNOW [NUMBER…]
 
-The server lives in a memory cgroup of its own, without swap, and 40 statements try to fill it one after the other. Each has to
-end in time with the right rows, or with LIMIT; no process may end, and the small question, asked all the while by another
-client, has to be answered right each time. Numbers pick statements. Making the cgroup needs root.
+Each must return the right rows or fail with error LIMIT in time. The server must survive, and must keep answering a small query
+from another client. Numbers select statements. Creating the cgroup needs root.
 """
 import contextlib
 import json
@@ -27,19 +26,19 @@ ROWS = 6_000  # of table t: n from 0 on, k = n % 1000, s of 46 bytes, of which 1
 SMALL = ("select count(*), sum(n) from small", "100,4950")
 
 
-class Hostile(NamedTuple):
+class Case(NamedTuple):
     """A statement and its only right answer; None: it cannot have one, and LIMIT is wanted."""
 
     sql: str
     answer: str | None
 
 
-def either(sql: str, answer: str) -> Hostile:
-    return Hostile(sql, answer)
+def either(sql: str, answer: str) -> Case:
+    return Case(sql, answer)
 
 
-def refused(sql: str) -> Hostile:
-    return Hostile(sql, None)
+def refused(sql: str) -> Case:
+    return Case(sql, None)
 
 
 LINE = "row {:08d} of a table that is none too small"
@@ -94,7 +93,7 @@ STATEMENTS = [
 
 
 def give_up(why: str) -> NoReturn:
-    print("hostile.py:", why, file=sys.stderr)
+    print("memory_limit.py:", why, file=sys.stderr)
     sys.exit(2)
 
 
@@ -102,7 +101,7 @@ class Container:
     """A memory cgroup, of version 2 or 1, whichever counts memory here."""
 
     def __init__(self, limit: int) -> None:
-        name = f"winnow-hostile-{os.getpid()}"
+        name = f"winnow-memory-{os.getpid()}"
         root = pathlib.Path("/sys/fs/cgroup")
         self.two = "memory" in self._words(root / "cgroup.controllers")
         self.path = root / name if self.two else root / "memory" / name
@@ -192,7 +191,7 @@ class Server:
 
 
 class Beside:
-    """Asks the small question again and again."""
+    """Asks the small query again and again."""
 
     def __init__(self, server: Server) -> None:
         self.server, self.answers, self.slowest = server, 0, 0.0
@@ -231,7 +230,7 @@ def tables(binary: str, folder: pathlib.Path) -> None:
         subprocess.run([binary, "sql", "-q", "--warehouse", str(folder / "wh"), "-e", sql], check=True)
 
 
-def judge(h: Hostile, rows: str, error: str) -> str:
+def judge(h: Case, rows: str, error: str) -> str:
     """What is wrong with an answer; empty: nothing."""
     if "LIMIT" in error and not rows:
         return ""
@@ -244,10 +243,10 @@ def judge(h: Hostile, rows: str, error: str) -> str:
 
 def main() -> int:
     if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
-        give_up("usage: hostile.py WINNOW [NUMBER…]")
+        give_up("usage: memory_limit.py WINNOW [NUMBER…]")
     binary = os.path.abspath(sys.argv[1])
     picked = [int(n) for n in sys.argv[2:]] or range(1, len(STATEMENTS) + 1)
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="winnow-hostile-"))
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="winnow-memory-"))
     container = Container(MEMORY)
     bad = ended = limited = 0
     server: Server | None = None
@@ -261,7 +260,7 @@ def main() -> int:
             with beside.asked():
                 rows, error = server.ask(h.sql)
                 took, busy = time.monotonic() - began, server.busy() - busy
-            wrong = [judge(h, rows, error)] + [f"the small question beside it: {w[-300:]}" for w in beside.wrong[:1]]
+            wrong = [judge(h, rows, error)] + [f"the small query beside it: {w[-300:]}" for w in beside.wrong[:1]]
             if server.ended():
                 ended += 1
                 wrong.append("the server ended: " + server.log.read_text()[:300])

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""winnow reads, changes and outlives a real Hive metastore, of Hive 4.0.1, 3.1.3 and 2.3.9.
+"""Reads and changes real Hive metastores of versions 4.0.1, 3.1.3 and 2.3.9.
 
 usage: metastore.py WINNOW [PARTITIONS]
 
-It lists, prunes and adds PARTITIONS partitions (default 1000), has the metastore find partitions with odd values, and kills it while clients ask; no
-question may fail. It needs Java 17, Maven and $WINNOW_SHARED/real, which fetches the metastores into its cache.
+It lists, prunes and adds PARTITIONS partitions (default 1000), filters partitions with unusual values, and kills the metastore while
+clients run queries, none of which may fail. It needs Java 17 and Maven.
 """
 
 import itertools
@@ -19,23 +19,21 @@ import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
-from support.serving import Server, answers
-
-REAL = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
+from support.servers import CACHE, SERVERS
+from support.serving import Server, listens, wait_until
 
 
 class Metastore:
     """A metastore that can be killed and started again with the tables that it had."""
 
     def __init__(self, version: str) -> None:
-        self.env = {**os.environ, "WINNOW_METASTORE_VERSION": version, "WINNOW_REAL_NAME": f"proof-{os.getpid()}"}
-        self.path = Path(__file__).with_name("metastore2.sh") if version == "2" else REAL / "metastore.sh"
+        self.env = {**os.environ, "WINNOW_METASTORE_VERSION": version, "WINNOW_REAL_NAME": f"test-{os.getpid()}"}
+        self.path = SERVERS / ("metastore2.sh" if version == "2" else "metastore.sh")
         said = self.script("start")
         self.uri = said.partition("WINNOW_METASTORE_URI=")[2].split()[0]
         self.port = int(self.uri.rpartition(":")[2])
-        cache = Path(os.environ.get("WINNOW_REAL_CACHE", Path.home() / ".cache/winnow-real"))
         name = "metastore" if version == "4" else "metastore" + version
-        self.folder = cache / "run" / f"{name}-proof-{os.getpid()}"
+        self.folder = CACHE / "run" / f"{name}-test-{os.getpid()}"
         self.pid = int((self.folder / "pid").read_text())
         self.command = Path(f"/proc/{self.pid}/cmdline").read_bytes().decode().split("\0")[:-1]
         self.again: subprocess.Popen[bytes] | None = None
@@ -46,14 +44,14 @@ class Metastore:
     def restart(self) -> None:
         """Kills it and starts it again after 10 seconds."""
         os.kill(self.pid, signal.SIGKILL)
-        while answers(self.port):
+        while listens(self.port):
             time.sleep(0.05)
-        time.sleep(10)
+        time.sleep(10)  # the length of the outage
         (self.folder / "data" / "db" / "db.lck").unlink(missing_ok=True)
         with (self.folder / "again.log").open("wb") as log:
             self.again = subprocess.Popen(self.command, cwd=self.folder, stdout=log, stderr=log)
         end = time.monotonic() + 400
-        while not answers(self.port):
+        while not listens(self.port):
             if self.again.poll() is not None or time.monotonic() > end:
                 sys.exit("the metastore does not start again: " + (self.folder / "again.log").read_text()[-1000:])
             time.sleep(0.1)
@@ -74,7 +72,7 @@ def ask(server: Server, sql: str) -> str:
         raise RuntimeError(f"{sql[:200]}: {e.read().decode()[:500]}") from e
 
 
-class Proof:
+class Checker:
     def __init__(self, server: Server) -> None:
         self.server = server
         self.failed = 0
@@ -88,7 +86,7 @@ class Proof:
             print(f"  FAILED: {sql[:200]} is {got[:200]!r}, want {want!r}")
 
 
-def outlives(proof: Proof, table: str, away: Callable[[], None]) -> None:
+def outlives(checker: Checker, table: str, away: Callable[[], None]) -> None:
     """Four clients ask about partitions of a table while its catalog is away, which away carries out."""
     done = threading.Event()
     errors: list[str] = []
@@ -97,7 +95,7 @@ def outlives(proof: Proof, table: str, away: Callable[[], None]) -> None:
     def client(i: int) -> None:
         while not done.is_set():
             try:
-                if (got := ask(proof.server, f"select count(*), max(day) from {table} where day <= '00009'")) != "10,00009":
+                if (got := ask(checker.server, f"select count(*), max(day) from {table} where day <= '00009'")) != "10,00009":
                     errors.append(got)
             except (RuntimeError, OSError) as e:
                 errors.append(str(e))
@@ -107,42 +105,43 @@ def outlives(proof: Proof, table: str, away: Callable[[], None]) -> None:
     threads = [threading.Thread(target=client, args=[i], daemon=True) for i in range(4)]
     for t in threads:
         t.start()
-    time.sleep(1)
+    wait_until(lambda: all(asked))
     begun = time.monotonic()
     away()
     gone = time.monotonic() - begun
-    time.sleep(2)
+    before = list(asked)
+    wait_until(lambda: all(now >= then + 5 for now, then in zip(asked, before, strict=True)), 300)
     done.set()
     for t in threads:
         t.join()
-    print(f"  away for {gone:.0f} s: {sum(asked)} questions, {len(errors)} failed")
+    print(f"  away for {gone:.0f} s: {sum(asked)} queries, {len(errors)} failed")
     if errors or not all(asked):
-        proof.failed += 1
+        checker.failed += 1
         print("  FAILED:", errors[:3])
 
 
-def filters(proof: Proof) -> None:
+def filters(checker: Checker) -> None:
     """The partitions that the metastore finds by a filter have the rows that winnow finds in the list of all."""
     texts = ["a", "A", "a_b", "aXb", "a b", "a:b", "10", "9", "2024-01-02", "2024-1-10", "2024-01-02 03", "2024-12-31", "__HIVE_DEFAULT_PARTITION__"]
     for text, number in itertools.product(texts, ["7", "07", "10", "-1", "__HIVE_DEFAULT_PARTITION__"]):
-        file = Path(proof.server.folder.name, "odd", "s=" + text.replace(":", "%3A"), "n=" + number, "a")
+        file = Path(checker.server.folder.name, "odd", "s=" + text.replace(":", "%3A"), "n=" + number, "a")
         file.parent.mkdir(parents=True)
         file.write_text(f"{text} and {number}\n")
-    ask(proof.server, f"create external table hive.logs.odd (v string) partitioned by (s string, n int) location '{proof.server.folder.name}/odd'")
-    ask(proof.server, "msck repair table hive.logs.odd")
+    ask(checker.server, f"create external table hive.logs.odd (v string) partitioned by (s string, n int) location '{checker.server.folder.name}/odd'")
+    ask(checker.server, "msck repair table hive.logs.odd")
     conditions = [f"s {op} '{text}'" for op in ("=", ">=", "<") for text in texts[:-1]] + [f"n {op} {n}" for op in ("=", ">", "<=") for n in (7, -1)]
     conditions += ["s in ('a', '9') and n in (7, 10)", "'9' > s and s >= '2024-01-02' and n = 7", "'a' in (s, 'a')"]
     filtered = 0
     for condition in conditions:
-        want = ask(proof.server, f"select v from hive.logs.odd where if({condition}, 1, 0) = 1 order by v")
-        ask(proof.server, "refresh table hive.logs.odd")
-        filtered += "/?" in ask(proof.server, f"explain select v from hive.logs.odd where {condition}")  # the number of all is not known
-        ask(proof.server, "refresh table hive.logs.odd")
-        if (got := ask(proof.server, f"select v from hive.logs.odd where {condition} order by v")) != want:
-            proof.failed += 1
+        want = ask(checker.server, f"select v from hive.logs.odd where if({condition}, 1, 0) = 1 order by v")
+        ask(checker.server, "refresh table hive.logs.odd")
+        filtered += "/?" in ask(checker.server, f"explain select v from hive.logs.odd where {condition}")  # the number of all is not known
+        ask(checker.server, "refresh table hive.logs.odd")
+        if (got := ask(checker.server, f"select v from hive.logs.odd where {condition} order by v")) != want:
+            checker.failed += 1
             print(f"  FAILED: where {condition}: {got!r}, want {want!r}")
     print(f"  {len(conditions)} conditions, {filtered} of them checked by the metastore")
-    proof.failed += not filtered
+    checker.failed += not filtered
 
 
 def check(winnow: str, version: str, partitions: int) -> int:
@@ -155,26 +154,26 @@ def check(winnow: str, version: str, partitions: int) -> int:
                 day = folder / f"day={i:05}"
                 day.mkdir(parents=True)
                 (day / "a.csv").write_text(f"{i},x\n")
-            proof = Proof(server)
+            checker = Checker(server)
             ask(server, f"create database hive.logs location '{server.folder.name}/logs.db'")
             ask(server, "create external table hive.logs.t (n int, s string) partitioned by (day string) "
                 f"row format delimited fields terminated by ',' location '{folder}'")
-            proof.want("found by msck repair", "msck repair table hive.logs.t", "")
-            proof.want("read", "select sum(n), count(*) from hive.logs.t", "45,10")
+            checker.want("found by msck repair", "msck repair table hive.logs.t", "")
+            checker.want("read", "select sum(n), count(*) from hive.logs.t", "45,10")
             more = " ".join(f"partition (day='{i:05}')" for i in range(10, partitions))
-            proof.want("added", f"alter table hive.logs.t add {more}", "")
+            checker.want("added", f"alter table hive.logs.t add {more}", "")
             with Server(winnow, "--metastore", metastore.uri) as other:
-                first = Proof(other)
+                first = Checker(other)
                 first.want("one of them read by another server", "select n from hive.logs.t where day = '00007'", "7")
                 first.want("all listed", 'select count(*) from hive.logs."t$partitions"', str(partitions))
                 first.want("listed again", 'select count(*) from hive.logs."t$partitions"', str(partitions))
-                proof.failed += first.failed
-            filters(proof)
-            outlives(proof, "hive.logs.t", metastore.restart)
-            proof.want("inserted", "insert into hive.logs.t partition (day='99999') values (1, 'y')", "")
-            proof.want("read", "select s from hive.logs.t where day = '99999'", "y")
-            proof.want("dropped", "drop table hive.logs.t", "")
-            return proof.failed
+                checker.failed += first.failed
+            filters(checker)
+            outlives(checker, "hive.logs.t", metastore.restart)
+            checker.want("inserted", "insert into hive.logs.t partition (day='99999') values (1, 'y')", "")
+            checker.want("read", "select s from hive.logs.t where day = '99999'", "y")
+            checker.want("dropped", "drop table hive.logs.t", "")
+            return checker.failed
     finally:
         metastore.stop()
 

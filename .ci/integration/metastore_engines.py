@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""winnow, Presto and Spark read each other's tables and views by one Hive metastore, and winnow hands questions about them over.
+"""Checks that winnow, Presto, Spark and Hive read each other's tables and views through one metastore, and offloads queries on them.
 
 usage: metastore_engines.py WINNOW [3|4]
 
-The metastore is 3.1.3, or 4.0.1, which Hive itself uses too. The cases are in metastore_engines.txt. It needs Java 17, Maven and $WINNOW_SHARED/real, which fetches the engines into its cache (0.9 GB).
+The metastore is 3.1.3 or 4.0.1; Hive takes part only with 4.0.1. The cases are in metastore_engines.txt. It needs Java 17 and Maven.
 """
 
 import json
@@ -14,7 +14,8 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from support.engines import REAL, Hive, Spark, Trino, Winnow, script
+from support.engines import Hive, Spark, Trino, Winnow
+from support.servers import SERVERS, client_python, script
 
 # Answers each line of standard input, an engine and a statement, with an error and the rows. The arguments are the addresses of Presto, Spark and maybe Hive.
 CLIENT = """
@@ -22,8 +23,8 @@ import json, sys
 from pyhive import exc, hive, presto
 
 trino, *others = (a.split(":") for a in sys.argv[1:])
-cursors = {name: hive.connect(host, int(port), username="proof").cursor() for name, (host, port) in zip(("spark", "hive"), others)}
-cursors["presto"] = presto.connect(trino[0], trino[1], username="proof", schema="shop").cursor()
+cursors = {name: hive.connect(host, int(port), username="tester").cursor() for name, (host, port) in zip(("spark", "hive"), others)}
+cursors["presto"] = presto.connect(trino[0], trino[1], username="tester", schema="shop").cursor()
 for line in sys.stdin:
     who, sql = json.loads(line)
     try:
@@ -38,12 +39,11 @@ for line in sys.stdin:
 
 def newer_client() -> str:
     """Returns the settings with which Spark asks the metastore by the client of Hive 3."""
-    pom = Path(__file__).with_name("hive3_client.xml")
-    client = script(Path("bash"), "-c", '. "$0"; mvn_lib hive3-client "$1"', str(REAL / "lib.sh"), str(pom)).strip()
-    python = script(REAL / "py.sh", "install", "spark").strip().rpartition("=")[2]
+    client = script(SERVERS / "jars.sh", "hive3-client").strip()
+    python = client_python("spark")
     spark = script(Path(python), "-c", "import pyspark; print(pyspark.__path__[0])").strip()
     return ("spark.sql.hive.metastore.version 3.1.3\nspark.sql.hive.metastore.jars path\n"
-            f"spark.sql.hive.metastore.jars.path file://{client}/lib/*.jar,file://{spark}/jars/*.jar\n")
+            f"spark.sql.hive.metastore.jars.path file://{client}/*.jar,file://{spark}/jars/*.jar\n")
 
 
 class Engines:
@@ -51,9 +51,9 @@ class Engines:
 
     def __init__(self, winnow: str, folder: str, version: str, stack: ExitStack) -> None:
         os.environ.update(WINNOW_METASTORE_VERSION=version, WINNOW_REAL_NAME=f"engines-{os.getpid()}", TZ="UTC", SPARK_CONF_DIR=folder)
-        for server in (REAL / "metastore.sh", Trino.server, Spark.server, Hive.server):
+        for server in (SERVERS / "metastore.sh", Trino.server, Spark.server, Hive.server):
             stack.callback(script, server, "stop")
-        os.environ["WINNOW_METASTORE_URI"] = uri = script(REAL / "metastore.sh", "start").partition("WINNOW_METASTORE_URI=")[2].split()[0]
+        os.environ["WINNOW_METASTORE_URI"] = uri = script(SERVERS / "metastore.sh", "start").partition("WINNOW_METASTORE_URI=")[2].split()[0]
         settings = f"spark.hadoop.hive.metastore.uris {uri}\nspark.hadoop.hive.exec.dynamic.partition.mode nonstrict\n"
         Path(folder, "spark-defaults.conf").write_text(settings + (newer_client() if version == "4" else ""))
         spark, trino = Spark(), Trino()
@@ -106,7 +106,7 @@ def main() -> int:
     if len(sys.argv) < 2 or version not in ("3", "4"):
         print(__doc__)
         return 2
-    with tempfile.TemporaryDirectory(prefix="winnow-proof-") as folder, ExitStack() as stack:
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as folder, ExitStack() as stack:
         cases = Path(__file__).with_suffix(".txt").read_text().replace("$DIR", folder)
         return 1 if run(Engines(os.path.abspath(sys.argv[1]), folder, version, stack), cases) else 0
 

@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
-"""What runs and ran is seen: in sys.queries, also after a restart, in the figures that a real Prometheus takes, by the alert
-rules and the dashboard of docs/monitoring; a statement is cancelled by its id; a bucket that does not answer is left alone
-and slows no other query; and all of that costs at most 1 % of the processor's time.
-
-Needs promtool and prometheus (Debian's package prometheus) and go.
+"""Checks sys.queries, cancellation, circuit breakers, and the metrics, alert rules and dashboard of docs/monitoring in a real Prometheus.
 
 usage: monitoring.py WINNOW [STATEMENTS]
+
+The query history and the metrics may cost at most 1 % of the CPU time. It needs prometheus, promtool and go.
 """
 
 import json
@@ -16,12 +14,12 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.parse
 import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+from support.serving import free_port, wait_until
 
 HERE = Path(__file__).resolve().parents[2] / "docs" / "monitoring"
 MOST_SHARE = 1.0  # per cent
@@ -34,15 +32,6 @@ def holds(what: str, right: bool, saw: object = "") -> None:
     print("ok    " if right else "BROKEN", what, "" if right else f"| {saw}", flush=True)
     if not right:
         failures.append(what)
-
-
-def soon(condition: Callable[[], bool], seconds: float = 20) -> bool:
-    end = time.time() + seconds
-    while time.time() < end:
-        if condition():
-            return True
-        time.sleep(0.1)
-    return False
 
 
 def get(url: str) -> str:
@@ -76,7 +65,7 @@ class Node:
         command += [x for flag in ("flight", "http", "gossip", "rpc") for x in ("--" + flag, "127.0.0.1:0")]
         with (self.folder / "log").open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env=self.env)
-        if not soon(ready.exists):
+        if not wait_until(ready.exists):
             sys.exit("the node does not start: " + (self.folder / "log").read_text())
         self.at: dict[str, str] = json.loads(ready.read_text())
 
@@ -101,7 +90,7 @@ def history(node: Node) -> None:
     def running() -> list[str]:
         return node.ask("select id from sys.queries where state = 'running' and query like '%cross join%' and query not like '%sys.%'")[0]
 
-    holds("a long query is seen while it runs", soon(lambda: bool(running())), running())
+    holds("a long query is seen while it runs", wait_until(lambda: bool(running())), running())
     _, err = node.ask(f"cancel query '{running()[0]}'")
     _, told = long.communicate(timeout=30)
     holds("it is cancelled by its id", long.returncode == 130 or "CANCELLED" in told, (err, told))
@@ -129,13 +118,11 @@ def breaker(node: Node) -> None:
 
 
 def prometheus(node: Node, folder: Path) -> None:
-    figures = get(f"http://{node.at['http']}/metrics")
-    holds("promtool finds nothing to say of the figures", *tool("promtool", "check", "metrics", text=figures))
+    metrics = get(f"http://{node.at['http']}/metrics")
+    holds("promtool accepts the metrics", *tool("promtool", "check", "metrics", text=metrics))
     holds("the alert rules are right", *tool("promtool", "check", "rules", "alerts.yml"))
     holds("they fire when they should", *tool("promtool", "test", "rules", "alerts_test.yml"))
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        at = f"127.0.0.1:{free.getsockname()[1]}"
+    at = f"127.0.0.1:{free_port()}"
     config = {
         "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
         "rule_files": [str(HERE / "alerts.yml")],
@@ -153,25 +140,25 @@ def prometheus(node: Node, folder: Path) -> None:
         return list(answer["data"]["result"]) if answer["status"] == "success" else []
 
     try:
-        holds("Prometheus takes the figures", soon(lambda: any(r["value"][1] == "1" for r in query('up{job="winnow"}'))))
-        time.sleep(5)  # a rate needs a few of them
+        holds("Prometheus scrapes the metrics", wait_until(lambda: any(r["value"][1] == "1" for r in query('up{job="winnow"}'))))
         board = json.loads((HERE / "dashboard.json").read_text())
         exprs = [t["expr"].replace("$instance", ".*").replace("$__rate_interval", "1m") for p in board["panels"] for t in p["targets"]]
+        wait_until(lambda: all(query(e) for e in exprs))  # a rate needs several samples
         empty = [e for e in exprs if not query(e)]
         holds(f"all {len(exprs)} lines of the dashboard have values", not empty, empty)
-        holds("an alert tells of the bucket", soon(lambda: bool(query('ALERTS{alertname="WinnowServiceRefused"}'))))
+        holds("an alert tells of the bucket", wait_until(lambda: bool(query('ALERTS{alertname="WinnowServiceRefused"}'))))
     finally:
         server.terminate()
         server.wait()
 
 
 def cost(node: Node, folder: Path, statements: int) -> None:
-    """The part of the processor's time that history and figures take, by a profile of many different questions."""
+    """The part of the processor's time that history and metrics take, by a profile of many different queries."""
     total = ours = 0.0
     rounds = 0
     while total < ENOUGH_MS[0] or 100 * ours / total > MOST_SHARE and total < ENOUGH_MS[1]:
-        questions = (f"select n % 7, count(*), sum(n) from t where n > {i} and n < {9999 + rounds} group by n % 7;\n" for i in range(statements))
-        (folder / "many.sql").write_text("".join(questions))
+        queries = (f"select n % 7, count(*), sum(n) from t where n > {i} and n < {9999 + rounds} group by n % 7;\n" for i in range(statements))
+        (folder / "many.sql").write_text("".join(queries))
         rounds += 1
         asked = subprocess.Popen([node.winnow, "sql", "-q", "--server", node.at["flight"], "--format", "null", "-f", str(folder / "many.sql")])
         while asked.poll() is None:
@@ -183,7 +170,7 @@ def cost(node: Node, folder: Path, statements: int) -> None:
                     total += float(took[1])
                     ours += float(took[1]) if re.search(OURS, trace, re.MULTILINE) else 0
         if asked.returncode:
-            sys.exit(f"the questions: exit {asked.returncode}")
+            sys.exit(f"the queries: exit {asked.returncode}")
     share = 100 * ours / total
     print(json.dumps({"statements": rounds * statements, "processor_ms": total, "of_it_monitoring_ms": ours, "percent": round(share, 2)}), flush=True)
     holds("it costs at most 1 % of the processor's time", total > 0 and share <= MOST_SHARE, share)

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Random expressions have the same values in winnow and in an engine to which winnow hands them over.
+"""Compares the values of random expressions in winnow and in an engine to which winnow offloads them.
 
-usage: handed_over.py WINNOW ENGINE [--expressions 2000] [--seed 1]
+usage: offload_expressions.py WINNOW ENGINE [--expressions 2000] [--seed 1]
 
-ENGINE is trino, whose part PrestoSQL 350 plays, spark or hive. The expressions are made of the examples in the manual's list of functions, with columns,
-edge values and other examples in the place of their constants. The queries of handed_over.sql are compared too. An expression that winnow refuses to hand over, or refuses itself, does not count. It
-needs $WINNOW_SHARED/real, which fetches the engines.
+ENGINE is trino (PrestoSQL 350 by default), spark or hive. The expressions are the examples of docs/functions.md, whose constants are
+replaced by columns, edge values and other examples. Those that winnow refuses to run or to offload do not count.
+The queries of offload_expressions.sql are compared too.
 """
 
 import argparse
@@ -141,7 +141,7 @@ class Law:
         os.makedirs(folder + "/edges")
         with open(folder + "/edges/rows.txt", "w", encoding="utf-8") as f:
             f.writelines("\x01".join([str(k), *(r"\N" if v is None else v.replace("\\", "\\\\") for v in row)]) + "\n" for k, row in enumerate(zip(*columns)))
-        database = f"edges_{os.getpid()}"  # the engine may run for several proofs
+        database = f"edges_{os.getpid()}"  # the engine may run for several tests
         self.here.rows(f"create database {database}")
         self.here.rows(f"use {database}")
         types = ", ".join(f"{name} {kind}" for name, (kind, _) in COLUMNS.items())
@@ -151,8 +151,8 @@ class Law:
         self.engine.define(self.winnow, self.warehouse, f"{database}.edges")
         self.there.rows(f"use {database}")
 
-    def handed(self, expression: str) -> bool:
-        """Reports whether winnow would hand an expression over, without asking the engine."""
+    def offloaded(self, expression: str) -> bool:
+        """Reports whether winnow would offload an expression, without asking the engine."""
         error, _, _ = self.there.ask(f"explain select {expression} from edges")
         if error:
             self.count["refused before they are sent" if error.startswith("UNSUPPORTED") else "refused by winnow"] += 1
@@ -229,7 +229,7 @@ def main() -> int:
         law.make(folder, args.seed)
         for sql in (Path(__file__).with_suffix(".sql")).read_text().splitlines():
             law.query(sql)
-        made = filter(law.handed, Expressions(manual, args.seed))
+        made = filter(law.offloaded, Expressions(manual, args.seed))
         try:
             while law.count["equal"] + law.count["other values"] < args.expressions:
                 law.check(list(itertools.islice(made, 40)))

@@ -1,27 +1,26 @@
 #!/usr/bin/env python3
-"""The questions of the benchmark and those of TPC-H have the same rows in winnow and in an engine to which winnow hands them over.
+"""Compares the results of the benchmark's queries and of TPC-H in winnow and in an engine to which winnow offloads them.
 
-usage: handed_over_queries.py WINNOW ENGINE WORKDIR
+usage: offload_queries.py WINNOW ENGINE WORKDIR
 
-ENGINE is trino, whose part PrestoSQL 350 plays, spark or hive. Data, tables and questions are those of bench.py and tpc.py, which keep them in WORKDIR.
-The engine reads the text files, with their corrupt rows. A question that winnow refuses to hand over is listed with the reason, and asked again of copies
-of the tables in Parquet. It needs Go, $WINNOW_SHARED and, for TPC-H, a wheel of DuckDB, which it installs there.
+ENGINE is as for offload_expressions.py. The data is that of .ci/bench, and is generated in WORKDIR once. The engine reads the text files,
+including their corrupt rows. A query that winnow refuses to offload is listed with the reason, and runs again on Parquet copies of the tables.
 """
 
 import argparse
-import importlib
+import fcntl
 import json
 import math
 import os
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from support import engines
 from offload_expressions import Row, same
-
-sys.path.insert(0, str(Path(__file__).parents[1]))
-bench_small, tpc = importlib.import_module("bench_small"), importlib.import_module("tpc")
+from support import engines
+from support.bench import FOLDER, small, tpc_check
 
 
 def estimates(here: engines.Winnow, rows: list[Row]) -> list[str]:
@@ -64,6 +63,17 @@ def compare(name: str, sql: str, here: engines.Winnow, there: engines.Winnow) ->
     return False
 
 
+@contextmanager
+def locked(folder: str) -> Iterator[None]:
+    """Lets the tests of several engines share their data: one at a time creates what is missing."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(descriptor)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("winnow", type=os.path.abspath)
@@ -71,23 +81,24 @@ def main() -> int:
     parser.add_argument("work", type=os.path.abspath)
     args = parser.parse_args()
     os.makedirs(args.work, exist_ok=True)
-    python = tpc.peer(args.work)
-    data = os.path.join(args.work, "tpch-0.01")
-    if not os.path.exists(os.path.join(data, "ddl.sql")):
-        subprocess.run([python, str(tpc.bench / "tpc.py"), "make", "--suite", "h", "--sf", "0.01", "--out", data], check=True)
-    _, of_logs = bench_small.prepare(args.winnow, args.work, "small", "plain", bench_small.SETS)
-    logs = [(name, bench_small.question(name)) for name in (f"q{n:02}" for n in range(1, 17))]
-    warehouse = os.path.join(args.work, "warehouse-tpch")
-    if not os.path.exists(warehouse):
-        maker = engines.Winnow(args.winnow, warehouse)
-        for statement in Path(data, "ddl.sql").read_text().split(";\n"):
-            if statement.strip():
-                maker.rows(statement)
-        maker.close()
-    questions = [(name, bench_small.question(name)) for name in ("h01", "h03", "h06", "h09", "h18")]
-    questions += [(f"TPC-H {path.stem}", path.read_text().strip().rstrip(";")) for path in sorted(Path(data, "queries").glob("*.sql"))]
+    with locked(args.work):
+        python = tpc_check.peer(args.work)
+        data = os.path.join(args.work, "tpch-0.01")
+        if not os.path.exists(os.path.join(data, "ddl.sql")):
+            subprocess.run([python, str(FOLDER / "tpc.py"), "make", "--suite", "h", "--sf", "0.01", "--out", data], check=True)
+        _, of_logs = small.prepare(args.winnow, args.work, "small", "plain", small.SETS)
+        logs = [(name, small.question(name)) for name in (f"q{n:02}" for n in range(1, 17))]
+        warehouse = os.path.join(args.work, "warehouse-tpch")
+        if not os.path.exists(warehouse):
+            maker = engines.Winnow(args.winnow, warehouse)
+            for statement in Path(data, "ddl.sql").read_text().split(";\n"):
+                if statement.strip():
+                    maker.rows(statement)
+            maker.close()
+    queries = [(name, small.question(name)) for name in ("h01", "h03", "h06", "h09", "h18")]
+    queries += [(f"TPC-H {path.stem}", path.read_text().strip().rstrip(";")) for path in sorted(Path(data, "queries").glob("*.sql"))]
     with engines.start(args.engine) as engine:
-        right = [ask(args.winnow, engine, of_logs, logs), ask(args.winnow, engine, warehouse, questions)]
+        right = [ask(args.winnow, engine, of_logs, logs), ask(args.winnow, engine, warehouse, queries)]
     return 0 if all(right) else 1
 
 
@@ -100,18 +111,19 @@ def exported(winnow: str, engine: str, warehouse: str, table: str) -> bool:
     return not why
 
 
-def ask(winnow: str, engine: engines.Engine, warehouse: str, questions: list[tuple[str, str]]) -> bool:
-    """Defines the tables and their copies in the engine, and compares the answers to questions about them."""
+def ask(winnow: str, engine: engines.Engine, warehouse: str, queries: list[tuple[str, str]]) -> bool:
+    """Defines the tables and their copies in the engine, and compares the answers to queries about them."""
     here = engines.Winnow(winnow, warehouse)
     tables = [str(row[0]) for row in here.rows("show tables in default")]
     texts = [f"default.{table}" for table in tables if exported(winnow, engine.name, warehouse, f"default.{table}")]
     copies = [] if len(texts) == len(tables) else tables
-    here.rows("create database if not exists copies")
-    for table in copies:
-        here.rows(f"create table if not exists copies.{table} stored as parquet as select * from default.{table}")
+    with locked(os.path.dirname(warehouse)):
+        here.rows("create database if not exists copies")
+        for table in copies:
+            here.rows(f"create table if not exists copies.{table} stored as parquet as select * from default.{table}")
     engine.define(winnow, warehouse, *texts, *[f"copies.{table}" for table in copies])
     there = engines.Winnow(winnow, warehouse, *engine.options())
-    return sum(not compare(question, sql, here, there) for question, sql in questions) == 0
+    return sum(not compare(name, sql, here, there) for name, sql in queries) == 0
 
 
 if __name__ == "__main__":

@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Random queries have the same rows in winnow and in an engine to which winnow hands them over: joins, subqueries, groups, windows and sets.
+"""Compares the results of random queries in winnow and in an engine to which winnow offloads them.
 
-usage: handed_over_random.py WINNOW ENGINE [--queries 500] [--seed 1]
+usage: offload_random.py WINNOW ENGINE [--queries 500] [--seed 1]
 
-ENGINE is as for handed_over.py. Tables and queries are those of sqlfuzz.py. A query that winnow refuses to hand over does not count.
+ENGINE is as for offload_expressions.py. Tables and queries are those of sqlfuzz.py. Queries that winnow refuses to offload do not count.
 """
 
 import argparse
-import importlib
 import os
 import random
 import sys
@@ -15,10 +14,8 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+import sqlfuzz
 from support import engines
-
-sys.path.insert(0, str(Path(__file__).parents[1]))
-sqlfuzz = importlib.import_module("sqlfuzz")
 
 ROWS = 30
 
@@ -58,7 +55,7 @@ def main() -> int:
         sqlfuzz.WORDS.remove("\U0001f600")
     rng, count = random.Random(args.seed), Counter[str]()
     with tempfile.TemporaryDirectory() as folder, engines.start(args.engine) as engine:
-        warehouse, database = folder + "/warehouse", f"random_{os.getpid()}"  # the engine may run for several proofs
+        warehouse, database = folder + "/warehouse", f"random_{os.getpid()}"  # the engine may run for several tests
         here, there = engines.Winnow(args.winnow, warehouse), engines.Winnow(args.winnow, warehouse, *engine.options())
         here.rows(f"create database {database}")
         for asked in (here, there):

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Queries that winnow hands over to a real Trino have winnow's own rows, or end with one error.
+"""Offloads queries to a real Trino, with faults. Each returns the same rows as winnow, or fails with one error.
 
-usage: handover.py WINNOW
+usage: offload_trino.py WINNOW
 
-$WINNOW_TRINO_VERSION is 350, which was called PrestoSQL and is the default, or 476. $WINNOW_REAL_NAME names one that runs already. It needs Maven and
-$WINNOW_SHARED/real; 350 needs Java 17, and 476 micromamba.
+$WINNOW_TRINO_VERSION is 350 (PrestoSQL, the default; needs Java 17) or 476 (needs micromamba). Both need Maven.
+$WINNOW_REAL_NAME names a server that is already running. The last case kills the server.
 """
 
 import http.client
@@ -15,13 +15,13 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import ClassVar
 
 from support import engines
+from support.serving import wait_until
 
 ROWS = 200_000
 
@@ -56,10 +56,10 @@ class Loser(BaseHTTPRequestHandler):
     do_GET = do_POST = do_DELETE = pass_on
 
 
-class Proof:
+class Checker:
     def __init__(self, winnow: str, folder: str, trino: engines.Trino) -> None:
         self.winnow, self.folder, self.trino, self.failed = winnow, folder, trino, 0
-        self.engine, self.env = trino.address, {**os.environ, "TZ": "UTC", "USER": "proof"}
+        self.engine, self.env = trino.address, {**os.environ, "TZ": "UTC", "USER": "tester"}
 
     def start(self, sql: str, *options: str, engine: str = "") -> subprocess.Popen[str]:
         command = [self.winnow, "sql", "--warehouse", self.folder + "/warehouse", "--trino", f"http://{engine or self.engine}/hive", "--engine", "trino",
@@ -83,12 +83,12 @@ class Proof:
 
     def states(self) -> dict[str, str]:
         """Returns the states of the engine's statements."""
-        request = urllib.request.Request(f"http://{self.engine}/v1/query", headers={"X-Presto-User": "proof", "X-Trino-User": "proof"})
+        request = urllib.request.Request(f"http://{self.engine}/v1/query", headers={"X-Presto-User": "tester", "X-Trino-User": "tester"})
         with urllib.request.urlopen(request, timeout=30) as answer:
             return {q["queryId"]: q["state"] + " " + q.get("errorCode", {}).get("name", "") for q in json.load(answer)}
 
 
-def prepare(p: Proof) -> None:
+def prepare(p: Checker) -> None:
     for year in (2023, 2024):
         os.makedirs(f"{p.folder}/days/year={year}")
         Path(f"{p.folder}/days/year={year}/a").write_text("".join(f"{i}\x01{'NULL' if i % 5 else chr(92) + 'N'}\x01{i}.25\n" for i in range(year - 2000)))
@@ -104,7 +104,7 @@ def prepare(p: Proof) -> None:
                  f"create table default.other (n bigint, s varchar) with (format = 'TEXTFILE', external_location = 'file://{p.folder}/many')")
 
 
-def answers(p: Proof) -> None:
+def answers(p: Checker) -> None:
     """The engine's rows are winnow's."""
     for sql in (
         "select * from days order by year, n",
@@ -124,7 +124,7 @@ def answers(p: Proof) -> None:
            ["runs in trino", '"runs in winnow', '"runs in trino'] and "SELECT n FROM" in rows, rows)
 
 
-def refusals(p: Proof) -> None:
+def refusals(p: Checker) -> None:
     """What the engine cannot answer as winnow is refused before it is sent."""
     p.refused("a table that is not there", "select * from only_here", "NOT_FOUND", "winnow export ddl --for trino default.only_here")
     p.refused("a table that is different", "select * from other", "CONFLICT", "n bigint", "n integer in winnow")
@@ -136,22 +136,16 @@ def refusals(p: Proof) -> None:
     p.refused("an error of the engine", "select array[1][n] from days where n > 2", options=("--set", "winnow.dialect=athena"))
 
 
-def faults(p: Proof) -> None:
+def faults(p: Checker) -> None:
     """An engine that fails gives one error and never a part of the rows as the whole."""
     slow = "select count(*) from many a, many b where a.n + b.n > 7"
     p.refused("the time is up", slow, "TIMEOUT", code=124, options=("--timeout", "5s"))
     process = p.start(slow)
-    for _ in range(60):
-        if "RUNNING " in p.states().values():
-            break
-        time.sleep(1)
+    wait_until(lambda: "RUNNING " in p.states().values())
     process.send_signal(signal.SIGINT)
     process.communicate(timeout=60)
-    for _ in range(60):
-        states = list(p.states().values())
-        if "RUNNING " not in states:
-            break
-        time.sleep(1)
+    wait_until(lambda: "RUNNING " not in p.states().values())
+    states = list(p.states().values())
     p.want("a cancelled query ends in the engine", process.returncode == 130 and "FAILED USER_CANCELED" in states and "RUNNING " not in states, states)
 
     Loser.engine = p.engine
@@ -173,9 +167,9 @@ def faults(p: Proof) -> None:
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory(prefix="winnow-handover-") as folder, engines.start("trino") as trino:
+    with tempfile.TemporaryDirectory(prefix="winnow-offload-") as folder, engines.start("trino") as trino:
         assert isinstance(trino, engines.Trino)
-        p = Proof(str(Path(sys.argv[1]).resolve()), folder, trino)
+        p = Checker(str(Path(sys.argv[1]).resolve()), folder, trino)
         prepare(p)
         answers(p)
         refusals(p)

@@ -1,6 +1,6 @@
-"""Builds the packages of this tree, unpacks each as its installer does, and runs what is in them.
+"""Builds the release packages, unpacks each as its installer would, and runs what it contains.
 
-usage: packages.py WINNOW     (WINNOW says which answer is right; needs dpkg-deb, rpm2cpio, cpio, man, chroot and root)
+usage: packages.py WINNOW     (WINNOW gives the expected result; needs dpkg-deb, rpm2cpio, cpio and man)
 """
 
 import hashlib
@@ -13,7 +13,7 @@ import tempfile
 from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
-QUESTION = ["sql", "-q", "--warehouse", "/tmp/winnow-packages", "-e", "select upper('ok') as answer, 6 * 7 as n"]
+QUERY = ["sql", "-q", "-e", "select upper('ok') as answer, 6 * 7 as n"]
 
 
 def output(*command: str | Path, **more: str | Path) -> str:
@@ -45,7 +45,6 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__)
         return 2
-    want = output(sys.argv[1], *QUESTION)
     commit = output("git", "rev-parse", "--short=12", "HEAD", cwd=TREE).strip()
     failed = 0
 
@@ -56,6 +55,8 @@ def main() -> int:
 
     with tempfile.TemporaryDirectory() as folder:
         work = Path(folder)
+        query = [*QUERY, "--warehouse", str(work / "warehouse")]
+        want = output(sys.argv[1], *query)
         built = work / "built"
         output(TREE / ".ci" / "package", built)
         roots = {kind: work / kind for kind in ("tar", "deb", "rpm", "image")}
@@ -69,12 +70,12 @@ def main() -> int:
         check("the image runs winnow as nobody", config["config"].get("User") == "65534:65534", str(config))  # type: ignore[attr-defined]
         for kind, root in roots.items():
             program = next(path for path in root.rglob("winnow") if path.is_file() and os.access(path, os.X_OK))
-            start = ["chroot", str(root)] if kind == "image" else []
+            start = ["unshare", "--map-root-user", f"--root={root}"] if kind == "image" else []
             run = [*start, "/" + str(program.relative_to(root)) if start else str(program)]
             said = output(*run, "version")
             check(f"{kind}: the version names the commit", f"commit {commit}," in said, said)
-            answer = output(*run, *QUESTION)
-            check(f"{kind}: a question", answer == want and "OK\t42" in answer, answer)
+            answer = output(*run, *query)
+            check(f"{kind}: a query", answer == want and "OK\t42" in answer, answer)
             if kind == "image":
                 continue
             pages = sorted(root.rglob("*.1.gz"))

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Shows that Parquet files go between winnow, DuckDB and Polars with equal values.
+"""Checks that Parquet files keep their values between winnow, DuckDB and Polars.
 
-parquet.py BINARY [FOLDER]
+usage: parquet.py WINNOW [FOLDER]
 
 DuckDB and Polars write tables with all types, in several encodings and compressions. winnow reads each and writes it again, and DuckDB
-compares what came back with what it had. FOLDER (a temporary one) is where the files go. It needs the packages duckdb and polars.
+compares the copy with the original. The files go to FOLDER, or to a temporary one. It needs the packages duckdb and polars.
 """
 
 import subprocess

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Integration with a real S3 server, HDFS and Flight SQL clients. usage: real WINNOW WORKDIR
+# Tests against a real S3 server, HDFS and Flight SQL clients.
+# usage: real_servers.sh WINNOW WORKDIR, after .ci/bench/small.py has generated its data in WORKDIR
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 winnow=$1 work=$2
-real="$WINNOW_SHARED/real"
-export WINNOW_REAL=1
-export WINNOW_REAL_CACHE="${WINNOW_REAL_CACHE:-$HOME/.cache/winnow-real}"
+real=.ci/servers
+export WINNOW_REAL=1 WINNOW_REAL_NAME=stores-$$
 server=
 finish() {
   [ -z "$server" ] || kill "$server" 2>/dev/null || true
@@ -22,25 +22,28 @@ eval "$hdfs"
 eval "$("$real/py.sh" install)"
 
 echo "-- stores against their contract, with faults"
-go test -count=1 ./connectors/s3/... ./connectors/hdfs/...
+go test -count=1 ./connectors/stores/s3/... ./connectors/stores/hdfs/...
 
-echo "-- the same answer from a folder, S3 and HDFS"
-python3 .ci/stores.py "$winnow" "$work"
+echo "-- the same result from a folder, S3 and HDFS"
+python3 .ci/integration/stores.py "$winnow" "$work"
 
 echo "-- ADBC over Flight SQL"
 "$winnow" serve --warehouse "$work/flight-warehouse" --flight 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --rpc 127.0.0.1:0 \
   --ready-file "$work/flight.json" 2>"$work/flight.log" &
 server=$!
-for _ in $(seq 100); do [ -f "$work/flight.json" ] && break; sleep 0.1; done
+until [ -f "$work/flight.json" ]; do
+  kill -0 "$server" || { cat "$work/flight.log"; exit 1; }
+  sleep 0.1
+done
 flight=$(python3 -c 'import json,sys; print(json.load(open(sys.argv[1]))["flight"])' "$work/flight.json")
 "$WINNOW_REAL_PY" "$real/flight_adbc.py" "grpc://$flight" "select 1 as one, 'x' as x where 1 = ?" 1
 WINNOW_USER=u WINNOW_PASSWORD=p "$WINNOW_REAL_PY" "$real/flight_adbc.py" "grpc://$flight" "select current_user()"
 
 echo "-- the raw Flight calls of pyarrow"
-"$WINNOW_REAL_PY" .ci/flight_raw.py "grpc://$flight"
+"$WINNOW_REAL_PY" .ci/integration/flight_raw.py "grpc://$flight"
 
 echo "-- a spreadsheet in winnow, openpyxl and LibreOffice"
-"$WINNOW_REAL_PY" .ci/xlsx.py "$winnow" "$work"
+"$WINNOW_REAL_PY" .ci/integration/xlsx.py "$winnow" "$work"
 
 echo "-- JDBC over Flight SQL"
 jdbc="jdbc:arrow-flight-sql://$flight/?useEncryption=false"

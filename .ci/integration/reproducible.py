@@ -1,6 +1,6 @@
-"""Builds the program twice, in folders of different names and with caches of their own, and compares the two byte for byte.
+"""Builds the binary twice, in different folders and with different build caches, and compares the two byte for byte.
 
-usage: reproducible.py WINNOW     (WINNOW must name the same bill of materials as both; needs go and git)
+usage: reproducible.py WINNOW     (WINNOW must be built from the same modules; needs go and git)
 """
 
 import hashlib
@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
-FLAGS = ["-trimpath", "-buildvcs=false", "-ldflags=-s -w -X main.version=1 -X main.commit=0"]
+FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags=-s -w -X main.version=1 -X main.commit=0"]
 
 
 def build(folder: Path, cache: Path | None) -> Path:

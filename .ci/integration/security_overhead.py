@@ -1,31 +1,22 @@
 #!/usr/bin/env python3
-"""Prints the CPU that the benchmark's questions take with TLS, a login and rights, over that without: of server and client, in turns.
+"""Measures the CPU time of the benchmark's queries with TLS, authentication and privileges, relative to a server without them.
 
-usage: secured_cost.py WINNOW WORKDIR [--rounds 7] [--queries q01,q02]
+usage: security_overhead.py WINNOW WORKDIR [--rounds 7] [--queries q01,q02]
 
-The small data set is made once in WORKDIR. A second server without all that shows how much equal ones differ.
+The small data set is generated in WORKDIR once. A second server without security shows the noise of the measurement.
 """
 import argparse
-import importlib.util
 import json
 import os
 import statistics
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 
+from support.bench import small
 from support.serving import Server
 
 QUERIES = ",".join(f"q{n:02d}" for n in range(1, 17))
-
-
-def module(path: Path) -> Any:
-    spec = importlib.util.spec_from_file_location(path.stem, path)
-    assert spec is not None and spec.loader is not None
-    out = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(out)
-    return out
 
 
 def cpu_ms(*pids: int) -> float:
@@ -54,7 +45,7 @@ class Side:
             self.client.wait()
 
     def ask(self, sql: str) -> tuple[float, str]:
-        """The CPU milliseconds of a question, and its answer."""
+        """The CPU milliseconds of a query, and its answer."""
         assert self.client and self.client.stdin and self.client.stdout
         before = cpu_ms(self.server.process.pid, self.client.pid)
         self.client.stdin.write(json.dumps({"sql": sql}) + "\n")
@@ -77,7 +68,6 @@ def main() -> int:
     parser.add_argument("--queries", default=QUERIES)
     args = parser.parse_args()
     winnow, work = os.path.abspath(args.winnow), Path(args.work).resolve()
-    small = module(Path(__file__).resolve().parents[1] / "bench_small.py")
     _, warehouse = small.prepare(winnow, str(work), "small", "plain", small.SETS)
     secrets = work / "secrets"
     if not secrets.exists():
@@ -97,7 +87,7 @@ def main() -> int:
         for name, side in sides.items():
             side.connect(*(["--tls-ca", cert, "--user", "ann"] if name == "secured" else []))
         sums = dict.fromkeys(sides, 0.0)
-        print("| question | " + " | ".join(sides) + " | secured over plain | plain again over plain |\n|---|" + "---|" * (len(sides) + 2))
+        print("| query | " + " | ".join(sides) + " | secured over plain | plain again over plain |\n|---|" + "---|" * (len(sides) + 2))
         for query in args.queries.split(","):
             sql = small.question(query)
             runs: dict[str, list[float]] = {name: [] for name in sides}

@@ -1,6 +1,6 @@
-"""Drives the interactive shell in a real pseudo-terminal, as a person would, and checks what is seen.
+"""Drives the interactive shell in a pseudo-terminal and checks what it displays.
 
-usage: shell.py WINNOW WORKDIR     (50 s; text comes at full speed)
+usage: shell.py WINNOW WORKDIR
 """
 import fcntl
 import os
@@ -14,6 +14,8 @@ import subprocess
 import sys
 import termios
 import time
+from collections.abc import Callable
+from pathlib import Path
 
 PROMPT = "default> "
 SLOW = "select max(sha2(repeat(cast(a.v * b.v as string), 200), 512)) from n a cross join n b cross join n c"
@@ -22,7 +24,7 @@ SLOW = "select max(sha2(repeat(cast(a.v * b.v as string), 200), 512)) from n a c
 class Terminal:
     """A program on a pseudo-terminal of 40 lines that answers where its cursor is, as most terminals do."""
 
-    def __init__(self, args: list, env: dict, answers: bool = True):
+    def __init__(self, args: list[str], env: dict[str, str], answers: bool = True):
         self.answers = answers
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
@@ -83,7 +85,7 @@ def plain(text: str) -> str:
     return re.sub(r"\x1b\[[0-9;?]*[A-Za-z]|\x1b[=>78]|\x1b\][^\x07]*\x07", "", text).replace("\r", "")
 
 
-def fast(t: Terminal, check) -> None:
+def fast(t: Terminal, check: Callable[..., None]) -> None:
     """Text that arrives all at once, or while the shell is busy, is read to the last character."""
     numbers = range(7001, 7041)
     t.send("".join(f"select {n} as n;\r" for n in numbers))
@@ -105,7 +107,7 @@ def fast(t: Terminal, check) -> None:
     check("one key after the other", "4711" in t.until(r"\(1 row\)[\s\S]*" + PROMPT + "$"))
 
 
-def commands(t: Terminal, check, work: str) -> None:
+def commands(t: Terminal, check: Callable[..., None], work: str) -> None:
     """The commands of the shell, each with what it must show."""
     with open(os.path.join(work, "some file.sql"), "w") as f:
         f.write("select 1 as fine;\n\nselect\n  nothing;\n")
@@ -202,7 +204,7 @@ def main() -> int:
     seen = t.until(PROMPT + "$")
     t.send("\\o\r")
     t.until(PROMPT + "$")
-    check("\\o writes to a file", "4711" in open(out).read(), seen)
+    check("\\o writes to a file", "4711" in Path(out).read_text(), seen)
     t.send("sel\t")
     seen = t.look("(?i)select")
     check("completion of a keyword", "select" in seen.lower(), seen)
@@ -248,13 +250,13 @@ def main() -> int:
     t.send("quit\r")
     check("quit ends with 0 there too", t.end() == 0)
 
-    run = subprocess.run([*args, "-q", "-e", "select v from n"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=env)
+    run = subprocess.run([*args, "-q", "-e", "select v from n"], check=False, capture_output=True, text=True, env=env)
     check("not interactive: rows on standard output only", run.returncode == 0 and run.stdout.split()[:2] == ["v", "0"] and run.stderr == "", run.stdout[:50] + run.stderr)
     pipe = subprocess.run(["bash", "-c", f"'{winnow}' sql --warehouse '{work}/warehouse' -q -e 'select a.v from n a cross join n b' | head -n 1; exit ${{PIPESTATUS[0]}}"],
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=env, timeout=60)
+                          check=False, capture_output=True, text=True, env=env, timeout=60)
     check("a closed pipe ends quietly", pipe.stderr == "" and pipe.stdout == "v\n", f"{pipe.returncode} {pipe.stderr}")
     for sql, code in (("select 1", 0), ("selec", 1), ("select * from nowhere", 1), ("set winnow.nothing=1", 2)):
-        run = subprocess.run([*args, "-q", "-e", sql], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=env)
+        run = subprocess.run([*args, "-q", "-e", sql], check=False, capture_output=True, text=True, env=env)
         check(f"exit code of {sql!r}", run.returncode == code, f"{run.returncode}")
     for i in range(100):
         os.makedirs(os.path.join(work, "many", f"d={i}"))
@@ -262,7 +264,7 @@ def main() -> int:
             f.write("1\n")
     many = f"create external table many (v int) partitioned by (d int) location '{work}/many'; msck repair table many; select sum(v) from many"
     run = subprocess.run(["bash", "-c", f"ulimit -n 64; exec '{winnow}' sql --warehouse '{work}/w2' -q --format tsv -e \"{many}\""],
-                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env={"PATH": os.environ["PATH"]})
+                         check=False, capture_output=True, text=True, env={"PATH": os.environ["PATH"]})
     check("64 descriptors for 100 files, no HOME", run.returncode == 0 and run.stdout.split()[-1:] == ["100"], run.stdout + run.stderr)
     failed = [name for name, ok in checks if not ok]
     print(f"{len(checks) - len(failed)} passed, {len(failed)} failed")

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Tables that `winnow export ddl --for spark` writes have the same rows in Spark 3.5 as in winnow.
+"""Checks that the tables of `winnow export ddl --for spark` have the same rows in Spark 3.5 as in winnow.
 
 usage: spark_tables.py WINNOW
 
-It needs Java 17, Maven (for Hive's class for JSON) and $WINNOW_SHARED/real, which fetches Spark into its cache (345 MB), or the address of a Spark in
-WINNOW_HIVE2.
+It needs Java 17 and Maven. It starts Spark unless $WINNOW_HIVE2 has the address of one.
 """
 
 import json
@@ -13,6 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+from support.servers import SERVERS, class_path, client_python
 from support.serving import Server
 
 # Runs each statement of standard input, a JSON array, at the address in the first argument. An array of rows or an error's text is the answer.
@@ -61,20 +61,18 @@ TABLES: list[tuple[str, str, dict[str, list[str]]]] = [
 
 # What Spark cannot read: the words of the export or of Spark.
 REFUSED = {"header": "skip.header.line.count", "json_odd": "JsonParseException"}
-JSON_CLASS = "org.apache.hive.hcatalog:hive-hcatalog-core:2.3.9"
 
 
 def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__)
         return 2
-    real = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
     env = {**os.environ, "WINNOW_REAL_NAME": f"tables-{os.getpid()}", "TZ": "UTC"}
 
     def script(*command: str) -> str:
-        return subprocess.run([str(real / command[0]), *command[1:]], env=env, check=True, stdout=subprocess.PIPE, text=True).stdout
+        return subprocess.run([str(SERVERS / command[0]), *command[1:]], env=env, check=True, stdout=subprocess.PIPE, text=True).stdout
 
-    python = script("py.sh", "install").strip().rpartition("=")[2]
+    python = client_python()
     given = os.environ.get("WINNOW_HIVE2")
     spark = (given or script("hive_clients.sh", "start").split("'")[1]).split("/")[2]
 
@@ -87,36 +85,35 @@ def main() -> int:
     try:
         with Server(sys.argv[1], "--hive-port", "0") as server:
             folder = Path(server.folder.name)
-            setup = ["create database proof"]
+            setup = ["create database exported"]
             for name, definition, files in TABLES:
                 for path, lines in files.items():
                     file = folder / name / path
                     file.parent.mkdir(parents=True, exist_ok=True)
                     file.write_text("".join(line + "\n" for line in lines))
-                setup.append(f"create external table proof.{name} {definition} location '{folder}/{name}'")
+                setup.append(f"create external table exported.{name} {definition} location '{folder}/{name}'")
                 if "partitioned" in definition:
-                    setup.append(f"msck repair table proof.{name}")
+                    setup.append(f"msck repair table exported.{name}")
             (folder / "away").mkdir()
             (folder / "away" / "a").write_text("9\n")
-            setup.append(f"alter table proof.parts add partition (day='away', n=3) location '{folder}/away'")
-            setup.append("create table proof.parquet stored as parquet as select * from proof.text")
-            setup.append("create table proof.parquet_nested stored as parquet as select * from proof.nested")
+            setup.append(f"alter table exported.parts add partition (day='away', n=3) location '{folder}/away'")
+            setup.append("create table exported.parquet stored as parquet as select * from exported.text")
+            setup.append("create table exported.parquet_nested stored as parquet as select * from exported.nested")
             for answer in ask(server.hive, setup):
                 if isinstance(answer, str):
                     print("FAILED  " + answer)
                     return 1
             names = [name for name, _, _ in TABLES] + ["parquet", "parquet_nested"]
-            questions = [f"select * from proof.{name}" for name in names]
-            subprocess.run(["mvn", "-q", "-B", "dependency:copy", f"-Dartifact={JSON_CLASS}", f"-DoutputDirectory={folder}/jars"], check=True)
-            ask(spark, [f"add jar {jar}" for jar in (folder / "jars").iterdir()])
-            for name, ours in zip(names, ask(server.hive, questions), strict=True):
-                command = [server.winnow, "export", "ddl", "--warehouse", str(folder / "warehouse"), "--for", "spark", f"proof.{name}"]
+            queries = [f"select * from exported.{name}" for name in names]
+            ask(spark, ["add jar " + class_path("hive-json")])
+            for name, ours in zip(names, ask(server.hive, queries), strict=True):
+                command = [server.winnow, "export", "ddl", "--warehouse", str(folder / "warehouse"), "--for", "spark", f"exported.{name}"]
                 ddl = subprocess.run(command, capture_output=True, text=True, check=False)
                 errors, theirs = [ddl.stderr] if ddl.returncode else [], ""
                 if not errors:
-                    drop = f"drop table if exists proof.{name}"
+                    drop = f"drop table if exists exported.{name}"
                     statements = [s for s in ddl.stdout.split(";\n") if s]
-                    answers = ask(spark, [drop, *statements, f"select * from proof.{name}", drop])
+                    answers = ask(spark, [drop, *statements, f"select * from exported.{name}", drop])
                     errors, theirs = [a for a in answers if isinstance(a, str)], str(sorted(map(str, answers[-2])))
                 said, mine = "\n".join(errors), str(sorted(map(str, ours)))
                 right = REFUSED[name] in said if name in REFUSED else not said and mine == theirs

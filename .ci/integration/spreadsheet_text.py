@@ -1,6 +1,6 @@
-"""Text that looks like a formula stays text in LibreOffice, in CSV and TSV that are written for spreadsheets; without the option it is computed.
+"""Checks that LibreOffice does not evaluate formulas in CSV and TSV written with --for-spreadsheets, and does without the option.
 
-usage: spreadsheet_text.py WINNOW     (needs soffice: apt-get install libreoffice-calc-nogui)
+usage: spreadsheet_text.py WINNOW     (needs soffice)
 """
 
 import subprocess

@@ -24,7 +24,7 @@ import sys
 import tempfile
 import time
 
-import bench_small
+from support.bench import small
 
 NUM, STR, DATE, TIME, BOOL = "num", "str", "date", "time", "bool"
 COLUMNS = [("i", "int", NUM), ("j", "int", NUM), ("l", "bigint", NUM), ("x", "double", NUM), ("m", "decimal(8,2)", NUM),
@@ -37,7 +37,7 @@ class Engine:
     """A winnow process in machine mode."""
 
     def __init__(self, winnow, warehouse, *flags):
-        self.command = [winnow, "sql", "--stdio-json", "--quiet", *bench_small.WORK_OUT, "--warehouse", warehouse, *flags]
+        self.command = [winnow, "sql", "--stdio-json", "--quiet", *small.WORK_OUT, "--warehouse", warehouse, *flags]
         self.start()
 
     def start(self):
@@ -296,7 +296,7 @@ class Queries:
         keys = [self.m.expr(self.rng.choice([NUM, STR, DATE, BOOL]), scope, 1) for _ in range(self.rng.randint(0, 2))]
         calls = [self.call(scope) for _ in range(self.rng.randint(1, 3))]
         cols = keys + calls
-        having = self.m.both(" having count(*) > {}", (str(n := self.rng.randint(0, 3)),) * 2) if keys and self.rng.random() < 0.3 else ("", "")
+        having = self.m.both(" having count(*) > {}", (str(_n := self.rng.randint(0, 3)),) * 2) if keys and self.rng.random() < 0.3 else ("", "")
         by = [", ".join(str(n + 1) for n in range(len(keys))) for _ in (0, 1)]
         group = [f" group by {b}" if keys else "" for b in by]
         return tuple(f"select {', '.join(f'{c[i]} as c{n}' for n, c in enumerate(cols))} {frm[i]}{w[i]}{group[i]}{having[i]}" for i in (0, 1))
@@ -480,7 +480,7 @@ def check_peer(q, winnow, duck):
     ours, theirs = q.any()
     try:
         want = duck.execute(theirs).fetchall()
-    except Exception:  # DuckDB refuses (overflow, a type of its own): no question for a comparison
+    except Exception:  # noqa: BLE001 - DuckDB refuses (overflow, a type of its own): no query for a comparison
         return 0
     expect(bag(want), bag(winnow.ask(ours)), "winnow: " + ours, "duckdb: " + theirs)
     return 1

@@ -1,25 +1,24 @@
-"""Asks the same questions of the same files in a folder, on S3 and on HDFS, and after a CTAS and an INSERT on each:
-in one process, and of a coordinator with two workers.
+"""Runs the same queries, a CTAS and an INSERT on a folder, S3 and HDFS, in one process and in a cluster, and compares the results.
 
-usage: stores.py WINNOW WORKDIR, after bench_small.py has made WORKDIR/bench-small; the servers' addresses come
-from the environment (WINNOW_S3_ROOT_DIR, WINNOW_HDFS).
+usage: stores.py WINNOW WORKDIR
+
+.ci/bench/small.py must have generated WORKDIR/bench-small. $WINNOW_S3_ROOT_DIR and $WINNOW_HDFS name the servers, as in real_servers.sh.
 """
 import json
 import os
 import shutil
 import subprocess
 import sys
-import time
 
-import bench_small
-import cluster
+from support import nodes
+from support.bench import small
 
 COLUMNS = """ts timestamp, request_id string, ip string, user_id bigint, method string, url string, status int, bytes bigint,
 latency_ms double, referrer string, user_agent string, dims map<string,string>"""
 TABLE = """create external table {name} ({columns}) partitioned by (year string, month string, day string, hour string)
 row format delimited fields terminated by '\\t' collection items terminated by ',' map keys terminated by ':'
 stored as textfile location '{location}'"""
-QUESTIONS = [
+QUERIES = [
     "select count(*) from {t}",
     "select status, count(*) from {t} group by status order by status",
     "select hour, sum(bytes) from {t} where day = '02' group by hour order by hour",
@@ -27,9 +26,9 @@ QUESTIONS = [
 ]
 
 
-def engine(winnow: str, place: list, statements: list) -> list:
+def engine(winnow: str, place: list[str], statements: list[str]) -> list[list[list[str]]]:
     lines = "".join(json.dumps({"sql": s}) + "\n" for s in statements)
-    run = subprocess.run([winnow, "sql", "--stdio-json", *bench_small.ASK_AGAIN, *place], input=lines, stdout=subprocess.PIPE, text=True, check=True)
+    run = subprocess.run([winnow, "sql", "--stdio-json", *small.ASK_AGAIN, *place], input=lines, stdout=subprocess.PIPE, text=True, check=True)
     answers = [json.loads(line) for line in run.stdout.splitlines()]
     for sql, a in zip(statements, answers):
         if "error" in a:
@@ -58,27 +57,27 @@ def main() -> int:
         setup.append(f"insert into c_{name} select request_id, url, status, bytes, day, hour from w_file where day <> '01'")
     here = ["--warehouse", warehouse]
     engine(winnow, here, setup)
-    want = engine(winnow, here, [q.format(t="w_file") for q in QUESTIONS])
+    want = engine(winnow, here, [q.format(t="w_file") for q in QUERIES])
     if not want[0][0][0] or int(want[0][0][0]) < 4000:
         raise SystemExit(f"the reference answer is {want[0]}")
     passed = failed = 0
     tables = ["w_s3"] + ["c_" + n for n in copies]
 
-    def compare(where: str, place: list) -> None:
+    def compare(where: str, place: list[str]) -> None:
         nonlocal passed, failed
         for table in tables:
-            got = engine(winnow, place, [q.format(t=table) for q in QUESTIONS])
+            got = engine(winnow, place, [q.format(t=table) for q in QUERIES])
             good = got == want
             print(f"{where}, {table}: {'ok' if good else f'{got} want {want}'}")
             passed, failed = passed + good, failed + (not good)
 
     compare("one process", here)
-    coordinator, at = cluster.node(winnow, work, "stores-c", warehouse, "coordinator")
+    coordinator, at = nodes.start(winnow, work, "stores-c", warehouse, "coordinator")
     procs = [coordinator]
     try:
         for i in range(2):
-            procs.append(cluster.node(winnow, work, f"stores-w{i}", warehouse, "worker", at["gossip"])[0])
-        time.sleep(0.5)  # the coordinator must have heard of them
+            procs.append(nodes.start(winnow, work, f"stores-w{i}", warehouse, "worker", at["gossip"])[0])
+            nodes.wait_for_worker(at, f"stores-w{i}")
         server = ["--server", at["flight"]]
         for name, location in copies.items():
             make = f"create external table n_{name} location '{location}-new' as select request_id, url, status, bytes, day, hour from w_file where day = '01'"
@@ -86,7 +85,7 @@ def main() -> int:
         tables += ["n_" + n for n in copies]
         compare("coordinator and two workers", server)
     finally:
-        cluster.stop(procs)
+        nodes.stop(procs)
     print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0
 

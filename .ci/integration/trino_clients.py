@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""The clients of Trino and Presto connect, browse and get the answers of the shell; so does curl's way of asking.
+"""Checks that the clients of Trino and Presto, and plain HTTP requests, connect, browse and get the right results.
 
-usage: trino.py WINNOW
+usage: trino_clients.py WINNOW
 
-It needs Java 17 and $WINNOW_SHARED/real, which fetches the clients into its cache (Maven 51 MB, Python packages).
+It needs Java 17 and Maven.
 """
 
 import json
@@ -13,12 +13,12 @@ import sys
 import time
 import urllib.error
 import urllib.request
-from pathlib import Path
 
+from support.servers import SERVERS, client_python
 from support.serving import Server
 
 TABLE = "create table shop.orders as select id, concat('it''s ', cast(id as varchar)) as note, id * 1.5 as price from unnest(sequence(1, 1000)) t (id)"
-QUESTIONS = [
+QUERIES = [
     'select "note" from "shop"."orders" where id = 7',
     "select count(*) n, sum(price) s from orders",
     "select id, note from winnow.shop.orders where note = 'it''s 3'",
@@ -65,10 +65,8 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__)
         return 2
-    real = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
-    subprocess.run([str(real / "trino_clients.sh"), "install"], check=True, stdout=sys.stderr)
-    said = subprocess.run([str(real / "py.sh"), "install", "trino"], check=True, stdout=subprocess.PIPE, text=True).stdout
-    python = said.strip().rpartition("=")[2]
+    subprocess.run([str(SERVERS / "trino_clients.sh"), "install"], check=True, stdout=sys.stderr)
+    python = client_python("trino")
     failed = 0
     with Server(sys.argv[1]) as server:
         statement(server.http, "create schema shop", "default")
@@ -79,15 +77,15 @@ def main() -> int:
             statement(server.http, sql, "shop")
         print(f"{len(TOOLS)} statements of Superset and Grafana were answered")
         url = f"http://me@{server.http}/winnow/shop"
-        clients = [[str(real / "trino_clients.sh"), c, url] for c in ("presto-cli", "presto-jdbc", "trino-cli", "trino-jdbc")]
-        clients.append([python, str(real / "trino_client.py"), url])
+        clients = [[str(SERVERS / "trino_clients.sh"), c, url] for c in ("presto-cli", "presto-jdbc", "trino-cli", "trino-jdbc")]
+        clients.append([python, str(SERVERS / "trino_client.py"), url])
         for command in clients:
             name = command[1].rpartition("/")[2]
-            questions, environment = QUESTIONS, dict(os.environ)
+            queries, environment = QUERIES, dict(os.environ)
             if name.endswith("-cli"):  # one process for all: each takes seconds to start
-                questions, environment["BROWSE"] = ["; ".join(["show catalogs", "show schemas", "show tables", *QUESTIONS])], "0"
+                queries, environment["BROWSE"] = ["; ".join(["show catalogs", "show schemas", "show tables", *QUERIES])], "0"
             begun = time.monotonic()
-            run = subprocess.run([*command, *questions], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False, env=environment)
+            run = subprocess.run([*command, *queries], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600, check=False, env=environment)
             missing = [w for w in WANT if w not in run.stdout]
             if run.returncode or missing:
                 failed += 1

@@ -1,8 +1,8 @@
-"""Looks for code with known vulnerabilities in the program, by govulncheck and the data of the Go vulnerability database, which come as modules.
+"""Looks for known vulnerabilities in the binary, with govulncheck and the latest version of the Go vulnerability database.
 
-Those of Go's own library are told only: they end with another Go, not with another winnow.
+usage: vulnerabilities.py WINNOW     (needs go and the network; the binary must not be stripped)
 
-usage: vulnerabilities.py WINNOW     (needs go; the program must have its symbols)
+Vulnerabilities of the standard library are listed but do not fail the check: a newer Go fixes them, not a change to winnow.
 """
 
 import json
@@ -10,15 +10,16 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 TOOL = "golang.org/x/vuln/cmd/govulncheck@v1.10.0"
-DATA = "golang.org/x/vulndb@v0.0.0-20261105234957-e22db6528018"
-WHEN = "2026-11-05T00:00:00Z"  # of the data, whose files in the module tell no time
+DATA = "golang.org/x/vulndb@latest"
+WHEN = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())  # the files of the module have no modification time
 
 
 def database(folder: Path) -> int:
-    """Writes the database in the form in which vuln.go.dev serves it, and returns how many entries it has."""
+    """Writes the database in the layout that govulncheck reads, and returns how many entries it has."""
     module = json.loads(subprocess.run(["go", "mod", "download", "-json", DATA], check=True, capture_output=True, text=True).stdout)["Dir"]
     (folder / "ID").mkdir(parents=True)
     (folder / "index").mkdir()
@@ -56,7 +57,7 @@ def main() -> int:
     program = Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory() as work:
         folder = Path(work)
-        subprocess.run(["go", "install", TOOL], check=True, env=os.environ | {"GOBIN": work, "GOFLAGS": ""})
+        subprocess.run(["go", "install", TOOL], check=True, env=os.environ | {"GOBIN": work})
         known = database(folder / "db")
         said = subprocess.run(
             [folder / "govulncheck", f"-db=file://{folder / 'db'}", "-mode=binary", "-format=json", program], check=True, capture_output=True, text=True, timeout=600

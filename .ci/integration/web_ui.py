@@ -1,8 +1,9 @@
-"""Uses the page as a person does, in a real Chromium: page.py WINNOW [FOLDER for pictures].
+"""Uses the web UI in a real Chromium.
 
-It completes a name, runs, draws, watches and cancels a long query, finds it in the history, opens a link, scrolls a million rows,
-and shows 20 texts with markup in values, names, errors and statements, none of which may run. The tree of tables has sizes of what is
-in sight, and a calendar that names the missing hours of yesterday; the view of the cluster has the memory that each node uses.
+usage: web_ui.py WINNOW [FOLDER FOR SCREENSHOTS]
+
+It completes a name, runs and cancels queries, draws a chart, opens the history and a link, and scrolls a million rows. It displays 20 strings
+with markup in values, names, errors and statements, none of which may be executed. It also checks the table tree and the cluster view.
 """
 
 import json
@@ -118,8 +119,8 @@ def story(b: Browser, url: str, pictures: Path | None) -> None:
         b.wait("[...document.querySelectorAll('.grid .line')].every(l => /row \\d/.test(l.textContent))")
     b.wait("[...document.querySelectorAll('.grid .line')].at(-1).textContent.includes('row 1000000')")
     size = b.memory()
-    print(f"scrolled a million rows from end to end with {size / 1e6:.0f} MB in the page")
-    assert size < 200e6, "the page takes too much memory"
+    print(f"scrolled a million rows from end to end with {size / 1e6:.0f} MB in the web UI")
+    assert size < 200e6, "the web UI takes too much memory"
 
 
 TABLES = 400
@@ -148,7 +149,7 @@ SIZES = "performance.getEntriesByType('resource').filter(r => r.name.includes('/
 
 
 def tree(b: Browser, server: Server, url: str, pictures: Path | None) -> None:
-    """Looks at sizes in the tree and at the calendar of a table, and counts what the page has asked for that."""
+    """Looks at sizes in the tree and at the calendar of a table, and counts what the web UI has asked for that."""
     visits(server)
     b.open("about:blank")
     b.open(url)
@@ -292,7 +293,7 @@ def main() -> None:
         markup(b)
         assert not b.errors, "\n".join(b.errors)
         foreign = {r for r in b.requests if not r.startswith((url, "data:", "blob:", "about:"))}
-        assert not foreign, f"the page asked other hosts: {foreign}"
+        assert not foreign, f"the web UI asked other hosts: {foreign}"
     print("ok")
 
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""How long the page takes until it can be used: from the navigation until a frame has shown the editor and the list of tables.
+"""Measures the time from navigation until the web UI shows the editor and the list of tables.
 
-usage: page_load.py WINNOW [LOADS]
+usage: web_ui_load_time.py WINNOW [LOADS]
 
-It prints medians in a real Chromium on loopback, of a browser that has never seen the page and of one that has, and the time of a processor that
-the page itself takes, which other programs change little. It fails if the page does not come up, never for a time.
+It prints medians with and without the browser's cache, and the CPU time of the page, which depends little on the machine's load.
+It fails only if the web UI does not load.
 """
 
 import json

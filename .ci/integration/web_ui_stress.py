@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""The page bears what people do to it: a value of 50 MB, 2,000 columns, bad rows, a report over a damaged file, two tabs that cancel each other's
-queries, a server that restarts under it, and a proxy that has it below a path.
+"""Checks the web UI under strain.
 
-usage: page_strain.py WINNOW
+usage: web_ui_stress.py WINNOW
+
+The cases: a value of 50 MB, 2,000 columns, bad rows, a report over a damaged file, two tabs that cancel each other's queries,
+a server restart, and a reverse proxy with a path prefix.
 """
 
 import gzip
@@ -14,8 +16,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from support.browser import CONTROL, Browser
-from web_ui import LONG, write
 from support.serving import Server
+from web_ui import LONG, write
 
 PREFIX = "/tools/winnow"
 
@@ -33,7 +35,7 @@ def large(b: Browser) -> None:
     b.wait("document.querySelector('.side .value')?.textContent.length === 100000")
     size = b.run("fetch(document.querySelector('.side a[download]').href).then(r => r.text()).then(t => t.length)")
     assert size == 50_000_000, size
-    assert b.memory() < 200e6, "the page keeps the whole value"
+    assert b.memory() < 200e6, "the web UI keeps the whole value"
     print("a value of 50 MB is shown and saved")
 
     ask(b, "select " + ", ".join(f"{i} as column_{i}" for i in range(2000)))
@@ -42,7 +44,7 @@ def large(b: Browser) -> None:
     b.wait("[...document.querySelectorAll('.grid .head bdi')].at(-1)?.textContent === 'column_1999'")
     b.wait("[...document.querySelectorAll('.grid .cell')].at(-1)?.textContent === '1999'")
     cells = b.run("document.querySelectorAll('.grid .cell').length")
-    assert cells < 100, f"{cells} cells in the page for one row"
+    assert cells < 100, f"{cells} cells in the web UI for one row"
     print("2,000 columns scroll")
 
 
@@ -119,7 +121,7 @@ def restart(b: Browser, server: Server) -> None:
     b.wait("!document.querySelector('.price button.main').disabled")
     b.click(".price button", "Run")
     b.wait("document.querySelector('.grid .cell')?.textContent === 'sales'")
-    print("a restarted server goes on where the page was")
+    print("a restarted server goes on where the web UI was")
 
 
 class Below(BaseHTTPRequestHandler):
@@ -159,7 +161,7 @@ def proxied(b: Browser, server: Server) -> None:
     ask(b, "select id from orders where id = 3")
     b.wait("document.querySelector('.grid .cell')?.textContent === '3'")
     proxy.shutdown()
-    print("the page works below a path of a proxy")
+    print("the web UI works below a path of a proxy")
 
 
 def main() -> None:

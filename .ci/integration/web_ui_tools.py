@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Every tool of the page does its work, by the keyboard alone where there is a key: hourly logs with a gap are looked through, asked, sorted,
-searched, copied and drawn, the chart is saved, a report is run and paused.
+"""Uses each tool of the web UI, with the keyboard where there is a shortcut.
 
-usage: page_tools.py WINNOW
+usage: web_ui_tools.py WINNOW
+
+It browses, queries, sorts, searches, copies and draws hourly logs with a gap, saves the chart, and runs and pauses a report.
 """
 
 import subprocess
@@ -12,8 +13,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from support.browser import CONTROL, Browser
-from web_ui import write
 from support.serving import Server
+from web_ui import write
 
 TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
 YESTERDAY, FIRST = TODAY - timedelta(days=1), TODAY - timedelta(days=2)
@@ -22,7 +23,7 @@ MISSING = 30  # this hour has no partition
 
 
 def spoken(day: datetime) -> str:
-    """A day as the page writes it, such as Tue 1 Dec."""
+    """A day as the web UI writes it, such as Tue 1 Dec."""
     return f"{day:%a} {day.day} {day:%b}"
 
 
@@ -102,7 +103,7 @@ def asked(b: Browser, folder: Path) -> None:
             assert time.monotonic() < end, f"no {kind} of the chart came: {list(folder.iterdir())}"
             time.sleep(0.05)
         assert file.read_bytes().startswith(begin), file.read_bytes()[:100]
-    assert b"class=" not in (folder / "bytes_by_at.svg").read_bytes(), "the drawing needs the page's style sheet"
+    assert b"class=" not in (folder / "bytes_by_at.svg").read_bytes(), "the drawing needs the web UI's style sheet"
     print("the chart is saved as SVG and PNG")
 
 

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Workbooks of several programs take the rows of 30 runs, some of them repeated, and are whole afterwards: openpyxl and
-LibreOffice find each row once with its type, formulas and their results, the ranges of tables, charts, filters and formats,
-and LibreOffice draws the chart.
-
-Needs soffice and pdftoppm (apt-get install libreoffice-calc-nogui poppler-utils), and openpyxl 3.1 (pip).
+"""Appends the rows of 30 runs, some of them repeated, to workbooks from several programs, and checks that the workbooks are intact.
 
 usage: workbooks.py WINNOW [FOLDER FOR THE WORKBOOKS AND PICTURES]
+
+openpyxl and LibreOffice must find each row once with its type, the formulas and their results, and the ranges of tables, charts, filters
+and formats. LibreOffice must draw the chart. It needs soffice, pdftoppm and openpyxl 3.1.
 """
 
 import csv

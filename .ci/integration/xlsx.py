@@ -1,7 +1,6 @@
-"""Two INSERTs into a spreadsheet, read back by winnow, openpyxl and LibreOffice: the same rows, with the right types,
-and no formula, whatever the text.
+"""Inserts twice into a workbook. winnow, openpyxl and LibreOffice must read the same rows, with the right types and no formulas.
 
-usage: xlsx.py WINNOW WORKDIR, with openpyxl at hand and $WINNOW_SHARED/real/office.sh
+usage: xlsx.py WINNOW WORKDIR     (needs openpyxl and soffice)
 """
 import csv
 import datetime
@@ -12,6 +11,7 @@ import subprocess
 import sys
 
 import openpyxl
+from support.servers import SERVERS
 
 FORMULAS = ["=1+1", "+1", "-1", "@SUM(A1)", "\t=1", "\r=1", '=HYPERLINK("http://x/","y")', "'=x", "=cmd|'/c x'!A1", "%0A=1"]
 DDL = """create external table x (day string, cnt int, class string, amt double, ok boolean, dt date, ts timestamp, d decimal(10,2))
@@ -25,7 +25,7 @@ def literal(text: str) -> str:
 
 
 def ask(winnow: str, warehouse: str, sql: str) -> str:
-    run = subprocess.run([winnow, "sql", "-q", "--no-header", "--warehouse", warehouse, "-e", sql], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    run = subprocess.run([winnow, "sql", "-q", "--no-header", "--warehouse", warehouse, "-e", sql], capture_output=True, text=True, check=False)
     if run.returncode:
         raise SystemExit(f"{sql}: exit {run.returncode}: {run.stderr}")
     return run.stdout
@@ -53,15 +53,15 @@ def main() -> int:
     check("openpyxl: values and types", tuple(c.value for c in cells[0]), WANT)
     check("openpyxl: the text of formulas", [row[2].value for row in cells[1:]], FORMULAS)
     check("openpyxl: no formula", [c.coordinate for row in cells for c in row if c.data_type == "f"], [])
-    subprocess.run([os.path.join(os.environ["WINNOW_SHARED"], "real", "office.sh"), "csv", file, work], check=True)
+    subprocess.run([SERVERS / "office.sh", "csv", file, work], check=True)
     (out,) = glob.glob(os.path.join(work, "out*.csv"))
     with open(out, newline="", encoding="utf-8") as f:
         got = list(csv.reader(f))[1:]
     check("LibreOffice: as many rows", len(got), len(FORMULAS) + 1)
     check("LibreOffice: numbers and truth are no text", (got[0][1], got[0][3], got[0][4].upper()), ("5", "1.5", "TRUE"))
     check("LibreOffice: formulas are text", [r[2].strip() for r in got[1:]], [t.strip() for t in FORMULAS])
-    for f in failures:
-        print(f)
+    for failure in failures:
+        print(failure)
     return 1 if failures else 0
 
 

@@ -1,15 +1,12 @@
 #!/usr/bin/env bash
-# HiveServer2 of Hive 4.0.1 on loopback, with Tez in its own process, and with the verbs and variables of the scripts in $WINNOW_SHARED/real.
+# HiveServer2 of Hive 4.0.1 on loopback, with Tez in its own process.
 #   eval "$(hive_server.sh start)"    WINNOW_HIVE2=hive2://127.0.0.1:P/default, with an empty metastore of its own
 #   WINNOW_METASTORE_URI=thrift://127.0.0.1:P hive_server.sh start    with that metastore, which must be of Hive 4
-here=$(cd "$(dirname "$0")" && pwd)
-shared=${WINNOW_SHARED:-$here/../../../shared}
-# shellcheck source=/dev/null
-. "$shared/real/lib.sh"
+. "$(dirname "$0")/lib.sh"
 run=$(run_dir hive)
 shared_verb "$run" "${1:-}"
-jars=$(mvn_lib hive-server "$here/hive_server.xml")/lib
-metastore=$(mvn_lib metastore "$shared/real/metastore-pom.xml")/lib
+jars=$(mvn_lib hive-server "$REAL_HERE/hive-server-pom.xml")/lib
+metastore=$(mvn_lib metastore "$REAL_HERE/metastore-pom.xml")/lib
 [ "$1" = install ] && exit 0
 
 rm -rf "${run:?}/data"

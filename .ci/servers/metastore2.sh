@@ -1,11 +1,9 @@
 #!/usr/bin/env bash
 # The metastore of Hive 2.3.9 on loopback, from the jars that Spark ships: an older version of what metastore.sh starts, with the same verbs and variables.
-shared=${WINNOW_SHARED:-$(cd "$(dirname "$0")/../../../shared" && pwd)}
-# shellcheck source=/dev/null
-. "$shared/real/lib.sh"
+. "$(dirname "$0")/lib.sh"
 run=$(run_dir metastore2)
 shared_verb "$run" "${1:-}"
-eval "$("$shared/real/py.sh" install spark)"
+eval "$("$REAL_HERE/py.sh" install spark)"
 [ "$1" = install ] && exit 0
 
 jars=$("$WINNOW_REAL_PY" -c 'import pyspark; print(pyspark.__path__[0])')/jars

@@ -1,12 +1,10 @@
 #!/usr/bin/env bash
-# Trino 476 with the Hive connector, on loopback: today's version of what presto.sh starts, with the same verbs and variables.
+# Trino 476 with the Hive connector, on loopback: a newer version of what presto.sh starts, with the same verbs and variables.
 #   eval "$(trino_server.sh start)"  catalog hive = file metastore in the run folder (emptied at start), tables anywhere on file:// or S3
 #   WINNOW_METASTORE_URI=thrift://127.0.0.1:P trino_server.sh start    catalog hive = that Thrift metastore
 #   trino_server.sh sql 'select …'   runs statements through the command-line client, CSV out
 # AWS_ENDPOINT_URL_S3 set at start makes s3:// paths go there. It needs Maven, and micromamba for a Java of its own.
-shared=${WINNOW_SHARED:-$(cd "$(dirname "$0")/../../../shared" && pwd)}
-# shellcheck source=/dev/null
-. "$shared/real/lib.sh"
+. "$(dirname "$0")/lib.sh"
 version=476
 run=$(run_dir trino)
 home="$REAL_CACHE/trino-server-$version"
@@ -71,7 +69,7 @@ CONFIG
   fi
 } >"$run/etc/catalog/hive.properties"
 echo io.trino=WARN >"$run/etc/log.properties"
-launch "$run" "$jdk/bin/java" -Xmx1400m -XX:+UseG1GC -XX:ReservedCodeCacheSize=256m -Djdk.attach.allowAttachSelf=true -Djava.net.preferIPv4Stack=true \
+launch "$run" "$jdk/bin/java" -Xmx1400m -XX:-UseSerialGC -XX:+UseG1GC -XX:ReservedCodeCacheSize=256m -Djdk.attach.allowAttachSelf=true -Djava.net.preferIPv4Stack=true \
   --add-modules=jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.nio=ALL-UNNAMED \
   -Dnode.environment=test -Dnode.id=n1 -Dnode.internal-address=127.0.0.1 -Dnode.bind-ip=127.0.0.1 -Dnode.data-dir="$run/data" \
   -Dlog.levels-file="$run/etc/log.properties" -Dconfig="$run/etc/config.properties" -Dcatalog.config-dir="$run/etc/catalog" -Dplugin.dir="$home/plugin" \

@@ -1,7 +1,7 @@
 logs:
-  target: proof
+  target: test
   outputs:
-    proof:
+    test:
       type: trino
       method: none
       user: ann

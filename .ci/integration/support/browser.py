@@ -1,4 +1,4 @@
-"""Chromium without a window, driven over a pipe by its own protocol: no driver and no packages are needed."""
+"""Headless Chromium, driven over a pipe with the DevTools protocol. No driver or package is needed."""
 
 import base64
 import json

@@ -1,4 +1,4 @@
-"""The engines to which the proofs hand questions over."""
+"""The engines to which the tests offload queries, and a winnow process that runs statements."""
 
 import json
 import os
@@ -8,13 +8,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-REAL = Path(os.environ.get("WINNOW_SHARED", Path(__file__).resolve().parents[3] / "shared"), "real")
+from support.servers import CACHE, SERVERS, client_python, script
+
 # The script that starts a Trino: 350, which was called PrestoSQL, unless $WINNOW_TRINO_VERSION is 476.
-TRINO = {"350": REAL / "presto.sh", "476": Path(__file__).with_name("trino_server.sh")}[os.environ.get("WINNOW_TRINO_VERSION", "350")]
-
-
-def script(path: Path, *arguments: str) -> str:
-    return subprocess.run([str(path), *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
+TRINO = {"350": SERVERS / "presto.sh", "476": SERVERS / "trino_server.sh"}[os.environ.get("WINNOW_TRINO_VERSION", "350")]
 
 
 class Engine:
@@ -25,7 +22,7 @@ class Engine:
     address: str  # HOST:PORT
 
     def options(self) -> list[str]:
-        """Returns the options with which winnow hands questions over."""
+        """Returns the options with which winnow offloads queries."""
         raise NotImplementedError
 
     def run(self, statements: str) -> None:
@@ -52,16 +49,15 @@ class Trino(Engine):
         self.address = found[1]
 
     def options(self) -> list[str]:
-        return ["--engine", "trino", "--trino", f"http://proof@{self.address}/hive"]
+        return ["--engine", "trino", "--trino", f"http://tester@{self.address}/hive"]
 
     def run(self, statements: str) -> None:
         script(TRINO, "sql", statements)
 
     def process(self) -> int:
         """Returns the ID of its process."""
-        cache = Path(os.environ.get("WINNOW_REAL_CACHE", Path.home() / ".cache/winnow-real"))
         kind = "presto" if TRINO.name == "presto.sh" else "trino"
-        return int((cache / "run" / f"{kind}-{os.environ['WINNOW_REAL_NAME']}" / "pid").read_text())
+        return int((CACHE / "run" / f"{kind}-{os.environ['WINNOW_REAL_NAME']}" / "pid").read_text())
 
 
 # Runs the statements of standard input, a JSON array, at the address in the first argument.
@@ -70,7 +66,7 @@ import json, sys
 from pyhive import hive
 
 host, port = sys.argv[1].split(":")
-cursor = hive.connect(host, int(port), username="proof").cursor()
+cursor = hive.connect(host, int(port), username="tester").cursor()
 for sql in json.load(sys.stdin):
     cursor.execute(sql)
 """
@@ -79,17 +75,17 @@ for sql in json.load(sys.stdin):
 class Hive(Engine):
     """Hive 4.0.1 with Tez."""
 
-    name, server = "hive", Path(__file__).with_name("hive_server.sh")
+    name, server = "hive", SERVERS / "hive_server.sh"
     settings = ""  # of winnow's sessions
 
     def __init__(self) -> None:
-        self.python = script(REAL / "py.sh", "install").strip().rpartition("=")[2]
+        self.python = client_python()
         found = re.search(r"hive2://([^/]+)", script(self.server, "start"))
         assert found
         self.address = found[1]
 
     def options(self) -> list[str]:
-        return ["--engine", self.name, f"--{self.name}", f"hive2://proof@{self.address}/default?{self.settings}"]
+        return ["--engine", self.name, f"--{self.name}", f"hive2://tester@{self.address}/default?{self.settings}"]
 
     def run(self, statements: str) -> None:
         each = [s for s in statements.split(";\n") if s.strip()]
@@ -99,8 +95,8 @@ class Hive(Engine):
 class Spark(Hive):
     """Spark 3.5 with its HiveServer2."""
 
-    name, server = "spark", REAL / "hive_clients.sh"
-    # The few rows of a proof are read long before Spark has compiled code for them.
+    name, server = "spark", SERVERS / "hive_clients.sh"
+    # The few rows of a test are read long before Spark has compiled code for them.
     settings = "spark.sql.codegen.wholeStage=false;spark.sql.codegen.factoryMode=NO_CODEGEN;spark.sql.shuffle.partitions=1"
 
 
@@ -112,7 +108,7 @@ def start(name: str) -> Iterator[Engine]:
     """Starts an engine, or takes the one that $WINNOW_REAL_NAME names and that runs already."""
     running = "WINNOW_REAL_NAME" in os.environ
     if not running:
-        os.environ["WINNOW_REAL_NAME"] = f"handed-over-{os.getpid()}"
+        os.environ["WINNOW_REAL_NAME"] = f"offload-{os.getpid()}"
     try:
         yield ENGINES[name]()
     finally:

@@ -1,4 +1,4 @@
-"""Hosts that reach only each other: network namespaces on a bridge, inside a network namespace of the proof's own."""
+"""Hosts that reach only each other: network namespaces on a bridge, inside the test's own network namespace."""
 
 import os
 import subprocess

@@ -1,22 +1,14 @@
-"""A moto server, which plays AWS, in a network of its own with everything that asks it."""
+"""A moto server that stands in for AWS. It shares an isolated network namespace with its clients."""
 
 import os
-import socket
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 from typing import Self
 
 from support.hosts import isolate
-from support.serving import answers
-
-
-def free_port() -> int:
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return int(s.getsockname()[1])
+from support.serving import free_port, listens, wait_until
 
 
 class Moto:
@@ -37,11 +29,9 @@ class Moto:
         log = Path(self.folder.name, "log")
         with log.open("wb") as out:
             self.process = subprocess.Popen([sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(self.port)], stdout=out, stderr=out)
-        end = time.monotonic() + 60
-        while not answers(self.port):
-            if self.process.poll() is not None or time.monotonic() > end:
-                sys.exit("moto does not serve: " + log.read_text()[-1000:])
-            time.sleep(0.1)
+        wait_until(lambda: listens(self.port) or self.process.poll() is not None)
+        if not listens(self.port):
+            sys.exit("moto did not start: " + log.read_text()[-1000:])
 
     def __enter__(self) -> Self:
         return self

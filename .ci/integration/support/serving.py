@@ -1,4 +1,4 @@
-"""Servers that a proof starts for itself, on loopback."""
+"""Starts winnow and other servers on loopback, and waits for conditions."""
 
 import json
 import os
@@ -7,13 +7,29 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Self
 
 
-def answers(port: int) -> bool:
+def wait_until(condition: Callable[[], object], seconds: float = 60) -> bool:
+    """Polls a condition, and reports whether it became true in time."""
+    end = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > end:
+            return False
+        time.sleep(0.05)
+    return True
+
+
+def free_port() -> int:
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return int(s.getsockname()[1])
+
+
+def listens(port: int) -> bool:
     try:
         socket.create_connection(("127.0.0.1", port), 1).close()
         return True
@@ -26,11 +42,9 @@ def daemon(command: list[str], port: int) -> Iterator[None]:
     """Runs a server that stays in the foreground, and waits until it listens at port."""
     with subprocess.Popen(command) as process:
         try:
-            end = time.monotonic() + 60
-            while not answers(port):
-                if process.poll() is not None or time.monotonic() > end:
-                    sys.exit(f"{command[0]} does not serve")
-                time.sleep(0.05)
+            wait_until(lambda: listens(port) or process.poll() is not None)
+            if not listens(port):
+                sys.exit(f"{command[0]} did not start")
             yield
         finally:
             process.kill()
@@ -41,7 +55,7 @@ class Server:
 
     def __init__(self, winnow: str, *flags: str) -> None:
         self.winnow, self.flags = os.path.abspath(winnow), flags
-        self.folder = tempfile.TemporaryDirectory(prefix="winnow-proof-")
+        self.folder = tempfile.TemporaryDirectory(prefix="winnow-test-")
         self.flight = self.http = "127.0.0.1:0"
         self.start()
 
@@ -54,12 +68,10 @@ class Server:
         self.log = Path(self.folder.name, "log")
         with self.log.open("a") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env={**os.environ, "TZ": "UTC"})
-        end = time.monotonic() + 60
-        while not ready.exists() or not ready.read_text():
-            if self.process.poll() is not None or time.monotonic() > end:
-                self.process.kill()
-                sys.exit("winnow does not serve: " + self.log.read_text()[-500:])
-            time.sleep(0.05)
+        wait_until(lambda: ready.exists() or self.process.poll() is not None)
+        if not ready.exists():
+            self.process.kill()
+            sys.exit("winnow did not start: " + self.log.read_text()[-500:])
         addresses = json.loads(ready.read_text())
         self.flight = str(addresses["flight"])
         self.http = str(addresses["http"])

@@ -1,0 +1,102 @@
+# The list of checks: check NAME NEEDS COMMAND TEXT. lib/needs.sh prepares the needs, and lib/commands.sh has the commands.
+# Within a stage, checks start in this order, so the longest come first.
+# shellcheck shell=bash disable=SC2016,SC2034 # A command is expanded when it runs. .ci/run reads $quick.
+
+quick=(go_style script_style web_ui_style size readme hive_values athena_values old_warehouses shell)
+
+bin=build:winnow
+torture=build:winnow-torture
+hosts="$bin program:ip"
+java="$bin program:javac program:mvn"
+browser="$bin program:chromium"
+
+stage style
+check go_style tool:staticcheck go_style 'gofmt, go vet and staticcheck'
+check script_style 'venv:lint tool:actionlint' script_style 'shellcheck, actionlint, ruff and mypy'
+check web_ui_style '' web_ui_style 'types and format of the web UI, and that its bundle is up to date'
+check size '' binary_size 'the size of the stripped binary'
+
+stage alone
+check readme '' .ci/integration/readme.sh "the README's two commands, the demo and go test, in a fresh copy of the tree"
+
+stage timed
+check cluster_recovery "$hosts" 'integration cluster_recovery' 'a cluster forms again after kills, a move and a network partition'
+check authentication "$hosts program:openssl" 'integration authentication' 'nodes without the key and wrong credentials are refused'
+check cluster_heals "$hosts" 'fault cluster_heals' 'workers get tasks again within 10 s after a restart'
+check s3_mock "$bin" 'fault s3_mock' 'an S3 that is strict, slow or far away'
+check glue "$hosts venv:aws" 'use_venv aws; integration glue 1100' 'a Glue catalog that throttles, loses responses and has an outage'
+check cluster_kills "$bin" 'integration cluster_kills "$scratch"' 'killed workers change no result'
+check monitoring "$bin program:prometheus program:promtool" 'integration monitoring' 'query history, metrics and alerts, with Prometheus'
+check cluster_security "$java $hosts jars:flight-jdbc jars:trino-clients clients:base" 'integration cluster_security' 'TLS, users and key rotation on three hosts'
+check sheets_mock "$bin" 'fault sheets_mock' '700 appends to a Google Sheet'
+check adbc "$bin clients:base" 'use_clients; fault adbc' 'bulk writes, parameters and a paused client over ADBC'
+check killed_writes "$bin program:strace" 'fault killed_writes' 'a killed write leaves its table as before or as after'
+check web_ui "$browser" 'integration web_ui' 'the web UI in Chromium'
+check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge values, restarts and a proxy'
+check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
+check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
+check sessions "$bin" 'suite sessions' 'the cases of statements that go test does not run'
+check torture_broken_reads $torture 'torture P14 20' 'broken reads of S3 resume'
+check torture_replaced $torture 'torture P15 50' 'an object that is replaced during a read is never mixed'
+check torture_bytes $torture 'torture P34 20000' 'a server survives random bytes on its ports'
+check torture_slow_clients $torture 'torture P27 60' 'slow and lost clients do not hold up others'
+check jdbc_metadata "$java jars:flight-jdbc" 'fault jdbc_metadata' "the methods of JDBC's DatabaseMetaData"
+check writes_together "$bin" 'fault writes_together' 'concurrent INSERTs'
+check overwrite_seen_whole "$bin" 'fault overwrite_seen_whole' 'readers see INSERT OVERWRITE as atomic'
+check external_untouched "$bin" 'fault external_untouched' 'no statement changes the files of an external table'
+check refused_drop "$bin program:strace" 'fault refused_drop' 'a failed catalog change leaves the data in place'
+check no_row_before_error "$bin clients:base" 'use_clients; fault no_row_before_error' 'a damaged file gives no final row before the error'
+check xlsx_appends "$bin clients:base" 'use_clients; fault xlsx_appends' 'concurrent appends to a workbook'
+check audit_log "$bin" 'integration audit_log' 'the audit log is complete after kills'
+check ldap "$hosts program:slapd" 'integration ldap' 'users and groups of OpenLDAP'
+check spill "$hosts" 'integration spill' 'a spill folder that is full, read-only, deleted or shared'
+check shell "$bin" 'integration shell "$scratch"' 'the interactive shell in a pseudo-terminal'
+check moved_warehouse "$bin" 'fault moved_warehouse' 'a warehouse that is copied to another path'
+check restored_catalog "$bin" 'fault restored_catalog' 'a catalog that is restored from an older copy'
+
+stage background
+check packages "$bin program:rpm2cpio program:cpio program:man" 'integration packages' 'the release packages install and run'
+check arm64_kernels program:qemu-aarch64 arm64_kernels "the text scanner's tests on emulated arm64"
+check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
+
+stage heavy
+check race program:gcc race 'go test with the race detector'
+check offload_hive "$java server:hive_server clients:base" 'offload hive hive_server' 'queries offloaded to Hive have the same results'
+check offload_trino "$java server:presto" 'offload trino presto' 'queries offloaded to Trino have the same results, also with faults'
+check offload_spark "$java clients:spark jars:hive-json" 'offload spark hive_clients' 'queries and tables in Spark have the same results'
+check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integration metastore' 'Hive metastores 4, 3 and 2, with an outage'
+check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
+check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
+check fuzz '' '.ci/fuzz 3s' 'every fuzz target, briefly'
+check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
+check random_tests '' random_tests 'the random Go tests, with more cases'
+check real_servers "$java server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
+  'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
+check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
+check torture_reports $torture 'torture P39 12' 'scheduled reports write their rows once despite kills'
+check torture_writers $torture 'torture P38 60' 'killed writers tear and lose nothing'
+check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
+check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'
+check inference "$bin" 'suite inference' "schema inference on other people's files (external data)"
+check tpc "$bin" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
+check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
+check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
+check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'
+check trino_clients "$java jars:trino-clients clients:trino" 'integration trino_clients' 'the clients of Trino and Presto'
+check privileges "$bin" 'suite privileges' 'each user sees only what was granted'
+check workbooks "$bin clients:base program:soffice program:pdftoppm" 'use_clients; integration workbooks' 'workbooks stay intact in openpyxl and LibreOffice'
+check flight_jdbc "$java jars:flight-jdbc" 'integration flight_jdbc' 'the Flight SQL JDBC driver'
+check python_clients "$bin program:curl clients:examples" 'integration python_clients' 'the examples of docs/clients.md'
+check athena "$hosts venv:aws" 'use_venv aws; integration athena' 'queries offloaded to a mock of Athena'
+check demo "$bin venv:peers" 'use_venv peers; integration demo "$scratch"' "the demo's results, compared with DuckDB"
+check spreadsheet_text "$bin program:soffice" 'integration spreadsheet_text' 'CSV for spreadsheets has no formulas'
+check hive_values "$bin" 'suite hive_values' "Hive's values of expressions and SerDes"
+check athena_values "$bin" 'suite athena_values' "Athena's values of expressions"
+check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses that earlier versions wrote'
+
+stage named
+check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
+check reproducible "$bin" 'integration reproducible' 'two builds are identical (one without a build cache)'
+check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow"' 'a server survives in 512 MiB (creates a cgroup as root)'
+check web_ui_load_time "$browser" 'integration web_ui_load_time' 'measures how long the web UI takes to load'
+check security_overhead "$bin" 'integration security_overhead "$scratch"' 'measures the CPU cost of TLS, authentication and privileges'

@@ -1,0 +1,54 @@
+name: CI
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  checks:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version: '1.26'
+          check-latest: true
+      - uses: actions/setup-python@v5
+        with:
+          python-version: '3.11'
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+
+      - name: Quick checks
+        if: github.event_name == 'pull_request'
+        run: .ci/run --quick
+
+      - uses: actions/setup-java@v4
+        if: github.event_name == 'push'
+        with:
+          distribution: temurin
+          java-version: 17
+      - name: Let the tests create user namespaces and run slapd in a temporary folder
+        if: github.event_name == 'push'
+        run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          sudo mkdir -p /etc/apparmor.d/disable
+          sudo ln -sf /etc/apparmor.d/usr.sbin.slapd /etc/apparmor.d/disable/
+      - name: All checks
+        if: github.event_name == 'push'
+        run: .ci/run
+      - name: Known vulnerabilities
+        if: ${{ github.event_name == 'push' && !cancelled() }}
+        run: .ci/run vulnerabilities
