@@ -16,9 +16,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// everySplit reads files with every kind of line end and header, with every size of splits from 1 byte to the whole file, and gzip files of many
+// splitBoundaries reads files with every kind of line end and header, with every size of splits from 1 byte to the whole file, and gzip files of many
 // members. The records depend on the seed.
-func everySplit(out *fence, dir string, first, seeds uint64) (r result) {
+func splitBoundaries(out *fence, dir string, first, seeds uint64) (r result) {
 	for seed := first; seed < first+seeds; seed++ {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		end := []string{"\n", "\r\n", "\r", "mixed"}[seed%4]
@@ -111,9 +111,9 @@ func splitTables(out *fence, home string, header, size int, want []string, r *re
 	return nil
 }
 
-// defectsCounted writes files with a known number of values and records that cannot be read; the counters
+// unreadableRows writes files with a known number of values and records that cannot be read; the counters
 // must be equal.
-func defectsCounted(out *fence, dir string, first, seeds uint64) (r result) {
+func unreadableRows(out *fence, dir string, first, seeds uint64) (r result) {
 	for seed := first; seed < first+seeds; seed++ {
 		rnd := rand.New(rand.NewPCG(seed, 37))
 		var text, js strings.Builder
@@ -191,7 +191,7 @@ create external table json (a int) row format serde 'org.apache.hive.hcatalog.da
 	return nil
 }
 
-// statements are the statements that brokenStatements mutates.
+// statements are the statements that malformedStatements mutates.
 var statements = []string{
 	"select k, count(*) c, sum(id) over (partition by k order by id rows between 1 preceding and current row) from t where s like 'a%' group by k, id having count(*) > 1 order by c desc limit 10",
 	"with x as (select id, explode(array(1, 2)) n from t) select * from x lateral view posexplode(split('a,b', ',')) p as i, v where n in (select k from d) and not exists (select 1 from d where d.k = x.id)",
@@ -205,8 +205,8 @@ var statements = []string{
 	"select * from (select id, k from t) pivot (sum(id) for k in (1, 2)) -- end",
 }
 
-// brokenStatements runs statements that are cut, joined and changed at random. Each must have a result or an error that is not INTERNAL.
-func brokenStatements(out *fence, dir string, first, seeds uint64) result {
+// malformedStatements runs statements that are cut, joined and changed at random. Each must have a result or an error that is not INTERNAL.
+func malformedStatements(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
 		return st.r

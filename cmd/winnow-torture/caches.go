@@ -81,8 +81,8 @@ func (t archiveTrial) shorten(steps []life.Step, err error) string {
 	return fmt.Sprintf("seed %d, %+v: %v\n%s", t.seed, t.setup(), err, &script)
 }
 
-// cachesUnseen plays total steps, in archives with the seeds from first on, and compares each query with an engine that has no cache.
-func cachesUnseen(out *fence, dir string, first, total uint64) (r result) {
+// cacheConsistency plays total steps, in archives with the seeds from first on, and compares each query with an engine that has no cache.
+func cacheConsistency(out *fence, dir string, first, total uint64) (r result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // little stays alive, so the collector would run all the time
 	r.Counts = map[string]int{}
 	var mu sync.Mutex

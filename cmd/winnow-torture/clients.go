@@ -20,7 +20,7 @@ import (
 	front "github.com/winnowdb/winnow/cluster/server/flightsql"
 )
 
-// What P27 promises.
+// The limits that slowClients checks.
 const (
 	keptPerClient = 16 << 20        // bytes
 	slowWithin    = 5 * time.Second // a client is seen to be slow
@@ -28,10 +28,10 @@ const (
 	busy          = 2               // times as long on a machine that does other work beside
 )
 
-// manyRows is the query of the clients of P27. It returns far more rows than the connection and the statement can buffer.
+// manyRows is the query of the slow clients. It returns far more rows than the connection and the statement can buffer.
 const manyRows = "select a.id, b.id, b.s from t a cross join t b"
 
-// fates are the ways in which clients of P27 behave after their first batch.
+// fates are the ways in which the slow clients behave after their first batch.
 var fates = []struct {
 	name  string
 	asks  bool // only: it never fetches a row
@@ -104,7 +104,7 @@ func (st *stage) serveSlow(first, seeds uint64) error {
 			break
 		}
 	}
-	for i, q := range questions {
+	for i, q := range knownQueries {
 		begun := time.Now()
 		got, err := w.ask(context.Background(), q.sql)
 		st.judge(i, got, err, first, never)

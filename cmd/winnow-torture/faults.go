@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// stage has the archive, the expected results, and the other data that all proofs share.
+// stage has the archive, the expected results, and the other data that all tests share.
 type stage struct {
 	out  *fence
 	dir  string
@@ -38,7 +38,7 @@ func newStage(out *fence, dir string) *stage {
 		st.r.say("set up: %v", err)
 		return st
 	}
-	st.want = answers(all)
+	st.want = expectedResults(all)
 	return st
 }
 
@@ -48,13 +48,13 @@ func (st *stage) judge(i int, got []string, err error, seed uint64, allowed func
 	switch {
 	case errors.Is(err, errHung):
 		st.r.Hung++
-		st.r.say("seed %d: %s: hung", seed, questions[i].sql)
+		st.r.say("seed %d: %s: hung", seed, knownQueries[i].sql)
 	case err != nil && !allowed(err):
 		st.r.Failed++
-		st.r.say("seed %d: %s: %v", seed, questions[i].sql, err)
+		st.r.say("seed %d: %s: %v", seed, knownQueries[i].sql, err)
 	case err == nil && !slices.Equal(got, st.want[i]):
 		st.r.Wrong++
-		st.r.say("seed %d: %s: %d rows, want %d: %.300v", seed, questions[i].sql, len(got), len(st.want[i]), got)
+		st.r.say("seed %d: %s: %d rows, want %d: %.300v", seed, knownQueries[i].sql, len(got), len(st.want[i]), got)
 	}
 }
 
@@ -63,8 +63,8 @@ func always(error) bool { return true }
 
 func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
-// oneAnswer runs every question with settings that depend on the seed.
-func oneAnswer(out *fence, dir string, first, seeds uint64) result {
+// sameResult runs every query with settings that depend on the seed.
+func sameResult(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -77,7 +77,7 @@ func oneAnswer(out *fence, dir string, first, seeds uint64) result {
 			st.r.say("seed %d: %v", seed, err)
 			continue
 		}
-		for i, q := range questions {
+		for i, q := range knownQueries {
 			got, err := w.ask(context.Background(), q.sql)
 			st.judge(i, got, err, seed, never)
 		}
@@ -86,15 +86,15 @@ func oneAnswer(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// killed kills one of three or five workers at a call of a fault point that depends on the seed, so that each kill happens during the query. Then
+// killedWorkers kills one of three or five workers at a call of a fault point that depends on the seed, so that each kill happens during the query. Then
 // it does the same with retries off, which must fail.
-func killed(out *fence, dir string, first, seeds uint64) result {
+func killedWorkers(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	broken, kills := 0, 0
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
 		for _, control := range []bool{false, true} {
 			r := rand.New(rand.NewPCG(seed, 3))
-			i, workers := r.IntN(len(questions)), pick(r, 3, 5)
+			i, workers := r.IntN(len(knownQueries)), pick(r, 3, 5)
 			victim, at := 1+r.IntN(workers), int64(1+r.IntN(6))
 			var calls atomic.Int64
 			var w *world
@@ -113,7 +113,7 @@ func killed(out *fence, dir string, first, seeds uint64) result {
 				continue
 			}
 			begun := time.Now()
-			got, err := w.ask(context.Background(), questions[i].sql)
+			got, err := w.ask(context.Background(), knownQueries[i].sql)
 			switch hit := calls.Load() >= at; {
 			case !control:
 				st.r.took = append(st.r.took, time.Since(begun))
@@ -131,13 +131,13 @@ func killed(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// cancelled ends the context at a call of a fault point that the seed draws; the query must end within a
+// cancelledQueries ends the context at a call of a fault point that the seed draws; the query must end within a
 // second and leave no goroutine.
-func cancelled(out *fence, dir string, first, seeds uint64) result {
+func cancelledQueries(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
 		r := rand.New(rand.NewPCG(seed, 28))
-		i, at := r.IntN(len(questions)), int64(1+r.IntN(30))
+		i, at := r.IntN(len(knownQueries)), int64(1+r.IntN(30))
 		ctx, cancel := context.WithCancelCause(context.Background())
 		var calls, when atomic.Int64
 		w, err := newWorld(out, dir, settings{workers: pick(r, 0, 3), splitSize: 1 << 10, memory: pick[int64](r, 1, 0), fault: func(int, string) error {
@@ -153,7 +153,7 @@ func cancelled(out *fence, dir string, first, seeds uint64) result {
 			continue
 		}
 		before := runtime.NumGoroutine()
-		got, err := w.ask(ctx, questions[i].sql)
+		got, err := w.ask(ctx, knownQueries[i].sql)
 		if began := when.Load(); began > 0 {
 			st.r.took = append(st.r.took, time.Since(time.Unix(0, began)))
 			if last := st.r.took[len(st.r.took)-1]; last > time.Second {
@@ -182,11 +182,11 @@ func settle(before int) int {
 }
 
 // faultPoints fails the n-th call of each named point for n = 1, 2, 3 …, until the query makes fewer calls. It does so once and for all later
-// calls, for one question per seed. A query may fail. It may not return other rows, hang, or leave a spill file, goroutine or hidden file.
+// calls, for one query per seed. A query may fail. It may not return other rows, hang, or leave a spill file, goroutine or hidden file.
 func faultPoints(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	for seed := first; st.want != nil && seed < first+seeds; seed++ {
-		i := int(seed) % len(questions)
+		i := int(seed) % len(knownQueries)
 		for _, point := range st.points(i) {
 			for _, forever := range []bool{false, true} {
 				for n := int64(1); st.failAt(seed, i, point, n, forever); n += 1 + n/8 {
@@ -197,7 +197,7 @@ func faultPoints(out *fence, dir string, first, seeds uint64) result {
 	return st.r
 }
 
-// points returns the fault points that question i reaches.
+// points returns the fault points that query i reaches.
 func (st *stage) points(i int) []string {
 	var mu sync.Mutex
 	var seen []string
@@ -215,13 +215,13 @@ func (st *stage) points(i int) []string {
 		return nil
 	}
 	defer w.close()
-	got, err := w.ask(context.Background(), questions[i].sql)
+	got, err := w.ask(context.Background(), knownQueries[i].sql)
 	st.judge(i, got, err, 0, never)
 	slices.Sort(seen)
 	return seen
 }
 
-// failAt runs question i and lets the n-th call of point fail. It reports whether there was such a call.
+// failAt runs query i and lets the n-th call of point fail. It reports whether there was such a call.
 func (st *stage) failAt(seed uint64, i int, point string, n int64, forever bool) bool {
 	injected := errors.New("injected fault")
 	var calls atomic.Int64
@@ -240,7 +240,7 @@ func (st *stage) failAt(seed uint64, i int, point string, n int64, forever bool)
 		st.r.say("%s: %v", point, err)
 		return false
 	}
-	got, err := w.ask(context.Background(), questions[i].sql)
+	got, err := w.ask(context.Background(), knownQueries[i].sql)
 	st.judge(i, got, err, seed, always)
 	w.close()
 	if left := settle(before); left > before {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// fence is between a proof and the network. It passes on connections to loopback, and refuses and counts all others. Broken messages contain broken
+// fence is between a test and the network. It passes on connections to loopback, and refuses and counts all others. Broken messages contain broken
 // addresses, and the product must not connect to any of them.
 type fence struct{ refused atomic.Int64 }
 
@@ -23,7 +23,7 @@ func (f *fence) check(address string) error {
 		return nil
 	}
 	f.refused.Add(1)
-	return fmt.Errorf("a proof reaches loopback only, not %s", address)
+	return fmt.Errorf("a test reaches loopback only, not %s", address)
 }
 
 // machine returns this machine, with access to the network only inside the fence.
@@ -60,7 +60,7 @@ func (t fenced) check(address string) error {
 	if err := t.out.check(address); err != nil || address == t.own {
 		return err
 	}
-	return fmt.Errorf("%s is not of this proof", address)
+	return fmt.Errorf("%s is not of this test", address)
 }
 
 // WriteToAddress implements memberlist.NodeAwareTransport.

@@ -33,9 +33,9 @@ type history struct {
 // slowQuery is a query that waits while other steps run.
 type slowQuery struct {
 	*held
-	query   model.Query
-	rows    []string
-	answers []string // that the table has had since the query began
+	query           model.Query
+	rows            []string
+	expectedResults []string // that the table has had since the query began
 	// disturbed: another warehouse or program has worked meanwhile, or an export has run, from which a query is not isolated.
 	disturbed bool
 }
@@ -72,7 +72,7 @@ func (h *history) play(e event) (err error) {
 		return err
 	}
 	if h.slow != nil {
-		h.slow.answers = append(h.slow.answers, possible.Answers(h.slow.query)...)
+		h.slow.expectedResults = append(h.slow.expectedResults, possible.Answers(h.slow.query)...)
 		h.slow.disturbed = h.slow.disturbed || e.step.Warehouse != model.First || e.step.Command == model.PutFile ||
 			e.step.Exports() || e.beside != nil && e.beside.Exports()
 	}
@@ -82,8 +82,8 @@ func (h *history) play(e event) (err error) {
 	err = h.cleanUp()
 	for warehouse := 0; warehouse < model.Warehouses && err == nil; warehouse++ {
 		h.states, err = h.compare(h.states, warehouse, func(q model.Query) bool {
-			answers := possible.Answers(q)
-			return len(answers) > 1 || e.all && (q.User == model.Admin || answers[0] != model.Failure)
+			expectedResults := possible.Answers(q)
+			return len(expectedResults) > 1 || e.all && (q.User == model.Admin || expectedResults[0] != model.Failure)
 		})
 	}
 	return err
@@ -258,8 +258,8 @@ func (h *history) endSlowQuery() error {
 	slow := h.slow
 	h.slow = nil
 	err := slow.finish()
-	if got := answerOf(slow.rows, err); !slow.disturbed && !slices.Contains(slow.answers, got) {
-		return wrong("the slow query of %s returned %s (%v), expected one of %s", slow.query.Table, got, err, slow.answers)
+	if got := answerOf(slow.rows, err); !slow.disturbed && !slices.Contains(slow.expectedResults, got) {
+		return wrong("the slow query of %s returned %s (%v), expected one of %s", slow.query.Table, got, err, slow.expectedResults)
 	}
 	return crashed(err)
 }

@@ -15,7 +15,7 @@ import (
 // slack is how many more goroutines and descriptors than at the start are allowed: idle connections open and close.
 const slack = 2
 
-// ends are the ways in which a query of P19 ends before all its rows are read.
+// ends are the ways in which a query of resourceLeaks ends before all its rows are read.
 var ends = []struct {
 	sql    string
 	cancel bool // at a moment that the seed draws
@@ -33,9 +33,9 @@ var ends = []struct {
 	{sql: "select a.id from t a join t b on a.k = b.k order by a.s", cancel: true},
 }
 
-// nothingStays ends queries in every possible way, on one coordinator and two workers. Afterwards there must be as many goroutines, open files and
+// resourceLeaks ends queries in every possible way, on one coordinator and two workers. Afterwards there must be as many goroutines, open files and
 // spilled files as before.
-func nothingStays(out *fence, dir string, first, seeds uint64) result {
+func resourceLeaks(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
 		return st.r
@@ -47,7 +47,7 @@ func nothingStays(out *fence, dir string, first, seeds uint64) result {
 		return st.r
 	}
 	defer w.close()
-	for i, q := range questions { // connections are made and kept
+	for i, q := range knownQueries { // connections are made and kept
 		got, err := w.ask(context.Background(), q.sql)
 		st.judge(i, got, err, 0, never)
 	}

@@ -1,11 +1,12 @@
-// Command winnow-torture runs proofs of what winnow promises. It starts an engine or a whole cluster in this process, injects faults by a plan that
-// depends on a seed, and compares the results with results that were computed without winnow. It prints one line of JSON per proof. It is not part
-// of the packages.
+// Command winnow-torture runs winnow's fault-injection tests. Each test starts an engine or a whole cluster in this process, injects faults by a
+// plan that depends on a seed, and compares the results with results that were computed without winnow. The command prints one line of JSON per
+// test. It is not part of the release packages.
 //
-// Read proofs first.
+// Read faultTests first.
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -15,45 +16,79 @@ import (
 	"time"
 )
 
-// proof checks one promise seeds times, beginning with seed first.
-type proof struct {
-	name string
-	says string
-	run  func(out *fence, dir string, first, seeds uint64) result
+// faultTest checks one guarantee seeds times, beginning with the seed first.
+type faultTest struct {
+	name   string
+	checks string
+	run    func(out *fence, dir string, first, seeds uint64) result
 }
 
-var proofs = []proof{
-	{"P1", "one answer, whatever the workers, splits, batches and memory", oneAnswer},
-	{"P2", "no byte lost or read twice at a split, a line end, a header, a gzip member", everySplit},
-	{"P3", "a worker killed at any moment costs no row; the control without retries must fail", killed},
-	{"P14", "a read of S3 that breaks goes on where it broke; the control reads as it comes and must fail", brokenReads},
-	{"P15", "an object that is replaced while it is read is never mixed; the control asks for no version and must", replaced},
-	{"P19", "of queries that end early by LIMIT, error, close or cancel, nothing stays open", nothingStays},
-	{"P27", "slow and lost clients keep little, leave the others their turn, and no work of theirs goes on", slowClients},
-	{"P28", "a cancelled query stops, and nothing of it is left", cancelled},
-	{"P34", "bytes of any kind on any port: the process lives and does its work", hostileBytes},
-	{"P36", "no statement, however broken, ends in a panic", brokenStatements},
-	{"P37", "each value and record that could not be read is counted", defectsCounted},
-	{"P38", "writers killed at any step: no write is torn, lost or left over; each rule of commit left out must show", killedWriters},
-	{"P39", "reports of 60 days whose processes are killed: each planned run has its rows once", reportsOnce},
-	{"history", "random histories of all statements that change tables or files leave the rows of a model; each defence left out must show", randomHistories},
-	{"caches", "random queries, changes of files, tables and rules, damage and kills: caches change no result; stale versions must show", cachesUnseen},
-	{"points", "each named fault point fails at its n-th call, once and for ever: never a wrong answer", faultPoints},
+// faultTests lists the tests. A control is a run with a defence switched off. It must fail, which shows that the injected fault does harm.
+var faultTests = []faultTest{
+	{"same-result", "the result does not depend on workers, splits, batches or memory", sameResult},
+	{"split-boundaries", "no byte is lost or read twice at a split, a line end, a header or a gzip member", splitBoundaries},
+	{"killed-workers", "no row is lost when a worker is killed at any moment; the control has no retries", killedWorkers},
+	{"broken-s3-reads", "a broken read of S3 resumes where it broke; the control does not resume", brokenS3Reads},
+	{"replaced-objects", "the versions of an object that is replaced during a read are never mixed; the control requests no version", replacedObjects},
+	{"resource-leaks", "a query that ends early by LIMIT, error, close or cancel leaves nothing open", resourceLeaks},
+	{"slow-clients", "slow and lost clients hold little memory, do not block other clients, and their work stops", slowClients},
+	{"cancelled-queries", "a cancelled query stops and leaves nothing behind", cancelledQueries},
+	{"malformed-messages", "the process keeps working whatever bytes arrive on its ports", malformedMessages},
+	{"malformed-statements", "no malformed statement causes a panic", malformedStatements},
+	{"unreadable-rows", "every value and record that cannot be read is counted", unreadableRows},
+	{"killed-writes", "a killed writer leaves no torn, lost or stray write; each control omits one rule of the commit", killedWrites},
+	{"killed-schedulers", "each scheduled run in 60 days writes its rows once although the processes are killed", killedSchedulers},
+	{"history", "random statements that change tables or files leave the rows that a model predicts; each control omits one defence", randomHistories},
+	{"caches", "caches change no result under random queries, changes, damage and kills; the control uses stale versions", cacheConsistency},
+	{"fault-points", "no result is wrong when a fault point fails at its n-th call, once or from then on", faultPoints},
 }
 
-// prove runs the proof in dir, cut off from all other machines.
-func (p proof) prove(dir string, first, seeds uint64) result {
+// aliases maps the earlier names of the tests to the current ones, so that existing scripts keep working.
+var aliases = map[string]string{
+	"P1": "same-result", "P2": "split-boundaries", "P3": "killed-workers", "P14": "broken-s3-reads", "P15": "replaced-objects",
+	"P19": "resource-leaks", "P27": "slow-clients", "P28": "cancelled-queries", "P34": "malformed-messages", "P36": "malformed-statements",
+	"P37": "unreadable-rows", "P38": "killed-writes", "P39": "killed-schedulers", "points": "fault-points",
+}
+
+// selectTests returns the tests in a list of names that are separated by commas, or all tests if the list is empty.
+func selectTests(list string) ([]faultTest, error) {
+	if list == "" {
+		return faultTests, nil
+	}
+	var selected []faultTest
+	for name := range strings.SplitSeq(list, ",") {
+		name = cmp.Or(aliases[name], name)
+		i := slices.IndexFunc(faultTests, func(t faultTest) bool { return t.name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("cannot run %q: there is no such test. The tests are:\n%s", name, testList())
+		}
+		selected = append(selected, faultTests[i])
+	}
+	return selected, nil
+}
+
+// testList returns one line for each test, with its name and what it checks.
+func testList() string {
+	lines := make([]string, len(faultTests))
+	for i, t := range faultTests {
+		lines[i] = fmt.Sprintf("  %-21s %s", t.name, t.checks)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// runIn runs the test in dir, cut off from all other machines.
+func (t faultTest) runIn(dir string, first, seeds uint64) result {
 	out := &fence{}
-	r := p.run(out, dir, first, seeds)
-	r.Proof, r.Outside = p.name, out.refused.Load()
+	r := t.run(out, dir, first, seeds)
+	r.Test, r.Outside = t.name, out.refused.Load()
 	r.done()
 	return r
 }
 
-// result counts the outcomes of a proof. Wrong: the rows differ from the reference. Failed: there was an error where a result was promised. Hung:
+// result counts the outcomes of a test. Wrong: the rows differ from the reference. Failed: there was an error where a result was promised. Hung:
 // an operation exceeded its deadline, or left something behind.
 type result struct {
-	Proof   string `json:"p"`
+	Test    string `json:"p"`
 	Runs    int    `json:"runs"`
 	Wrong   int    `json:"wrong"`
 	Failed  int    `json:"failed"`
@@ -65,7 +100,7 @@ type result struct {
 	// Control is the percentage of runs that failed without the defence; nil if there were no such runs.
 	Control  *int `json:"control_percent,omitempty"`
 	controls int  // those runs
-	// Counts says how often each kind of step has succeeded, if the proof has kinds.
+	// Counts says how often each kind of step has succeeded, if the test has kinds.
 	Counts map[string]int `json:"counts,omitempty"`
 
 	took     []time.Duration
@@ -79,7 +114,7 @@ func (r *result) say(format string, args ...any) {
 	}
 }
 
-// control notes how many of the runs with the defence off were hurt.
+// control notes how many of the runs with the defence off failed.
 func (r *result) control(hurt, runs int) {
 	percent := 0
 	if runs > 0 {
@@ -95,7 +130,7 @@ const (
 	hurtOfFew   = 75
 )
 
-// controlled reports whether the fault was one: without the defence it hurts.
+// controlled reports whether the injected fault does harm, that is, whether enough runs failed without the defence.
 func (r *result) controlled() bool {
 	return r.Control == nil || *r.Control >= hurtPercent || r.controls < fewRuns && *r.Control >= hurtOfFew
 }
@@ -107,7 +142,7 @@ func (r *result) done() {
 	}
 }
 
-// holds reports whether the promise was kept, no other machine was tried, and the fault was one where there is a control.
+// holds reports whether the guarantee held, no other machine was contacted, and the control failed if there is one.
 func (r *result) holds() bool {
 	return r.Runs > 0 && r.Wrong+r.Failed+r.Hung == 0 && r.Outside == 0 && r.controlled()
 }
@@ -115,26 +150,28 @@ func (r *result) holds() bool {
 func main() {
 	obey()
 	carryOutReports()
-	names := flag.String("p", "", "the proofs to run, separated by commas (default: all)")
+	names := flag.String("p", "", "the `names` of the tests to run, separated by commas (default: all):\n"+testList())
 	first := flag.Uint64("seed", 1, "the first seed")
-	seeds := flag.Uint64("seeds", 20, "how many")
+	seeds := flag.Uint64("seeds", 20, "the number of seeds")
 	flag.Parse()
+	selected, err := selectTests(*names)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
 	ok := true
-	for _, p := range proofs {
-		if *names != "" && !slices.Contains(strings.Split(*names, ","), p.name) {
-			continue
-		}
+	for _, t := range selected {
 		dir, err := os.MkdirTemp("", "winnow-torture-*")
 		if err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(2)
 		}
-		r := p.prove(dir, *first, *seeds)
+		r := t.runIn(dir, *first, *seeds)
 		if err := os.RemoveAll(dir); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
 		for _, m := range r.messages {
-			fmt.Fprintln(os.Stderr, p.name+":", m)
+			fmt.Fprintln(os.Stderr, t.name+":", m)
 		}
 		line, err := json.Marshal(r)
 		if err != nil {

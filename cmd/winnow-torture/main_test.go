@@ -2,26 +2,31 @@ package main
 
 import (
 	"os"
+	"strings"
 	"testing"
 )
 
-// TestMain lets the proof of killed writers start this program as one.
+// TestMain lets killed-writes and killed-schedulers start the test binary as the process that they kill.
 func TestMain(m *testing.M) {
 	obey()
 	carryOutReports()
 	os.Exit(m.Run())
 }
 
-// TestProofs runs each proof at gate size; the long runs are for the command.
-func TestProofs(t *testing.T) {
-	seeds := map[string]uint64{"P1": 3, "P2": 2, "P3": 8, "P14": 2, "P15": 12, "P19": 12, "P27": 4, "P28": 12, "P34": 500, "P36": 1000, "P37": 2, "P38": 8, "P39": 2, "history": 10, "caches": 60, "points": 2}
-	for _, p := range proofs {
+// TestFaultInjection runs each test with a few seeds. The long runs are left to the command.
+func TestFaultInjection(t *testing.T) {
+	seeds := map[string]uint64{
+		"same-result": 3, "split-boundaries": 2, "killed-workers": 8, "broken-s3-reads": 2, "replaced-objects": 12, "resource-leaks": 12,
+		"slow-clients": 4, "cancelled-queries": 12, "malformed-messages": 500, "malformed-statements": 1000, "unreadable-rows": 2,
+		"killed-writes": 8, "killed-schedulers": 2, "history": 10, "caches": 60, "fault-points": 2,
+	}
+	for _, p := range faultTests {
 		t.Run(p.name, func(t *testing.T) {
 			n, ok := seeds[p.name]
 			if !ok {
-				t.Fatalf("%s has no gate size", p.name)
+				t.Fatalf("%s has no number of seeds", p.name)
 			}
-			r := p.prove(t.TempDir(), 1, n)
+			r := p.runIn(t.TempDir(), 1, n)
 			for _, m := range r.messages {
 				t.Log(m)
 			}
@@ -30,9 +35,25 @@ func TestProofs(t *testing.T) {
 				if r.Control != nil {
 					control = *r.Control
 				}
-				t.Errorf("%s (%s): %d runs, %d wrong, %d failed, %d hung, %d times outside, control %d %%", p.name, p.says, r.Runs, r.Wrong, r.Failed, r.Hung, r.Outside, control)
+				t.Errorf("%s (%s): %d runs, %d wrong, %d failed, %d hung, %d times outside, control %d %%", p.name, p.checks, r.Runs, r.Wrong, r.Failed, r.Hung, r.Outside, control)
 			}
 			t.Logf("%d runs, p95 %d ms", r.Runs, r.P95)
 		})
+	}
+}
+
+func TestSelectTests(t *testing.T) {
+	for alias, name := range aliases {
+		got, err := selectTests(alias + ",caches")
+		if err != nil || len(got) != 2 || got[0].name != name || got[1].name != "caches" {
+			t.Errorf("%s,caches selects %v, %v", alias, got, err)
+		}
+	}
+	if all, err := selectTests(""); err != nil || len(all) != len(faultTests) {
+		t.Errorf("an empty list selects %d tests, %v", len(all), err)
+	}
+	_, err := selectTests("caches,typo")
+	if err == nil || !strings.Contains(err.Error(), `"typo"`) || !strings.Contains(err.Error(), "killed-writes") {
+		t.Errorf("the error for an unknown name is %v", err)
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
-// stall is the longest time without a byte in the proofs. It is shorter than the product's 20 s, to save time, and long enough for a busy machine.
+// stall is the longest time without a byte in the tests. It is shorter than the product's 20 s, to save time, and long enough for a busy machine.
 const stall = 1500 * time.Millisecond
 
 // storesOf returns the product's store of srv's bucket, or one without its defences.
@@ -162,9 +162,9 @@ func send(w http.ResponseWriter, answer *httptest.ResponseRecorder, n int) {
 	http.NewResponseController(w).Flush()
 }
 
-// brokenReads runs one question per seed over tables in a bucket, of whose reads one in four breaks; each fault is a run. Then it does the same
+// brokenS3Reads runs one query per seed over tables in a bucket, of whose reads one in four breaks; each fault is a run. Then it does the same
 // without defences.
-func brokenReads(out *fence, dir string, first, seeds uint64) (r result) {
+func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 	all, err := archive(dir)
 	srv := s3test.New()
 	defer srv.Close()
@@ -176,14 +176,14 @@ func brokenReads(out *fence, dir string, first, seeds uint64) (r result) {
 		r.say("set up: %v", err)
 		return r
 	}
-	st := &stage{dir: dir, want: answers(all), r: r}
+	st := &stage{dir: dir, want: expectedResults(all), r: r}
 	hurt, tried := 0, 0
 	for seed := first; seed < first+seeds; seed++ {
 		rnd := rand.New(rand.NewPCG(seed, 14))
-		i, workers := rnd.IntN(len(questions)), pick(rnd, 0, 3)
+		i, workers := rnd.IntN(len(knownQueries)), pick(rnd, 0, 3)
 		ask := func(dice *rand.Rand, defended bool) (*script, []string, error) {
 			s := &script{srv: srv, rnd: dice}
-			got, err := askBucket(out, filepath.Join(dir, "world"), bucket{srv, defended, s.before, workers}, ddl("s3://b"), questions[i].sql)
+			got, err := askBucket(out, filepath.Join(dir, "world"), bucket{srv, defended, s.before, workers}, ddl("s3://b"), knownQueries[i].sql)
 			return s, got, err
 		}
 		begun := time.Now()
@@ -193,7 +193,7 @@ func brokenReads(out *fence, dir string, first, seeds uint64) (r result) {
 		st.r.Runs += s.faults - 1 // judge has counted one
 		if s.unpinned != "" {
 			st.r.Wrong++
-			st.r.say("seed %d: %s: read without a version %q", seed, questions[i].sql, s.unpinned)
+			st.r.say("seed %d: %s: read without a version %q", seed, knownQueries[i].sql, s.unpinned)
 		}
 		st.goesOn(out, srv, seed)
 		if s, got, err = ask(rnd, false); s.faults > 0 {
@@ -269,11 +269,11 @@ func upload(srv *s3test.Server, dir string, folders ...string) error {
 type bucket struct {
 	srv      *s3test.Server
 	defended bool
-	before   func(http.ResponseWriter, *http.Request) bool // while the question is asked
+	before   func(http.ResponseWriter, *http.Request) bool // while the query is asked
 	workers  int
 }
 
-// askBucket runs one question in a new world with the tables of ddl.
+// askBucket runs one query in a new world with the tables of ddl.
 func askBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, error) {
 	b.srv.Before(nil)
 	w, err := newWorld(out, dir, settings{workers: b.workers, splitSize: 1 << 10, stores: storesOf(out, b.srv, b.defended)})

@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
-// writerEnv has an order, as JSON, if the process is a writer that may be killed and not a proof.
+// writerEnv has an order, as JSON, if the process is a writer that may be killed and not a test.
 const writerEnv = "WINNOW_TORTURE_WRITER"
 
 // order is a statement that a separate process runs.

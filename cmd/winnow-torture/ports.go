@@ -25,9 +25,9 @@ import (
 // heapGrowth is how much the heap may grow under hostile messages.
 const heapGrowth = 64 << 20
 
-// hostileBytes sends one broken message per seed to one of the ports: Flight SQL, the RPC of workers and coordinator, gossip. The process must
+// malformedMessages sends one broken message per seed to one of the ports: Flight SQL, the RPC of workers and coordinator, gossip. The process must
 // still live and respond afterwards, and not use more memory than heapGrowth.
-func hostileBytes(out *fence, dir string, first, seeds uint64) result {
+func malformedMessages(out *fence, dir string, first, seeds uint64) result {
 	st := newStage(out, dir)
 	if st.want == nil {
 		return st.r
@@ -88,7 +88,7 @@ func newPorts(st *stage) (*ports, error) {
 		return nil, err
 	}
 	p := &ports{w: w, conns: map[string]*grpc.ClientConn{}}
-	for _, q := range questions {
+	for _, q := range knownQueries {
 		if _, err := w.ask(context.Background(), q.sql); err != nil {
 			return nil, err
 		}
@@ -216,7 +216,7 @@ func noise(r *rand.Rand, network, address string, b []byte) {
 
 // well checks that every port still does its work.
 func (p *ports) well(st *stage, seed uint64) {
-	got, err := p.w.ask(context.Background(), questions[1].sql)
+	got, err := p.w.ask(context.Background(), knownQueries[1].sql)
 	st.judge(1, got, err, seed, never)
 	st.r.Runs--
 	if !slices.ContainsFunc(p.gossip.Nodes(), func(n member.Node) bool { return n.Name == "a" }) {

@@ -102,10 +102,10 @@ func (o *overwriter) before(_ http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// replaced replaces an object before the k-th read of itself or of another object, or before the k-th listing, once, or at every read of itself.
+// replacedObjects replaces an object before the k-th read of itself or of another object, or before the k-th listing, once, or at every read of itself.
 // The result must be that of the bucket at some moment. CHANGED with the object's name is allowed if rows were already returned, or if the retry
 // also met a change.
-func replaced(out *fence, dir string, first, seeds uint64) (r result) {
+func replacedObjects(out *fence, dir string, first, seeds uint64) (r result) {
 	srv := s3test.New()
 	defer srv.Close()
 	hurt, tried := 0, 0

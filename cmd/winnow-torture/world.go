@@ -143,7 +143,7 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	here := dispatch.InProcess{Base: w.base(s, m, set)}
 	cfg := coord.Config{
 		Set: set, Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Version: "torture", Cache: here.Base.Cache,
-		AnswerBytes: -1, // a question is asked to be worked out
+		AnswerBytes: -1, // a query is asked to be worked out
 		Runner:      here, Members: member.Fixed{{Name: "here", Slots: 2}}, BatchRows: s.batchRows, NoWorkers: 5 * time.Second,
 		Splits: splits.Config{TargetBytes: s.splitSize, MaxFiles: 512, Listings: 4}, BroadcastBytes: 4 << 10,
 	}

@@ -414,9 +414,9 @@ func killWriters(out *fence, dir, scheme string, seed uint64, kills, off int) (w
 // controlKills limits the number of writers that are killed until a rule that is off causes an error.
 const controlKills = 200
 
-// killedWriters kills processes that insert, overwrite, create, drop and rename, at each of their steps, on three stores. Each rule of
+// killedWrites kills processes that insert, overwrite, create, drop and rename, at each of their steps, on three stores. Each rule of
 // commit is then left out, and that must show.
-func killedWriters(out *fence, dir string, first, seeds uint64) (r result) {
+func killedWrites(out *fence, dir string, first, seeds uint64) (r result) {
 	for i, scheme := range []string{"", "s3", "hdfs"} {
 		kills := int(seeds)/3 + 1
 		w, err := killWriters(out, filepath.Join(dir, "store"+strconv.Itoa(i)), scheme, first+uint64(i), kills, 0)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// row is one record of the table that the questions are about.
+// row is one record of the table that the queries are about.
 type row struct {
 	id, key int
 	text    string // "" is written as \N and read as NULL
@@ -77,13 +77,13 @@ func ddl(dir string) string {
 create external table d (k int, name string) row format delimited fields terminated by '\t' location '%[1]s/d'`, dir)
 }
 
-// question is a query with its expected result, computed from the rows that were written.
-type question struct {
+// knownQuery is a query with its expected result, computed from the rows that were written.
+type knownQuery struct {
 	sql  string
 	want func(all []row) []string
 }
 
-var questions = []question{
+var knownQueries = []knownQuery{
 	{"select count(*), sum(id), count(s) from t", func(all []row) []string {
 		n, sum, texts := 0, 0, 0
 		for _, r := range all {
@@ -180,10 +180,10 @@ func byKey(all []row, line func(k int, rs []row) string) (out []string) {
 	return out
 }
 
-// answers returns the expected results of the questions, sorted.
-func answers(all []row) [][]string {
-	out := make([][]string, len(questions))
-	for i, q := range questions {
+// expectedResults returns the expected results of the queries, sorted.
+func expectedResults(all []row) [][]string {
+	out := make([][]string, len(knownQueries))
+	for i, q := range knownQueries {
 		out[i] = q.want(all)
 		slices.Sort(out[i])
 	}

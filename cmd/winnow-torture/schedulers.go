@@ -24,10 +24,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// runnerEnv is the environment variable with the folder of a process that runs scheduled queries for reportsOnce. Such a process runs no proof.
+// runnerEnv is the environment variable with the folder of a process that runs scheduled queries for killedSchedulers. Such a process runs no test.
 const runnerEnv = "WINNOW_TORTURE_RUNNER"
 
-// clockFile has the current time for all processes of reportsOnce, in seconds since 1970.
+// clockFile has the current time for all processes of killedSchedulers, in seconds since 1970.
 const clockFile = "clock"
 
 // simulated returns the machine of a process whose clock is in dir.
@@ -95,7 +95,7 @@ func carryOutReports() {
 	os.Exit(1)
 }
 
-// The scheduled queries of the proof: into a table each hour, and into a workbook each day, at times that clocks skip and show twice.
+// The scheduled queries of the test: into a table each hour, and into a workbook each day, at times that clocks skip and show twice.
 var timely = []struct{ name, when, zone, target string }{
 	{"hourly", "5 * * * *", "Europe/Berlin", "log"},
 	{"berlin", "15 2 * * *", "Europe/Berlin", "sheet"},
@@ -111,10 +111,10 @@ const (
 	outage    = 2 * time.Hour
 )
 
-// reportsOnce lets two processes run reports for twice 60 days of a simulated clock, over both changes of summer time and an outage of two hours.
+// killedSchedulers lets two processes run reports for twice 60 days of a simulated clock, over both changes of summer time and an outage of two hours.
 // It kills them at random moments, seeds times. Each planned run must have its row once. With fewer than 60 seeds it simulates as many days,
 // starting before the clocks change in Berlin.
-func reportsOnce(out *fence, dir string, first, seeds uint64) (r result) {
+func killedSchedulers(out *fence, dir string, first, seeds uint64) (r result) {
 	starts, days := []time.Time{time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC), time.Date(2027, 9, 25, 0, 0, 0, 0, time.UTC)}, wholeDays
 	if seeds < wholeDays {
 		starts, days = []time.Time{time.Date(2027, 3, 27, 12, 0, 0, 0, time.UTC), time.Date(2027, 10, 30, 12, 0, 0, 0, time.UTC)}, int(seeds)
