@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cmd/internal/demodata"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -179,7 +180,8 @@ func demoRun(ctx context.Context, conn *coord.Conn, sql string, out io.Writer) e
 			rec.Release()
 		}
 	}
-	if err := shell.WriteTable(ctx, out, res.Schema, time.UTC, res.Next); err != nil {
+	opts := render.Options{Cells: render.Cells{Null: "NULL", Zone: time.UTC}, Header: true, Width: shell.TerminalWidth(out)}
+	if err := render.Write(out, "table", res.Schema, opts, render.Batches(ctx, res.Next)); err != nil {
 		return err
 	}
 	if err := res.Close(); err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
-	"github.com/winnowdb/winnow/cmd/internal/web"
 	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/proto/diag"
 )

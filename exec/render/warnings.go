@@ -18,8 +18,8 @@ type notice struct {
 	text  string // of the first, or of the column
 	file  string // of a column's bad values
 	count int64  // of those
-	more  int    // files with the same fault
-	mild  bool   // the rows are right all the same
+	more  int    // files with the same problem
+	mild  bool   // the rows are correct nevertheless
 }
 
 // String returns the line that is shown.
@@ -42,7 +42,7 @@ func (n notice) String() string {
 // path matches an absolute path or a URL.
 var path = lazyregexp.New(`(^|[\s"(])/|://`)
 
-// variable matches the parts in which warnings of one kind differ: paths, texts of the data and numbers.
+// variable matches the parts in which warnings of one kind differ: paths, strings of the data and numbers.
 var variable = lazyregexp.New(`"(?:[^"\\]|\\.)*"|\S*/\S*|\d+`)
 
 // notices returns the warnings of a statement, one line for each kind. Warnings about wrong rows come first.
@@ -104,7 +104,7 @@ const WarningHeader = "winnow-warning"
 
 // HeaderWarnings returns the first warnings as values of WarningHeader: printable ASCII, and short enough for the limits of clients and proxies.
 func HeaderWarnings(stats *winnowpb.Stats) []string {
-	const mostBytes = 600
+	const maxBytes = 600
 	all := Warnings(stats)
 	out := all[:min(len(all), MaxWarnings)]
 	for i, text := range out {
@@ -116,7 +116,7 @@ func HeaderWarnings(stats *winnowpb.Stats) []string {
 				b = append(b, byte(r))
 			}
 		}
-		out[i] = string(b[:min(len(b), mostBytes)])
+		out[i] = string(b[:min(len(b), maxBytes)])
 	}
 	return out
 }

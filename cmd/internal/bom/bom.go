@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/winnowdb/winnow/cmd/internal/web"
+	"github.com/winnowdb/winnow/cluster/server/web"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 

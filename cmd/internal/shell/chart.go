@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/render"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 // kept has the data of the last result for charts: texts for labels, and numbers to draw.
 type kept struct {
 	schema *arrow.Schema
-	cells  cells
+	cells  render.Cells
 	rows   [][]string
 }
 
@@ -38,8 +39,8 @@ func (k *kept) add(rec arrow.Record) {
 	for i := 0; i < int(rec.NumRows()) && len(k.rows) < maxKept; i++ {
 		row := make([]string, rec.NumCols())
 		for j, col := range rec.Columns() {
-			if !isNull(col, i) {
-				row[j] = oneLine(k.cells.text(col, i))
+			if !render.IsNull(col, i) {
+				row[j] = render.OneLine(k.cells.Text(col, i))
 			}
 		}
 		k.rows = append(k.rows, row)
@@ -67,13 +68,13 @@ func (s *Shell) chart(_ context.Context, arg string) error {
 			kind = "line"
 		}
 	}
-	columns := s.columnsOf(s.opts.Out)
+	columns := TerminalWidth(s.opts.Out)
 	if columns < 40 {
 		columns = 80
 	}
 	text := s.kept.schema.Field(column).Name + "\n"
 	if n := len(values); kind == "bar" && s.most > 0 && n > s.most {
-		text += bars(labels[:s.most], values[:s.most], columns) + shortened(n, s.most)
+		text += bars(labels[:s.most], values[:s.most], columns) + render.TruncationNote(n, s.most)
 	} else if kind == "bar" {
 		text += bars(labels, values, columns)
 	} else {
@@ -83,8 +84,8 @@ func (s *Shell) chart(_ context.Context, arg string) error {
 	return quiet(s.out.Flush())
 }
 
-// columnsOf returns the width of the terminal w in cells; 0 if w is not a terminal.
-func (s *Shell) columnsOf(w io.Writer) int {
+// TerminalWidth returns the width of the terminal w in cells; 0 if w is not a terminal.
+func TerminalWidth(w io.Writer) int {
 	if f, ok := w.(*os.File); ok {
 		if n, _, err := term.GetSize(int(f.Fd())); err == nil {
 			return n
@@ -138,7 +139,7 @@ func (k *kept) series(column int) (labels []string, values []float64) {
 // figure formats a value for people: whole numbers have commas.
 func figure(v float64) string {
 	if v == math.Trunc(v) && math.Abs(v) < 1e15 {
-		return grouped(int64(v))
+		return render.Thousands(int64(v))
 	}
 	return strconv.FormatFloat(v, 'g', 6, 64)
 }
@@ -147,7 +148,7 @@ func figure(v float64) string {
 func bars(labels []string, values []float64, columns int) string {
 	widest, most, figures := 0, 0.0, 0
 	for i, v := range values {
-		widest = max(widest, min(labelWidth, width(labels[i])))
+		widest = max(widest, min(labelWidth, render.Width(labels[i])))
 		if !math.IsNaN(v) {
 			most, figures = max(most, math.Abs(v)), max(figures, len(figure(v)))
 		}
@@ -155,8 +156,8 @@ func bars(labels []string, values []float64, columns int) string {
 	room := max(8, columns-widest-figures-4)
 	var b strings.Builder
 	for i, v := range values {
-		label := cut(labels[i], widest)
-		b.WriteString(label + strings.Repeat(" ", widest-width(label)) + " ")
+		label := render.Truncate(labels[i], widest)
+		b.WriteString(label + strings.Repeat(" ", widest-render.Width(label)) + " ")
 		if math.IsNaN(v) {
 			b.WriteString("\n")
 			continue
@@ -234,7 +235,7 @@ func line(labels []string, values []float64, columns int) string {
 		}
 		fmt.Fprintf(&b, "%*s ┤%s\n", side, text, strings.TrimRight(string(row), "⠀"))
 	}
-	first, last := cut(labels[0], room/2-1), cut(labels[len(labels)-1], room/2-1)
-	b.WriteString(strings.Repeat(" ", side+2) + first + strings.Repeat(" ", max(1, room-width(first)-width(last))) + last + "\n")
+	first, last := render.Truncate(labels[0], room/2-1), render.Truncate(labels[len(labels)-1], room/2-1)
+	b.WriteString(strings.Repeat(" ", side+2) + first + strings.Repeat(" ", max(1, room-render.Width(first)-render.Width(last))) + last + "\n")
 	return b.String()
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/cmd/internal/lineedit"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/render"
 )
 
 // completionWait is how long Tab may wait for the names of tables and columns.
@@ -273,7 +274,7 @@ func (s *Shell) column(ctx context.Context, sql string) []string {
 	var out []string
 	err := s.each(ctx, sql, func(rec arrow.Record) {
 		for i := range int(rec.NumRows()) {
-			out = append(out, strings.TrimSpace(cells{}.text(rec.Column(0), i)))
+			out = append(out, strings.TrimSpace(render.Cells{}.Text(rec.Column(0), i)))
 		}
 	})
 	if err != nil {

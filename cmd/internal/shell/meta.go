@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -19,6 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/docs"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/parse"
 )
 
@@ -54,7 +54,7 @@ func commands() []command {
 		{name: `\rows`, help: "how many rows of a long result are shown: N, all", run: (*Shell).setRows, takes: aChoice, choices: []string{"all"}},
 		{name: `\timing`, help: "show how long a statement took: on, off", run: (*Shell).setTiming, takes: aChoice, choices: toggle},
 		{name: `\warnings`, help: "all warnings of the last statement", run: func(s *Shell, _ context.Context, _ string) error { s.warn(true); return nil }},
-		{name: `\format`, help: "set the output format", run: (*Shell).setFormat, takes: aChoice, choices: slices.Sorted(maps.Keys(formats))},
+		{name: `\format`, help: "set the output format", run: (*Shell).setFormat, takes: aChoice, choices: render.Formats()},
 		{name: `\o`, help: "send rows to a file; without a name back here", run: (*Shell).redirect, takes: aFile},
 		{name: `\i`, help: "run a file of statements", run: func(s *Shell, ctx context.Context, arg string) error { return s.source(ctx, unquote(arg)) }, takes: aFile},
 		{name: `\set`, help: "list or set settings", sql: "set %s"},
@@ -214,8 +214,8 @@ func (s *Shell) setRows(_ context.Context, arg string) error {
 }
 
 func (s *Shell) setFormat(_ context.Context, arg string) error {
-	if _, ok := formats[arg]; !ok {
-		return s.fail(unknownFormat(arg))
+	if err := render.CheckFormat(arg); err != nil {
+		return s.fail(err)
 	}
 	s.opts.Format, s.opts.byDefault = arg, false
 	return nil
@@ -235,7 +235,7 @@ func formatOf(file string) string {
 	if name == "md" {
 		name = "markdown"
 	}
-	if _, ok := formats[name]; ok {
+	if render.CheckFormat(name) == nil {
 		return name
 	}
 	return "table"
@@ -365,7 +365,7 @@ func (s *Shell) child(cmd *exec.Cmd) error {
 // system runs a command. One that fails ends no script.
 func (s *Shell) system(ctx context.Context, arg string) error {
 	_ = s.child(exec.CommandContext(ctx, "sh", "-c", arg)) // it has been shown
-	if columns := s.columnsOf(s.opts.Err); columns > 0 && s.person != nil {
+	if columns := TerminalWidth(s.opts.Err); columns > 0 && s.person != nil {
 		// The prompt needs a whole line. Output without a line end stays visible, because these blanks fill its row.
 		fmt.Fprint(s.opts.Err, "\x1b[2m⏎\x1b[0m"+strings.Repeat(" ", columns-1)+"\r\x1b[K")
 	}
@@ -378,9 +378,9 @@ func (s *Shell) describe(ctx context.Context, table string) error {
 	sql := "describe " + table
 	err := s.each(ctx, sql, func(rec arrow.Record) {
 		for i := range int(rec.NumRows()) {
-			names = append(names, cells{}.text(rec.Column(0), i))
-			types = append(types, cells{}.text(rec.Column(1), i))
-			comments = append(comments, cells{}.text(rec.Column(2), i))
+			names = append(names, render.Cells{}.Text(rec.Column(0), i))
+			types = append(types, render.Cells{}.Text(rec.Column(1), i))
+			comments = append(comments, render.Cells{}.Text(rec.Column(2), i))
 		}
 	})
 	if err != nil {
@@ -398,12 +398,12 @@ func (s *Shell) describe(ctx context.Context, table string) error {
 	}
 	widestName, widestType := 0, 0
 	for i := range names {
-		widestName, widestType = max(widestName, width(names[i])), max(widestType, min(labelWidth, width(types[i])))
+		widestName, widestType = max(widestName, render.Width(names[i])), max(widestType, min(labelWidth, render.Width(types[i])))
 	}
 	for i, name := range names {
-		line := "  " + name + strings.Repeat(" ", widestName-width(name)+2) + types[i]
+		line := "  " + name + strings.Repeat(" ", widestName-render.Width(name)+2) + types[i]
 		if comments[i] != "" {
-			line += strings.Repeat(" ", max(0, widestType-width(types[i]))+2) + "-- " + oneLine(comments[i])
+			line += strings.Repeat(" ", max(0, widestType-render.Width(types[i]))+2) + "-- " + render.OneLine(comments[i])
 		}
 		s.out.WriteString(line + "\n")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
@@ -67,7 +68,7 @@ func (s *Shell) priceOf(ctx context.Context, sql string) (price, bool) {
 	}
 	err := s.each(ctx, "explain "+sql, func(rec arrow.Record) {
 		for i := range int(rec.NumRows()) {
-			p.add(cells{}.text(rec.Column(0), i))
+			p.add(render.Cells{}.Text(rec.Column(0), i))
 		}
 	})
 	return p, err == nil && p.scans > 0
@@ -93,17 +94,17 @@ func (p price) String() string {
 	var parts []string
 	switch {
 	case p.unknown:
-		parts = append(parts, grouped(p.partitions)+" partitions")
+		parts = append(parts, render.Thousands(p.partitions)+" partitions")
 	case p.total > p.scans: // a table without partitions counts as one
-		parts = append(parts, fmt.Sprintf("%s of %s partitions", grouped(p.partitions), grouped(p.total)))
+		parts = append(parts, fmt.Sprintf("%s of %s partitions", render.Thousands(p.partitions), render.Thousands(p.total)))
 	}
 	files := "files"
 	if p.files == 1 {
 		files = "file"
 	}
-	parts = append(parts, grouped(p.files)+" "+files, BytesText(p.bytes))
+	parts = append(parts, render.Thousands(p.files)+" "+files, BytesText(p.bytes))
 	if p.requests > 0 {
-		parts = append(parts, grouped(p.requests)+" requests")
+		parts = append(parts, render.Thousands(p.requests)+" requests")
 	}
 	return strings.Join(parts, ", ")
 }

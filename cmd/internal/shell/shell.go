@@ -49,7 +49,6 @@ type Options struct {
 	Ask       time.Duration // a person is asked before a question that will take longer; 0: never
 
 	byDefault bool // Format was chosen by where Out goes
-	most      int  // rows that are shown of an answer; 0: all
 }
 
 // Shell runs statements and shows their rows.
@@ -84,15 +83,15 @@ func New(opts Options) (*Shell, error) {
 			opts.Format = "table"
 		}
 	}
-	if _, ok := formats[opts.Format]; !ok {
-		return nil, unknownFormat(opts.Format)
+	if err := render.CheckFormat(opts.Format); err != nil {
+		return nil, err
 	}
 	for flag, v := range map[string]string{"--progress": opts.Progress, "--color": opts.Color} {
 		if v != "" && v != "auto" && v != "always" && v != "never" {
 			return nil, fmt.Errorf("%s is auto, always or never, not %q", flag, v)
 		}
 	}
-	return &Shell{opts: opts, out: bufio.NewWriterSize(opts.Out, 64<<10), timing: true, most: shownRows, speed: readSpeed(opts.Speed)}, nil
+	return &Shell{opts: opts, out: bufio.NewWriterSize(opts.Out, render.BufferSize), timing: true, most: shownRows, speed: readSpeed(opts.Speed)}, nil
 }
 
 // IsTerminal reports whether f is a terminal.
@@ -187,12 +186,15 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 		}
 		return err
 	}
-	w := s.writer(rows.Schema())
+	w, err := s.writer(rows.Schema())
+	if err != nil {
+		return err
+	}
 	for {
 		rec, err := rows.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			bar.stop()
-			if err := w.end(); err != nil {
+			if err := w.Close(); err != nil {
 				return err
 			}
 			return s.out.Flush()
@@ -202,7 +204,7 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 		}
 		bar.stop()
 		s.kept.add(rec)
-		err = w.rows(rec)
+		err = w.Write(rec)
 		rec.Release()
 		if err == nil && s.out.Buffered() > 0 && isTerminal(s.opts.Out) {
 			err = s.out.Flush()
@@ -214,22 +216,24 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 }
 
 // writer returns the writer for rows with this schema.
-func (s *Shell) writer(schema *arrow.Schema) writer {
-	opts, c := s.opts, cells{null: s.opts.Null, zone: zoneOf(s.opts.Client, schema)}
+func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
+	cells := render.Cells{Null: s.opts.Null, Zone: zoneOf(s.opts.Client, schema)}
+	opts := render.Options{Cells: cells, Header: s.opts.Header, Guard: s.opts.Guard, Width: TerminalWidth(s.opts.Out)}
 	if s.person != nil {
-		s.kept = kept{schema: schema, cells: c}
-		if isTerminal(opts.Out) {
-			opts.most = s.most
+		s.kept = kept{schema: schema, cells: cells}
+		if isTerminal(s.opts.Out) {
+			opts.MaxRows = s.most
 		}
 	}
-	if opts.byDefault && len(schema.Fields()) == 1 && schema.Field(0).Name == "explain" {
-		p := &planWriter{w: s.out, plain: opts.Format == "table", cells: c, format: func() writer { return formats[opts.Format](s.out, schema, opts, c) }}
-		if isTerminal(opts.Out) {
+	format := func() (render.Writer, error) { return render.NewWriter(s.out, s.opts.Format, schema, opts) }
+	if s.opts.byDefault && len(schema.Fields()) == 1 && schema.Field(0).Name == "explain" {
+		p := &planWriter{w: s.out, plain: s.opts.Format == "table", cells: cells, format: format}
+		if isTerminal(s.opts.Out) {
 			p.cost = s.cost
 		}
-		return p
+		return p, nil
 	}
-	return formats[opts.Format](s.out, schema, opts, c)
+	return format()
 }
 
 // summary writes the warnings, and the last line with the figures of the statement.

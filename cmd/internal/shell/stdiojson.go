@@ -63,7 +63,7 @@ func appendAnswer(ctx context.Context, dst []byte, c client.Client, request []by
 		dst, err = appendResult(ctx, dst, c, req.SQL)
 	}
 	if err != nil {
-		dst = append(appendJSONString(append(dst[:start], `{"error":`...), []byte(err.Error())), '}')
+		dst = append(render.AppendJSONString(append(dst[:start], `{"error":`...), []byte(err.Error())), '}')
 	}
 	return append(dst, '\n')
 }
@@ -123,7 +123,7 @@ func appendWarnings(dst []byte, rows client.Rows) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendJSONString(dst, []byte(text))
+		dst = render.AppendJSONString(dst, []byte(text))
 	}
 	return append(dst, ']')
 }
@@ -135,7 +135,7 @@ func appendRow(dst []byte, cols []arrow.Array, i int, zone *time.Location) []byt
 		if j > 0 {
 			dst = append(dst, ',')
 		}
-		if isNull(col, i) {
+		if render.IsNull(col, i) {
 			dst = append(dst, "null"...)
 			continue
 		}
@@ -154,7 +154,7 @@ func closeText(dst []byte, from int) []byte {
 	case utf8.Valid(text):
 		return datatype.AppendQuoted(dst[:from], string(text))
 	default:
-		return appendJSONString(dst[:from], slices.Clone(text))
+		return render.AppendJSONString(dst[:from], slices.Clone(text))
 	}
 }
 

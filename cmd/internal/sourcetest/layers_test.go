@@ -24,7 +24,7 @@ var banned = []struct {
 }{
 	{"cluster/worker", "planner", nil},
 	{"cluster/worker", "catalog", nil},
-	{"exec", "connectors", []string{"connectors", "connectors/stores/diskcache", "connectors/sys"}},
+	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
 	{"catalog", "exec", []string{"exec/datatype"}},
 	// Operators build on what they have in common; sorting is the one family that others use.

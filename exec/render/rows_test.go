@@ -1,4 +1,4 @@
-package shell
+package render
 
 import (
 	"bufio"
@@ -55,8 +55,8 @@ func TestExportEqualsCells(t *testing.T) {
 	} {
 		var got strings.Builder
 		w := bufio.NewWriter(&got)
-		to := formats[format](w, schema, Options{}, cells{null: "NULL"})
-		for _, err := range []error{to.rows(rec.NewSlice(0, 1)), to.rows(rec.NewSlice(1, rec.NumRows())), to.end(), w.Flush()} {
+		to := formats[format](w, schema, Options{Cells: Cells{Null: "NULL"}})
+		for _, err := range []error{to.Write(rec.NewSlice(0, 1)), to.Write(rec.NewSlice(1, rec.NumRows())), to.Close(), w.Flush()} {
 			if err != nil {
 				t.Fatal(err)
 			}

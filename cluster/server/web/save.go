@@ -13,11 +13,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet/xlsx"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -38,13 +38,14 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	}
 	rows := u.rows.sorted(r.Context(), v)
 	out := &started{ResponseWriter: w}
+	opts := render.Options{Cells: render.Cells{Zone: u.rows.zone}, Header: true, Guard: true}
 	switch path.Ext(r.PathValue("name")) {
 	case ".csv":
 		out.kind = "text/csv; charset=utf-8"
-		err = shell.Write(out, "csv", u.rows.schema, u.rows.zone, "", rows)
+		err = render.Write(out, "csv", u.rows.schema, opts, rows)
 	case ".jsonl":
 		out.kind = "application/x-ndjson"
-		err = shell.Write(out, "jsonl", u.rows.schema, u.rows.zone, "", rows)
+		err = render.Write(out, "jsonl", u.rows.schema, opts, rows)
 	case ".xlsx":
 		out.kind = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 		err = workbook(r.Context(), out, s.cfg.Machine, u.rows, rows)

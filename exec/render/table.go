@@ -1,18 +1,13 @@
-package shell
+package render
 
 import (
 	"bufio"
-	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/rivo/uniseg"
-	"golang.org/x/term"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -25,7 +20,6 @@ type tableWriter struct {
 	w      *bufio.Writer
 	schema *arrow.Schema
 	opts   Options
-	cells  cells
 	sample [][]string
 	widths []int
 	drawn  bool
@@ -33,15 +27,15 @@ type tableWriter struct {
 	hidden int // columns that do not fit
 }
 
-func newTable(w *bufio.Writer, schema *arrow.Schema, o Options, c cells) writer {
-	return &tableWriter{w: w, schema: schema, opts: o, cells: c}
+func newTable(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
+	return &tableWriter{w: w, schema: schema, opts: o}
 }
 
-// width returns the number of terminal cells for s.
-func width(s string) int { return uniseg.StringWidth(s) }
+// Width returns the number of terminal cells for s.
+func Width(s string) int { return uniseg.StringWidth(s) }
 
-// oneLine shows control characters that would break the table.
-func oneLine(s string) string {
+// OneLine replaces the control characters that would break a table by visible ones.
+func OneLine(s string) string {
 	if !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		return s
 	}
@@ -53,9 +47,9 @@ func oneLine(s string) string {
 	}, s))
 }
 
-func (t *tableWriter) rows(rec arrow.Record) error {
+func (t *tableWriter) Write(rec arrow.Record) error {
 	for i := range int(rec.NumRows()) {
-		if t.n++; t.opts.most > 0 && t.n > t.opts.most {
+		if t.n++; t.opts.MaxRows > 0 && t.n > t.opts.MaxRows {
 			if !t.drawn {
 				t.head()
 			}
@@ -63,7 +57,7 @@ func (t *tableWriter) rows(rec arrow.Record) error {
 		}
 		row := make([]string, rec.NumCols())
 		for j, col := range rec.Columns() {
-			row[j] = oneLine(t.cells.text(col, i))
+			row[j] = OneLine(t.opts.Text(col, i))
 		}
 		if !t.drawn {
 			t.sample = append(t.sample, row)
@@ -85,9 +79,9 @@ func (t *tableWriter) head() {
 	t.drawn = true
 	t.widths = make([]int, len(t.schema.Fields()))
 	for j, f := range t.schema.Fields() {
-		t.widths[j] = max(1, width(f.Name))
+		t.widths[j] = max(1, Width(f.Name))
 		for _, row := range t.sample {
-			t.widths[j] = max(t.widths[j], width(row[j]))
+			t.widths[j] = max(t.widths[j], Width(row[j]))
 		}
 	}
 	t.fit()
@@ -112,14 +106,13 @@ func (t *tableWriter) head() {
 // minCell is the width below which a column is not cut.
 const minCell = 12
 
+// minWidth is the width of the narrowest terminal to which a table is fitted.
+const minWidth = 20
+
 // fit shortens wide columns, then hides the last ones, until a line fits the terminal.
 func (t *tableWriter) fit() {
-	f, ok := t.opts.Out.(*os.File)
-	if !ok {
-		return
-	}
-	cells, _, err := term.GetSize(int(f.Fd()))
-	if err != nil || cells < 20 {
+	cells := t.opts.Width
+	if cells < minWidth {
 		return
 	}
 	total := func() int {
@@ -153,8 +146,8 @@ func (t *tableWriter) line(row []string) error {
 		if j > 0 {
 			t.w.WriteString(" │")
 		}
-		text := cut(row[j], w)
-		pad := strings.Repeat(" ", max(0, w-width(text)))
+		text := Truncate(row[j], w)
+		pad := strings.Repeat(" ", max(0, w-Width(text)))
 		if datatype.IsNumeric(t.schema.Field(j).Type) {
 			text = pad + text
 		} else if j < len(t.widths)-1 {
@@ -165,9 +158,9 @@ func (t *tableWriter) line(row []string) error {
 	return t.w.WriteByte('\n')
 }
 
-// cut shortens s to w cells, the last one an ellipsis.
-func cut(s string, w int) string {
-	if width(s) <= w {
+// Truncate shortens s to w cells, the last one an ellipsis.
+func Truncate(s string, w int) string {
+	if Width(s) <= w {
 		return s
 	}
 	var b strings.Builder
@@ -183,15 +176,15 @@ func cut(s string, w int) string {
 	return b.String() + "…"
 }
 
-func (t *tableWriter) end() error {
+func (t *tableWriter) Close() error {
 	if !t.drawn {
 		t.head()
 	}
 	text := fmt.Sprintf("(%d rows)\n", t.n)
 	if t.n == 1 {
 		text = "(1 row)\n"
-	} else if t.opts.most > 0 && t.n > t.opts.most {
-		text = shortened(t.n, t.opts.most)
+	} else if t.opts.MaxRows > 0 && t.n > t.opts.MaxRows {
+		text = TruncationNote(t.n, t.opts.MaxRows)
 	}
 	_, err := t.w.WriteString(text)
 	if t.hidden > 0 {
@@ -200,26 +193,16 @@ func (t *tableWriter) end() error {
 	return err
 }
 
-// WriteTable draws the batches of next as a table; the clock of zone shows points in time.
-func WriteTable(ctx context.Context, out io.Writer, schema *arrow.Schema, zone *time.Location, next func(context.Context) (arrow.Record, error)) error {
-	w := bufio.NewWriter(out)
-	t := newTable(w, schema, Options{Out: out, Header: true}, cells{null: "NULL", zone: zone})
-	for {
-		rec, err := next(ctx)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		err = t.rows(rec)
-		rec.Release()
-		if err != nil {
-			return err
-		}
+// TruncationNote returns the line that says that only some of n rows are shown.
+func TruncationNote(n, shown int) string {
+	return fmt.Sprintf("(%s rows, %d shown; \\g | pages through all, \\rows all shows them from now on)\n", Thousands(int64(n)), shown)
+}
+
+// Thousands formats n with commas: 23,061.
+func Thousands(n int64) string {
+	text := strconv.FormatInt(n, 10)
+	for i := len(text) - 3; i > 0 && text[i-1] != '-'; i -= 3 {
+		text = text[:i] + "," + text[i:]
 	}
-	if err := t.end(); err != nil {
-		return err
-	}
-	return w.Flush()
+	return text
 }

@@ -1,4 +1,4 @@
-package shell
+package render
 
 import (
 	"bytes"
@@ -67,7 +67,7 @@ func TestJSONIsValid(t *testing.T) {
 			rec := array.NewRecord(arrow.NewSchema(fields, nil), columns, 1)
 			for _, format := range []string{"json", "jsonl"} {
 				var out bytes.Buffer
-				if err := Write(&out, format, rec.Schema(), time.UTC, "", func(yield func(arrow.Record, error) bool) { yield(rec, nil) }); err != nil {
+				if err := Write(&out, format, rec.Schema(), Options{Cells: Cells{Zone: time.UTC}}, func(yield func(arrow.Record, error) bool) { yield(rec, nil) }); err != nil {
 					t.Fatal(err)
 				}
 				var row map[string]any

@@ -1,0 +1,69 @@
+package shell
+
+import (
+	"bufio"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/proto/timezone"
+)
+
+// zoneOf returns the time zone in which a result's timestamps are shown: the session's. A client must request it from its server, so zoneOf does
+// that only if the result has such timestamps.
+func zoneOf(c client.Client, schema *arrow.Schema) *time.Location {
+	for _, f := range schema.Fields() {
+		if datatype.IsZoned(f.Type) {
+			if zone, err := timezone.Load(c.State().Zone); err == nil {
+				return zone
+			}
+		}
+	}
+	return time.UTC
+}
+
+// planWriter writes the result of EXPLAIN as plain text if it is a plan in JSON, or if it goes to a terminal.
+type planWriter struct {
+	w      *bufio.Writer
+	cells  render.Cells
+	plain  bool
+	format func() (render.Writer, error)
+	other  render.Writer // the format's, if the text is not written as it is
+	price  price
+	cost   func(price) string // nil: nobody is there to read it
+}
+
+func (p *planWriter) Write(rec arrow.Record) (err error) {
+	if p.other == nil && !p.plain {
+		if p.plain = p.cells.Text(rec.Column(0), 0) == "{"; !p.plain {
+			if p.other, err = p.format(); err != nil {
+				return err
+			}
+		}
+	}
+	if p.other != nil {
+		return p.other.Write(rec)
+	}
+	for i := range int(rec.NumRows()) {
+		text := p.cells.Text(rec.Column(0), i)
+		p.price.add(text)
+		if _, err := p.w.WriteString(text + "\n"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *planWriter) Close() error {
+	if p.other != nil {
+		return p.other.Close()
+	}
+	if p.price.scans > 0 && p.cost != nil {
+		_, err := p.w.WriteString("in all " + p.cost(p.price) + "\n")
+		return err
+	}
+	return nil
+}
