@@ -121,7 +121,7 @@ func (s *statement) checkPlaces(ctx context.Context, st ast.Statement) error {
 }
 
 // checkPlace is checkPlaces for one path that the binder has found. r are the rights of the user who reads it.
-func (s *statement) checkPlace(ctx context.Context, r *privileges.Rights, path string) error {
+func (s *statement) checkPlace(ctx context.Context, r *privileges.Set, path string) error {
 	if s.c.cfg.Rights == nil && s.c.cfg.Paths == nil || r != nil && r.Admin() && s.c.cfg.Paths == nil {
 		return nil
 	}
@@ -165,7 +165,7 @@ func (s *statement) allowedTable(ctx context.Context) func(t *catalog.Table) *di
 var fileHandlers = []string{"xlsx", "csv", "html"}
 
 // reaches returns an error if the user may not use a path.
-func (s *statement) reaches(ctx context.Context, r *privileges.Rights, p place) error {
+func (s *statement) reaches(ctx context.Context, r *privileges.Set, p place) error {
 	if connectors.ReadPath(p.path) == connectors.Stdin && !p.overwritten {
 		return diag.Place(connectors.NoStdin(), p.at.Span())
 	}

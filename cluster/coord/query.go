@@ -106,15 +106,15 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 			s.own = "the file " + ast.Quote(t.Path)
 			return s.file(ctx, t)
 		},
-		Place:        func(r *privileges.Rights, path string) error { return s.checkPlace(ctx, r, path) },
-		Files:        func(r *privileges.Rights, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
+		Place:        func(r *privileges.Set, path string) error { return s.checkPlace(ctx, r, path) },
+		Files:        func(r *privileges.Set, t *catalog.Table) error { return s.checkShared(ctx, r, t, false) },
 		Warn:         func(text string) { s.warned = append(s.warned, text) },
 		Incomparable: s.guesses.Compared, Expanded: s.guesses.Starred, Outer: s.guesses.Passed,
 	}, nil
 }
 
 // virtual returns the rows of a table that winnow makes itself; nil if there is no such table.
-func (s *statement) virtual(ctx context.Context, snap *catalog.Snapshot, r *privileges.Rights, db, table string) (*logical.Values, error) {
+func (s *statement) virtual(ctx context.Context, snap *catalog.Snapshot, r *privileges.Set, db, table string) (*logical.Values, error) {
 	v := virtualTables{s}
 	if err := virtualDenied(r, snap, db, table); err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ type Quota struct {
 }
 
 // of returns the quota of a user: what ALTER USER and ALTER ROLE have set, else q.
-func (q Quota) of(r *privileges.Rights) Quota {
+func (q Quota) of(r *privileges.Set) Quota {
 	if r == nil || r.Admin() {
 		return Quota{}
 	}
@@ -121,7 +121,7 @@ func (c *Coordinator) read(r *Running, n int64) error {
 }
 
 // usersTable returns a row for each user who has read something today, has queries under way or has a quota of their own: an administrator sees all.
-func (v virtualTables) usersTable(who *privileges.Rights) *logical.Values {
+func (v virtualTables) usersTable(who *privileges.Set) *logical.Values {
 	c := v.c
 	now := c.cfg.Machine.Now()
 	c.countPast()
@@ -162,7 +162,7 @@ func (v virtualTables) usersTable(who *privileges.Rights) *logical.Values {
 }
 
 // quotasTable returns a row for each user and role whose quota a statement has set; NULL is a limit that it has not set.
-func (v virtualTables) quotasTable(who *privileges.Rights) *logical.Values {
+func (v virtualTables) quotasTable(who *privileges.Set) *logical.Values {
 	t := newTyped("principal_name", "", "principal_type", "", "max_queries", int64(0), "max_bytes", int64(0))
 	if who == nil {
 		return t.rows

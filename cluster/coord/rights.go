@@ -89,7 +89,7 @@ func (c *Coordinator) visible(user string) catalog.Warehouse {
 }
 
 // rights returns the rights of the statement's user in the catalog as the statement sees it; nil if logins are off.
-func (s *statement) rights(ctx context.Context) (*privileges.Rights, error) {
+func (s *statement) rights(ctx context.Context) (*privileges.Set, error) {
 	if s.c.cfg.Rights == nil {
 		return nil, nil
 	}
@@ -101,7 +101,7 @@ func (s *statement) rights(ctx context.Context) (*privileges.Rights, error) {
 }
 
 // rights returns the rights of the connection's user in a snapshot; nil if logins are off.
-func (n *Conn) rights(snap *catalog.Snapshot) *privileges.Rights {
+func (n *Conn) rights(snap *catalog.Snapshot) *privileges.Set {
 	if n.coord.cfg.Rights == nil {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (s *statement) showRights(ctx context.Context, st *ast.ShowRights) (*Result
 }
 
 // own returns the statements of list that the user may see: their own, or all for an administrator.
-func own[T any](r *privileges.Rights, list []T, user func(T) string) []T {
+func own[T any](r *privileges.Set, list []T, user func(T) string) []T {
 	if r == nil || r.Admin() {
 		return list
 	}
@@ -224,7 +224,7 @@ func hidden(at ast.Node) error {
 
 // virtualDenied refuses tables that would reveal hidden data: "t$partitions", "t$files" and "t$errors" if the user may only see a part of t, and
 // the tables of sys and information_schema about the statements of others.
-func virtualDenied(r *privileges.Rights, snap *catalog.Snapshot, database, table string) error {
+func virtualDenied(r *privileges.Set, snap *catalog.Snapshot, database, table string) error {
 	if r == nil || r.Admin() {
 		return nil
 	}

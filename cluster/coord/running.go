@@ -287,7 +287,7 @@ func (n *Conn) Statement(ctx context.Context, id string) (*history.Statement, er
 }
 
 // watcher returns what the user may see; nil: everything.
-func (n *Conn) watcher(ctx context.Context) (*privileges.Rights, error) {
+func (n *Conn) watcher(ctx context.Context) (*privileges.Set, error) {
 	snap, err := n.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -296,7 +296,7 @@ func (n *Conn) watcher(ctx context.Context) (*privileges.Rights, error) {
 }
 
 // shown returns what who may know of q: of a closed plan no figures, no plan and no error.
-func shown(who *privileges.Rights, q *history.Statement) *history.Statement {
+func shown(who *privileges.Set, q *history.Statement) *history.Statement {
 	if !q.Closed || who == nil || who.Admin() {
 		return q
 	}

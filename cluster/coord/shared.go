@@ -75,7 +75,7 @@ func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
 
 // checkShared returns an error if t lets the user of r bypass the privileges of another table with the same files. It is asked at each use of t,
 // since privileges can be revoked, and the other table can be made later.
-func (s *statement) checkShared(ctx context.Context, r *privileges.Rights, t *catalog.Table, removes bool) error {
+func (s *statement) checkShared(ctx context.Context, r *privileges.Set, t *catalog.Table, removes bool) error {
 	if r == nil || !r.MayShare(t, removes) {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // virtualRuns returns the rows of a table of sys about statements, tasks, nodes and settings; nil if there is no such table.
-func (v virtualTables) virtualRuns(ctx context.Context, who *privileges.Rights, table string) (*logical.Values, error) {
+func (v virtualTables) virtualRuns(ctx context.Context, who *privileges.Set, table string) (*logical.Values, error) {
 	switch strings.ToLower(table) {
 	case "queries":
 		return v.queriesTable(who)
@@ -53,7 +53,7 @@ func (v virtualTables) runs() ([]*history.Statement, error) {
 	return append(out, past...), nil
 }
 
-func (v virtualTables) queriesTable(who *privileges.Rights) (*logical.Values, error) {
+func (v virtualTables) queriesTable(who *privileges.Set) (*logical.Values, error) {
 	all, err := v.runs()
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 const trinoRuntime = "system.runtime"
 
 // virtualRuntime returns the rows of a table of trinoRuntime; nil if there is no such table.
-func (v virtualTables) virtualRuntime(who *privileges.Rights, table string) (*logical.Values, error) {
+func (v virtualTables) virtualRuntime(who *privileges.Set, table string) (*logical.Values, error) {
 	switch strings.ToLower(table) {
 	case "queries":
 		return v.runtimeQueries(who)
@@ -50,7 +50,7 @@ func (v virtualTables) end(state string, started time.Time, wall time.Duration) 
 	return v.local(started.Add(wall))
 }
 
-func (v virtualTables) runtimeQueries(who *privileges.Rights) (*logical.Values, error) {
+func (v virtualTables) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
 	all, err := v.runs()
 	if err != nil {
 		return nil, err

@@ -42,9 +42,9 @@ type Env struct {
 	File func(t *ast.Table) (*catalog.Table, *logical.Values, error)
 	// Place returns an error if the user with these rights may not read a file that in_file names. In a view they are the rights of its owner. It may
 	// be nil.
-	Place func(r *privileges.Rights, path string) error
+	Place func(r *privileges.Set, path string) error
 	// Files returns an error if the user with these rights may not read t because another table has its files too. It may be nil.
-	Files func(r *privileges.Rights, t *catalog.Table) error
+	Files func(r *privileges.Set, t *catalog.Table) error
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
 	Star func(at diag.Span, columns string)
@@ -64,7 +64,7 @@ type Env struct {
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
 	Incomparable func(text string)
 	// Rights are the rights of the user; nil: everybody may read everything. The Snapshot is then the Catalog of these rights.
-	Rights *privileges.Rights
+	Rights *privileges.Set
 	// Closed is called when the plan reads data that the user may only see in part. It may be nil.
 	Closed func()
 }

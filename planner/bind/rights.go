@@ -168,7 +168,7 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 
 // within binds the statements that follow as another user's text: in their dialect and database, with all stored tables and functions that r may
 // read (nil: all), but without the session's temporary tables, settings and macros. The function that it returns ends this.
-func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Rights) (leave func()) {
+func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Set) (leave func()) {
 	old, oldDialect, db, foreign := b.env, b.d, b.db, b.foreignText
 	whole := old.Rights.Whole()
 	session := *env.Session

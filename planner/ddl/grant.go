@@ -113,7 +113,7 @@ func noUsers(st ast.Statement) error {
 func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	r := e.Bind.Rights
 	change := catalog.ChangeGrants{Database: strings.ToLower(st.Database.Name)}
-	var may func(privileges.Right, []string) bool
+	var may func(privileges.Privilege, []string) bool
 	var owner bool
 	if st.Table != nil {
 		t, err := e.Table(*st.Table)
@@ -124,7 +124,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 			return nil, diag.At(st.Table.Span(), diag.Unsupported, "%s is temporary: nobody else can see it", t.FullName())
 		}
 		change.Database, change.Name = t.Database, t.Name
-		may = func(right privileges.Right, columns []string) bool { return r.MayPass(right, columns, t) }
+		may = func(right privileges.Privilege, columns []string) bool { return r.MayPass(right, columns, t) }
 		owner = r.Owns(t)
 		for _, right := range st.Rights {
 			for _, c := range right.Columns {
@@ -148,7 +148,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 			err.Span = st.Database.Span()
 			return nil, err
 		}
-		may = func(right privileges.Right, _ []string) bool { return r.MayPassDatabase(right, db) }
+		may = func(right privileges.Privilege, _ []string) bool { return r.MayPassDatabase(right, db) }
 		owner = r.OwnsDatabase(db)
 		for _, right := range st.Rights {
 			if len(right.Columns) > 0 {
@@ -158,11 +158,11 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	}
 	var list []catalog.Grant
 	for _, right := range st.Rights {
-		names := []privileges.Right{privileges.Right(right.Name)}
+		names := []privileges.Privilege{privileges.Privilege(right.Name)}
 		if right.Name == "ALL" {
 			names = privileges.All
 			if st.Table != nil {
-				names = slices.DeleteFunc(slices.Clone(names), func(n privileges.Right) bool { return n == privileges.Create })
+				names = slices.DeleteFunc(slices.Clone(names), func(n privileges.Privilege) bool { return n == privileges.Create })
 			}
 		}
 		var columns []string

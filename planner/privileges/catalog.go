@@ -10,7 +10,7 @@ import (
 )
 
 // Catalog returns the databases, tables and columns that the user has a right to. Names that are not in it need no further check.
-func (r *Rights) Catalog() *catalog.Snapshot {
+func (r *Set) Catalog() *catalog.Snapshot {
 	out := *r.whole
 	out.Whole = r.whole // without the temporary tables that a connection adds
 	if r.admin && r.free() {
@@ -33,7 +33,7 @@ func (r *Rights) Catalog() *catalog.Snapshot {
 
 // visible has the tables of a database to which r has any right.
 type visible struct {
-	r  *Rights
+	r  *Set
 	of *catalog.Tables
 }
 
@@ -60,7 +60,7 @@ func (v *visible) any() bool {
 }
 
 // shown returns the part of t's definition that r may see; nil without a right to t.
-func (r *Rights) shown(t *catalog.Table) *catalog.Table {
+func (r *Set) shown(t *catalog.Table) *catalog.Table {
 	a := r.to(t)
 	writes := a.owner || a.has[Insert].any() || a.has[Delete].any()
 	if !writes && !a.has[Select].any() {

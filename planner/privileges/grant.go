@@ -7,19 +7,19 @@ import (
 )
 
 // Has reports whether the user is p, or has the role p.
-func (r *Rights) Has(p catalog.Principal) bool { return r.is(p) }
+func (r *Set) Has(p catalog.Principal) bool { return r.is(p) }
 
 // Grants returns the rights to t that were given and still count.
-func (r *Rights) Grants(t *catalog.Table) []catalog.Grant {
+func (r *Set) Grants(t *catalog.Table) []catalog.Grant {
 	t = r.Original(t)
 	return r.live(t.Grants, r.whole.Database(t.Database))
 }
 
 // DatabaseGrants is Grants for a database.
-func (r *Rights) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
+func (r *Set) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
 
 // Decided reports whether a rule of the file decides the rights of p to t, so that grants to p have no effect. It is false for roles.
-func (r *Rights) Decided(p catalog.Principal, t *catalog.Table) bool {
+func (r *Set) Decided(p catalog.Principal, t *catalog.Table) bool {
 	if p.Role {
 		return false
 	}
@@ -29,7 +29,7 @@ func (r *Rights) Decided(p catalog.Principal, t *catalog.Table) bool {
 
 // Sweep returns the change that removes the grants which no longer count: those to a role that does not exist, and those that were passed on
 // with a grant option that has ended. If they stayed, a new role of that name or a new grant option would bring them back.
-func (r *Rights) Sweep() catalog.Change {
+func (r *Set) Sweep() catalog.Change {
 	return catalog.KeepGrants{Keep: func(s *catalog.Snapshot, db *catalog.Database, grants []catalog.Grant) []catalog.Grant {
 		return r.policy.Of(r.user, s).live(slices.DeleteFunc(slices.Clone(grants), func(g catalog.Grant) bool {
 			return g.To.Role && g.To.Name != Public && g.To.Name != Admin && s.Roles[g.To.Name] == nil
@@ -41,14 +41,14 @@ func (r *Rights) Sweep() catalog.Change {
 func Give(old, list []catalog.Grant) []catalog.Grant {
 	out := slices.Clone(old)
 	for _, g := range list {
-		same := func(o catalog.Grant) bool { return sameRight(o, g) && o.By == g.By }
+		same := func(o catalog.Grant) bool { return samePrivilege(o, g) && o.By == g.By }
 		g.Option = g.Option || slices.ContainsFunc(out, func(o catalog.Grant) bool { return same(o) && o.Option })
 		out = append(slices.DeleteFunc(out, same), g)
 	}
 	return out
 }
 
-func sameRight(a, b catalog.Grant) bool {
+func samePrivilege(a, b catalog.Grant) bool {
 	return a.To == b.To && a.Right == b.Right && slices.Equal(a.Columns, b.Columns)
 }
 
@@ -96,6 +96,6 @@ func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
 }
 
 // SeesGrant reports whether the user may know of g. owner: they own what it is for.
-func (r *Rights) SeesGrant(g catalog.Grant, owner bool) bool {
+func (r *Set) SeesGrant(g catalog.Grant, owner bool) bool {
 	return owner || r.Has(g.To) || g.By == r.User()
 }

@@ -18,19 +18,19 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// Right is something that a user may do with a table, a view or all tables of a database.
-type Right string
+// Privilege is something that a user may do with a table, a view or all tables of a database.
+type Privilege string
 
 // The rights.
 const (
-	Select Right = "SELECT"
-	Insert Right = "INSERT"
-	Delete Right = "DELETE"
-	Create Right = "CREATE" // tables and views in a database
+	Select Privilege = "SELECT"
+	Insert Privilege = "INSERT"
+	Delete Privilege = "DELETE"
+	Create Privilege = "CREATE" // tables and views in a database
 )
 
 // All are the rights in the order in which they are shown.
-var All = []Right{Select, Insert, Delete, Create}
+var All = []Privilege{Select, Insert, Delete, Create}
 
 // Roles that exist without CREATE ROLE.
 const (
@@ -49,24 +49,24 @@ type Policy struct {
 	Replaced map[string]time.Time
 }
 
-// Rights are the rights of one user in one snapshot of the catalog.
-type Rights struct {
+// Set are the rights of one user in one snapshot of the catalog.
+type Set struct {
 	policy *Policy
 	user   string
 	admin  bool
 	roles  map[string]bool
 	whole  *catalog.Snapshot
 	// through are the users who read through views that r owns, beginning with the one who runs the statement.
-	through []*Rights
+	through []*Set
 }
 
 // Of returns the rights of a user in s. s may already be the view that another user has of a snapshot.
-func (p *Policy) Of(user string, s *catalog.Snapshot) *Rights {
+func (p *Policy) Of(user string, s *catalog.Snapshot) *Set {
 	if s.Whole != nil {
 		s = s.Whole
 	}
 	user = strings.ToLower(user)
-	r := &Rights{policy: p, user: user, whole: s, roles: map[string]bool{Public: true}}
+	r := &Set{policy: p, user: user, whole: s, roles: map[string]bool{Public: true}}
 	if slices.Contains(p.Admins, user) {
 		r.roles[Admin] = true
 	}
@@ -90,7 +90,7 @@ func (p *Policy) Of(user string, s *catalog.Snapshot) *Rights {
 }
 
 // is reports whether a right of p is one of r.
-func (r *Rights) is(p catalog.Principal) bool {
+func (r *Set) is(p catalog.Principal) bool {
 	if p.Role {
 		return r.roles[p.Name]
 	}
@@ -98,17 +98,17 @@ func (r *Rights) is(p catalog.Principal) bool {
 }
 
 // User returns the user's name.
-func (r *Rights) User() string { return r.user }
+func (r *Set) User() string { return r.user }
 
 // Admin reports whether r is an administrator's.
-func (r *Rights) Admin() bool { return r.admin }
+func (r *Set) Admin() bool { return r.admin }
 
 // Roles returns the names of the user's roles, sorted.
-func (r *Rights) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
+func (r *Set) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
 
 // Quota returns what the user may ask for. Each limit is the user's own, else the largest of the user's roles, else that of everybody; nil if none of
 // them has it.
-func (r *Rights) Quota() catalog.Quota {
+func (r *Set) Quota() catalog.Quota {
 	var roles catalog.Quota
 	for name := range r.roles {
 		if q := r.whole.Quotas[catalog.Principal{Role: true, Name: name}.Key()]; q != nil && name != Public {
@@ -133,7 +133,7 @@ func larger(a, b *int64) *int64 {
 }
 
 // Whole returns the snapshot with all tables.
-func (r *Rights) Whole() *catalog.Snapshot { return r.whole }
+func (r *Set) Whole() *catalog.Snapshot { return r.whole }
 
 // held describes one right of a user.
 type held struct {
@@ -161,14 +161,14 @@ func (h held) with(columns []string) held {
 
 // access has the rights to one table.
 type access struct {
-	has, passes map[Right]held // passes: with grant option
+	has, passes map[Privilege]held // passes: with grant option
 	owner       bool
 	rule        *tableRule // whose limits hold; nil: no rule matches
 }
 
 // everything returns the access of an owner.
 func everything(owner bool) access {
-	a := access{has: map[Right]held{}, passes: map[Right]held{}, owner: owner}
+	a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}, owner: owner}
 	for _, right := range All {
 		a.has[right], a.passes[right] = held{all: true}, held{all: true}
 	}
@@ -176,7 +176,7 @@ func everything(owner bool) access {
 }
 
 // to returns the rights of r to t.
-func (r *Rights) to(t *catalog.Table) access {
+func (r *Set) to(t *catalog.Table) access {
 	if t.Temporary {
 		return everything(true)
 	}
@@ -192,7 +192,7 @@ func (r *Rights) to(t *catalog.Table) access {
 	case db != nil && r.ownsDatabase(db):
 		a = everything(false)
 	default:
-		a = access{has: map[Right]held{}, passes: map[Right]held{}}
+		a = access{has: map[Privilege]held{}, passes: map[Privilege]held{}}
 		if db != nil {
 			a.add(r, r.live(db.Grants, nil))
 		}
@@ -202,12 +202,12 @@ func (r *Rights) to(t *catalog.Table) access {
 	return a
 }
 
-func (a *access) add(r *Rights, grants []catalog.Grant) {
+func (a *access) add(r *Set, grants []catalog.Grant) {
 	for _, g := range grants {
 		if !r.is(g.To) {
 			continue
 		}
-		right := Right(g.Right)
+		right := Privilege(g.Right)
 		a.has[right] = a.has[right].with(g.Columns)
 		if g.Option {
 			a.passes[right] = a.passes[right].with(g.Columns)
@@ -221,20 +221,20 @@ func (rule *tableRule) access() access {
 		a.rule = rule
 		return a
 	}
-	a := access{has: map[Right]held{}, passes: map[Right]held{}, rule: rule}
+	a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}, rule: rule}
 	for _, p := range rule.privileges {
 		switch p {
 		case "GRANT_SELECT":
 			a.has[Select], a.passes[Select] = held{all: true}, held{all: true}
 		case "SELECT", "INSERT", "DELETE":
-			a.has[Right(p)] = held{all: true}
+			a.has[Privilege(p)] = held{all: true}
 		}
 	}
 	return a
 }
 
 // live returns the grants whose grantor may still grant them. db is the database of their table; nil if they are for a database.
-func (r *Rights) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant {
+func (r *Set) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant {
 	if !slices.ContainsFunc(grants, func(g catalog.Grant) bool { return g.Passed }) {
 		return grants
 	}
@@ -253,12 +253,12 @@ func (r *Rights) live(grants []catalog.Grant, db *catalog.Database) []catalog.Gr
 				continue
 			}
 			by := r.policy.Of(g.By, r.whole)
-			a := access{has: map[Right]held{}, passes: map[Right]held{}}
+			a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}}
 			if db != nil {
 				a.add(by, r.live(db.Grants, nil))
 			}
 			a.add(by, out)
-			if by.admin || covers(a.passes[Right(g.Right)], g.Columns) {
+			if by.admin || covers(a.passes[Privilege(g.Right)], g.Columns) {
 				out, more = append(out, g), true
 				open[i].By = "" // done
 			}
@@ -275,7 +275,7 @@ func covers(h held, columns []string) bool {
 	return !slices.ContainsFunc(columns, func(c string) bool { return !h.columns[c] })
 }
 
-func (r *Rights) ownsDatabase(db *catalog.Database) bool {
+func (r *Set) ownsDatabase(db *catalog.Database) bool {
 	if decides, owner := r.schema(db); decides {
 		return owner
 	}
@@ -283,46 +283,46 @@ func (r *Rights) ownsDatabase(db *catalog.Database) bool {
 }
 
 // OwnsDatabase reports whether the user may alter and drop a database and grant rights to it.
-func (r *Rights) OwnsDatabase(db *catalog.Database) bool { return r.ownsDatabase(db) }
+func (r *Set) OwnsDatabase(db *catalog.Database) bool { return r.ownsDatabase(db) }
 
 // MayCreate reports whether the user may make tables and views in a database.
-func (r *Rights) MayCreate(db *catalog.Database) bool {
+func (r *Set) MayCreate(db *catalog.Database) bool {
 	a := r.toDatabase(db)
 	return a.has[Create].any()
 }
 
-func (r *Rights) toDatabase(db *catalog.Database) access {
+func (r *Set) toDatabase(db *catalog.Database) access {
 	if r.ownsDatabase(db) {
 		return everything(true)
 	}
-	a := access{has: map[Right]held{}, passes: map[Right]held{}}
+	a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}}
 	a.add(r, r.live(db.Grants, nil))
 	return a
 }
 
 // May reports whether the user has a right to the whole of t.
-func (r *Rights) May(right Right, t *catalog.Table) bool { return r.to(r.Original(t)).has[right].all }
+func (r *Set) May(right Privilege, t *catalog.Table) bool { return r.to(r.Original(t)).has[right].all }
 
 // Owns reports whether the user may alter, drop and grant t.
-func (r *Rights) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
+func (r *Set) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
 
 // SeesAll reports whether the user may read every row and column of t unchanged.
-func (r *Rights) SeesAll(t *catalog.Table) bool {
+func (r *Set) SeesAll(t *catalog.Table) bool {
 	a := r.to(r.Original(t))
 	return a.has[Select].all && !a.rule.limits()
 }
 
 // MayUseFiles reports whether the user may read the files of t and add others without going through t.
-func (r *Rights) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
+func (r *Set) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
 
 // MayPass reports whether the user may grant others a right to t, or to some of its columns.
-func (r *Rights) MayPass(right Right, columns []string, t *catalog.Table) bool {
+func (r *Set) MayPass(right Privilege, columns []string, t *catalog.Table) bool {
 	a := r.to(r.Original(t))
 	return a.owner || covers(a.passes[right], columns)
 }
 
 // MayPassDatabase is MayPass for a right to a database.
-func (r *Rights) MayPassDatabase(right Right, db *catalog.Database) bool {
+func (r *Set) MayPassDatabase(right Privilege, db *catalog.Database) bool {
 	a := r.toDatabase(db)
 	return a.owner || a.passes[right].all
 }
@@ -337,7 +337,7 @@ func (rule *tableRule) hides(column string) bool {
 }
 
 // Original returns the complete table of t, which can be a reduced one.
-func (r *Rights) Original(t *catalog.Table) *catalog.Table {
+func (r *Set) Original(t *catalog.Table) *catalog.Table {
 	if t.Temporary {
 		return t
 	}
@@ -348,7 +348,7 @@ func (r *Rights) Original(t *catalog.Table) *catalog.Table {
 }
 
 // As returns the rights of a view's owner for a user who reads the view. They include only tables whose rows the owner may pass on.
-func (r *Rights) As(owner string) *Rights {
+func (r *Set) As(owner string) *Set {
 	if owner == r.user {
 		return r
 	}

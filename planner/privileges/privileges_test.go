@@ -40,7 +40,7 @@ func TestMay(t *testing.T) {
 		name   string
 		grants []catalog.Grant
 		who    string
-		right  Right
+		right  Privilege
 		want   bool
 	}{
 		{"the owner", nil, "ann", Delete, true},

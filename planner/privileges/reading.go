@@ -46,7 +46,7 @@ func (rule *tableRule) closes(column string) bool {
 }
 
 // Read returns the part of t that a query may see. t is from the Catalog of r. The error is DENIED if there is no such part.
-func (r *Rights) Read(t *catalog.Table) (*Reading, error) {
+func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 	t = r.Original(t)
 	a := r.to(t)
 	g := &Reading{Table: t, shown: a.has[Select], All: a.has[Select].all && !a.rule.limits()}

@@ -16,7 +16,7 @@ import (
 
 // Redefine checks that the table or view old may get the definition next, and returns the grants that it has then: those to a column follow it
 // when action renames it, and end when it is dropped. r is nil in a process without logins, which knows no rules.
-func Redefine(r *Rights, old, next *catalog.Table, action ast.AlterAction) ([]catalog.Grant, error) {
+func Redefine(r *Set, old, next *catalog.Table, action ast.AlterAction) ([]catalog.Grant, error) {
 	if r != nil {
 		if err := r.policy.Rules.redefine(old, next, true); err != nil {
 			return nil, err
@@ -46,7 +46,7 @@ func Redefine(r *Rights, old, next *catalog.Table, action ast.AlterAction) ([]ca
 }
 
 // Replace checks that the rules for the table old hold for next, which takes its place. sameFiles: next reads the files that old has now.
-func Replace(r *Rights, old, next *catalog.Table, sameFiles bool) error {
+func Replace(r *Set, old, next *catalog.Table, sameFiles bool) error {
 	if r == nil {
 		return nil
 	}
@@ -55,7 +55,7 @@ func Replace(r *Rights, old, next *catalog.Table, sameFiles bool) error {
 
 // RedefinePartition checks that a partition of t, whose files are read as old, may be read as next. Their columns give their values to those of
 // t at the same positions, and may have other names.
-func RedefinePartition(r *Rights, t, old, next *catalog.Table) error {
+func RedefinePartition(r *Set, t, old, next *catalog.Table) error {
 	for i, c := range t.Columns[:min(len(t.Columns), len(old.Columns), len(next.Columns))] {
 		if sameValues(old, old.Columns[i].Name, next, next.Columns[i].Name) {
 			continue

@@ -192,7 +192,7 @@ func (rule *tableRule) expression(text string) error {
 	return nil
 }
 
-func (m match) forUser(r *Rights) bool {
+func (m match) forUser(r *Set) bool {
 	if m.user != nil && !m.user.MatchString(r.user) {
 		return false
 	}
@@ -208,7 +208,7 @@ func (m match) forUser(r *Rights) bool {
 }
 
 // fits reports whether the rule is one for r and a table, or with an empty name for a database. in is the attached catalog that they are in.
-func (m match) fits(r *Rights, in, database, table string) bool {
+func (m match) fits(r *Set, in, database, table string) bool {
 	return m.forUser(r) && m.names(in, database, table)
 }
 
@@ -223,7 +223,7 @@ func (m match) names(in, database, table string) bool {
 }
 
 // table returns the rule that is the first to match, or nil.
-func (r *Rights) table(t *catalog.Table) *tableRule {
+func (r *Set) table(t *catalog.Table) *tableRule {
 	if r.policy.Rules == nil || t.Temporary {
 		return nil
 	}
@@ -236,7 +236,7 @@ func (r *Rights) table(t *catalog.Table) *tableRule {
 }
 
 // schema reports whether a rule decides who owns a database, and whether r does.
-func (r *Rights) schema(db *catalog.Database) (decides, owner bool) {
+func (r *Set) schema(db *catalog.Database) (decides, owner bool) {
 	if r.policy.Rules == nil {
 		return false, false
 	}
@@ -249,7 +249,7 @@ func (r *Rights) schema(db *catalog.Database) (decides, owner bool) {
 }
 
 // free reports whether no rule can limit r: there are no rules, or the first one for r allows all tables.
-func (r *Rights) free() bool {
+func (r *Set) free() bool {
 	if r.policy.Rules == nil {
 		return true
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // ownerOf returns the rights of the user who owns t; nil if it belongs to an administrator.
-func (r *Rights) ownerOf(t *catalog.Table) *Rights {
+func (r *Set) ownerOf(t *catalog.Table) *Set {
 	if !t.Claimed {
 		return nil
 	}
@@ -20,7 +20,7 @@ func (r *Rights) ownerOf(t *catalog.Table) *Rights {
 }
 
 // MayShare reports whether a use of t depends on the other tables that have its files; see CheckShared. removes: the use removes files.
-func (r *Rights) MayShare(t *catalog.Table, removes bool) bool {
+func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 	t = r.Original(t)
 	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)
 }
@@ -28,7 +28,7 @@ func (r *Rights) MayShare(t *catalog.Table, removes bool) bool {
 // CheckShared returns an error if neither the user nor the owner of t has the privileges of a table whose files t shares. owners are those of the
 // locations of t. Only tables that take precedence count, so that nobody is locked out by a table that a user has put over theirs: a table of an
 // administrator precedes that of a user, and otherwise the one that had the location first. warehouse is its resolved folder.
-func (r *Rights) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
+func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
 	t = r.Original(t)
 	owner := r.ownerOf(t)
 	var own, closed []catalog.Owner
@@ -61,7 +61,7 @@ func (r *Rights) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse
 	return nil
 }
 
-func (r *Rights) mayShare(t *catalog.Table, removes bool) bool {
+func (r *Set) mayShare(t *catalog.Table, removes bool) bool {
 	return r.MayUseFiles(t) && (!removes || r.May(Delete, t))
 }
 

@@ -11,13 +11,13 @@ import (
 
 // Allows returns an error if the user may not run st. snap is the catalog as the user sees it, and database the current one. Statements that it
 // does not know are for administrators only. The binder checks the rights to read tables.
-func (r *Rights) Allows(st ast.Statement, snap *catalog.Snapshot, database string) error {
+func (r *Set) Allows(st ast.Statement, snap *catalog.Snapshot, database string) error {
 	return check{r, snap, database}.statement(st)
 }
 
 // check checks the rights for one statement.
 type check struct {
-	r       *Rights
+	r       *Set
 	snap    *catalog.Snapshot
 	current string // database
 }
