@@ -99,16 +99,16 @@ type Running struct {
 	Progress func() dispatch.Progress
 	cancel   context.CancelCauseFunc
 	query    *dispatch.Query
-	planned  *planner.Planned  // what query runs
-	asked    *offload.Question // whose rows query reads; nil: none
-	plans    int               // number of plans that were started for it
-	admitted bool              // it has a slot
-	quota    Quota             // of its user
-	counted  bool              // it is one of those that the quota allows at once
-	waits    bool              // it waits for a slot
-	rows     atomic.Int64      // number of rows returned so far
-	trace    string            // the client's trace; see history.Statement
-	release  func()            // allows the files of its snapshot to be removed; nil: it holds none
+	planned  *planner.Planned     // what query runs
+	asked    *offload.RemoteQuery // whose rows query reads; nil: none
+	plans    int                  // number of plans that were started for it
+	admitted bool                 // it has a slot
+	quota    Quota                // of its user
+	counted  bool                 // it is one of those that the quota allows at once
+	waits    bool                 // it waits for a slot
+	rows     atomic.Int64         // number of rows returned so far
+	trace    string               // the client's trace; see history.Statement
+	release  func()               // allows the files of its snapshot to be removed; nil: it holds none
 	conn     *Conn
 	quiet    bool        // see Conn.SetQuiet
 	closed   atomic.Bool // its user may not see its figures; see closed.go
@@ -268,7 +268,7 @@ func (c *Coordinator) giveWay(r *Running) {
 }
 
 // observe lets r report the progress of q, which reads the rows of asked if that is not nil.
-func (c *Coordinator) observe(r *Running, p *planner.Planned, q *dispatch.Query, asked *offload.Question) {
+func (c *Coordinator) observe(r *Running, p *planner.Planned, q *dispatch.Query, asked *offload.RemoteQuery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.planned, r.query, r.asked = p, q, asked

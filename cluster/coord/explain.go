@@ -82,7 +82,7 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 // ANALYZE asks the other engine.
 func (s *statement) explainedRoute(ctx context.Context, st *ast.Explain, n logical.Node) ([]string, logical.Node, error) {
 	runs := st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML
-	if offload.Here(settings.Engine.Get(s.session.Settings)) || !runs && st.Mode != ast.ExplainPlan {
+	if offload.IsLocal(settings.Engine.Get(s.session.Settings)) || !runs && st.Mode != ast.ExplainPlan {
 		return nil, n, nil
 	}
 	if runs {

@@ -50,7 +50,7 @@ func (n *Conn) price(ctx context.Context, parsed ast.Statement, params []expr.Ex
 	default:
 		return nil, nil
 	}
-	if to := settings.Engine.Get(n.session().Settings); !offload.Here(to) && to != offload.Auto {
+	if to := settings.Engine.Get(n.session().Settings); !offload.IsLocal(to) && to != offload.Auto {
 		return nil, nil // winnow reads nothing
 	}
 	s := &statement{c: n.coord, conn: n, session: n.session(), params: params, stats: &winnowpb.Stats{}}

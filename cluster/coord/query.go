@@ -62,7 +62,7 @@ type statement struct {
 	// foreign says why only another engine can read a table of the statement; nil: winnow reads all.
 	foreign error
 	// asked is the question to another engine whose rows the plan reads, or nil.
-	asked *offload.Question
+	asked *offload.RemoteQuery
 	// closed: the plan is closed; see closed.go. planned: the names are bound.
 	closed, planned bool
 	// more: the statement continues after its plan has run.
@@ -86,7 +86,7 @@ func (s *statement) bindEnv(ctx context.Context) (*bind.Env, error) {
 		return nil, err
 	}
 	var foreign func(error)
-	if !offload.Here(settings.Engine.Get(s.session.Settings)) {
+	if !offload.IsLocal(settings.Engine.Get(s.session.Settings)) {
 		foreign = func(refused error) { s.foreign = refused }
 	}
 	return &bind.Env{
@@ -215,7 +215,7 @@ func (s *statement) handOver(ctx context.Context, n logical.Node) (logical.Node,
 	if err != nil || r.Engine == nil {
 		return n, p, err
 	}
-	s.asked, n = s.c.cfg.Engines.Ask(ctx, r, n)
+	s.asked, n = s.c.cfg.Engines.Prepare(ctx, r, n)
 	return n, nil, nil
 }
 
@@ -223,7 +223,7 @@ func (s *statement) handOver(ctx context.Context, n logical.Node) (logical.Node,
 func (s *statement) route(ctx context.Context, n logical.Node) (r *offload.Route, p *planner.Planned, err error) {
 	r, err = s.c.cfg.Engines.Route(ctx, settings.Engine.Get(s.session.Settings), &offload.Query{
 		Plan: n, Session: s.session, Source: s.conn.source, Replaced: s.replaced(ctx), Own: s.own, Foreign: s.foreign,
-		Most: settings.AutoBytes.Get(s.session.Settings), Billed: settings.AutoBilled.Get(s.session.Settings),
+		MaxLocalBytes: settings.AutoBytes.Get(s.session.Settings), Billed: settings.AutoBilled.Get(s.session.Settings),
 		Sample: func(t *catalog.Table, folders []string) (inspect.Unportable, error) {
 			return s.inspected(t).Unportable(ctx, folders)
 		},

@@ -51,7 +51,7 @@ func (c *Coordinator) describe(r *Running, now time.Time) *history.Statement {
 	if planned == nil {
 		return h
 	}
-	h.Engine, h.EngineID = asked.Who()
+	h.Engine, h.EngineID = asked.Identity()
 	p := progress()
 	st := p.Stats
 	h.Splits, h.Done = p.SplitsTotal, p.SplitsDone

@@ -24,9 +24,9 @@ type Result struct {
 	ID string
 
 	source  rowSource
-	asked   *offload.Question // whose rows these are; nil: winnow's own
-	hide    func(error) error // takes the secrets out of an error; nil: there are none
-	held    int64             // number of rows that were there from the start
+	asked   *offload.RemoteQuery // whose rows these are; nil: winnow's own
+	hide    func(error) error    // takes the secrets out of an error; nil: there are none
+	held    int64                // number of rows that were there from the start
 	summary Summary
 	now     func() time.Time
 	once    sync.Once
@@ -115,7 +115,7 @@ func (r *Result) Summary() Summary {
 	}
 	s.Elapsed = end.Sub(s.started)
 	s.Stats = r.source.Progress().Stats
-	s.Engine, s.EngineID = r.asked.Who()
+	s.Engine, s.EngineID = r.asked.Identity()
 	return s
 }
 

@@ -72,7 +72,7 @@ func (r *runningResult) run(ctx context.Context) {
 		r.s.c.giveWay(r.s.run)
 	}
 	close(r.rows)
-	r.ended <- r.s.c.cfg.Engines.WayOut(err)
+	r.ended <- r.s.c.cfg.Engines.WithOffloadHint(err)
 }
 
 // send hands a batch to the reader of the rows.

@@ -43,13 +43,13 @@ type Engines struct {
 	now  func() time.Time
 
 	mu    sync.Mutex
-	asked map[string]*Question // by their keys
+	asked map[string]*RemoteQuery // by their keys
 	same  map[compared]outcome
 }
 
 // New returns engines; auto tries them in this order.
 func New(now func() time.Time, list ...*Engine) *Engines {
-	return &Engines{list: list, now: now, asked: map[string]*Question{}, same: map[compared]outcome{}}
+	return &Engines{list: list, now: now, asked: map[string]*RemoteQuery{}, same: map[compared]outcome{}}
 }
 
 // Names returns the names of the engines.
@@ -73,8 +73,8 @@ func (e *Engines) find(name string) (*Engine, error) {
 	return nil, diag.Errorf(diag.Config, "no engine %s is set", name).WithHint("start winnow with --%s ADDRESS", name)
 }
 
-// Question is a query that an engine runs.
-type Question struct {
+// RemoteQuery is a query that an engine runs.
+type RemoteQuery struct {
 	Engine string // name
 	SQL    string // as the engine gets it
 	engine *Engine
@@ -85,9 +85,9 @@ type Question struct {
 	answer remote.Answer // nil: the engine does not run it yet
 }
 
-// Ask prepares to run the query n, with the SQL of route, and returns a plan that reads its rows. The question is forgotten when ctx ends.
-func (e *Engines) Ask(ctx context.Context, route *Route, n logical.Node) (*Question, logical.Node) {
-	q := &Question{Engine: route.Engine.Name(), SQL: route.SQL, engine: route.Engine, fields: n.Fields(), key: rand.Text()}
+// Prepare prepares to run the query n, with the SQL of route, and returns a plan that reads its rows. The question is forgotten when ctx ends.
+func (e *Engines) Prepare(ctx context.Context, route *Route, n logical.Node) (*RemoteQuery, logical.Node) {
+	q := &RemoteQuery{Engine: route.Engine.Name(), SQL: route.SQL, engine: route.Engine, fields: n.Fields(), key: rand.Text()}
 	e.mu.Lock()
 	e.asked[q.key] = q
 	e.mu.Unlock()
@@ -105,8 +105,8 @@ func (e *Engines) Ask(ctx context.Context, route *Route, n logical.Node) (*Quest
 	return q, scan
 }
 
-// Who returns the name of the engine, and its name of the statement, which is "" before it runs. Both are "" for nil: no engine is asked.
-func (q *Question) Who() (engine, id string) {
+// Identity returns the name of the engine, and its name of the statement, which is "" before it runs. Both are "" for nil: no engine is asked.
+func (q *RemoteQuery) Identity() (engine, id string) {
 	if q == nil {
 		return "", ""
 	}
@@ -119,7 +119,7 @@ func (q *Question) Who() (engine, id string) {
 }
 
 // Count returns p with the engine's figures of what it reads. It may be called for nil.
-func (q *Question) Count(p dispatch.Progress) dispatch.Progress {
+func (q *RemoteQuery) Count(p dispatch.Progress) dispatch.Progress {
 	if q == nil {
 		return p
 	}

@@ -95,7 +95,7 @@ func read(t arrow.DataType, a FakeAnswer) (string, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	n := &logical.Values{Out: []logical.Field{{ID: 7, Name: "c", T: t}}}
-	_, scan := e.Ask(ctx, &Route{Engine: e.list[0], SQL: "SELECT 1"}, n)
+	_, scan := e.Prepare(ctx, &Route{Engine: e.list[0], SQL: "SELECT 1"}, n)
 	rows, err := e.Read(ctx, scan.(*logical.Scan).Table.Props)
 	if err != nil {
 		return "", err
@@ -313,7 +313,7 @@ func TestRoute(t *testing.T) {
 		{with, Auto, "", 11, "trino: it reads 11 bytes, more than the 10"},
 		{with, Auto, "the file 'x'", 11, "but the file 'x' cannot be asked in trino"},
 	} {
-		r, err := c.e.Route(t.Context(), c.to, &Query{Plan: one, Session: &funcs.Session{Zone: time.UTC}, Own: c.own, Most: 10, Bytes: func() (int64, error) { return c.n, nil }})
+		r, err := c.e.Route(t.Context(), c.to, &Query{Plan: one, Session: &funcs.Session{Zone: time.UTC}, Own: c.own, MaxLocalBytes: 10, Bytes: func() (int64, error) { return c.n, nil }})
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = "winnow: " + r.Why
@@ -333,15 +333,15 @@ func TestRoute(t *testing.T) {
 // TestWayOut: only an error of a query that is too large names another engine.
 func TestWayOut(t *testing.T) {
 	e := New(time.Now, Trino(&Fake{}))
-	if err := e.WayOut(op.SpillError(io.ErrShortWrite)); !strings.Contains(fmt.Sprint(err), "--memory") || !strings.Contains(fmt.Sprint(err), "set winnow.engine=trino") || diag.KindOf(err) != diag.Limit {
+	if err := e.WithOffloadHint(op.SpillError(io.ErrShortWrite)); !strings.Contains(fmt.Sprint(err), "--memory") || !strings.Contains(fmt.Sprint(err), "set winnow.engine=trino") || diag.KindOf(err) != diag.Limit {
 		t.Errorf("got %v", err)
 	}
 	for _, err := range []error{nil, io.EOF, diag.Errorf(diag.Limit, "the quota"), diag.Errorf(diag.Denied, "no").WithHint(op.MoreMemory)} {
-		if got := e.WayOut(err); got != err {
+		if got := e.WithOffloadHint(err); got != err {
 			t.Errorf("%v became %v", err, got)
 		}
 	}
-	if err := (*Engines)(nil).WayOut(op.SpillError(io.EOF)); !strings.Contains(fmt.Sprint(err), "winnow help engines") {
+	if err := (*Engines)(nil).WithOffloadHint(op.SpillError(io.EOF)); !strings.Contains(fmt.Sprint(err), "winnow help engines") {
 		t.Errorf("without an engine: %v", err)
 	}
 }

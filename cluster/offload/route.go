@@ -46,19 +46,19 @@ type Query struct {
 	Own string
 	// Bytes returns how many bytes of files winnow would read.
 	Bytes func() (int64, error)
-	// Most is how many bytes winnow reads itself under Auto.
-	Most int64
+	// MaxLocalBytes is how many bytes winnow reads itself under Auto.
+	MaxLocalBytes int64
 	// Billed: Auto may choose an engine that charges for the bytes that it reads.
 	Billed bool
 }
 
-// Here reports whether a value of winnow.engine means winnow itself.
-func Here(to string) bool { return to == Local || to == Cluster }
+// IsLocal reports whether a value of winnow.engine means winnow itself.
+func IsLocal(to string) bool { return to == Local || to == Cluster }
 
 // Route decides where q runs. to is the value of winnow.engine in lower case.
 func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error) {
 	switch {
-	case Here(to):
+	case IsLocal(to):
 		return &Route{Why: "winnow.engine is " + to}, nil
 	case to == Auto:
 		return e.auto(ctx, q)
@@ -78,8 +78,8 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 	return r, nil
 }
 
-// WayOut returns err, with the hint that other engines take larger queries if it says that one is too large for winnow.
-func (e *Engines) WayOut(err error) error {
+// WithOffloadHint returns err, with the hint that other engines take larger queries if it says that one is too large for winnow.
+func (e *Engines) WithOffloadHint(err error) error {
 	var d *diag.Error
 	if !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {
 		return err
@@ -143,10 +143,10 @@ func (q *Query) beyond() (why string, is bool, err error) {
 		return reason(q.Foreign), true, nil
 	}
 	n, err := q.Bytes()
-	if n <= q.Most {
-		return fmt.Sprintf("it reads %d bytes, not more than the %d of winnow.engine.auto.bytes", n, q.Most), false, err
+	if n <= q.MaxLocalBytes {
+		return fmt.Sprintf("it reads %d bytes, not more than the %d of winnow.engine.auto.bytes", n, q.MaxLocalBytes), false, err
 	}
-	return fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.Most), true, err
+	return fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.MaxLocalBytes), true, err
 }
 
 // reason returns err without its kind.

@@ -20,7 +20,7 @@ import (
 // reader converts the rows of an answer to the types that winnow's binder has given them. A value that does not fit ends the query.
 type reader struct {
 	ctx    context.Context // of the scan: array.RecordReader has none in its calls
-	q      *Question
+	q      *RemoteQuery
 	answer remote.Answer
 	schema *arrow.Schema
 	casts  *funcs.Ctx
@@ -29,7 +29,7 @@ type reader struct {
 	begun  bool
 }
 
-func newReader(ctx context.Context, q *Question, a remote.Answer) *reader {
+func newReader(ctx context.Context, q *RemoteQuery, a remote.Answer) *reader {
 	fields := make([]arrow.Field, len(q.fields))
 	for i, f := range q.fields {
 		fields[i] = arrow.Field{Name: f.Name, Type: f.T, Nullable: true}
