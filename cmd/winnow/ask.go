@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -170,9 +171,9 @@ type warningClient struct {
 }
 
 // Query implements client.Client.
-func (c warningClient) Query(ctx context.Context, sql string) (client.Rows, error) {
+func (c warningClient) Query(ctx context.Context, sql string, args ...any) (client.Rows, error) {
 	c.script.advance(sql)
-	rows, err := c.Embedded.Query(ctx, sql)
+	rows, err := c.Embedded.Query(ctx, sql, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +233,7 @@ func writeArrow(r *http.Request, conn client.Client, sql string, out io.Writer) 
 		if err != nil {
 			return err
 		}
-		rows := flightsql.ClientRecord(rec, schema)
+		rows := stdarrow.Record(rec, schema)
 		err = w.Write(rows)
 		rows.Release()
 		if err != nil {

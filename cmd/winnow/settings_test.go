@@ -26,7 +26,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
@@ -254,7 +253,7 @@ func startWays(t *testing.T, dir string) []way {
 	}
 	flight := func(ctx context.Context, options map[string]string, script []string, out *seen) error {
 		ctx = metadata.NewOutgoingContext(ctx, metadata.New(options))
-		cl, err := flightsql.Dial(ctx, n.ready.Flight, flightsql.Login{})
+		cl, err := client.Dial(ctx, client.Server{Address: n.ready.Flight})
 		if err != nil {
 			return err
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,10 +14,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance"
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/server/auth"
-	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
@@ -161,7 +158,7 @@ func stdinData(hasStatements bool) func() (io.Reader, error) {
 
 // dial logs in to the server. It only asks for a password if the server needs one.
 func (f *sqlFlags) dial(ctx context.Context) (client.Client, error) {
-	as := flightsql.Login{User: f.user}
+	as := client.Server{User: f.user}
 	var err error
 	if as.Password, err = givenPassword(f.password); err != nil {
 		return nil, err
@@ -172,14 +169,10 @@ func (f *sqlFlags) dial(ctx context.Context) (client.Client, error) {
 			return nil, err
 		}
 	}
-	host, port, err := member.SplitAddress(strings.TrimPrefix(address, "grpc://"), defaultFlight)
-	if err != nil {
-		return nil, fmt.Errorf("--server: %w", err)
-	}
-	address = net.JoinHostPort(host, port)
+	as.Address = strings.TrimPrefix(address, "grpc://")
 	if as.User != "" && as.Password == "" && shell.IsTerminal(os.Stdin) {
 		// Whether the server wants a password is asked namelessly: a wrong login takes its time.
-		cl, err := flightsql.Dial(ctx, address, flightsql.Login{TLS: as.TLS})
+		cl, err := client.Dial(ctx, client.Server{Address: as.Address, TLS: as.TLS})
 		if diag.KindOf(err) == diag.Auth {
 			as.Password, err = askPassword("password of " + as.User + ": ")
 		}
@@ -190,10 +183,11 @@ func (f *sqlFlags) dial(ctx context.Context) (client.Client, error) {
 			cl.Close() // it has asked nothing
 		}
 	}
-	cl, err := flightsql.Dial(ctx, address, as)
+	cl, err := client.Dial(ctx, as)
 	if err != nil {
 		return nil, err
 	}
+	cl.AllowReconnect()
 	return cl, nil
 }
 

@@ -26,13 +26,6 @@ type front struct {
 	server *server
 }
 
-// Actions of our own.
-const (
-	actionSummary = "winnow.summary" // what the last statement of the session took, as JSON
-	actionState   = "winnow.state"   // client.State, as JSON
-	actionVar     = "winnow.var"     // body name=value: sets a variable
-)
-
 // Handshake returns a bearer token to users who have logged in. If logins are off, any name gets one. A user with a token keeps it.
 func (f *front) Handshake(stream flight.FlightService_HandshakeServer) error {
 	c := stream.Context().Value(callKey{}).(*call)
@@ -62,7 +55,7 @@ func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActio
 		stream.Context().Value(callKey{}).(*call).told = true
 		f.server.close(ss)
 		return sendProto(stream, &flightpb.CloseSessionResult{Status: flightpb.CloseSessionResult_CLOSED})
-	case actionSummary:
+	case client.ActionSummary:
 		ss.mu.Lock()
 		last := ss.last
 		ss.mu.Unlock()
@@ -70,9 +63,9 @@ func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActio
 			last = &coord.Summary{}
 		}
 		return sendJSON(stream, last)
-	case actionState:
+	case client.ActionState:
 		return sendJSON(stream, client.StateOf(ss.conn))
-	case actionVar:
+	case client.ActionVar:
 		name, value, _ := strings.Cut(string(cmd.Body), "=")
 		ss.conn.SetVar(name, value)
 		return stream.Send(&flight.Result{})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -205,5 +206,5 @@ func gather(r flight.MessageReader) (rows arrow.Record, more bool, err error) {
 func noRows(schema *arrow.Schema) (arrow.Record, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	defer b.Release()
-	return storedRows(b.NewRecord())
+	return stdarrow.Import(b.NewRecord())
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -136,7 +137,7 @@ func tableSchema(t *catalog.Table) *arrow.Schema {
 		if c.Comment != "" {
 			more = append(more, remarksKey, redact.Text(c.Comment))
 		}
-		fields = append(fields, arrow.Field{Name: c.Name, Type: clientType(c.Type), Nullable: true, Metadata: columnMetadata(c.Type, more...)})
+		fields = append(fields, arrow.Field{Name: c.Name, Type: stdarrow.Type(c.Type), Nullable: true, Metadata: columnMetadata(c.Type, more...)})
 	}
 	return arrow.NewSchema(fields, nil)
 }

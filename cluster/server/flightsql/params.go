@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/arrowipc"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -65,38 +66,7 @@ func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
 	if err := arrowipc.CheckRecord(in); err != nil {
 		return nil, diag.Errorf(diag.Protocol, "the rows that were sent cannot be read: %w", err)
 	}
-	return storedRows(in)
-}
-
-// storedRows converts a batch to the types of exec/datatype.
-func storedRows(in arrow.Record) (_ arrow.Record, err error) {
-	fields, cols := make([]arrow.Field, in.NumCols()), make([]arrow.Array, in.NumCols())
-	for i, c := range in.Columns() {
-		f := in.Schema().Field(i)
-		if cols[i], err = stored(c); err != nil {
-			var d *diag.Error
-			if errors.As(err, &d) {
-				d.Msg = "value " + strconv.Itoa(i+1) + " (" + strconv.Quote(f.Name) + "): " + d.Msg
-			}
-			return nil, err
-		}
-		fields[i] = arrow.Field{Name: f.Name, Type: cols[i].DataType(), Nullable: true}
-	}
-	return array.NewRecord(arrow.NewSchema(fields, nil), cols, in.NumRows()), nil
-}
-
-// literals returns the values of one row.
-func literals(rec arrow.Record, row int64) ([]expr.Expr, error) {
-	out := make([]expr.Expr, rec.NumCols())
-	for i, c := range rec.Columns() {
-		value := vec.Take(memory.DefaultAllocator, c, []int32{int32(row)})
-		lit, err := expr.NewLiteral(value, value.DataType(), diag.Span{})
-		if err != nil {
-			return nil, err
-		}
-		out[i] = lit
-	}
-	return out, nil
+	return stdarrow.Import(in)
 }
 
 // together returns all rows as one value: an array of structs.

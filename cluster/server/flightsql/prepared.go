@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/flightpb"
 )
@@ -44,7 +45,7 @@ func (ss *session) prepare(ctx context.Context, st statement, params arrow.Recor
 	var values []expr.Expr
 	var err error
 	if params != nil && params.NumRows() > 0 {
-		if values, err = literals(params, 0); err != nil {
+		if values, err = stdarrow.Literals(params, 0); err != nil {
 			return nil, refusal(err, st.SQL)
 		}
 	}

@@ -26,6 +26,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/server/auth"
@@ -50,7 +51,7 @@ func serveFor(t *testing.T, users *auth.Users) (string, *coord.Coordinator) {
 }
 
 // client is Arrow's own client of a new server.
-func client(t *testing.T) (*flightsql.Client, *coord.Coordinator) {
+func connect(t *testing.T) (*flightsql.Client, *coord.Coordinator) {
 	t.Helper()
 	address, coordinator := serve(t)
 	c, err := flightsql.NewClient(address, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -107,7 +108,7 @@ func run(t *testing.T, c *flightsql.Client, statements ...string) {
 }
 
 func TestStatements(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	ctx := context.Background()
 	run(t, c, "create database d", "use d", "create table t (a int, b string)", "insert into t values (1, 'x')")
 	if n, err := c.ExecuteUpdate(ctx, "insert into t values (2, 'y'), (3, null)"); n != 2 || err != nil {
@@ -140,7 +141,7 @@ func TestStatements(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	ctx := context.Background()
 	run(t, c, "create table t (a int)", "insert into t values (1), (2)")
 	for _, tt := range []struct {
@@ -183,7 +184,7 @@ var (
 )
 
 func TestPrepared(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	ctx := context.Background()
 	run(t, c, "create table t (a int, b string, f double)", "insert into t values (1, 'x', 0.5), (2, 'y', 1.5)")
 	for _, tt := range []struct{ sql, announced, row, want string }{
@@ -224,7 +225,7 @@ func TestPrepared(t *testing.T) {
 }
 
 func TestPreparedUpdate(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	ctx := context.Background()
 	run(t, c, "create table t (a int, b string)")
 	p, err := c.Prepare(ctx, "insert into t values (?, ?)")
@@ -257,7 +258,7 @@ func TestFirstOptions(t *testing.T) {
 	for _, tt := range []struct{ schema, zone, want string }{
 		{"Sales", "Europe/Berlin", "sales|Europe/Berlin\n"}, {"", "", "default|UTC\n"}, {"", "Europe/Berln", ""},
 	} {
-		c, _ := client(t)
+		c, _ := connect(t)
 		run(t, c, "create database sales")
 		ctx := metadata.AppendToOutgoingContext(context.Background(), "schema", tt.schema, "zone", tt.zone, "authorization", "Basic amFuZTo=")
 		info, err := c.Execute(ctx, "select current_database(), current_timezone()")
@@ -268,7 +269,7 @@ func TestFirstOptions(t *testing.T) {
 }
 
 func TestMetadata(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	ctx := context.Background()
 	run(t, c, "create table t (a int)", "create view v as select a from t", "create database other", "create table other.u (x timestamp)")
 	text := func(s string) *string { return &s }
@@ -309,7 +310,7 @@ func TestHandshake(t *testing.T) {
 	for header, want := range map[string]string{
 		"Basic amFuZTpzZWNyZXQ=": "jane\n", "Bearer T": "anonymous\n", "": "anonymous\n",
 	} {
-		c, _ := client(t)
+		c, _ := connect(t)
 		ctx := context.Background()
 		if header != "" {
 			ctx = metadata.AppendToOutgoingContext(ctx, "authorization", header)
@@ -336,7 +337,7 @@ const many = "select a.i, b.i from (select posexplode(split(space(3000), ' ')) a
 	"(select posexplode(split(space(3000), ' ')) as (i, s)) b"
 
 func TestCloseEarly(t *testing.T) {
-	c, coordinator := client(t)
+	c, coordinator := connect(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	info, err := c.Execute(ctx, many)
 	if err != nil {
@@ -359,7 +360,7 @@ func TestCloseEarly(t *testing.T) {
 func TestOwnClient(t *testing.T) {
 	address, _ := serve(t)
 	ctx := context.Background()
-	c, err := Dial(ctx, address, Login{User: "joe"})
+	c, err := client.Dial(ctx, client.Server{Address: address, User: "joe"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -398,7 +399,7 @@ func TestOwnClient(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("after the deadline: %v", err)
 	}
-	if _, err := Dial(ctx, "127.0.0.1:1", Login{}); diag.KindOf(err) != diag.Unavailable {
+	if _, err := client.Dial(ctx, client.Server{Address: "127.0.0.1:1"}); diag.KindOf(err) != diag.Unavailable {
 		t.Error(err)
 	}
 }
@@ -414,7 +415,7 @@ func record(t testing.TB, schema *arrow.Schema, rows string) arrow.Record {
 }
 
 func TestWarningsOfWrites(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	const create = "create table %s row format delimited fields terminated by ',' as select 'é,b' as note"
 	var executed metadata.MD
 	if _, err := c.Execute(t.Context(), fmt.Sprintf(create, "a"), grpc.Trailer(&executed)); err != nil {
@@ -447,7 +448,7 @@ func TestWarningsOfWrites(t *testing.T) {
 }
 
 func TestWarningsOfQueries(t *testing.T) {
-	c, _ := client(t)
+	c, _ := connect(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "a"), []byte("x\n"), 0o666); err != nil {
 		t.Fatal(err)

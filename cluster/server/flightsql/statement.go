@@ -12,18 +12,17 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rawHeader requests columns with their stored types. Only winnow's own client sends it.
-const rawHeader = "winnow-raw"
-
 func wantsRaw(ctx context.Context) bool {
 	md, _ := metadata.FromIncomingContext(ctx)
-	return len(md.Get(rawHeader)) > 0
+	return len(md.Get(client.RawHeader)) > 0
 }
 
 // GetFlightInfoStatement carries out a statement that acts, and announces the rows of a query, which DoGet runs.
@@ -159,7 +158,7 @@ func (ss *session) query(ctx context.Context, sql string, params arrow.Record) (
 func (a *answers) run(ctx context.Context) (err error) {
 	var values []expr.Expr
 	if a.params != nil {
-		if values, err = literals(a.params, a.next); err != nil {
+		if values, err = stdarrow.Literals(a.params, a.next); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/exec/arrowipc"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -70,7 +71,7 @@ func unpack(b []byte) (arrow.Record, error) {
 		return nil, diag.Errorf(diag.Protocol, "a ticket: %w", err)
 	}
 	defer rec.Release()
-	schema, err := storedSchema(rec.Schema())
+	schema, err := stdarrow.FromRawSchema(rec.Schema())
 	if err != nil {
 		return nil, err
 	}

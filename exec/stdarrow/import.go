@@ -1,7 +1,9 @@
-package flightsql
+package stdarrow
 
 import (
+	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -10,59 +12,91 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// stored converts an array that a client sends to the types of exec/datatype. Values whose type winnow does not have become text
+// Import converts a batch of standard Arrow to the types of exec/datatype.
+func Import(in arrow.Record) (_ arrow.Record, err error) {
+	fields, cols := make([]arrow.Field, in.NumCols()), make([]arrow.Array, in.NumCols())
+	for i, c := range in.Columns() {
+		f := in.Schema().Field(i)
+		if cols[i], err = importArray(c); err != nil {
+			var d *diag.Error
+			if errors.As(err, &d) {
+				d.Msg = "value " + strconv.Itoa(i+1) + " (" + strconv.Quote(f.Name) + "): " + d.Msg
+			}
+			return nil, err
+		}
+		fields[i] = arrow.Field{Name: f.Name, Type: cols[i].DataType(), Nullable: true}
+	}
+	return array.NewRecord(arrow.NewSchema(fields, nil), cols, in.NumRows()), nil
+}
+
+// Literals returns one row of an imported batch as the values of parameters.
+func Literals(rec arrow.Record, row int64) ([]expr.Expr, error) {
+	out := make([]expr.Expr, rec.NumCols())
+	for i, c := range rec.Columns() {
+		value := vec.Take(memory.DefaultAllocator, c, []int32{int32(row)})
+		lit, err := expr.NewLiteral(value, value.DataType(), diag.Span{})
+		if err != nil {
+			return nil, err
+		}
+		out[i] = lit
+	}
+	return out, nil
+}
+
+// importArray converts an array that a client sends to the types of exec/datatype. Values whose type winnow does not have become text
 // (times of day) or the next wider type (unsigned numbers); an error names a type that has no counterpart.
-func stored(a arrow.Array) (arrow.Array, error) {
+func importArray(a arrow.Array) (arrow.Array, error) {
 	switch a := a.(type) {
 	case *array.Null, *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Float32, *array.Float64,
 		*array.String, *array.Binary, *array.Date32, *array.Decimal128:
 		return a, nil
 	case *array.Uint8:
-		return each(a, datatype.SmallInt, func(i int) (int16, error) { return int16(a.Value(i)), nil })
+		return mapValues(a, datatype.SmallInt, func(i int) (int16, error) { return int16(a.Value(i)), nil })
 	case *array.Uint16:
-		return each(a, datatype.Int, func(i int) (int32, error) { return int32(a.Value(i)), nil })
+		return mapValues(a, datatype.Int, func(i int) (int32, error) { return int32(a.Value(i)), nil })
 	case *array.Uint32:
-		return each(a, datatype.BigInt, func(i int) (int64, error) { return int64(a.Value(i)), nil })
+		return mapValues(a, datatype.BigInt, func(i int) (int64, error) { return int64(a.Value(i)), nil })
 	case *array.Uint64:
-		return each(a, datatype.Decimal(20, 0), func(i int) (decimal128.Num, error) { return decimal128.FromU64(a.Value(i)), nil })
+		return mapValues(a, datatype.Decimal(20, 0), func(i int) (decimal128.Num, error) { return decimal128.FromU64(a.Value(i)), nil })
 	case *array.Float16:
-		return each(a, datatype.Float, func(i int) (float32, error) { return a.Value(i).Float32(), nil })
+		return mapValues(a, datatype.Float, func(i int) (float32, error) { return a.Value(i).Float32(), nil })
 	case *array.LargeString:
-		return each(a, datatype.String, func(i int) (string, error) { return a.Value(i), nil })
+		return mapValues(a, datatype.String, func(i int) (string, error) { return a.Value(i), nil })
 	case *array.StringView:
-		return each(a, datatype.String, func(i int) (string, error) { return a.Value(i), nil })
+		return mapValues(a, datatype.String, func(i int) (string, error) { return a.Value(i), nil })
 	case *array.LargeBinary:
-		return each(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
+		return mapValues(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
 	case *array.BinaryView:
-		return each(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
+		return mapValues(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
 	case *array.FixedSizeBinary:
-		return each(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
+		return mapValues(a, datatype.Binary, func(i int) ([]byte, error) { return a.Value(i), nil })
 	case *array.Date64:
-		return each(a, datatype.Date, func(i int) (arrow.Date32, error) { return arrow.Date32FromTime(a.Value(i).ToTime()), nil })
+		return mapValues(a, datatype.Date, func(i int) (arrow.Date32, error) { return arrow.Date32FromTime(a.Value(i).ToTime()), nil })
 	case *array.Time32:
 		unit := a.DataType().(*arrow.Time32Type).Unit
-		return each(a, datatype.String, func(i int) (string, error) { return clock(a.Value(i).ToTime(unit)), nil })
+		return mapValues(a, datatype.String, func(i int) (string, error) { return timeOfDayText(a.Value(i).ToTime(unit)), nil })
 	case *array.Time64:
 		unit := a.DataType().(*arrow.Time64Type).Unit
-		return each(a, datatype.String, func(i int) (string, error) { return clock(a.Value(i).ToTime(unit)), nil })
+		return mapValues(a, datatype.String, func(i int) (string, error) { return timeOfDayText(a.Value(i).ToTime(unit)), nil })
 	case *array.Timestamp:
-		return instants(a)
+		return importTimestamps(a)
 	case *array.Decimal256:
-		return narrowed(a)
+		return importDecimal256(a)
 	case *array.Dictionary:
-		return chosen(a)
+		return importDictionary(a)
 	case *array.List, *array.Map, *array.Struct, *array.LargeList, *array.FixedSizeList:
-		return storedNested(a)
+		return importNested(a)
 	}
 	return nil, diag.Errorf(diag.Type, "the Arrow type %s has no counterpart in SQL", a.DataType()).WithHint("send it as text, or as a number")
 }
 
-// each returns an array of type t with the values of a, converted by value.
-func each[V any](a arrow.Array, t arrow.DataType, value func(i int) (V, error)) (arrow.Array, error) {
+// mapValues returns an array of type t with the values of a, converted by value.
+func mapValues[V any](a arrow.Array, t arrow.DataType, value func(i int) (V, error)) (arrow.Array, error) {
 	b := datatype.NewBuilder(memory.DefaultAllocator, t)
 	defer b.Release()
 	b.Reserve(a.Len())
@@ -81,8 +115,8 @@ func each[V any](a arrow.Array, t arrow.DataType, value func(i int) (V, error)) 
 	return datatype.Finish(b, t), nil
 }
 
-// clock formats a time of day with 0, 6 or 9 fractional digits, as needed.
-func clock(t time.Time) string {
+// timeOfDayText formats a time of day with 0, 6 or 9 fractional digits, as needed.
+func timeOfDayText(t time.Time) string {
 	switch ns := t.Nanosecond(); {
 	case ns == 0:
 		return t.Format("15:04:05")
@@ -92,23 +126,23 @@ func clock(t time.Time) string {
 	return t.Format("15:04:05.000000000")
 }
 
-// instants converts timestamps. Those with a zone are points in time, the others are local times.
-func instants(a *array.Timestamp) (arrow.Array, error) {
+// importTimestamps converts timestamps. Those with a zone are points in time, the others are local times.
+func importTimestamps(a *array.Timestamp) (arrow.Array, error) {
 	t := a.DataType().(*arrow.TimestampType)
 	unit, to := decimal128.FromI64(t.Unit.Multiplier().Nanoseconds()), datatype.Timestamp
 	if t.TimeZone != "" {
 		to = datatype.TimestampLTZ
 	}
-	return each(a, to, func(i int) (decimal128.Num, error) { return decimal128.FromI64(int64(a.Value(i))).Mul(unit), nil })
+	return mapValues(a, to, func(i int) (decimal128.Num, error) { return decimal128.FromI64(int64(a.Value(i))).Mul(unit), nil })
 }
 
-// narrowed converts decimals of up to 76 digits, if their values have no more than 38.
-func narrowed(a *array.Decimal256) (arrow.Array, error) {
+// importDecimal256 converts decimals of up to 76 digits, if their values have no more than 38.
+func importDecimal256(a *array.Decimal256) (arrow.Array, error) {
 	t := a.DataType().(*arrow.Decimal256Type)
 	if t.Scale < 0 || t.Scale > 38 {
 		return nil, diag.Errorf(diag.Type, "%s has %d digits after the point; the limit is 38", t, t.Scale)
 	}
-	return each(a, datatype.Decimal(min(int(t.Precision), 38), int(t.Scale)), func(i int) (decimal128.Num, error) {
+	return mapValues(a, datatype.Decimal(min(int(t.Precision), 38), int(t.Scale)), func(i int) (decimal128.Num, error) {
 		v := a.Value(i)
 		low := v.Array()
 		n := decimal128.New(int64(low[1]), low[0])
@@ -119,9 +153,9 @@ func narrowed(a *array.Decimal256) (arrow.Array, error) {
 	})
 }
 
-// chosen writes out the values of a dictionary.
-func chosen(a *array.Dictionary) (arrow.Array, error) {
-	values, err := stored(a.Dictionary())
+// importDictionary writes out the values of a dictionary.
+func importDictionary(a *array.Dictionary) (arrow.Array, error) {
+	values, err := importArray(a.Dictionary())
 	if err != nil {
 		return nil, err
 	}
@@ -135,21 +169,21 @@ func chosen(a *array.Dictionary) (arrow.Array, error) {
 	return vec.Take(memory.DefaultAllocator, values, rows), nil
 }
 
-// storedNested converts the elements of a. The structure of its rows stays.
-func storedNested(a arrow.Array) (arrow.Array, error) {
+// importNested converts the elements of a. The structure of its rows stays.
+func importNested(a arrow.Array) (arrow.Array, error) {
 	d := a.Data()
 	children := make([]arrow.ArrayData, len(d.Children()))
 	for i, c := range d.Children() {
 		if _, entries := a.(*array.Map); entries { // key and value are one struct
 			m := array.MakeFromData(c).(*array.Struct)
-			converted, err := storedNested(m)
+			converted, err := importNested(m)
 			if err != nil {
 				return nil, err
 			}
 			children[i] = converted.Data()
 			continue
 		}
-		converted, err := stored(array.MakeFromData(c))
+		converted, err := importArray(array.MakeFromData(c))
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,131 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/status"
+
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// DefaultAddress is where a server listens for Flight SQL unless it is configured otherwise.
+const DefaultAddress = "127.0.0.1:32010"
+
+// Server says where a server is and how to authenticate to it. It is part of the public API, as engine.Server.
+type Server struct {
+	// Address is HOST or HOST:PORT of the server's Flight SQL port. The default port is 32010.
+	Address string
+	// User and Password are empty for a server without authentication. A Password without a User is a token.
+	User, Password string
+	// TLS configures encryption and a client certificate. With nil the connection is not encrypted.
+	TLS *tls.Config
+}
+
+const (
+	connectTimeout = 5 * time.Second
+	loginTimeout   = 30 * time.Second // the server may have to wait for several LDAP servers
+)
+
+// Dial opens a session on a server. The error is of kind UNAVAILABLE if nothing responds, and AUTH if authentication fails.
+func Dial(ctx context.Context, s Server) (*Remote, error) {
+	host, port, err := member.SplitAddress(s.Address, DefaultAddress)
+	if err != nil {
+		return nil, fmt.Errorf("--server: %w", err)
+	}
+	address := net.JoinHostPort(host, port)
+	transport := insecure.NewCredentials()
+	if s.TLS != nil {
+		transport = credentials.NewTLS(s.TLS)
+	}
+	c := &Remote{connection: &connection{}}
+	if s.User != "" {
+		c.connection.authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(s.User+":"+s.Password))
+	} else if s.Password != "" {
+		c.connection.authorization = "Bearer " + s.Password
+	}
+	c.flight, err = flightsql.NewClientCtx(ctx, address, nil, nil,
+		wire.Pinging(), grpc.WithTransportCredentials(transport), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(wire.MaxMessage)),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: connectTimeout}),
+		grpc.WithIdleTimeout(0), grpc.WithPerRPCCredentials(c.connection), grpc.WithStatsHandler(c.connection))
+	if err != nil {
+		return nil, diag.Errorf(diag.Unavailable, "connect to %s: %w", address, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	if _, err := c.action(ctx, ActionState, nil); err != nil {
+		c.flight.Close() // the error of the call is the one to report
+		return nil, dialError(address, err)
+	}
+	c.connection.pinned.Store(true)
+	return c, nil
+}
+
+// dialError explains why the first call to a server has failed.
+func dialError(address string, err error) error {
+	st := status.Convert(errors.Unwrap(err))
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return diag.Errorf(diag.Unavailable, "the server at %s has not answered the login within %s", address, loginTimeout)
+	case st == nil: // winnow's own error, or the user has cancelled
+		return err
+	case st.Code() == codes.Unauthenticated:
+		return diag.Errorf(diag.Auth, "%s: %s", address, st.Message()).
+			WithHint("--user names the user; the password is asked for at a terminal, or taken from --password-file or WINNOW_PASSWORD, where a token needs no user")
+	}
+	return diag.Errorf(diag.Unavailable, "no winnow server answers at %s: %s", address, st.Message()).
+		WithHint("--server takes the Flight SQL address that winnow serve prints")
+}
+
+// AllowReconnect lets c connect again after it has lost its connection. Later statements then run in a new session. By default they fail, because
+// they would silently run without the settings and the current database of the old one.
+func (c *Remote) AllowReconnect() { c.connection.pinned.Store(false) }
+
+// Lost reports whether the session has ended with its connection.
+func (c *Remote) Lost() bool { return c.connection.lost.Load() }
+
+// connection authenticates each call, and refuses calls after the connection of a pinned session has ended.
+type connection struct {
+	authorization string // value of the header of this name; "": none
+	pinned, lost  atomic.Bool
+}
+
+// GetRequestMetadata implements credentials.PerRPCCredentials. gRPC calls it after it has chosen the connection for a call.
+func (c *connection) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
+	if c.lost.Load() {
+		return nil, status.Error(codes.Unavailable, "the connection was lost, and the session with it: open a new one")
+	}
+	if c.authorization == "" {
+		return nil, nil
+	}
+	return map[string]string{"authorization": c.authorization}, nil
+}
+
+// RequireTransportSecurity implements credentials.PerRPCCredentials. The caller of Dial decides about TLS.
+func (*connection) RequireTransportSecurity() bool { return false }
+
+// HandleConn implements stats.Handler. Both the end of the session's connection and the start of another one mean that the session is lost.
+func (c *connection) HandleConn(context.Context, stats.ConnStats) {
+	if c.pinned.Load() {
+		c.lost.Store(true)
+	}
+}
+
+func (*connection) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (*connection) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (*connection) HandleRPC(context.Context, stats.RPCStats)                         {}

@@ -1,0 +1,71 @@
+package client
+
+import (
+	"context"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Embedded is the Client of a coordinator in this process.
+type Embedded struct{ Conn *coord.Conn }
+
+// Query runs sql.
+func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
+	params, err := paramRow(args)
+	if err != nil {
+		return nil, err
+	}
+	text, st, err := e.Conn.Parse(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	var values []expr.Expr
+	if params != nil {
+		if want := coord.CountParams(st); int64(want) != params.NumCols() {
+			return nil, diag.Errorf(diag.Type, "the statement has %d parameters, but %d values were sent", want, params.NumCols())
+		}
+		if params, err = stdarrow.Import(params); err != nil {
+			return nil, err
+		}
+		if values, err = stdarrow.Literals(params, 0); err != nil {
+			return nil, err
+		}
+	}
+	r, err := e.Conn.Run(ctx, text, st, values...)
+	if err != nil {
+		return nil, err
+	}
+	return embeddedRows{r}, nil
+}
+
+// Progress returns how far the running statement is.
+func (e Embedded) Progress() dispatch.Progress { return e.Conn.Progress() }
+
+// Price returns which files sql would read. It leaves no entry in the history.
+func (e Embedded) Price(ctx context.Context, sql string) ([]coord.Read, error) {
+	return e.Conn.Price(ctx, sql)
+}
+
+// State returns the state of the session.
+func (e Embedded) State() State { return StateOf(e.Conn) }
+
+// StateOf returns the state of a connection to a coordinator.
+func StateOf(c *coord.Conn) State {
+	return State{Database: c.Database(), Zone: c.Zone().String(), Dialect: c.Dialect()}
+}
+
+// SetVar sets a variable.
+func (e Embedded) SetVar(name, value string) { e.Conn.SetVar(name, value) }
+
+// Close ends the connection.
+func (e Embedded) Close() error { return e.Conn.Close(context.Background()) }
+
+type embeddedRows struct{ *coord.Result }
+
+func (r embeddedRows) Schema() *arrow.Schema { return r.Result.Schema }

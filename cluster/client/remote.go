@@ -1,0 +1,210 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/flight"
+	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Extensions of Flight SQL that only winnow's own client uses.
+const (
+	// RawHeader requests columns with the types of stdarrow.RawSchema.
+	RawHeader = "winnow-raw"
+	// ActionSummary returns the coord.Summary of the session's last statement, as JSON.
+	ActionSummary = "winnow.summary"
+	// ActionState returns the session's State, as JSON.
+	ActionState = "winnow.state"
+	// ActionVar sets a variable. Its body is name=value.
+	ActionVar = "winnow.var"
+)
+
+// actionTimeout limits the calls that have no context of a caller.
+const actionTimeout = 5 * time.Second
+
+// Remote is the Client of a server. Its session lasts as long as its network connection.
+type Remote struct {
+	flight     *flightsql.Client
+	connection *connection
+}
+
+func (c *Remote) action(ctx context.Context, kind string, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithCancel(ctx) // ends the stream
+	defer cancel()
+	stream, err := c.flight.Client.DoAction(ctx, &flight.Action{Type: kind, Body: body})
+	if err != nil {
+		return nil, fromStatus(err)
+	}
+	res, err := stream.Recv()
+	if err != nil {
+		return nil, fromStatus(err)
+	}
+	return res.Body, nil
+}
+
+// fromStatus converts a gRPC error to a *diag.Error.
+func fromStatus(err error) error {
+	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	if own := wire.FromStatus(err); own != nil {
+		return own
+	}
+	st := status.Convert(err)
+	switch st.Code() {
+	case codes.Unavailable:
+		return diag.Errorf(diag.Unavailable, "the server does not answer: %w", err)
+	case codes.Canceled:
+		return context.Canceled
+	case codes.DeadlineExceeded:
+		return context.DeadlineExceeded
+	}
+	return diag.Errorf(diag.Protocol, "%s: %w", st.Message(), err)
+}
+
+// Query runs sql on the server.
+func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, error) {
+	params, err := paramRow(args)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, RawHeader, "1"))
+	r := &remoteRows{client: c, ctx: ctx, cancel: cancel}
+	info, err := c.execute(ctx, sql, params)
+	if err == nil {
+		r.endpoints = info.Endpoint
+		err = r.fetch()
+	}
+	if err != nil {
+		cancel()
+		return nil, fromStatus(err)
+	}
+	if r.schema, err = stdarrow.FromRawSchema(r.reader.Schema()); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// execute sends a statement. The tickets of its result do not depend on the prepared statement that parameters need.
+func (c *Remote) execute(ctx context.Context, sql string, params arrow.Record) (*flight.FlightInfo, error) {
+	if params == nil {
+		return c.flight.Execute(ctx, sql)
+	}
+	prepared, err := c.flight.Prepare(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), actionTimeout)
+		defer cancel()
+		prepared.Close(ctx) // if this fails, the server forgets the statement with the session
+	}()
+	prepared.SetParameters(params)
+	return prepared.Execute(ctx)
+}
+
+// State returns the state of the session, or the zero value if the server does not respond.
+func (c *Remote) State() (state State) {
+	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
+	defer cancel()
+	b, err := c.action(ctx, ActionState, nil)
+	if err != nil || json.Unmarshal(b, &state) != nil {
+		return State{}
+	}
+	return state
+}
+
+// SetVar sets a variable of the session.
+func (c *Remote) SetVar(name, value string) {
+	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
+	defer cancel()
+	c.action(ctx, ActionVar, []byte(name+"="+value)) // the next statement reports a lost server
+}
+
+// Close ends the session.
+func (c *Remote) Close() error { return c.flight.Close() }
+
+// remoteRows reads the result of one statement.
+type remoteRows struct {
+	client    *Remote
+	ctx       context.Context
+	cancel    context.CancelFunc
+	endpoints []*flight.FlightEndpoint // the parts of the result that are not fetched yet
+	reader    *flight.Reader
+	schema    *arrow.Schema
+}
+
+// fetch starts to read the next part of the result.
+func (r *remoteRows) fetch() error {
+	if len(r.endpoints) == 0 {
+		return errors.New("the server returned no ticket for the result")
+	}
+	reader, err := r.client.flight.DoGet(r.ctx, r.endpoints[0].Ticket)
+	if err != nil {
+		return err
+	}
+	if r.reader != nil {
+		r.reader.Release()
+	}
+	r.reader, r.endpoints = reader, r.endpoints[1:]
+	return nil
+}
+
+func (r *remoteRows) Schema() *arrow.Schema { return r.schema }
+
+func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
+	for !r.reader.Next() {
+		if err := r.reader.Err(); err != nil && !errors.Is(err, io.EOF) {
+			return nil, fromStatus(err)
+		}
+		if len(r.endpoints) == 0 {
+			return nil, io.EOF
+		}
+		if err := r.fetch(); err != nil {
+			return nil, fromStatus(err)
+		}
+	}
+	return dispatch.Relabel(r.reader.Record(), r.schema), nil
+}
+
+// Progress returns nothing: the server does not report it.
+func (r *remoteRows) Progress() dispatch.Progress { return dispatch.Progress{Stats: &winnowpb.Stats{}} }
+
+// Summary requests the statistics of the statement from the server.
+func (r *remoteRows) Summary() coord.Summary {
+	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
+	defer cancel()
+	var sum coord.Summary
+	b, err := r.client.action(ctx, ActionSummary, nil)
+	if err == nil {
+		err = json.Unmarshal(b, &sum)
+	}
+	if sum.Stats == nil {
+		sum.Stats = &winnowpb.Stats{}
+	}
+	if err != nil {
+		sum.Stats.Warnings = []string{"the warnings and the row count of the statement are unknown: " + err.Error()}
+	}
+	return sum
+}
+
+func (r *remoteRows) Close() error {
+	r.cancel()
+	r.reader.Release()
+	return nil
+}
