@@ -25,13 +25,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Notice tells people or programs how a run ended. It is sent at least once. A receiver recognizes a duplicate by its ID.
+// Notice reports the outcome of a run to people or programs. It is sent at least once. A receiver recognizes a duplicate by its ID.
 type Notice struct {
 	ID      string // of the run
 	Report  string
-	Planned string // as the clock of the report's zone shows it
+	Planned string // in the report's time zone
 	Status  string // success, failure or recovery
-	Subject string // as the report wants it, or ""
+	Subject string // as set in the report, or ""
 	Reason  string
 	Written int64
 	Table   *Table // nil: the run has none to show
@@ -51,7 +51,7 @@ type Senders struct {
 	Password string
 	Secret   []byte // signs webhooks
 	Dial     func(ctx context.Context, network, addr string) (net.Conn, error)
-	// Guard decides to which machines webhooks may lead; nil: to any. The mail server is the process's own choice.
+	// Guard restricts the hosts of webhooks; nil allows all. It does not apply to the mail server, which the operator configures.
 	Guard *egress.Guard
 }
 
@@ -103,7 +103,7 @@ func (s *Senders) CheckReceiver(to string) error {
 	if address, ok := webhook(to); ok {
 		u, err := url.Parse(address)
 		if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return diag.Errorf(diag.BadValue, "notify: %q is no URL", redact.Receivers(to))
+			return diag.Errorf(diag.BadValue, "notify: %q is not a valid http or https URL", redact.Receivers(to))
 		}
 		return s.Guard.Check(u)
 	}
@@ -116,13 +116,13 @@ func (s *Senders) CheckReceiver(to string) error {
 	return nil
 }
 
-// webhook returns the URL of a receiver that is none of mail.
+// webhook returns the URL of a receiver, and false if the receiver is a mail address.
 func webhook(to string) (string, bool) {
 	address := strings.TrimPrefix(to, "slack:")
 	return address, strings.Contains(address, "://")
 }
 
-// sendLimit is how long one notice may take.
+// sendLimit is the timeout for sending one notice.
 const sendLimit = time.Minute
 
 // Send delivers n to one receiver.
@@ -166,15 +166,15 @@ func (s *Senders) post(ctx context.Context, address, id string, body any, now ti
 	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)
 	if err != nil {
-		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the whole address
+		if u := (*url.Error)(nil); errors.As(err, &u) { // its message has the whole URL, which can contain a secret
 			err = u.Err
 		}
 		return fmt.Errorf("%s: %w", redact.Receivers(address), err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode/100 != 2 {
-		said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only to tell
-		return fmt.Errorf("%s answered %s: %s", redact.Receivers(address), resp.Status, oneLine(string(said)))
+		reply, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only for the error message
+		return fmt.Errorf("%s responded with %s: %s", redact.Receivers(address), resp.Status, oneLine(string(reply)))
 	}
 	return nil
 }
@@ -203,13 +203,13 @@ func (s *Senders) mail(ctx context.Context, to string, n *Notice, now time.Time)
 	return s.submit(ctx, server, m)
 }
 
-// write adds the text, the page with the chart, and the attached file to a mail.
+// write adds the plain text, the HTML with the chart, and the attachment to a mail.
 func (n *Notice) write(m *mail.Msg) error {
 	text := n.summary() + "\n"
 	if n.Reason != "" {
 		text += "\n" + n.Reason + "\n"
 	}
-	picture := ""
+	withChart := false
 	if n.Table != nil {
 		text += "\n" + n.Table.Text()
 		if n.Chart != "" {
@@ -217,18 +217,15 @@ func (n *Notice) write(m *mail.Msg) error {
 			if err != nil {
 				return err
 			}
-			if image != nil {
-				picture = "chart.png"
-				if err := m.EmbedReader(picture, bytes.NewReader(image), mail.WithFileContentID(picture)); err != nil {
+			if withChart = image != nil; withChart {
+				if err := m.EmbedReader(chartFile, bytes.NewReader(image), mail.WithFileContentID(chartFile)); err != nil {
 					return err
 				}
 			}
 		}
 	}
 	m.SetBodyString(mail.TypeTextPlain, text)
-	if err := m.AddAlternativeHTMLTemplate(page, map[string]any{"Summary": n.summary(), "Reason": n.Reason, "Picture": picture, "Table": n.Table}); err != nil {
-		return err
-	}
+	m.AddAlternativeString(mail.TypeTextHTML, n.html(withChart))
 	if n.File != nil {
 		return m.AttachReader(n.File.Name, bytes.NewReader(n.File.Data))
 	}

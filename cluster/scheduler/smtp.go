@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mailServer is what WINNOW_SMTP says.
+// mailServer is the parsed value of WINNOW_SMTP.
 type mailServer struct {
 	from     string
 	port     int
@@ -26,7 +26,7 @@ type mailServer struct {
 	tls      *tls.Config
 }
 
-// mailServerAt checks the address of a mail server with its options, and reads the file of authorities that it names.
+// mailServerAt checks the address of a mail server with its options, and reads the CA file that it names.
 func mailServerAt(u *url.URL) (*mailServer, error) {
 	s := &mailServer{port: 587, policy: mail.TLSOpportunistic, tls: &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}}
 	if u.Scheme == "smtps" {
@@ -68,35 +68,35 @@ func mailServerAt(u *url.URL) (*mailServer, error) {
 	return s, nil
 }
 
-// submit hands m to the mail server.
+// submit sends m to the mail server.
 func (s *Senders) submit(ctx context.Context, server *mailServer, m *mail.Msg) error {
-	ctx, hangUp := context.WithCancel(ctx)
-	defer hangUp()
+	ctx, closeConn := context.WithCancel(ctx)
+	defer closeConn()
 	dial := func(dialing context.Context, network, addr string) (net.Conn, error) {
 		conn, err := s.Dial(dialing, network, addr)
 		if err != nil {
 			return nil, err
 		}
-		context.AfterFunc(ctx, func() { conn.Close() }) // the library leaves it open if TLS or the login fails
+		context.AfterFunc(ctx, func() { conn.Close() }) // the library leaves it open if TLS or authentication fails
 		if !server.implicit {
 			return conn, nil
 		}
-		secure := tls.Client(conn, server.tls) // the library does this only in a dialler of its own
+		secure := tls.Client(conn, server.tls) // the library does this only in its own dialer
 		return secure, secure.HandshakeContext(dialing)
 	}
 	options := []mail.Option{
 		mail.WithTimeout(sendLimit), mail.WithDialContextFunc(dial), mail.WithTLSPolicy(server.policy), mail.WithTLSConfig(server.tls), mail.WithPort(server.port),
 	}
-	login := mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover)
+	auth := mail.WithSMTPAuth(mail.SMTPAuthAutoDiscover)
 	if server.implicit {
 		options = append(options, mail.WithSSL())
-		// The library takes the connection for unencrypted, and would leave out PLAIN and LOGIN.
-		login = mail.WithOpportunisticSMTPAuth(mail.SMTPAuthSCRAMSHA256PLUS, mail.SMTPAuthSCRAMSHA256, mail.SMTPAuthSCRAMSHA1PLUS, mail.SMTPAuthSCRAMSHA1,
+		// The library treats the connection as unencrypted, and would leave out PLAIN and LOGIN.
+		auth = mail.WithOpportunisticSMTPAuth(mail.SMTPAuthSCRAMSHA256PLUS, mail.SMTPAuthSCRAMSHA256, mail.SMTPAuthSCRAMSHA1PLUS, mail.SMTPAuthSCRAMSHA1,
 			mail.SMTPAuthPlain, mail.SMTPAuthLogin)
 	}
 	if user := s.SMTP.User.Username(); user != "" {
 		inAddress, _ := s.SMTP.User.Password()
-		options = append(options, login, mail.WithUsername(user), mail.WithPassword(cmp.Or(s.Password, inAddress)))
+		options = append(options, auth, mail.WithUsername(user), mail.WithPassword(cmp.Or(s.Password, inAddress)))
 	}
 	client, err := mail.NewClient(s.SMTP.Hostname(), options...)
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *Senders) submit(ctx context.Context, server *mailServer, m *mail.Msg) e
 		return nil
 	case errors.As(err, &untrusted):
 		return diag.Errorf(diag.Config, "mail server %s: %w", s.SMTP.Host, err).
-			WithHint("add ca=FILE to WINNOW_SMTP, with the certificate of the server or of its authority; smtp:// with tls=none sends in clear")
+			WithHint("add ca=FILE to WINNOW_SMTP, with the certificate of the server or of its authority; smtp:// with tls=none sends without encryption")
 	case errors.As(err, &plain) && server.implicit:
 		return diag.Errorf(diag.Config, "mail server %s does not begin with TLS", s.SMTP.Host).WithHint("write smtp:// with tls=required in WINNOW_SMTP")
 	default:

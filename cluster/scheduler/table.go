@@ -2,25 +2,24 @@ package scheduler
 
 import (
 	"fmt"
-	"html/template"
 	"strings"
 
 	"github.com/rivo/uniseg"
 )
 
-// Table is the rows of a notice, as text.
+// Table holds the rows of a notice as strings.
 type Table struct {
 	Columns []string
-	Numbers []bool // which columns are numbers: they stand to the right
+	Numbers []bool // which columns are numbers: they are aligned to the right
 	Rows    [][]string
 	More    int64 // rows that are not shown
-	File    *File // of all rows, if somebody wants it
+	File    *File // an attachment with all rows, if the report has one
 }
 
 // maxShown is how many rows a notice shows.
 const maxShown = 50
 
-// Text draws the table for a plain mail.
+// Text formats the table for the plain-text part of a mail.
 func (t *Table) Text() string {
 	width := make([]int, len(t.Columns))
 	for _, row := range append([][]string{t.Columns}, t.Rows...) {
@@ -67,17 +66,3 @@ func (t *Table) Text() string {
 func oneLine(v string) string { return strings.Join(strings.FieldsFunc(v, isBreak), " ") }
 
 func isBreak(c rune) bool { return c == '\n' || c == '\r' || c == '\t' }
-
-// page is the notice as HTML; template.HTML escapes all values.
-var page = template.Must(template.New("notice").Parse(`<!DOCTYPE html>
-<html><body style="font-family:sans-serif;font-size:14px;color:#1a1a1a">
-<p>{{.Summary}}</p>
-{{if .Reason}}<p style="white-space:pre-wrap">{{.Reason}}</p>{{end}}
-{{if .Picture}}<p><img src="cid:{{.Picture}}" alt="chart of the rows" style="max-width:100%"></p>{{end}}
-{{with .Table}}{{$t := .}}<table style="border-collapse:collapse">
-<tr>{{range $i, $c := .Columns}}<th style="border-bottom:2px solid #888;padding:4px 10px;text-align:{{if index $t.Numbers $i}}right{{else}}left{{end}}">{{$c}}</th>{{end}}</tr>
-{{range .Rows}}<tr>{{range $i, $v := .}}<td style="border-bottom:1px solid #ddd;padding:4px 10px;text-align:{{if index $t.Numbers $i}}right{{else}}left{{end}}">{{$v}}</td>{{end}}</tr>
-{{end}}</table>
-{{if .More}}<p>and {{.More}} more rows</p>{{end}}{{end}}
-</body></html>
-`))

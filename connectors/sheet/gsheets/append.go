@@ -2,6 +2,7 @@ package gsheets
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -12,8 +13,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"google.golang.org/api/googleapi"
-	"google.golang.org/api/sheets/v4"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
@@ -30,7 +29,7 @@ const (
 	// of runs that will not be repeated any more.
 	markKey  = "winnow-run"
 	maxMarks = 30_000
-	keepFor  = 14 * 24 * time.Hour // of runs that we know nothing of
+	keepFor  = 14 * 24 * time.Hour // for runs whose outcome is unknown
 	keepOnce = time.Hour           // of an Append without a name, which ends its requests long before
 	// A request that was cancelled can still arrive, and must then find the entry of its run, even if the run is done.
 	keepSettled = 10 * time.Minute
@@ -87,10 +86,10 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 type appender struct {
 	*tab
 	run       connectors.Run
-	once      bool // nobody repeats it
+	once      bool // the run has no name and is never repeated
 	mark      string
 	marked    int   // characters of all entries
-	own       int64 // the entry of the chunk before, if it is of no use any more
+	own       int64 // the entry of the chunk before, if it is no longer needed
 	added     int64 // rows
 	positions []int
 	width     int // columns of the rows that are sent
@@ -99,7 +98,7 @@ type appender struct {
 	stale     []int64        // ids of entries to delete
 	before    int            // rows of the chunks before
 	chunk     int
-	rows      []*sheets.RowData // of the chunk in the making
+	rows      []rowData // of the current chunk
 }
 
 // layOut finds the columns in the header, or begins a new one.
@@ -135,18 +134,18 @@ func (a *appender) collect(ctx context.Context, rows array.RecordReader) (record
 
 // readMarks finds out which chunks this run has added before, and which entries are old.
 func (a *appender) readMarks(ctx context.Context, now time.Time) error {
-	entries, err := a.search(ctx, &sheets.DeveloperMetadataLookup{MetadataKey: markKey})
+	entries, err := a.search(ctx, metadataLookup{Key: markKey})
 	if err != nil {
 		return err
 	}
 	a.done = map[int64]bool{}
 	var settled []int64
-	var others []*sheets.DeveloperMetadata // of runs that may be repeated
+	var others []*developerMetadata // of runs that may be repeated
 	for _, e := range entries {
-		a.marked += len(e.MetadataKey) + len(e.MetadataValue)
-		run, at, _ := cutLast(e.MetadataValue)
+		a.marked += len(e.Key) + len(e.Value)
+		run, at, _ := cutLast(e.Value)
 		if run == a.run.ID {
-			a.done[e.MetadataId] = true
+			a.done[e.ID] = true
 			continue
 		}
 		keep := keepFor
@@ -156,11 +155,11 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 		t, err := time.Parse(time.RFC3339, at)
 		switch {
 		case err == nil && now.Sub(t) > keep:
-			a.stale = append(a.stale, e.MetadataId)
+			a.stale = append(a.stale, e.ID)
 		case a.run.Settled(run) && now.Sub(t) > keepSettled:
-			a.stale = append(a.stale, e.MetadataId)
+			a.stale = append(a.stale, e.ID)
 		case a.run.Settled(run):
-			settled = append(settled, e.MetadataId)
+			settled = append(settled, e.ID)
 		default:
 			others = append(others, e)
 		}
@@ -171,22 +170,22 @@ func (a *appender) readMarks(ctx context.Context, now time.Time) error {
 	a.stale = append(a.stale, settled...)
 	left := 0
 	for _, e := range others {
-		left += len(e.MetadataKey) + len(e.MetadataValue)
+		left += len(e.Key) + len(e.Value)
 	}
 	// The oldest entries are deleted, because no rows can be added to a spreadsheet without space for an entry.
-	slices.SortFunc(others, func(x, y *sheets.DeveloperMetadata) int { return strings.Compare(timeOf(x), timeOf(y)) })
+	slices.SortFunc(others, func(x, y *developerMetadata) int { return strings.Compare(timeOf(x), timeOf(y)) })
 	for _, e := range others {
 		if left < maxMarks*2/3 {
 			break
 		}
-		left -= len(e.MetadataKey) + len(e.MetadataValue)
-		a.stale = append(a.stale, e.MetadataId)
+		left -= len(e.Key) + len(e.Value)
+		a.stale = append(a.stale, e.ID)
 	}
 	return nil
 }
 
-func timeOf(e *sheets.DeveloperMetadata) string {
-	_, at, _ := cutLast(e.MetadataValue)
+func timeOf(e *developerMetadata) string {
+	_, at, _ := cutLast(e.Value)
 	return at
 }
 
@@ -201,18 +200,14 @@ func (a *appender) forget(ctx context.Context) {
 	if a.own == 0 || a.marked < maxMarks/2 {
 		return
 	}
-	a.c.service.Spreadsheets.BatchUpdate(a.spreadsheet, &sheets.BatchUpdateSpreadsheetRequest{
-		Requests: []*sheets.Request{deleteMark(a.own)},
-	}).Context(ctx).Do()
+	a.c.update(ctx, a.spreadsheet, batchUpdate{[]update{deleteMark(a.own)}})
 }
 
-func deleteMark(id int64) *sheets.Request {
-	return &sheets.Request{DeleteDeveloperMetadata: &sheets.DeleteDeveloperMetadataRequest{
-		DataFilter: &sheets.DataFilter{DeveloperMetadataLookup: &sheets.DeveloperMetadataLookup{MetadataId: id}},
-	}}
+func deleteMark(id int64) update {
+	return update{DeleteMetadata: &deleteMetadata{dataFilter{metadataLookup{ID: id}}}}
 }
 
-// cutLast cuts a mark into the run, which may hold blanks, and the time.
+// cutLast cuts a mark into the run, which may contain spaces, and the time.
 func cutLast(mark string) (run, at string, ok bool) {
 	i := strings.LastIndexByte(mark, ' ')
 	if i < 0 {
@@ -222,21 +217,19 @@ func cutLast(mark string) (run, at string, ok bool) {
 }
 
 // search returns the metadata entries that lookup describes.
-func (a *appender) search(ctx context.Context, lookup *sheets.DeveloperMetadataLookup) ([]*sheets.DeveloperMetadata, error) {
-	var out *sheets.SearchDeveloperMetadataResponse
-	err := a.c.do(ctx, a.spreadsheet, func(ctx context.Context) (err error) {
-		out, err = a.c.service.Spreadsheets.DeveloperMetadata.Search(a.spreadsheet, &sheets.SearchDeveloperMetadataRequest{
-			DataFilters: []*sheets.DataFilter{{DeveloperMetadataLookup: lookup}},
-		}).Context(ctx).Do()
-		return err
+func (a *appender) search(ctx context.Context, lookup metadataLookup) ([]*developerMetadata, error) {
+	var out searchResponse
+	err := a.c.do(ctx, a.spreadsheet, func(ctx context.Context) error {
+		out = searchResponse{}
+		return a.c.post(ctx, a.spreadsheet, "/developerMetadata:search", searchRequest{[]dataFilter{{lookup}}}, &out)
 	})
 	if err != nil {
 		return nil, err
 	}
-	var entries []*sheets.DeveloperMetadata
-	for _, m := range out.MatchedDeveloperMetadata {
-		if m.DeveloperMetadata != nil {
-			entries = append(entries, m.DeveloperMetadata)
+	var entries []*developerMetadata
+	for _, m := range out.Matched {
+		if m.Metadata != nil {
+			entries = append(entries, m.Metadata)
 		}
 	}
 	return entries, nil
@@ -254,17 +247,11 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 			}
 		}
 		for i := range int(r.NumRows()) {
-			values := make([]*sheets.CellData, a.width)
+			row := rowData{Values: make([]cellData, a.width)}
 			for c, enc := range encoders {
-				values[a.positions[c]] = cellData(enc(i))
+				row.Values[a.positions[c]] = cellDataOf(enc(i))
 			}
-			for c, v := range values {
-				if v == nil {
-					values[c] = &sheets.CellData{}
-				}
-			}
-			row := &sheets.RowData{Values: values}
-			text, err := row.MarshalJSON()
+			text, err := json.Marshal(row)
 			if err != nil {
 				return err
 			}
@@ -283,7 +270,7 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 	return nil
 }
 
-// send adds the chunk in the making, unless an earlier attempt of the run has.
+// send adds the current chunk, unless an earlier attempt of the run has.
 func (a *appender) send(ctx context.Context) error {
 	before := a.own
 	defer func() {
@@ -319,7 +306,7 @@ func (a *appender) send(ctx context.Context) error {
 	return diag.Errorf(diag.Conflict, "%s: its metadata leaves no id for chunk %d of run %q", a.where(), a.chunk, a.run.ID)
 }
 
-// sendAs adds the chunk under a metadata id, and returns how often it was sent. It returns false if the id is another's.
+// sendAs adds the chunk under a metadata id, and returns how often it was sent. It returns false if the id belongs to another run.
 func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts int, err error) {
 	request := a.request(id)
 	err = a.c.do(ctx, a.spreadsheet, func(ctx context.Context) error {
@@ -329,8 +316,8 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 				return err
 			}
 		}
-		_, err := a.c.service.Spreadsheets.BatchUpdate(a.spreadsheet, request).Context(ctx).Do()
-		var api *googleapi.Error
+		err := a.c.update(ctx, a.spreadsheet, request)
+		var api *apiError
 		if errors.As(err, &api) && (api.Code == http.StatusBadRequest || api.Code == http.StatusConflict) {
 			// The id is taken: by an attempt that was on its way all the time, by another process of this
 			// run, or by chance by another run.
@@ -341,7 +328,7 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 				// Another process has deleted the old entries meanwhile.
 				a.stale, a.own = nil, 0
 				request = a.request(id)
-				_, err = a.c.service.Spreadsheets.BatchUpdate(a.spreadsheet, request).Context(ctx).Do()
+				err = a.c.update(ctx, a.spreadsheet, request)
 			}
 		}
 		free = true
@@ -352,23 +339,20 @@ func (a *appender) sendAs(ctx context.Context, id int64) (free bool, attempts in
 
 // settled looks up the id. It reports whether the entry exists, and sets free to whether the id belongs to this run.
 func (a *appender) settled(ctx context.Context, id int64, free *bool) (bool, error) {
-	entries, err := a.search(ctx, &sheets.DeveloperMetadataLookup{MetadataId: id})
+	entries, err := a.search(ctx, metadataLookup{ID: id})
 	if err != nil || len(entries) == 0 {
 		return false, err
 	}
-	run, _, _ := cutLast(entries[0].MetadataValue)
-	*free = run == a.run.ID && entries[0].MetadataKey == markKey
+	run, _, _ := cutLast(entries[0].Value)
+	*free = run == a.run.ID && entries[0].Key == markKey
 	return true, nil
 }
 
 // request returns the chunk as one atomic change.
-func (a *appender) request(id int64) *sheets.BatchUpdateSpreadsheetRequest {
-	requests := []*sheets.Request{{CreateDeveloperMetadata: &sheets.CreateDeveloperMetadataRequest{
-		DeveloperMetadata: &sheets.DeveloperMetadata{
-			MetadataId: id, MetadataKey: markKey, MetadataValue: a.mark, Visibility: "DOCUMENT",
-			Location: &sheets.DeveloperMetadataLocation{Spreadsheet: true},
-		},
-	}}}
+func (a *appender) request(id int64) batchUpdate {
+	requests := []update{{CreateMetadata: &createMetadata{developerMetadata{
+		ID: id, Key: markKey, Value: a.mark, Visibility: "DOCUMENT", Location: &metadataLocation{Spreadsheet: true},
+	}}}}
 	for _, old := range a.stale {
 		requests = append(requests, deleteMark(old))
 	}
@@ -377,34 +361,32 @@ func (a *appender) request(id int64) *sheets.BatchUpdateSpreadsheetRequest {
 	}
 	if a.chunk == 0 && a.newHeader {
 		if a.fresh {
-			requests = append(requests, &sheets.Request{AddSheet: &sheets.AddSheetRequest{Properties: &sheets.SheetProperties{
-				SheetId: a.props.SheetId, Title: a.props.Title, GridProperties: &sheets.GridProperties{RowCount: 1, ColumnCount: int64(a.width)},
+			requests = append(requests, update{AddSheet: &addSheet{sheetProperties{
+				SheetID: a.props.SheetID, Title: a.props.Title, GridProperties: &gridProperties{RowCount: 1, ColumnCount: int64(a.width)},
 			}}})
 		} else if more := int64(a.width) - a.props.GridProperties.ColumnCount; more > 0 {
-			requests = append(requests, &sheets.Request{AppendDimension: &sheets.AppendDimensionRequest{
-				SheetId: a.props.SheetId, Dimension: "COLUMNS", Length: more, ForceSendFields: []string{"SheetId"},
-			}})
+			requests = append(requests, update{AppendDimension: &appendDimension{SheetID: a.props.SheetID, Dimension: "COLUMNS", Length: more}})
 		}
-		header := &sheets.RowData{}
+		var header rowData
 		for _, c := range a.columns {
-			cell := cellData(sheet.Cell{Kind: sheet.Text, Text: sheet.Clean(c.Header, maxCell)})
-			cell.UserEnteredFormat = &sheets.CellFormat{TextFormat: &sheets.TextFormat{Bold: true}}
+			cell := cellDataOf(sheet.Cell{Kind: sheet.Text, Text: sheet.Clean(c.Header, maxCell)})
+			cell.Format = &cellFormat{Text: &textFormat{Bold: true}}
 			header.Values = append(header.Values, cell)
 		}
-		requests = append(requests, &sheets.Request{AppendCells: &sheets.AppendCellsRequest{
-			SheetId: a.props.SheetId, Rows: []*sheets.RowData{header}, Fields: "userEnteredValue,userEnteredFormat.textFormat.bold", ForceSendFields: []string{"SheetId"},
+		requests = append(requests, update{AppendCells: &appendCells{
+			SheetID: a.props.SheetID, Rows: []rowData{header}, Fields: "userEnteredValue,userEnteredFormat.textFormat.bold",
 		}})
 	}
-	requests = append(requests, &sheets.Request{AppendCells: &sheets.AppendCellsRequest{
-		SheetId: a.props.SheetId, Rows: a.rows, Fields: "userEnteredValue,userEnteredFormat.numberFormat", ForceSendFields: []string{"SheetId"},
+	requests = append(requests, update{AppendCells: &appendCells{
+		SheetID: a.props.SheetID, Rows: a.rows, Fields: "userEnteredValue,userEnteredFormat.numberFormat",
 	}})
-	if a.chunk == 0 && a.newHeader { // not before there are rows: a worksheet cannot be frozen whole
-		requests = append(requests, &sheets.Request{UpdateSheetProperties: &sheets.UpdateSheetPropertiesRequest{
-			Properties: &sheets.SheetProperties{SheetId: a.props.SheetId, GridProperties: &sheets.GridProperties{FrozenRowCount: 1}, ForceSendFields: []string{"SheetId"}},
+	if a.chunk == 0 && a.newHeader { // after the rows, because the service refuses to freeze all rows of a worksheet
+		requests = append(requests, update{UpdateSheetProperties: &updateSheetProperties{
+			Properties: sheetProperties{SheetID: a.props.SheetID, GridProperties: &gridProperties{FrozenRowCount: 1}},
 			Fields:     "gridProperties.frozenRowCount",
 		}})
 	}
-	return &sheets.BatchUpdateSpreadsheetRequest{Requests: requests}
+	return batchUpdate{requests}
 }
 
 // chunkID returns the 31-bit metadata id of a chunk. If an id is taken, the next probe returns another one.
@@ -415,24 +397,23 @@ func chunkID(run string, chunk, probe int) int64 {
 	return max(1, int64((id^id>>33)&(1<<31-1))) // 0 would let the service choose
 }
 
-// cellData returns a typed cell. Text is a stringValue, never a formula.
-func cellData(c sheet.Cell) *sheets.CellData {
-	format := func(kind, pattern string) *sheets.CellFormat {
-		return &sheets.CellFormat{NumberFormat: &sheets.NumberFormat{Type: kind, Pattern: pattern}}
+// cellDataOf returns a typed cell. Text is a stringValue, never a formula.
+func cellDataOf(c sheet.Cell) cellData {
+	format := func(kind, pattern string) *cellFormat {
+		return &cellFormat{Number: &numberFormat{Type: kind, Pattern: pattern}}
 	}
-	number := &sheets.ExtendedValue{NumberValue: &c.Number}
+	number := &extendedValue{Number: &c.Number}
 	switch c.Kind {
 	case sheet.Text:
-		return &sheets.CellData{UserEnteredValue: &sheets.ExtendedValue{StringValue: &c.Text}}
+		return cellData{Value: &extendedValue{String: &c.Text}}
 	case sheet.Number:
-		return &sheets.CellData{UserEnteredValue: number}
+		return cellData{Value: number}
 	case sheet.Bool:
-		v := c.Number != 0
-		return &sheets.CellData{UserEnteredValue: &sheets.ExtendedValue{BoolValue: &v}}
+		return cellData{Value: &extendedValue{Bool: new(c.Number != 0)}}
 	case sheet.Date:
-		return &sheets.CellData{UserEnteredValue: number, UserEnteredFormat: format("DATE", "yyyy-mm-dd")}
+		return cellData{Value: number, Format: format("DATE", "yyyy-mm-dd")}
 	case sheet.DateTime:
-		return &sheets.CellData{UserEnteredValue: number, UserEnteredFormat: format("DATE_TIME", "yyyy-mm-dd hh:mm:ss")}
+		return cellData{Value: number, Format: format("DATE_TIME", "yyyy-mm-dd hh:mm:ss")}
 	}
-	return &sheets.CellData{}
+	return cellData{}
 }

@@ -2,10 +2,7 @@ package gsheets
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -17,10 +14,6 @@ import (
 
 	"github.com/failsafe-go/failsafe-go"
 	"github.com/failsafe-go/failsafe-go/retrypolicy"
-	"google.golang.org/api/googleapi"
-	"google.golang.org/api/option"
-	"google.golang.org/api/sheets/v4"
-	transport "google.golang.org/api/transport/http"
 
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/client/egress"
@@ -31,7 +24,7 @@ import (
 
 const (
 	driveURL       = "https://www.googleapis.com"
-	driveScope     = "https://www.googleapis.com/auth/drive.metadata.readonly"
+	sheetsURL      = "https://sheets.googleapis.com"
 	dialTimeout    = 5 * time.Second
 	requestTimeout = 190 * time.Second // the service itself gives up after 180
 	firstDelay     = 500 * time.Millisecond
@@ -42,13 +35,13 @@ const (
 
 // client talks to the service with one set of credentials.
 type client struct {
-	machine  *sys.Machine
-	service  *sheets.Service
-	http     *http.Client
-	drive    string
-	executor failsafe.Executor[any]
-	retryFor time.Duration
-	watched  *breaker.Service
+	machine       *sys.Machine
+	http          *http.Client
+	sheets, drive string // base URLs
+	quotaProject  string
+	executor      failsafe.Executor[any]
+	retryFor      time.Duration
+	watched       *breaker.Service
 }
 
 // client returns the client with the credentials of file, or of the configuration or the environment.
@@ -80,32 +73,22 @@ func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 		defer cancel()
 		return h.machine.Dial(ctx, network, addr)
 	}
-	var round http.RoundTripper = base
+	c := &client{machine: h.machine, sheets: sheetsURL, drive: driveURL, retryFor: h.cfg.RetryFor, executor: newExecutor(h.machine)}
+	if endpoint != "" {
+		c.sheets = strings.TrimSuffix(endpoint, "/")
+		c.drive = c.sheets
+	}
+	c.http = &http.Client{Transport: base, Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
+		return http.ErrUseLastResponse // credentials go to no other host
+	}}
 	if !loopback(endpoint) {
-		options := []option.ClientOption{option.WithScopes(sheets.SpreadsheetsScope, driveScope)}
-		if file != "" {
-			options = append(options, option.WithAuthCredentialsFile(option.ServiceAccount, file))
-		}
 		var err error
-		if round, err = transport.NewTransport(ctx, base, options...); err != nil {
+		if c.http.Transport, c.quotaProject, err = authenticate(ctx, base, file); err != nil {
 			return nil, diag.Errorf(diag.Auth, "no Google credentials: %w", err).
 				WithHint("set %q or GOOGLE_APPLICATION_CREDENTIALS to the file of a service account, and share the spreadsheet with it", property.Credentials.Key)
 		}
 	}
-	c := &client{machine: h.machine, drive: driveURL, retryFor: h.cfg.RetryFor, executor: newExecutor(h.machine), watched: h.machine.Outside.Of("google sheets", "")}
-	c.http = &http.Client{Transport: round, Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
-		return http.ErrUseLastResponse // credentials go to no other host
-	}}
-	options := []option.ClientOption{option.WithHTTPClient(c.http)}
-	if endpoint != "" {
-		c.drive = strings.TrimSuffix(endpoint, "/")
-		options = append(options, option.WithEndpoint(c.drive+"/"))
-	}
-	var err error
-	c.service, err = sheets.NewService(ctx, options...)
-	if err != nil {
-		return nil, diag.Errorf(diag.Config, "google sheets: %w", err)
-	}
+	c.watched = h.machine.Outside.Of("google sheets", "")
 	return c, nil
 }
 
@@ -121,13 +104,13 @@ type failure struct {
 	throttled bool
 	refused   bool
 	after     time.Duration
-	stop      bool // tried for long enough
+	stop      bool // the time for retries is over
 }
 
 func (f *failure) Error() string { return f.err.Error() }
 func (f *failure) Unwrap() error { return f.err }
 
-// reason returns the failure in a word, for figures.
+// reason returns the failure in a word, for metrics.
 func (f *failure) reason() string {
 	switch {
 	case f.throttled:
@@ -194,7 +177,7 @@ func (c *client) do(ctx context.Context, what string, call func(ctx context.Cont
 // classify returns a failure if the next attempt could succeed, and nil if err is a final response.
 func classify(err error) *failure {
 	var f *failure
-	var api *googleapi.Error
+	var api *apiError
 	var dial *net.OpError
 	var dns *net.DNSError
 	var d *diag.Error
@@ -203,15 +186,15 @@ func classify(err error) *failure {
 		return nil
 	case errors.As(err, &f):
 		return f
-	case errors.As(err, &d), strings.Contains(err.Error(), "oauth2:"), strings.Contains(err.Error(), "auth:"):
+	case errors.As(err, &d), strings.Contains(err.Error(), "oauth2:"):
 		return nil
 	case errors.As(err, &api):
 		f = &failure{err: err}
-		if seconds, err := strconv.Atoi(api.Header.Get("Retry-After")); err == nil && seconds > 0 {
+		if seconds, err := strconv.Atoi(api.retryAfter); err == nil && seconds > 0 {
 			f.after = min(time.Duration(seconds)*time.Second, time.Minute)
 		}
 		switch {
-		case api.Code == http.StatusTooManyRequests, api.Code == http.StatusForbidden && hasReason(api, "rateLimitExceeded", "userRateLimitExceeded", "quotaExceeded"):
+		case api.throttled():
 			f.throttled = true
 			return f
 		case api.Code >= 500, api.Code == http.StatusRequestTimeout:
@@ -221,34 +204,23 @@ func classify(err error) *failure {
 	case errors.As(err, &dns), errors.As(err, &dial) && dial.Op == "dial":
 		return &failure{err: err, refused: true}
 	}
-	return &failure{err: err} // lost, cut, or a page that is no answer of the service
-}
-
-func hasReason(api *googleapi.Error, reasons ...string) bool {
-	for _, e := range api.Errors {
-		for _, r := range reasons {
-			if e.Reason == r {
-				return true
-			}
-		}
-	}
-	return false
+	return &failure{err: err} // the response was lost or truncated, or did not come from the service
 }
 
 // explain turns err into an error for users. what names the object.
 func explain(err error, what string) error {
 	var d *diag.Error
 	var f *failure
-	var api *googleapi.Error
+	var api *apiError
 	switch {
 	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &f):
 		return err
 	case errors.As(err, &d):
 		return d
 	case errors.As(err, &f) && f.throttled:
-		return diag.Errorf(diag.Throttled, "spreadsheet %s: Google's quota is used up: %w", what, short{f.err})
+		return diag.Errorf(diag.Throttled, "spreadsheet %s: Google refused the request because its quota is exceeded: %w", what, short{f.err})
 	case errors.As(err, &f):
-		return diag.Errorf(diag.Unavailable, "spreadsheet %s: Google Sheets does not answer properly: %w", what, short{f.err})
+		return diag.Errorf(diag.Unavailable, "spreadsheet %s: the request to Google Sheets failed: %w", what, short{f.err})
 	case errors.As(err, &api):
 		switch api.Code {
 		case http.StatusUnauthorized:
@@ -260,7 +232,7 @@ func explain(err error, what string) error {
 		}
 		return diag.Errorf(diag.Protocol, "spreadsheet %s: %w", what, short{err})
 	}
-	return diag.Errorf(diag.Auth, "spreadsheet %s: Google gave no token: %w", what, err)
+	return diag.Errorf(diag.Auth, "spreadsheet %s: cannot get an access token from Google: %w", what, err)
 }
 
 // short is an error of the service without its second and further lines.
@@ -269,9 +241,9 @@ type short struct{ error }
 func (e short) Unwrap() error { return e.error }
 
 func (e short) Error() string {
-	var api *googleapi.Error
+	var api *apiError
 	if errors.As(e.error, &api) && api.Message != "" {
-		return fmt.Sprintf("%d: %s", api.Code, api.Message)
+		return api.Error()
 	}
 	line, _, _ := strings.Cut(e.error.Error(), "\n")
 	return line[:min(len(line), 300)]
@@ -320,22 +292,10 @@ type drivePage struct {
 	NextPageToken string
 }
 
-// searchDrive returns the page that query asks for. name is for errors.
+// searchDrive returns the page that query selects. name is for errors.
 func (c *client) searchDrive(ctx context.Context, name string, query url.Values) (page drivePage, err error) {
 	err = c.do(ctx, strconv.Quote(name), func(ctx context.Context) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.drive+"/drive/v3/files?"+query.Encode(), nil)
-		if err != nil {
-			return err
-		}
-		resp, err := c.http.Do(req)
-		if err != nil {
-			return err
-		}
-		defer resp.Body.Close()
-		if err := googleapi.CheckResponse(resp); err != nil {
-			return err
-		}
-		return json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&page)
+		return c.send(ctx, http.MethodGet, c.drive+"/drive/v3/files?"+query.Encode(), nil, &page)
 	})
 	return page, err
 }

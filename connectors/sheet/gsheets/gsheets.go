@@ -10,13 +10,13 @@ package gsheets
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"google.golang.org/api/sheets/v4"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -36,7 +36,7 @@ type Config struct {
 	// loopback address is sent no credentials.
 	Endpoint    string
 	Credentials string        // a service account's file, if the table names none
-	RetryFor    time.Duration // how long a request is tried again; 0 is 5 minutes, for quotas are by the minute
+	RetryFor    time.Duration // how long a request is retried; 0 means 5 minutes, because quotas are per minute
 }
 
 // Handler reads and appends rows of worksheets. Its fault point is "gsheets.call".
@@ -56,7 +56,7 @@ func New(cfg Config, m *sys.Machine) *Handler {
 	return &Handler{cfg: cfg, machine: m, clients: map[string]*client{}}
 }
 
-// trimmed returns a property without blanks around it.
+// trimmed returns a property without the spaces around it.
 func trimmed(props map[string]string, p settings.Setting[string]) string {
 	return strings.TrimSpace(p.Get(props))
 }
@@ -65,12 +65,12 @@ func trimmed(props map[string]string, p settings.Setting[string]) string {
 type tab struct {
 	c           *client
 	spreadsheet string // id
-	props       *sheets.SheetProperties
+	props       *sheetProperties
 	cells       int64 // of all tabs of the spreadsheet
 	columns     []sheet.Column
-	head        *sheet.Head               // nil if the worksheet is empty
-	fresh       bool                      // the worksheet is to be made
-	more        []*sheets.SheetProperties // to be read after it: one worksheet a month, for example
+	head        *sheet.Head        // nil if the worksheet is empty
+	fresh       bool               // the worksheet has to be created
+	more        []*sheetProperties // to be read after it: one worksheet a month, for example
 }
 
 // open finds the worksheet for a time, or for reading all that the table has, and reads its header.
@@ -105,12 +105,11 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 }
 
 // list returns the worksheets.
-func (t *tab) list(ctx context.Context) (tabs []*sheets.SheetProperties, err error) {
-	var book *sheets.Spreadsheet
-	err = t.c.do(ctx, t.spreadsheet, func(ctx context.Context) (err error) {
-		book, err = t.c.service.Spreadsheets.Get(t.spreadsheet).Context(ctx).
-			Fields("sheets.properties(sheetId,title,sheetType,gridProperties(rowCount,columnCount))").Do()
-		return err
+func (t *tab) list(ctx context.Context) (tabs []*sheetProperties, err error) {
+	var book spreadsheet
+	err = t.c.do(ctx, t.spreadsheet, func(ctx context.Context) error {
+		book = spreadsheet{}
+		return t.c.get(ctx, t.spreadsheet, "", url.Values{"fields": {"sheets.properties(sheetId,title,sheetType,gridProperties(rowCount,columnCount))"}}, &book)
 	})
 	if err != nil {
 		return nil, err
@@ -140,7 +139,7 @@ func (t *tab) findPeriod(ctx context.Context, period sheet.Period, base string, 
 	}
 	if len(t.more) == 0 {
 		t.fresh = true
-		t.props = &sheets.SheetProperties{Title: title, SheetId: chunkID(title, 0, 0), GridProperties: &sheets.GridProperties{}}
+		t.props = &sheetProperties{Title: title, SheetID: chunkID(title, 0, 0), GridProperties: &gridProperties{}}
 		return nil
 	}
 	t.props, t.more = t.more[0], t.more[1:]
@@ -156,7 +155,7 @@ func (t *tab) find(ctx context.Context, title string, reading bool) error {
 		return err
 	}
 	var titles []string
-	var tabs []*sheets.SheetProperties
+	var tabs []*sheetProperties
 	for _, p := range all {
 		titles = append(titles, p.Title)
 		if title == "" || strings.EqualFold(p.Title, title) {
@@ -205,13 +204,13 @@ func (t *tab) readHead(ctx context.Context, reading bool) (*sheet.Head, error) {
 	if err != nil {
 		return nil, err
 	}
-	texts := make([][]string, len(rows))
+	values := make([][]string, len(rows))
 	for i, row := range rows {
 		for _, v := range row {
-			texts[i] = append(texts[i], cellOf(v).String())
+			values[i] = append(values[i], cellOf(v).String())
 		}
 	}
-	return sheet.FindHead(t.columns, texts, t.where(), reading)
+	return sheet.FindHead(t.columns, values, t.where(), reading)
 }
 
 func (t *tab) where() string {

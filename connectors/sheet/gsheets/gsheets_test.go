@@ -15,7 +15,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
-	"google.golang.org/api/sheets/v4"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
@@ -181,7 +180,7 @@ func inBubble(t *testing.T, f *sheetstest.Server, run func(t *testing.T, h *Hand
 	})
 }
 
-// TestExactlyOnce is P21: seeded fault plans, among them a kill and a repetition of the run, and two
+// TestExactlyOnce runs seeded fault plans, among them a kill and a repetition of the run, and two
 // processes of one run; every row is there once.
 func TestExactlyOnce(t *testing.T) {
 	const seeds, rows = 60, 5000 // three chunks
@@ -265,7 +264,7 @@ func TestMarks(t *testing.T) {
 	h := handler(f)
 	now := time.Now().UTC()
 	mark := func(id int64, key, value string) {
-		f.Marks[id] = sheets.DeveloperMetadata{MetadataId: id, MetadataKey: key, MetadataValue: value}
+		f.Marks[id] = sheetstest.Metadata{MetadataID: id, MetadataKey: key, MetadataValue: value}
 	}
 	mark(chunkID("r", 0, 0), "somebody's", "else")
 	mark(1, markKey, "old "+now.Add(-30*24*time.Hour).Format(time.RFC3339))
@@ -329,7 +328,7 @@ func TestYears(t *testing.T) {
 	now := time.Now().UTC()
 	for i := range int64(560) { // one every half hour
 		at := now.Add(time.Duration(i-560) * 30 * time.Minute).Format(time.RFC3339)
-		f.Marks[i+1] = sheets.DeveloperMetadata{MetadataId: i + 1, MetadataKey: markKey, MetadataValue: fmt.Sprintf("report at %06d %s", i, at)}
+		f.Marks[i+1] = sheetstest.Metadata{MetadataID: i + 1, MetadataKey: markKey, MetadataValue: fmt.Sprintf("report at %06d %s", i, at)}
 	}
 	props := map[string]string{property.SpreadsheetID.Key: "id", "columns": "i", "columns.types": "int"}
 	for i := range 2 {
@@ -348,7 +347,7 @@ func TestYears(t *testing.T) {
 	}
 }
 
-// TestErrors is N11.
+// TestErrors checks the kind and the message of each failure, and that the sheet is unchanged.
 func TestErrors(t *testing.T) {
 	for _, c := range []struct {
 		name  string

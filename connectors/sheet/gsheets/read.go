@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net/url"
 	"strings"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
-	"google.golang.org/api/sheets/v4"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
@@ -20,7 +20,7 @@ import (
 // pageRows is the number of rows of one request.
 const pageRows = 5000
 
-// How the service sends dates, times and durations: as numbers like any other, or as the texts that the cells show.
+// How the service sends dates, times and durations: as numbers like any other, or as the strings that the cells show.
 const (
 	asNumbers = "SERIAL_NUMBER"
 	asShown   = "FORMATTED_STRING"
@@ -28,11 +28,10 @@ const (
 
 // values returns the values of a range, row by row; empty cells at the ends are left out. dates is asNumbers or asShown.
 func (t *tab) values(ctx context.Context, a1, dates string) ([][]any, error) {
-	var out *sheets.ValueRange
-	err := t.c.do(ctx, t.spreadsheet, func(ctx context.Context) (err error) {
-		out, err = t.c.service.Spreadsheets.Values.Get(t.spreadsheet, a1).Context(ctx).
-			ValueRenderOption("UNFORMATTED_VALUE").DateTimeRenderOption(dates).Do()
-		return err
+	var out valueRange
+	err := t.c.do(ctx, t.spreadsheet, func(ctx context.Context) error {
+		out = valueRange{}
+		return t.c.get(ctx, t.spreadsheet, "/values/"+escape(a1), url.Values{"valueRenderOption": {"UNFORMATTED_VALUE"}, "dateTimeRenderOption": {dates}}, &out)
 	})
 	if err != nil {
 		return nil, err
@@ -40,7 +39,7 @@ func (t *tab) values(ctx context.Context, a1, dates string) ([][]any, error) {
 	return out.Values, nil
 }
 
-// page returns the values of a range. In columns of text, where the type does not tell which numbers are dates, those are texts. That takes a second
+// page returns the values of a range. In string columns, where the type does not say which numbers are dates, dates become strings. That takes a second
 // request if such a column has numbers.
 func (r *reader) page(a1 string) ([][]any, error) {
 	rows, err := r.t.values(r.ctx, a1, asNumbers)
@@ -48,7 +47,7 @@ func (r *reader) page(a1 string) ([][]any, error) {
 		return nil, err
 	}
 	var shown [][]any
-	asked := false
+	fetched := false
 	for i, p := range r.t.head.Positions {
 		if p == sheet.Lacking || r.schema.Field(i).Type.ID() != arrow.STRING {
 			continue
@@ -58,11 +57,11 @@ func (r *reader) page(a1 string) ([][]any, error) {
 			if !isNumber {
 				continue
 			}
-			if !asked {
+			if !fetched {
 				if shown, err = r.t.values(r.ctx, a1, asShown); err != nil {
 					return nil, err
 				}
-				asked = true
+				fetched = true
 			}
 			if text, _ := at(at(shown, k), p).(string); text != "" {
 				row[p] = timeText(serial, text)
@@ -100,7 +99,7 @@ func cellOf(v any) sheet.Cell {
 	switch v := v.(type) {
 	case string:
 		if v == "" {
-			return sheet.Cell{} // how an empty cell before others comes
+			return sheet.Cell{} // the service sends an empty cell before other cells as ""
 		}
 		return sheet.Cell{Kind: sheet.Text, Text: v}
 	case float64:
@@ -122,7 +121,7 @@ type reader struct {
 	schema *arrow.Schema
 	bad    []connectors.Misfit // by the column of the table
 	build  *array.RecordBuilder
-	row    int64 // the next to ask for, counted from 1
+	row    int64 // the next to request, counted from 1
 	record arrow.Record
 	err    error
 }
@@ -227,10 +226,10 @@ func (r *reader) Record() arrow.Record { return r.record }
 // Err returns why Next has ended, nil at the end of the rows.
 func (r *reader) Err() error { return r.err }
 
-// Retain adds a holder.
+// Retain increases the reference count.
 func (r *reader) Retain() { r.refs.Add(1) }
 
-// Release drops a holder.
+// Release decreases the reference count, and frees the memory at 0.
 func (r *reader) Release() {
 	if r.refs.Add(-1) != 0 {
 		return

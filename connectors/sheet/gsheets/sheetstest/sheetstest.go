@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-
-	"google.golang.org/api/sheets/v4"
 )
 
 // Server is the service with one spreadsheet, "id". It enforces that metadata ids are unique, and that a batch is done as a whole or not
@@ -26,7 +24,7 @@ type Server struct {
 	mu       sync.Mutex
 	server   *httptest.Server
 	Tabs     []*Tab
-	Marks    map[int64]sheets.DeveloperMetadata
+	Marks    map[int64]Metadata
 	Files    map[string][]string // ids by title, in Drive
 	Requests map[string]int      // by op
 	Longest  int64               // bytes of the longest request
@@ -51,13 +49,13 @@ type Time struct {
 type Fault struct {
 	Status  int
 	Body    string
-	Lose    bool // hang up instead of an answer
-	Applied bool // the request is done all the same
+	Lose    bool // close the connection without a response
+	Applied bool // the request is applied nevertheless
 }
 
 // New starts a service whose spreadsheet has worksheets with these titles. Close ends it.
 func New(titles ...string) *Server {
-	f := &Server{Marks: map[int64]sheets.DeveloperMetadata{}, Files: map[string][]string{}, Requests: map[string]int{}}
+	f := &Server{Marks: map[int64]Metadata{}, Files: map[string][]string{}, Requests: map[string]int{}}
 	for i, title := range titles {
 		f.Tabs = append(f.Tabs, &Tab{Title: title, id: int64(i), Rows: 1000, Cols: 26})
 	}
@@ -94,7 +92,7 @@ func (f *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	rec := httptest.NewRecorder()
 	if x == (Fault{}) || x.Applied {
-		f.answer(rec, r, op)
+		f.respond(rec, r, op)
 	}
 	switch {
 	case x.Lose:
@@ -116,7 +114,7 @@ func apiError(w http.ResponseWriter, status int, message string) {
 	fmt.Fprintf(w, `{"error":{"code":%d,"message":%q}}`, status, message)
 }
 
-func (f *Server) answer(w http.ResponseWriter, r *http.Request, op string) {
+func (f *Server) respond(w http.ResponseWriter, r *http.Request, op string) {
 	reply := func(v any) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(v)
@@ -139,28 +137,28 @@ func (f *Server) answer(w http.ResponseWriter, r *http.Request, op string) {
 		}
 		reply(page)
 	case "get":
-		book := sheets.Spreadsheet{}
+		var sheets []any
 		for _, t := range f.Tabs {
-			book.Sheets = append(book.Sheets, &sheets.Sheet{Properties: &sheets.SheetProperties{
-				Title: t.Title, SheetId: t.id, SheetType: "GRID", GridProperties: &sheets.GridProperties{RowCount: t.Rows, ColumnCount: t.Cols},
+			sheets = append(sheets, map[string]any{"properties": map[string]any{
+				"title": t.Title, "sheetId": t.id, "sheetType": "GRID", "gridProperties": map[string]any{"rowCount": t.Rows, "columnCount": t.Cols},
 			}})
 		}
-		reply(book)
+		reply(map[string]any{"sheets": sheets})
 	case "values":
 		f.values(w, r.URL.Path[strings.Index(r.URL.Path, "/values/")+8:], r.URL.Query().Get("dateTimeRenderOption") == "FORMATTED_STRING", reply)
 	case "search":
-		var in sheets.SearchDeveloperMetadataRequest
+		var in struct{ DataFilters []dataFilter }
 		json.NewDecoder(r.Body).Decode(&in)
 		look := in.DataFilters[0].DeveloperMetadataLookup
-		out := sheets.SearchDeveloperMetadataResponse{}
+		var matched []any
 		for _, m := range f.Marks {
-			if (look.MetadataId == 0 || m.MetadataId == look.MetadataId) && (look.MetadataKey == "" || m.MetadataKey == look.MetadataKey) {
-				out.MatchedDeveloperMetadata = append(out.MatchedDeveloperMetadata, &sheets.MatchedDeveloperMetadata{DeveloperMetadata: &m})
+			if (look.MetadataID == 0 || m.MetadataID == look.MetadataID) && (look.MetadataKey == "" || m.MetadataKey == look.MetadataKey) {
+				matched = append(matched, map[string]any{"developerMetadata": m})
 			}
 		}
-		reply(out)
+		reply(map[string]any{"matchedDeveloperMetadata": matched})
 	case "batch":
-		var in sheets.BatchUpdateSpreadsheetRequest
+		var in struct{ Requests []request }
 		if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
 			apiError(w, 400, err.Error())
 			return
@@ -199,36 +197,36 @@ func (f *Server) values(w http.ResponseWriter, a1 string, shown bool, reply func
 }
 
 // batch does all requests or none.
-func (f *Server) batch(w http.ResponseWriter, requests []*sheets.Request, reply func(any)) {
+func (f *Server) batch(w http.ResponseWriter, requests []request, reply func(any)) {
 	marks := maps.Clone(f.Marks)
-	var appends []*sheets.AppendCellsRequest
+	var appends []*appendCells
 	for _, r := range requests {
 		switch {
 		case r.CreateDeveloperMetadata != nil:
-			m := *r.CreateDeveloperMetadata.DeveloperMetadata
-			if _, ok := marks[m.MetadataId]; ok {
-				apiError(w, 400, fmt.Sprintf("Invalid requests[0].createDeveloperMetadata: the id %d is in use.", m.MetadataId))
+			m := r.CreateDeveloperMetadata.DeveloperMetadata
+			if _, ok := marks[m.MetadataID]; ok {
+				apiError(w, 400, fmt.Sprintf("Invalid requests[0].createDeveloperMetadata: the id %d is in use.", m.MetadataID))
 				return
 			}
-			marks[m.MetadataId] = m
+			marks[m.MetadataID] = m
 		case r.DeleteDeveloperMetadata != nil:
-			id := r.DeleteDeveloperMetadata.DataFilter.DeveloperMetadataLookup.MetadataId
+			id := r.DeleteDeveloperMetadata.DataFilter.DeveloperMetadataLookup.MetadataID
 			if _, ok := marks[id]; !ok {
 				apiError(w, 400, "No metadata matches.")
 				return
 			}
 			delete(marks, id)
 		case r.AppendDimension != nil:
-			f.tab(r.AppendDimension.SheetId).Cols += r.AppendDimension.Length
+			f.tab(r.AppendDimension.SheetID).Cols += r.AppendDimension.Length
 		case r.AddSheet != nil:
 			p := r.AddSheet.Properties
-			f.Tabs = append(f.Tabs, &Tab{id: p.SheetId, Title: p.Title, Rows: p.GridProperties.RowCount, Cols: p.GridProperties.ColumnCount})
+			f.Tabs = append(f.Tabs, &Tab{id: p.SheetID, Title: p.Title, Rows: p.GridProperties.RowCount, Cols: p.GridProperties.ColumnCount})
 		case r.AppendCells != nil:
 			appends = append(appends, r.AppendCells)
 		}
 	}
 	for _, a := range appends {
-		t := f.tab(a.SheetId)
+		t := f.tab(a.SheetID)
 		for _, row := range a.Rows {
 			cells := []any{}
 			for _, c := range row.Values {
@@ -248,7 +246,7 @@ func (f *Server) tab(id int64) *Tab {
 }
 
 // value returns the value of a cell as the service returns it.
-func (f *Server) value(c *sheets.CellData) any {
+func (f *Server) value(c cell) any {
 	v := c.UserEnteredValue
 	switch {
 	case v == nil:

@@ -1,0 +1,132 @@
+package gsheets
+
+// The messages of the Sheets API v4, with the fields that winnow uses. The ID of the first worksheet is 0, so sheetId is never omitted.
+
+type spreadsheet struct {
+	Sheets []struct {
+		Properties *sheetProperties `json:"properties"`
+	} `json:"sheets"`
+}
+
+type sheetProperties struct {
+	SheetID        int64           `json:"sheetId"`
+	Title          string          `json:"title,omitempty"`
+	SheetType      string          `json:"sheetType,omitempty"`
+	GridProperties *gridProperties `json:"gridProperties,omitempty"`
+}
+
+type gridProperties struct {
+	RowCount       int64 `json:"rowCount,omitempty"`
+	ColumnCount    int64 `json:"columnCount,omitempty"`
+	FrozenRowCount int64 `json:"frozenRowCount,omitempty"`
+}
+
+type valueRange struct {
+	Values [][]any `json:"values"`
+}
+
+type developerMetadata struct {
+	ID         int64             `json:"metadataId,omitempty"`
+	Key        string            `json:"metadataKey,omitempty"`
+	Value      string            `json:"metadataValue,omitempty"`
+	Visibility string            `json:"visibility,omitempty"`
+	Location   *metadataLocation `json:"location,omitempty"`
+}
+
+type metadataLocation struct {
+	Spreadsheet bool `json:"spreadsheet,omitempty"`
+}
+
+// metadataLookup selects developer metadata by ID or by key.
+type metadataLookup struct {
+	ID  int64  `json:"metadataId,omitempty"`
+	Key string `json:"metadataKey,omitempty"`
+}
+
+type dataFilter struct {
+	Lookup metadataLookup `json:"developerMetadataLookup"`
+}
+
+type searchRequest struct {
+	DataFilters []dataFilter `json:"dataFilters"`
+}
+
+type searchResponse struct {
+	Matched []struct {
+		Metadata *developerMetadata `json:"developerMetadata"`
+	} `json:"matchedDeveloperMetadata"`
+}
+
+// batchUpdate is a list of updates that the service applies atomically.
+type batchUpdate struct {
+	Requests []update `json:"requests"`
+}
+
+// update has exactly one of its fields set.
+type update struct {
+	CreateMetadata        *createMetadata        `json:"createDeveloperMetadata,omitempty"`
+	DeleteMetadata        *deleteMetadata        `json:"deleteDeveloperMetadata,omitempty"`
+	AddSheet              *addSheet              `json:"addSheet,omitempty"`
+	AppendDimension       *appendDimension       `json:"appendDimension,omitempty"`
+	AppendCells           *appendCells           `json:"appendCells,omitempty"`
+	UpdateSheetProperties *updateSheetProperties `json:"updateSheetProperties,omitempty"`
+}
+
+type createMetadata struct {
+	Metadata developerMetadata `json:"developerMetadata"`
+}
+
+type deleteMetadata struct {
+	DataFilter dataFilter `json:"dataFilter"`
+}
+
+type addSheet struct {
+	Properties sheetProperties `json:"properties"`
+}
+
+type appendDimension struct {
+	SheetID   int64  `json:"sheetId"`
+	Dimension string `json:"dimension"`
+	Length    int64  `json:"length"`
+}
+
+type appendCells struct {
+	SheetID int64     `json:"sheetId"`
+	Rows    []rowData `json:"rows"`
+	Fields  string    `json:"fields"`
+}
+
+type updateSheetProperties struct {
+	Properties sheetProperties `json:"properties"`
+	Fields     string          `json:"fields"`
+}
+
+// rowData is a row to append. The length of its JSON decides where chunks end, so it must not change: a run can be repeated by a newer version.
+type rowData struct {
+	Values []cellData `json:"values,omitempty"`
+}
+
+type cellData struct {
+	Format *cellFormat    `json:"userEnteredFormat,omitempty"`
+	Value  *extendedValue `json:"userEnteredValue,omitempty"`
+}
+
+type extendedValue struct {
+	Bool   *bool    `json:"boolValue,omitempty"`
+	Number *float64 `json:"numberValue,omitempty"`
+	String *string  `json:"stringValue,omitempty"`
+}
+
+type cellFormat struct {
+	Number *numberFormat `json:"numberFormat,omitempty"`
+	Text   *textFormat   `json:"textFormat,omitempty"`
+}
+
+type numberFormat struct {
+	Pattern string `json:"pattern"`
+	Type    string `json:"type"`
+}
+
+type textFormat struct {
+	Bold bool `json:"bold"`
+}
