@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -15,7 +14,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cmd/internal/demodata"
+	"github.com/winnowdb/winnow/cmd/internal/heap"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -106,23 +107,24 @@ func demo(ctx context.Context, out io.Writer, dir string) error {
 		return diag.Errorf(diag.Config, "cache of the demo: %w", err)
 	}
 	defer os.RemoveAll(cache)
+	heap.Limit(instance.AvailableMemory(), 0)
 	nodes, err := demoCluster(dir, cache)
 	defer func() {
 		for _, n := range nodes {
-			n.close()
+			n.Close()
 		}
 	}()
 	if err != nil {
 		return err
 	}
-	c := nodes[0].engine.Coord
+	c := nodes[0].Engine().Coord
 	if err := waitForWorkers(ctx, c, 2); err != nil {
 		return err
 	}
 	for _, w := range c.Workers() {
 		fmt.Fprintf(out, "worker %s at %s, %d slots\n", w.Name, w.Address, w.Slots)
 	}
-	conn := nodes[0].engine.Connect()
+	conn := nodes[0].Engine().Connect()
 	defer instance.Close(conn)
 	for _, ddl := range demoTables {
 		sql := ddl
@@ -192,19 +194,21 @@ func demoRun(ctx context.Context, conn *coord.Conn, sql string, out io.Writer) e
 }
 
 // demoCluster starts a coordinator and two workers in this process, each with its own ports and gossip.
-func demoCluster(dir, cache string) ([]*node, error) {
-	var nodes []*node
+func demoCluster(dir, cache string) ([]*server.Node, error) {
+	var nodes []*server.Node
 	for i, role := range []string{member.RoleCoordinator, member.RoleWorker, member.RoleWorker} {
-		f := &serveFlags{role: role, name: fmt.Sprintf("demo-%d", i), flight: "127.0.0.1:0", http: "127.0.0.1:0", gossip: "127.0.0.1:0", rpc: "127.0.0.1:0", drain: time.Second}
-		f.engine.Config = instance.Config{Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1, Cache: instance.CacheConfig{Dir: cache}}
+		cfg := server.Loopback(instance.Config{
+			Warehouse: filepath.Join(dir, "warehouse"), Memory: "1GiB", Slots: 1, TimeZone: os.Getenv("TZ"), Cache: instance.CacheConfig{Dir: cache},
+		})
+		cfg.Role, cfg.Name, cfg.Version = role, fmt.Sprintf("demo-%d", i), version
 		if i > 0 {
-			f.join = []string{nodes[0].ready.Gossip}
+			cfg.Join = []string{nodes[0].Addresses().Gossip}
 		}
-		n := &node{flags: f, log: slog.New(slog.DiscardHandler), failures: make(chan error, 4)}
-		nodes = append(nodes, n)
-		if err := n.start(); err != nil {
+		n, err := server.Start(cfg)
+		if err != nil {
 			return nodes, err
 		}
+		nodes = append(nodes, n)
 	}
 	return nodes, nil
 }

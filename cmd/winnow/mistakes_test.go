@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -15,8 +14,8 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cluster/server"
+	"github.com/winnowdb/winnow/cluster/server/httpapi"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -149,14 +148,11 @@ func TestLongStatements(t *testing.T) {
 
 // TestMistakenRequests sends mistakes to /v1/query. The cases run in order. want is a part of the warnings and the body.
 func TestMistakenRequests(t *testing.T) {
-	const free = "127.0.0.1:0"
-	f := &serveFlags{role: member.RoleBoth, name: "asked", flight: free, http: free, gossip: free, rpc: free, drain: time.Second, engine: engineflags.Flags{Config: enginetest.Config(t.TempDir())}}
-	n := &node{flags: f, log: instance.NewLog(io.Discard), failures: make(chan error, 4)}
-	if err := n.start(); err != nil {
+	n, err := server.Start(server.Loopback(enginetest.Config(t.TempDir())))
+	if err != nil {
 		t.Fatal(err)
 	}
-	defer n.close()
-	defer n.shutdown()
+	defer n.Close()
 	for _, c := range []struct {
 		query, sql string
 		ok         bool
@@ -170,12 +166,15 @@ func TestMistakenRequests(t *testing.T) {
 		{"", "set mapred.output.compression.codec=org.apache.hadoop.io.compress.SnappyCodec", true, ""},
 		{"", "create table a (n int) tblproperties ('compression'='foo')", false, "want a codec"},
 		{"", "create table a (n int) tblproperties ('compression'='com.hadoop.compression.lzo.LzopCodec', 'write.compression'='BZIP2')", true, ""},
+		{"", "!echo hello", false, "works in the shell only"},
+		{"", `\! echo hello`, false, "SYNTAX"},
+		{"", "source none.sql", false, "source is a command of the shell"},
 		{"", "sett fs.s3a.secret.key=Hu5h", false, "SYNTAX"},
 		{"", "set fs.s3a.secret.key=ab;Hu5h", false, "SYNTAX"},
 		{"", "select count_if(instr(concat(query, error), concat('Hu', '5h')) > 0) as seen, count_if(error like '%not recorded%') as hidden from sys.queries", true, "\n0,2\n"},
 	} {
 		w := httptest.NewRecorder()
-		n.askedByHTTP(w, httptest.NewRequest("POST", "/v1/query"+c.query, strings.NewReader(c.sql)))
+		httpapi.Query(n.Engine().Coord).ServeHTTP(w, httptest.NewRequest("POST", "/v1/query"+c.query, strings.NewReader(c.sql)))
 		got := w.Header().Get(render.WarningHeader) + w.Body.String()
 		if c.ok != (w.Code == http.StatusOK) || !strings.Contains(got, c.want) || !c.ok && !strings.HasPrefix(w.Body.String(), "{") {
 			t.Errorf("%s %s: status %d, %s", c.query, c.sql, w.Code, got)

@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
@@ -24,8 +23,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cmd/internal/lineedit"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -163,19 +161,17 @@ func plantedIn(t *testing.T) map[int]string {
 	dir := t.TempDir()
 	ways := &waysOut{out: map[string]*bytes.Buffer{}}
 	stop := collect(t, ways)
-	f := &serveFlags{
-		role: member.RoleBoth, name: "secrets", flight: "127.0.0.1:0", http: "127.0.0.1:0", gossip: "127.0.0.1:0", rpc: "127.0.0.1:0", drain: time.Second, historyDays: 1,
-		engine: engineflags.Flags{Config: enginetest.Config(dir)}, security: securityFlags{audit: filepath.Join(dir, "audit")},
-	}
-	n := &node{flags: f, log: instance.NewLog(ways), failures: make(chan error, 4)}
-	if err := n.start(); err != nil {
+	cfg := server.Loopback(enginetest.Config(dir))
+	cfg.Log, cfg.HistoryDays, cfg.Security.AuditLog = instance.NewLog(ways), 1, filepath.Join(dir, "audit")
+	n, err := server.Start(cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
 	ask(t, n, dir, ways)
 	for _, path := range []string{
 		"/metrics", "/v1/queries", "/v1/nodes", "/ui/view/catalog", "/ui/view/queries", "/ui/view/reports", "/ui/view/executions", "/ui/view/breakers", "/ui/view/ddl?database=default&table=t1",
 	} {
-		resp, err := http.Get("http://" + n.ready.HTTP + path)
+		resp, err := http.Get("http://" + n.Addresses().HTTP + path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,17 +181,17 @@ func plantedIn(t *testing.T) map[int]string {
 		}
 		ways.add(path, string(text))
 	}
-	n.shutdown()
-	n.close()
+	n.Drain()
+	n.Close()
 	stop()
-	for way, file := range map[string]string{"audit log": f.security.audit, "shell history": filepath.Join(dir, "history")} {
+	for way, file := range map[string]string{"audit log": cfg.Security.AuditLog, "shell history": filepath.Join(dir, "history")} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		ways.add(way, string(text))
 	}
-	err := filepath.WalkDir(filepath.Join(dir, "warehouse", historyFolder), func(file string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(filepath.Join(dir, "warehouse", server.HistoryFolder), func(file string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			var text []byte
 			text, err = os.ReadFile(file)
@@ -224,9 +220,9 @@ func collect(t *testing.T, ways *waysOut) func() {
 }
 
 // ask carries out the statements, and keeps errors, warnings and the answers of those that show something.
-func ask(t *testing.T, n *node, dir string, ways *waysOut) {
+func ask(t *testing.T, n *server.Node, dir string, ways *waysOut) {
 	t.Helper()
-	conn := n.engine.Coord.Connect("ann")
+	conn := n.Engine().Coord.Connect("ann")
 	defer instance.Close(conn)
 	history, err := lineedit.OpenHistory(filepath.Join(dir, "history"))
 	if err != nil {

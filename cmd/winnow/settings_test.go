@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"golang.org/x/tools/txtar"
@@ -25,8 +24,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
-	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cmd/internal/engineflags"
+	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 	"github.com/winnowdb/winnow/exec/render"
@@ -233,27 +231,24 @@ const optionWays = 5
 
 // startWays starts a node with all its servers, and returns the ways into it. The first is the shell.
 func startWays(t *testing.T, dir string) []way {
-	const free = "127.0.0.1:0"
-	f := &serveFlags{
-		role: member.RoleBoth, name: "ways", flight: free, http: free, hive: free, gossip: free, rpc: free, drain: time.Second, engine: engineflags.Flags{Config: enginetest.Config(dir)},
-	}
-	f.engine.Cache.DefaultDir, f.engine.Memory = filepath.Join(dir, "cache"), "1GiB"
-	n := &node{flags: f, log: instance.NewLog(io.Discard), failures: make(chan error, 4)}
-	if err := n.start(); err != nil {
+	cfg := server.Loopback(enginetest.Config(dir))
+	cfg.Listen.Hive, cfg.Engine.Cache.DefaultDir, cfg.Engine.Memory = "127.0.0.1:0", filepath.Join(dir, "cache"), "1GiB"
+	n, err := server.Start(cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		http.DefaultClient.CloseIdleConnections()
-		n.shutdown()
-		n.close()
+		n.Drain()
+		n.Close()
 	})
 	embedded := func(ctx context.Context, _ map[string]string, script []string, out *seen) error {
-		conn := n.engine.Coord.Connect("ann")
+		conn := n.Engine().Coord.Connect("ann")
 		return errors.Join(byShell(ctx, client.Embedded{Conn: conn}, script, out), instance.Close(conn))
 	}
 	flight := func(ctx context.Context, options map[string]string, script []string, out *seen) error {
 		ctx = metadata.NewOutgoingContext(ctx, metadata.New(options))
-		cl, err := client.Dial(ctx, client.Server{Address: n.ready.Flight})
+		cl, err := client.Dial(ctx, client.Server{Address: n.Addresses().Flight})
 		if err != nil {
 			return err
 		}
@@ -263,14 +258,14 @@ func startWays(t *testing.T, dir string) []way {
 	return []way{
 		{"shell", false, embedded},
 		{"flight", false, flight},
-		{"trino", false, byTrino(n.ready.HTTP)},
-		{"http", false, byHTTP(n.ready.HTTP)},
-		{"hive", false, byHive(n.ready.Hive, false)},
+		{"trino", false, byTrino(n.Addresses().HTTP)},
+		{"http", false, byHTTP(n.Addresses().HTTP)},
+		{"hive", false, byHive(n.Addresses().Hive, false)},
 		{"flight headers", true, flight},
-		{"trino headers", true, byTrino(n.ready.HTTP)},
-		{"http parameters", true, byHTTP(n.ready.HTTP)},
-		{"hive configuration", true, byHive(n.ready.Hive, false)},
-		{"hive overlay", true, byHive(n.ready.Hive, true)},
+		{"trino headers", true, byTrino(n.Addresses().HTTP)},
+		{"http parameters", true, byHTTP(n.Addresses().HTTP)},
+		{"hive configuration", true, byHive(n.Addresses().Hive, false)},
+		{"hive overlay", true, byHive(n.Addresses().Hive, true)},
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 )
 
 // Check refuses settings that cannot work. It asks no other machine.
-func (i *Issuer) Check() error {
+func (i IssuerConfig) Check() error {
 	if i.Name == "" {
 		return diag.Errorf(diag.Config, "--jwt-issuer is missing: it is what the tokens have as iss")
 	}
@@ -43,7 +43,7 @@ func (i *Issuer) Check() error {
 }
 
 // secure refuses an address from which keys would come in clear, unless it is on this machine.
-func (i *Issuer) secure(what, address string) error {
+func (i IssuerConfig) secure(what, address string) error {
 	at, err := url.Parse(address)
 	switch {
 	case err != nil:
@@ -118,7 +118,7 @@ func (i *Issuer) refresh(missed bool) {
 	i.set, i.read = set, now
 }
 
-func (i *Issuer) fromFile() ([]jose.JSONWebKey, error) {
+func (i IssuerConfig) fromFile() ([]jose.JSONWebKey, error) {
 	text, err := os.ReadFile(i.Keys)
 	if err != nil {
 		return nil, diag.Errorf(diag.Config, "--jwt-keys: %w", err)

@@ -18,12 +18,8 @@ import (
 
 // Issuer checks JSON Web Tokens that an identity provider has signed.
 type Issuer struct {
-	Name     string // the issuer that tokens name
-	Keys     string // file or URL of its keys, as a JSON Web Key Set or in PEM; "": the discovery document at Name tells where they are
-	Audience string // the program that tokens are for or were given to; "": any
-	Claim    string // that has the user's name, such as preferred_username
-	Groups   string // the claim that has the user's groups; "": none
-	Log      *slog.Logger
+	IssuerConfig
+	Log *slog.Logger
 
 	asking sync.Mutex // held while the keys are asked for; it guards tried and stamp
 	tried  time.Time  // when the keys were last asked for
@@ -32,6 +28,15 @@ type Issuer struct {
 	mu   sync.Mutex
 	set  []jose.JSONWebKey
 	read time.Time // when they last came
+}
+
+// IssuerConfig describes an identity provider.
+type IssuerConfig struct {
+	Name     string // the issuer that tokens name
+	Keys     string // file or URL of its keys, as a JSON Web Key Set or in PEM; "": the discovery document at Name tells where they are
+	Audience string // the program that tokens are for or were given to; "": any
+	Claim    string // that has the user's name, such as preferred_username
+	Groups   string // the claim that has the user's groups; "": none
 }
 
 // clockSkew is accepted between the clocks of the issuer and this machine.

@@ -29,7 +29,7 @@ func (u *Users) Sign(name, text string) string {
 // signing returns the secret that signs for a user; "" if there is none. Those of the directory have that of the first user, which all coordinators
 // with this file know. It holds u.mu.
 func (u *Users) signing(name string) string {
-	if hash := u.hashes[name]; hash != "" || u.Directory == nil {
+	if hash := u.hashes[name]; hash != "" || u.LDAP == nil {
 		return hash
 	}
 	return u.hashes[u.names[0]]

@@ -126,7 +126,7 @@ func TestIssuer(t *testing.T) {
 		t.Fatal(err)
 	}
 	u := open(t, file(t))
-	u.Issuer = &Issuer{Keys: keys, Name: "https://id.example", Audience: "winnow", Claim: "sub", Log: slog.New(slog.DiscardHandler)}
+	u.Issuer = &Issuer{IssuerConfig: IssuerConfig{Keys: keys, Name: "https://id.example", Audience: "winnow", Claim: "sub"}, Log: slog.New(slog.DiscardHandler)}
 	if err := u.Issuer.Check(); err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestIssuer(t *testing.T) {
 		t.Errorf("a token in the place of the password: %v, %v", as, err)
 	}
 	var groups []string
-	u.Learn = func(_ context.Context, user string, names []string, _ time.Time) error {
+	u.StoreGroups = func(_ context.Context, user string, names []string, _ time.Time) error {
 		groups = append(slices.Clone(names), user)
 		return nil
 	}
@@ -217,7 +217,7 @@ func TestIssuerOnNetwork(t *testing.T) {
 		w.Write(answer)
 	}))
 	defer server.Close()
-	i := &Issuer{Keys: server.URL, Name: "https://id.example", Claim: "mail", Log: slog.New(slog.DiscardHandler)}
+	i := &Issuer{IssuerConfig: IssuerConfig{Keys: server.URL, Name: "https://id.example", Claim: "mail"}, Log: slog.New(slog.DiscardHandler)}
 	if err := i.Check(); err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +241,7 @@ func TestIssuerOnNetwork(t *testing.T) {
 		t.Errorf("a provider that does not answer has taken the keys away: asked %d times", asked)
 	}
 	for _, keys := range []string{"http://id.example/keys", "none.json", ""} {
-		if err := (&Issuer{Keys: keys, Name: "x"}).Check(); diag.KindOf(err) != diag.Config {
+		if err := (&Issuer{IssuerConfig: IssuerConfig{Keys: keys, Name: "x"}}).Check(); diag.KindOf(err) != diag.Config {
 			t.Errorf("%s: %v", keys, err)
 		}
 	}
@@ -265,7 +265,7 @@ func TestDiscovery(t *testing.T) {
 		{name, server.URL + "/keys", "ann"}, {name + "/", server.URL + "/keys", ""}, {name, "http://id.example/keys", ""}, {name, "", ""},
 	} {
 		document = map[string]any{"issuer": c.issuer, "jwks_uri": c.keys}
-		i := &Issuer{Name: name, Claim: "sub", Log: slog.New(slog.DiscardHandler)}
+		i := &Issuer{IssuerConfig: IssuerConfig{Name: name, Claim: "sub"}, Log: slog.New(slog.DiscardHandler)}
 		if err := i.Check(); err != nil {
 			t.Fatal(err)
 		}

@@ -34,15 +34,15 @@ type Users struct {
 	refusal time.Duration
 	// Issuer, if set before the first login, is an identity provider whose tokens are accepted too.
 	Issuer *Issuer
-	// Directory, if set before the first login, checks the passwords of users who are not in the file.
-	Directory *Directory
-	// Heard, if set before the first login, is called for each login that is tried. For a correct one it is called only once while the file is
+	// LDAP, if set before the first login, checks the passwords of users who are not in the file.
+	LDAP *LDAP
+	// OnAttempt, if set before the first login, is called for each login that is tried. For a correct one it is called only once while the file is
 	// unchanged. The name of a wrong token is "".
-	Heard func(user string, right bool)
-	// Learn, if set before the first login, stores the groups of a user as an identity provider or directory has told them.
-	Learn   func(ctx context.Context, user string, groups []string, at time.Time) error
-	Log     *slog.Logger  // of what an administrator has to see; set with Learn
-	hashing chan struct{} // holds a token for each password that is hashed now
+	OnAttempt func(user string, right bool)
+	// StoreGroups, if set before the first login, stores the groups of a user as an identity provider or directory has told them.
+	StoreGroups func(ctx context.Context, user string, groups []string, at time.Time) error
+	Log         *slog.Logger  // of what an administrator has to see; set with StoreGroups
+	hashing     chan struct{} // holds a token for each password that is hashed now
 
 	mu       sync.Mutex
 	stamp    sys.Stamp            // of the file that was read
@@ -50,7 +50,7 @@ type Users struct {
 	hashes   map[string]string    // by name
 	replaced map[string]time.Time // see Replaced
 	known    map[[32]byte]bool    // logins that were right for this file, by a keyed hash: most clients send theirs with each call
-	told     map[[32]byte]bool    // other logins of which Heard knows, by the same hash
+	told     map[[32]byte]bool    // other logins of which OnAttempt knows, by the same hash
 	key      [32]byte             // of these hashes
 }
 
@@ -180,8 +180,8 @@ func (u *Users) Check(name, password string) (Login, error) {
 	if known {
 		return Login{User: name, Password: true}, nil
 	}
-	if hash == "" && u.Directory != nil {
-		of, err := u.Directory.check(name, password, sum)
+	if hash == "" && u.LDAP != nil {
+		of, err := u.LDAP.check(name, password, sum)
 		if err != nil {
 			return Login{}, u.refuse(name, began, err)
 		}
@@ -253,12 +253,12 @@ func (u *Users) accept(who holder, shown string) Login {
 
 // learn stores the groups of a user who logs in. If it returns false, the user has those that were known, and the next call has to try again.
 func (u *Users) learn(who holder) bool {
-	if !who.told || u.Learn == nil {
+	if !who.told || u.StoreGroups == nil {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), learnWait)
 	defer cancel()
-	err := u.Learn(ctx, who.name, who.groups, who.at)
+	err := u.StoreGroups(ctx, who.name, who.groups, who.at)
 	if err != nil {
 		u.Log.Error("the groups of a user are not stored", "user", who.name, "err", err)
 	}
@@ -276,8 +276,8 @@ func (u *Users) refuse(name string, began time.Time, err error) error {
 }
 
 func (u *Users) hear(name string, right bool) {
-	if u.Heard != nil {
-		u.Heard(name, right)
+	if u.OnAttempt != nil {
+		u.OnAttempt(name, right)
 	}
 }
 

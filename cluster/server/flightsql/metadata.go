@@ -12,9 +12,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v15/arrow/flight/flightsql/schema_ref"
 	"github.com/apache/arrow/go/v15/arrow/memory"
-	"google.golang.org/grpc/metadata"
+	grpcmd "google.golang.org/grpc/metadata"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -50,7 +51,7 @@ func (s *server) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDes
 // DoGetCatalogs lists the one catalog.
 func (s *server) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.Catalogs)
-	AddRow(b, catalogName)
+	metadata.AddRow(b, catalogName)
 	return one(b)
 }
 
@@ -67,8 +68,8 @@ func (s *server) DoGetDBSchemas(ctx context.Context, cmd flightsql.GetDBSchemas)
 	}
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.DBSchemas)
 	for _, name := range slices.Sorted(maps.Keys(snap.Databases)) {
-		if inCatalog(cmd.GetCatalog()) && Matches(cmd.GetDBSchemaFilterPattern(), name) {
-			AddRow(b, catalogName, name)
+		if inCatalog(cmd.GetCatalog()) && metadata.Matches(cmd.GetDBSchemaFilterPattern(), name) {
+			metadata.AddRow(b, catalogName, name)
 		}
 	}
 	return one(b)
@@ -98,12 +99,12 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 	names := !cmd.GetIncludeSchema() && byADBC(ctx)
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
 	for _, db := range slices.Sorted(maps.Keys(snap.Databases)) {
-		if !inCatalog(cmd.GetCatalog()) || !Matches(cmd.GetDBSchemaFilterPattern(), db) {
+		if !inCatalog(cmd.GetCatalog()) || !metadata.Matches(cmd.GetDBSchemaFilterPattern(), db) {
 			continue
 		}
 		for t := range snap.Databases[db].Tables.All() {
-			name, kind := strings.ToLower(t.Name), TableType(t)
-			if !Matches(cmd.GetTableNameFilterPattern(), name) || !WantedType(cmd.GetTableTypes(), kind) {
+			name, kind := strings.ToLower(t.Name), metadata.TableType(t)
+			if !metadata.Matches(cmd.GetTableNameFilterPattern(), name) || !metadata.WantedType(cmd.GetTableTypes(), kind) {
 				continue
 			}
 			if names {
@@ -113,7 +114,7 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 			if cmd.GetIncludeSchema() {
 				row = append(row, flight.SerializeSchema(tableSchema(t), memory.DefaultAllocator))
 			}
-			AddRow(b, row...)
+			metadata.AddRow(b, row...)
 		}
 	}
 	return one(b)
@@ -122,7 +123,7 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 // byADBC reports whether the caller is ADBC's driver. SQLAlchemy uses it to list tables without their columns, and expects the type "table"; JDBC's
 // tools expect "TABLE".
 func byADBC(ctx context.Context) bool {
-	md, _ := metadata.FromIncomingContext(ctx) // nil has no values
+	md, _ := grpcmd.FromIncomingContext(ctx) // nil has no values
 	return slices.ContainsFunc(md.Get("user-agent"), func(agent string) bool { return strings.Contains(agent, "ADBC") })
 }
 
@@ -137,29 +138,9 @@ func tableSchema(t *catalog.Table) *arrow.Schema {
 		if c.Comment != "" {
 			more = append(more, remarksKey, redact.Text(c.Comment))
 		}
-		fields = append(fields, arrow.Field{Name: c.Name, Type: stdarrow.Type(c.Type), Nullable: true, Metadata: columnMetadata(c.Type, more...)})
+		fields = append(fields, arrow.Field{Name: c.Name, Type: stdarrow.Type(c.Type), Nullable: true, Metadata: metadata.Column(c.Type, more...)})
 	}
 	return arrow.NewSchema(fields, nil)
-}
-
-const (
-	typeTable = "TABLE"
-	typeView  = "VIEW"
-)
-
-// TableType returns TABLE or VIEW.
-func TableType(t *catalog.Table) string {
-	if t.Kind == catalog.View {
-		return typeView
-	}
-	return typeTable
-}
-
-// WantedType reports whether a client asks for tables of this kind. Some clients use the names of the SQL standard.
-func WantedType(kinds []string, kind string) bool {
-	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k string) bool {
-		return strings.EqualFold(k, kind) || kind == typeTable && strings.EqualFold(k, "BASE TABLE")
-	})
 }
 
 // GetFlightInfoTableTypes announces the kinds of tables.
@@ -170,8 +151,8 @@ func (s *server) GetFlightInfoTableTypes(_ context.Context, desc *flight.FlightD
 // DoGetTableTypes lists the kinds of tables.
 func (s *server) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.TableTypes)
-	AddRow(b, typeTable)
-	AddRow(b, typeView)
+	metadata.AddRow(b, metadata.Table)
+	metadata.AddRow(b, metadata.View)
 	return one(b)
 }
 
@@ -218,37 +199,3 @@ func (s *server) DoGetCrossReference(context.Context, flightsql.CrossTableRef) (
 }
 
 func inCatalog(c *string) bool { return c == nil || *c == "" || *c == catalogName }
-
-// Matches reports whether name matches an SQL pattern with % and _. nil and "" match every name.
-func Matches(pattern *string, name string) bool {
-	return pattern == nil || *pattern == "" || like(strings.ToLower(*pattern), name)
-}
-
-func like(p, s string) bool {
-	for p != "" {
-		switch p[0] {
-		case '%':
-			for i := range len(s) + 1 {
-				if like(p[1:], s[i:]) {
-					return true
-				}
-			}
-			return false
-		case '\\':
-			if len(p) > 1 {
-				p = p[1:]
-			}
-		case '_':
-			if s == "" {
-				return false
-			}
-			p, s = p[1:], s[1:]
-			continue
-		}
-		if s == "" || s[0] != p[0] {
-			return false
-		}
-		p, s = p[1:], s[1:]
-	}
-	return s == ""
-}

@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/server/flightsql"
+	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
@@ -73,7 +73,7 @@ func matches(pattern *string, name string) bool {
 		return true
 	}
 	text := strings.ReplaceAll(strings.ReplaceAll(*pattern, ".*", "%"), "*", "%")
-	return flightsql.Matches(&text, strings.ToLower(name))
+	return metadata.Matches(&text, strings.ToLower(name))
 }
 
 func (c *client) getSchemas(_ context.Context, req *hiveserver2pb.TPatternReq) *hiveserver2pb.TOperationResp {
@@ -85,7 +85,7 @@ func (c *client) getSchemas(_ context.Context, req *hiveserver2pb.TPatternReq) *
 			}
 			for _, name := range slices.Sorted(maps.Keys(snap.Databases)) {
 				if matches(req.SchemaName, name) {
-					flightsql.AddRow(b, name, "")
+					metadata.AddRow(b, name, "")
 				}
 			}
 			return nil
@@ -119,8 +119,8 @@ func (c *client) getTables(_ context.Context, req *hiveserver2pb.TGetTablesReq) 
 		"TABLE_CAT TABLE_SCHEM TABLE_NAME TABLE_TYPE REMARKS TYPE_CAT TYPE_SCHEM TYPE_NAME SELF_REFERENCING_COL_NAME REF_GENERATION",
 		func(ctx context.Context, ss *session, b *array.RecordBuilder) error {
 			return ss.eachTable(ctx, req.SchemaName, req.TableName, func(t *catalog.Table) {
-				if kind := flightsql.TableType(t); flightsql.WantedType(req.TableTypes, kind) {
-					flightsql.AddRow(b, "", t.Database, strings.ToLower(t.Name), kind, t.Comment, nil, nil, nil, nil, nil)
+				if kind := metadata.TableType(t); metadata.WantedType(req.TableTypes, kind) {
+					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), kind, t.Comment, nil, nil, nil, nil, nil)
 				}
 			})
 		})
@@ -129,8 +129,8 @@ func (c *client) getTables(_ context.Context, req *hiveserver2pb.TGetTablesReq) 
 func (c *client) getTableTypes(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_TABLE_TYPES, "TABLE_TYPE",
 		func(_ context.Context, _ *session, b *array.RecordBuilder) error {
-			flightsql.AddRow(b, "TABLE")
-			flightsql.AddRow(b, "VIEW")
+			metadata.AddRow(b, metadata.Table)
+			metadata.AddRow(b, metadata.View)
 			return nil
 		})
 }
@@ -155,7 +155,7 @@ func jdbcType(t arrow.DataType) int32 {
 
 // sizes are COLUMN_SIZE, DECIMAL_DIGITS and NUM_PREC_RADIX of a type; nil where it has none.
 func sizes(t arrow.DataType) (size, scale, radix any) {
-	if n, behind, ok := flightsql.Digits(t); ok {
+	if n, behind, ok := metadata.Digits(t); ok {
 		size = int32(n)
 		if datatype.IsNumeric(t) {
 			scale, radix = int32(behind), int32(10)
@@ -178,7 +178,7 @@ func (c *client) getColumns(_ context.Context, req *hiveserver2pb.TPatternReq) *
 						continue
 					}
 					size, scale, radix := sizes(column.Type)
-					flightsql.AddRow(b, "", t.Database, strings.ToLower(t.Name), column.Name, jdbcType(column.Type), strings.ToUpper(datatype.Name(column.Type)), size, nil, scale, radix,
+					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), column.Name, jdbcType(column.Type), strings.ToUpper(datatype.Name(column.Type)), size, nil, scale, radix,
 						int32(1), column.Comment, nil, nil, nil, nil, int32(i+1), "YES", nil, nil, nil, nil, "NO")
 				}
 			})
@@ -190,7 +190,8 @@ func (c *client) getTypeInfo(_ context.Context, req *hiveserver2pb.TSessionReq) 
 		"TYPE_NAME DATA_TYPE# PRECISION# LITERAL_PREFIX LITERAL_SUFFIX CREATE_PARAMS NULLABLE% CASE_SENSITIVE? SEARCHABLE% UNSIGNED_ATTRIBUTE? "+
 			"FIXED_PREC_SCALE? AUTO_INCREMENT? LOCAL_TYPE_NAME MINIMUM_SCALE% MAXIMUM_SCALE% SQL_DATA_TYPE# SQL_DATETIME_SUB# NUM_PREC_RADIX#",
 		func(_ context.Context, _ *session, b *array.RecordBuilder) error {
-			for _, t := range flightsql.Types() {
+			for _, known := range metadata.Types() {
+				t := known.Type
 				size, _, radix := sizes(t)
 				name, _, _ := strings.Cut(strings.ToUpper(datatype.Name(t)), "(")
 				name, _, _ = strings.Cut(name, "<")
@@ -206,7 +207,7 @@ func (c *client) getTypeInfo(_ context.Context, req *hiveserver2pb.TSessionReq) 
 				if datatype.IsNested(t) {
 					searchable = 0
 				}
-				flightsql.AddRow(b, name, jdbcType(t), size, quote, quote, nil, int16(1), datatype.IsText(t), searchable, !datatype.IsNumeric(t), false, false, nil,
+				metadata.AddRow(b, name, jdbcType(t), size, quote, quote, nil, int16(1), datatype.IsText(t), searchable, !datatype.IsNumeric(t), false, false, nil,
 					int16(0), scale, nil, nil, radix)
 			}
 			return nil
@@ -223,7 +224,7 @@ func (c *client) getFunctions(_ context.Context, req *hiveserver2pb.TPatternReq)
 						kind = 2
 					}
 					if matches(req.Name, name) && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") == "" { // no operator
-						flightsql.AddRow(b, "", "", name, f.Text, kind, name)
+						metadata.AddRow(b, "", "", name, f.Text, kind, name)
 					}
 				}
 			}

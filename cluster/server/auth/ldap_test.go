@@ -116,15 +116,15 @@ func TestDirectory(t *testing.T) {
 	f.passwords = map[string]string{`uid=cid,ou=people`: "c", `uid=a\+b,ou=people`: "ab", `uid=root,ou=people`: "other"}
 	f.found = map[string][]string{"(member=uid=cid,ou=people)": {"Buyers", "Sellers"}}
 	u := open(t, file(t))
-	u.Directory = &Directory{
+	u.LDAP = &LDAP{Log: slog.New(slog.DiscardHandler), LDAPConfig: LDAPConfig{
 		Servers: []string{"ldap://127.0.0.1:1", "ldap://" + f.Addr().String()}, UserDN: "uid={user},ou=people", Base: "dc=corp",
-		UserFilter: DirectoryUsers, GroupFilter: "(member={dn})", Log: slog.New(slog.DiscardHandler),
-	}
-	if err := u.Directory.Check(); err != nil {
+		UserFilter: DefaultUserFilter, GroupFilter: "(member={dn})",
+	}}
+	if err := u.LDAP.Check(); err != nil {
 		t.Fatal(err)
 	}
 	groups := map[string][]string{}
-	u.Learn = func(_ context.Context, user string, names []string, _ time.Time) error {
+	u.StoreGroups = func(_ context.Context, user string, names []string, _ time.Time) error {
 		groups[user] = names
 		return nil
 	}
@@ -162,9 +162,9 @@ func TestDirectorySearch(t *testing.T) {
 	f := newDirectory(t)
 	f.passwords = map[string]string{"cn=reader": "r", "cn=Cid C": "c", "cn=one": "x"}
 	f.found = map[string][]string{"(mail=cid@corp.example)": {"Cid C"}, "(mail=two)": {"one", "other"}}
-	d := &Directory{
-		Servers: []string{"ldap://" + f.Addr().String()}, Base: "dc=corp", UserFilter: "(mail={user})", Account: "cn=reader", Password: "r", Log: slog.New(slog.DiscardHandler),
-	}
+	d := &LDAP{Log: slog.New(slog.DiscardHandler), LDAPConfig: LDAPConfig{
+		Servers: []string{"ldap://" + f.Addr().String()}, Base: "dc=corp", UserFilter: "(mail={user})", Account: "cn=reader", Password: "r",
+	}}
 	if err := d.Check(); err != nil {
 		t.Fatal(err)
 	}
@@ -183,19 +183,19 @@ func TestDirectorySearch(t *testing.T) {
 }
 
 func TestDirectoryCheck(t *testing.T) {
-	right := Directory{Servers: []string{"ldaps://dc1.corp.example"}, Base: "dc=corp", UserFilter: DirectoryUsers, GroupFilter: DirectoryGroups}
-	for what, change := range map[string]func(*Directory){
-		"":                              func(*Directory) {},
-		"--ldap-url":                    func(d *Directory) { d.Servers = []string{"dc1.corp.example"} },
-		"where are the users":           func(d *Directory) { d.Base = "" },
-		"no distinguished name":         func(d *Directory) { d.UserDN = "{user}" },
-		"--ldap-user-filter":            func(d *Directory) { d.UserFilter = "uid={user}" },
-		"--ldap-group-filter":           func(d *Directory) { d.GroupFilter = "(member={dn}" },
-		"--ldap-account":                func(d *Directory) { d.Account = "cn=reader" },
-		"--ldap-ca":                     func(d *Directory) { d.CA = "none.pem" },
-		"is no distinguished name with": func(d *Directory) { d.UserDN = "uid=user,dc=corp" },
+	right := LDAPConfig{Servers: []string{"ldaps://dc1.corp.example"}, Base: "dc=corp", UserFilter: DefaultUserFilter, GroupFilter: DefaultGroupFilter}
+	for what, change := range map[string]func(*LDAPConfig){
+		"":                              func(*LDAPConfig) {},
+		"--ldap-url":                    func(d *LDAPConfig) { d.Servers = []string{"dc1.corp.example"} },
+		"where are the users":           func(d *LDAPConfig) { d.Base = "" },
+		"no distinguished name":         func(d *LDAPConfig) { d.UserDN = "{user}" },
+		"--ldap-user-filter":            func(d *LDAPConfig) { d.UserFilter = "uid={user}" },
+		"--ldap-group-filter":           func(d *LDAPConfig) { d.GroupFilter = "(member={dn}" },
+		"--ldap-account":                func(d *LDAPConfig) { d.Account = "cn=reader" },
+		"--ldap-ca":                     func(d *LDAPConfig) { d.CA = "none.pem" },
+		"is no distinguished name with": func(d *LDAPConfig) { d.UserDN = "uid=user,dc=corp" },
 	} {
-		d := Directory{Servers: right.Servers, Base: right.Base, UserFilter: right.UserFilter, GroupFilter: right.GroupFilter}
+		d := LDAPConfig{Servers: right.Servers, Base: right.Base, UserFilter: right.UserFilter, GroupFilter: right.GroupFilter}
 		change(&d)
 		if err := d.Check(); (err == nil) != (what == "") || err != nil && !strings.Contains(err.Error(), what) {
 			t.Errorf("want %q: %v", what, err)

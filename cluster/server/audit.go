@@ -1,4 +1,4 @@
-package main
+package server
 
 import (
 	"encoding/json"
@@ -12,38 +12,38 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// audit is a file with a line of JSON for each login, and for the start and the end of each statement. A line is written before the login or
+// auditLog is a file with a line of JSON for each login, and for the start and the end of each statement. A line is written before the login or
 // statement continues, so no line is missing after the server was killed.
-type audit struct {
+type auditLog struct {
 	path string
 
 	mu   sync.Mutex
 	file *os.File
 }
 
-// auditLine is one line. Texts are without secrets.
-type auditLine struct {
+// auditEntry is one line of the audit log. Secrets in it are redacted.
+type auditEntry struct {
 	Time      time.Time `json:"time"`
 	Event     string    `json:"event"` // login, refused, begin or end
 	User      string    `json:"user"`
 	Client    string    `json:"client,omitempty"`
 	ID        string    `json:"id,omitempty"` // of the statement
 	Statement string    `json:"statement,omitempty"`
-	State     string    `json:"state,omitempty"` // of one that has ended: finished, failed or cancelled
-	Kind      diag.Kind `json:"kind,omitempty"`  // of the error: DENIED is what the user had no right to
+	State     string    `json:"state,omitempty"` // of a statement that has ended: finished, failed or cancelled
+	Kind      diag.Kind `json:"kind,omitempty"`  // of the error: DENIED means that the user lacked a privilege
 	Error     string    `json:"error,omitempty"`
-	Rows      int64     `json:"rows,omitempty"` // of the answer
+	Rows      int64     `json:"rows,omitempty"` // of the result
 }
 
-func openAudit(path string) (*audit, error) {
-	a := &audit{path: path}
+func openAudit(path string) (*auditLog, error) {
+	a := &auditLog{path: path}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a, a.open()
 }
 
-// open opens the file, again if another program has moved it away. The caller holds a.mu.
-func (a *audit) open() error {
+// open opens the file, or reopens it if it has been rotated. The caller holds a.mu.
+func (a *auditLog) open() error {
 	if a.file != nil {
 		now, err := os.Stat(a.path)
 		have, herr := a.file.Stat()
@@ -61,7 +61,7 @@ func (a *audit) open() error {
 	return nil
 }
 
-func (a *audit) write(l auditLine) error {
+func (a *auditLog) write(l auditEntry) error {
 	l.Time = time.Now().UTC()
 	b, err := json.Marshal(l)
 	if err != nil {
@@ -76,18 +76,27 @@ func (a *audit) write(l auditLine) error {
 	return err
 }
 
-// login writes of a login that was asked for.
-func (a *audit) login(user string, right bool) {
+func (a *auditLog) close() error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.file == nil {
+		return nil
+	}
+	return a.file.Close()
+}
+
+// login records an authentication attempt.
+func (a *auditLog) login(user string, ok bool) {
 	event := "refused"
-	if right {
+	if ok {
 		event = "login"
 	}
-	a.write(auditLine{Event: event, User: user}) // the statements that follow say that the file cannot be written
+	a.write(auditEntry{Event: event, User: user}) // if this fails, the next statement is refused
 }
 
 // Begin implements coord.Audit.
-func (a *audit) Begin(r *coord.Running) error {
-	err := a.write(auditLine{Event: "begin", User: r.User, Client: r.Client, ID: r.ID, Statement: r.SQL()})
+func (a *auditLog) Begin(r *coord.Running) error {
+	err := a.write(auditEntry{Event: "begin", User: r.User, Client: r.Client, ID: r.ID, Statement: r.SQL()})
 	if err != nil {
 		return diag.Errorf(diag.Unavailable, "the statement is refused, since the audit log cannot be written")
 	}
@@ -95,11 +104,11 @@ func (a *audit) Begin(r *coord.Running) error {
 }
 
 // End implements coord.Audit.
-func (a *audit) End(r *coord.Running, rows int64, err error) {
-	l := auditLine{Event: "end", User: r.User, ID: r.ID, Rows: rows}
+func (a *auditLog) End(r *coord.Running, rows int64, err error) {
+	l := auditEntry{Event: "end", User: r.User, ID: r.ID, Rows: rows}
 	l.State, l.Kind, l.Error = dispatch.Outcome(err)
-	if err != nil { // one that was refused before it began has no other line
+	if err != nil { // a statement that was refused before it began has no other line
 		l.Statement, l.Error = r.SQL(), redact.Text(l.Error)
 	}
-	a.write(l) // the next statement says that the file cannot be written
+	a.write(l) // if this fails, the next statement is refused
 }

@@ -1,4 +1,7 @@
-package main
+// Package configfile fills the flags of a command from environment variables and a YAML file, and remembers where each value came from.
+//
+// Read Load first.
+package configfile
 
 import (
 	"bytes"
@@ -10,55 +13,53 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// settings are the flags of a command with the source of each value: the command line, else the environment (WINNOW_ and the flag's name), else the
+// Settings are the flags of a command with the source of each value: the command line, else the environment (WINNOW_ and the flag's name), else the
 // configuration file, else the defaults.
-type settings struct {
-	flags  *pflag.FlagSet
-	origin map[string]string // by flag; none for a default
-	lines  map[string]int    // of the configuration file, by key
-	wrong  []mistake
+type Settings struct {
+	flags    *pflag.FlagSet
+	origin   map[string]string // by flag; none for a default
+	lines    map[string]int    // of the configuration file, by key
+	problems []problem
 }
 
-// mistake is an invalid value.
-type mistake struct {
+// problem is an invalid value.
+type problem struct {
 	line int // of the configuration file, or 0
 	text string
 }
 
-func (s *settings) mistake(line int, format string, args ...any) {
-	s.wrong = append(s.wrong, mistake{line, fmt.Sprintf(format, args...)})
+func (s *Settings) addProblem(line int, format string, args ...any) {
+	s.problems = append(s.problems, problem{line, fmt.Sprintf(format, args...)})
 }
 
-// err returns an error with all mistakes, one per line, or nil.
-func (s *settings) err() error {
-	if len(s.wrong) == 0 {
+// Err returns an error with all problems, one per line, or nil.
+func (s *Settings) Err() error {
+	if len(s.problems) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(s.wrong, func(a, b mistake) int { return cmp.Compare(a.line, b.line) })
+	slices.SortStableFunc(s.problems, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
 	var errs []error
-	for _, m := range s.wrong {
+	for _, m := range s.problems {
 		errs = append(errs, errors.New(m.text))
 	}
-	return &usageError{errors.Join(errs...)}
+	return errors.Join(errs...)
 }
 
 // notInFile are the flags that a configuration file cannot have, because they say how to use it.
 var notInFile = []string{"config", "print-config", "help"}
 
-func newSettings(fs *pflag.FlagSet) *settings {
-	return &settings{flags: fs, origin: map[string]string{}, lines: map[string]int{}}
+func newSettings(fs *pflag.FlagSet) *Settings {
+	return &Settings{flags: fs, origin: map[string]string{}, lines: map[string]int{}}
 }
 
-// readSettings sets the flags that are missing on the command line.
-func readSettings(fs *pflag.FlagSet) *settings {
+// Load sets the flags that are missing on the command line, from the environment and from the file that the flag "config" names.
+func Load(fs *pflag.FlagSet) *Settings {
 	s := newSettings(fs)
 	fs.VisitAll(func(f *pflag.Flag) {
 		name := "WINNOW_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
@@ -69,7 +70,7 @@ func readSettings(fs *pflag.FlagSet) *settings {
 		case value != "" && f.Name != "help":
 			s.origin[f.Name] = name
 			if err := set(f, value); err != nil {
-				s.mistake(0, "%s: %s", name, err)
+				s.addProblem(0, "%s: %s", name, err)
 			}
 		}
 	})
@@ -79,57 +80,64 @@ func readSettings(fs *pflag.FlagSet) *settings {
 	return s
 }
 
+// LoadFile sets the flags from a file, without the environment.
+func LoadFile(fs *pflag.FlagSet, file string) *Settings {
+	s := newSettings(fs)
+	s.read(file)
+	return s
+}
+
 // read reads a YAML file and sets the flags that have no value yet.
-func (s *settings) read(file string) {
+func (s *Settings) read(file string) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		s.mistake(0, "configuration file: %s", err)
+		s.addProblem(0, "configuration file: %s", err)
 		return
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	var doc yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
-		return // an empty file says nothing
+		return // an empty file sets nothing
 	} else if err != nil {
-		s.mistake(0, "%s", yamlError(file, err))
+		s.addProblem(0, "%s", yamlError(file, err))
 		return
 	}
 	if err := decoder.Decode(&yaml.Node{}); !errors.Is(err, io.EOF) {
-		s.mistake(0, "%s: there is more than one document: remove the lines ---", file)
+		s.addProblem(0, "%s: there is more than one document: remove the lines ---", file)
 	}
 	top := doc.Content[0]
 	if top.Kind == yaml.ScalarNode && top.Tag == "!!null" {
 		return
 	}
 	if top.Kind != yaml.MappingNode {
-		s.mistake(top.Line, "%s:%d: want lines of KEY: VALUE, such as role: worker", file, top.Line)
+		s.addProblem(top.Line, "%s:%d: want lines of KEY: VALUE, such as role: worker", file, top.Line)
 		return
 	}
 	for i := 0; i < len(top.Content); i += 2 {
-		s.take(file, top.Content[i], top.Content[i+1])
+		s.apply(file, top.Content[i], top.Content[i+1])
 	}
 }
 
-// take sets the flag called key, if it has no value yet.
-func (s *settings) take(file string, key, value *yaml.Node) {
+// apply sets the flag called key, if it has no value yet.
+func (s *Settings) apply(file string, key, value *yaml.Node) {
 	at := fmt.Sprintf("%s:%d", file, key.Line)
 	f := s.flags.Lookup(key.Value)
 	switch first := s.lines[key.Value]; {
 	case first != 0:
-		s.mistake(key.Line, "%s: %s is given twice, first in line %d", at, key.Value, first)
+		s.addProblem(key.Line, "%s: %s is given twice, first in line %d", at, key.Value, first)
 		return
 	case f == nil || slices.Contains(notInFile, key.Value):
-		s.mistake(key.Line, "%s: no setting %q: %s", at, key.Value, s.nearest(key.Value))
+		s.addProblem(key.Line, "%s: no setting %q: %s", at, key.Value, s.nearest(key.Value))
 		return
 	}
 	s.lines[key.Value] = key.Line
-	values, err := texts(value)
+	values, err := scalars(value)
 	if err == nil && values != nil && s.origin[f.Name] == "" {
 		s.origin[f.Name] = at
 		err = set(f, values...)
 	}
 	if err != nil {
-		s.mistake(key.Line, "%s: %s: %s", at, key.Value, err)
+		s.addProblem(key.Line, "%s: %s: %s", at, key.Value, err)
 	}
 }
 
@@ -147,7 +155,7 @@ func yamlError(file string, err error) error {
 }
 
 // nearest names the settings that name may mean.
-func (s *settings) nearest(name string) string {
+func (s *Settings) nearest(name string) string {
 	var names []string
 	s.flags.VisitAll(func(f *pflag.Flag) {
 		if !slices.Contains(notInFile, f.Name) {
@@ -160,8 +168,8 @@ func (s *settings) nearest(name string) string {
 	return "there are " + strings.Join(names, ", ")
 }
 
-// texts returns the values of a YAML node as text, or nil for an empty node.
-func texts(n *yaml.Node) ([]string, error) {
+// scalars returns the values of a YAML node as strings, or nil for an empty node.
+func scalars(n *yaml.Node) ([]string, error) {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -206,18 +214,29 @@ func set(f *pflag.Flag, values ...string) error {
 	return fmt.Errorf("%q: %w", values[0], err)
 }
 
-// refuse adds a mistake: a value with the right type that the node cannot use. The message names the source of the value.
-func (s *settings) refuse(flag string, err error) {
-	from, told := s.origin[flag]
+// Default gives a flag the value of the flag called from, unless it has a value of its own.
+func (s *Settings) Default(flag, from string) {
+	if s.origin[flag] != "" {
+		return
+	}
+	s.origin[flag] = "--" + from
+	if err := set(s.flags.Lookup(flag), s.flags.Lookup(from).Value.String()); err != nil {
+		s.Refuse(flag, err)
+	}
+}
+
+// Refuse records a value that has the right type but cannot be used. The message names the source of the value.
+func (s *Settings) Refuse(flag string, err error) {
+	from, given := s.origin[flag]
 	switch {
-	case !told:
+	case !given:
 		from = "--" + flag
 	case from != "--"+flag:
 		from += ": " + flag
 	}
 	text := err.Error()
 	var d *diag.Error
-	if errors.As(err, &d) { // its kind says nothing more here
+	if errors.As(err, &d) { // its kind adds nothing here
 		text = strings.TrimPrefix(d.Msg, "--"+flag+": ")
 		if d.Hint != "" {
 			text += ": " + d.Hint
@@ -227,11 +246,11 @@ func (s *settings) refuse(flag string, err error) {
 	if strings.HasSuffix(from, ": "+flag) {
 		line = s.lines[flag]
 	}
-	s.mistake(line, "%s: %s", from, text)
+	s.addProblem(line, "%s: %s", from, text)
 }
 
-// print writes the settings as a configuration file, each with its source.
-func (s *settings) print(w io.Writer) error {
+// Print writes the settings as a configuration file, each with its source.
+func (s *Settings) Print(w io.Writer) error {
 	type line struct{ text, origin string }
 	var lines []line
 	width := 0
@@ -272,78 +291,4 @@ func (s *settings) print(w io.Writer) error {
 		}
 	}
 	return failed
-}
-
-// check refuses values that a node does not start with.
-func (f *serveFlags) check(s *settings) {
-	bad := func(flag string, err error) {
-		if err != nil {
-			s.refuse(flag, err)
-		}
-	}
-	if f.role != member.RoleBoth && f.role != member.RoleCoordinator && f.role != member.RoleWorker {
-		bad("role", fmt.Errorf("want coordinator, worker or both, not %q", f.role))
-	}
-	for _, a := range []struct{ flag, text string }{{"flight", f.flight}, {"http", f.http}, {"hive-port", f.hive}, {"gossip", f.gossip}, {"rpc", f.rpc}} {
-		_, _, err := member.SplitAddress(a.text, defaultRPC)
-		bad(a.flag, err)
-	}
-	for _, j := range f.join {
-		_, _, err := member.SplitAddress(j, defaultGossip)
-		bad("join", err)
-	}
-	f.security.check(f.join, bad)
-	_, err := f.engine.WithDefaults().Zone()
-	bad("time-zone", err)
-	_, err = f.engine.WithDefaults().Folder()
-	bad("warehouse", err)
-	_, err = f.engine.QueryBytes()
-	bad("memory", err)
-	_, err = f.engine.Cache.Limit()
-	bad("cache-bytes", err)
-	if f.engine.SpillDir != "" {
-		if st, err := os.Stat(f.engine.SpillDir); err != nil || !st.IsDir() {
-			bad("spill-dir", fmt.Errorf("%q is not a folder", f.engine.SpillDir))
-		}
-	}
-	for _, n := range []struct {
-		flag  string
-		value int
-	}{{"slots", f.engine.Slots}, {"max-running", f.running}, {"max-queued", f.queued}, {"history-days", f.historyDays}} {
-		if n.value < 0 {
-			bad(n.flag, fmt.Errorf("want a number from 0 on, not %d", n.value))
-		}
-	}
-	if f.drain < 0 {
-		bad("drain-timeout", fmt.Errorf("want a time from 0 on, not %s", f.drain))
-	}
-}
-
-func checkCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:     "check FILE",
-		Short:   "tell what is wrong in a configuration file of winnow serve",
-		Example: "  winnow check /etc/winnow/winnow.yaml",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return &usageError{errors.New("want one configuration file, as in winnow check /etc/winnow/winnow.yaml")}
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			f := &serveFlags{}
-			s := newSettings(serveCommandOf(f).Flags())
-			s.read(args[0])
-			f.spreadListen(s)
-			f.check(s)
-			if open := f.security.open(f.beyond()); open != "" && len(s.wrong) == 0 {
-				s.mistake(0, "%s: %s", args[0], open)
-			}
-			if err := s.err(); err != nil {
-				return err
-			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is right\n", args[0])
-			return err
-		},
-	}
 }

@@ -18,10 +18,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Directory checks passwords by LDAP: whoever can bind as a user is the user.
+// LDAPConfig describes the LDAP servers that check passwords.
 //
 // In UserDN and both filters {user} is the user's name, and in GroupFilter {dn} is the distinguished name of the user's entry.
-type Directory struct {
+type LDAPConfig struct {
 	Servers     []string // URLs; each is asked only if those before it do not answer
 	UserDN      string   // the entry of a user, such as uid={user},ou=people,dc=corp; "": it is searched below Base
 	Base        string   // below which users and groups are searched; "": there are no groups
@@ -31,7 +31,12 @@ type Directory struct {
 	Password    string   // its password
 	CA          string   // PEM file of the authorities that sign the servers' certificates; "": those of the system
 	Clear       []string // hosts to which passwords may go in clear
-	Log         *slog.Logger
+}
+
+// LDAP checks a password by binding to an LDAP server as the user.
+type LDAP struct {
+	LDAPConfig
+	Log *slog.Logger
 
 	mu    sync.Mutex
 	known map[[32]byte]checked // by the sum of the login
@@ -50,7 +55,7 @@ const (
 )
 
 // Check refuses settings that cannot work. It asks no other machine.
-func (d *Directory) Check() error {
+func (d LDAPConfig) Check() error {
 	for _, server := range d.Servers {
 		at, err := url.Parse(server)
 		if err != nil || at.Scheme != "ldap" && at.Scheme != "ldaps" || at.Hostname() == "" {
@@ -80,7 +85,7 @@ func (d *Directory) Check() error {
 	return err
 }
 
-func (d *Directory) tls() (*tls.Config, error) {
+func (d LDAPConfig) tls() (*tls.Config, error) {
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
 	var err error
 	if d.CA != "" {
@@ -94,7 +99,7 @@ func fill(pattern, user, dn string, escape func(string) string) string {
 }
 
 // check checks a user's password. sum is that of both. The error is ErrRefused, or UNAVAILABLE if the directory cannot tell.
-func (d *Directory) check(name, password string, sum [32]byte) (holder, error) {
+func (d *LDAP) check(name, password string, sum [32]byte) (holder, error) {
 	// A bind without a password is anonymous, and succeeds. Other spellings of a name would be other users here, and the same one there.
 	if password == "" || !isName(name) || !norm.NFKC.IsNormalString(name) {
 		return holder{}, ErrRefused
@@ -123,7 +128,7 @@ func (d *Directory) check(name, password string, sum [32]byte) (holder, error) {
 }
 
 // ask binds as the user.
-func (d *Directory) ask(name, password string) (holder, error) {
+func (d *LDAP) ask(name, password string) (holder, error) {
 	conn, err := d.connect()
 	if err != nil {
 		return holder{}, err
@@ -180,7 +185,7 @@ func bindError(err error) error {
 }
 
 // searcher logs the service account in, if there is one.
-func (d *Directory) searcher(conn *ldap.Conn) error {
+func (d *LDAP) searcher(conn *ldap.Conn) error {
 	if d.Account == "" {
 		return nil
 	}
@@ -190,7 +195,7 @@ func (d *Directory) searcher(conn *ldap.Conn) error {
 	return nil
 }
 
-func (d *Directory) search(conn *ldap.Conn, filter string) ([]*ldap.Entry, error) {
+func (d *LDAP) search(conn *ldap.Conn, filter string) ([]*ldap.Entry, error) {
 	found, err := conn.Search(ldap.NewSearchRequest(d.Base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 0, int(directoryWait/time.Second), false, filter, []string{"cn"}, nil))
 	if err != nil {
 		return nil, diag.Errorf(diag.Unavailable, "search %s below %q: %w", filter, d.Base, err)
@@ -199,7 +204,7 @@ func (d *Directory) search(conn *ldap.Conn, filter string) ([]*ldap.Entry, error
 }
 
 // connect returns a connection to the first server that answers.
-func (d *Directory) connect() (*ldap.Conn, error) {
+func (d *LDAP) connect() (*ldap.Conn, error) {
 	conf, err := d.tls()
 	if err != nil {
 		return nil, err
@@ -217,7 +222,7 @@ func (d *Directory) connect() (*ldap.Conn, error) {
 }
 
 // dial connects to a server. One at ldap:// has to encrypt by StartTLS, unless passwords may go there in clear.
-func (d *Directory) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
+func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	at, err := url.Parse(server)
 	if err != nil {
 		return nil, err
@@ -245,6 +250,6 @@ func (d *Directory) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 
 // DirectoryFilters are the usual filters for users and for their groups.
 const (
-	DirectoryUsers  = "(uid={user})"
-	DirectoryGroups = "(|(member={dn})(uniqueMember={dn})(memberUid={user}))"
+	DefaultUserFilter  = "(uid={user})"
+	DefaultGroupFilter = "(|(member={dn})(uniqueMember={dn})(memberUid={user}))"
 )

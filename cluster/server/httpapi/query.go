@@ -1,0 +1,204 @@
+// Package httpapi is the HTTP API for curl and scripts: POST /v1/query, GET /v1/queries and GET /v1/nodes. The caller authenticates requests, and
+// passes the user as that of Basic authentication.
+//
+// Read Query first.
+package httpapi
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/ipc"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/server/metadata"
+	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// maxBody is the size limit of a request's body, in bytes.
+const maxBody = 1 << 20
+
+// Query returns the handler of POST /v1/query. The body has SQL statements. The result is CSV or, if Accept says so, JSON lines or an Arrow stream.
+// An error within the first maxBuffered bytes has an HTTP status and a line of JSON. A later error breaks the connection, so that nobody takes half
+// a result for a complete one.
+func Query(c *coord.Coordinator) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+			return
+		}
+		user, _, _ := r.BasicAuth()
+		q := &request{conn: c.Connect(cmp.Or(user, "http")), out: &response{ResponseWriter: w}, body: string(body)}
+		defer instance.Close(q.conn)
+		switch err := q.serve(r); {
+		case err == nil:
+		case q.out.started:
+			panic(http.ErrAbortHandler)
+		default:
+			q.writeError(err)
+		}
+	})
+}
+
+// request is one call of POST /v1/query.
+type request struct {
+	conn     *coord.Conn
+	out      *response
+	body     string
+	from, to int // the running statement in body; the range is empty if body does not have it verbatim
+}
+
+// serve runs the statements and sends their results.
+func (q *request) serve(r *http.Request) error {
+	err := applyParameters(q.conn, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	ctx := coord.WithTrace(r.Context(), r.Header.Get("traceparent"))
+	switch accept := r.Header.Get("Accept"); {
+	case strings.Contains(accept, "arrow"):
+		q.out.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
+		err = q.run(ctx, q.body, q.writeArrow)
+	case strings.Contains(accept, "json"):
+		q.out.Header().Set("Content-Type", "application/x-ndjson")
+		err = q.runScript(ctx, "jsonl")
+	default:
+		q.out.Header().Set("Content-Type", "text/csv; charset=utf-8")
+		err = q.runScript(ctx, "csv")
+	}
+	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
+		return diag.Errorf(diag.Cancelled, "cancelled")
+	}
+	if err != nil {
+		return err
+	}
+	return q.out.start()
+}
+
+// batches are the rows of a result.
+type batches = iter.Seq2[arrow.Record, error]
+
+// runScript runs the statements of the body until one fails, and writes their rows in a format of package render.
+func (q *request) runScript(ctx context.Context, format string) (err error) {
+	out := bufio.NewWriterSize(q.out, render.BufferSize)
+	write := func(schema *arrow.Schema, rows batches) error {
+		if len(schema.Fields()) == 0 {
+			return render.Write(out, "null", schema, render.Options{}, rows)
+		}
+		return render.Write(out, format, schema, render.Options{Cells: render.Cells{Zone: q.conn.Zone()}, Header: true}, rows)
+	}
+	for rest, more := q.body, true; more && err == nil; {
+		var sql string
+		if sql, rest, more = parse.First(q.conn.Dialect(), rest); !more {
+			sql = rest
+		}
+		if !parse.Blank(sql) {
+			err = q.run(ctx, strings.TrimSpace(sql), write)
+		}
+	}
+	return cmp.Or(err, out.Flush())
+}
+
+// run runs one statement and passes its result to write. It sends the statement's warnings when it begins, and the rest after its last row.
+func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema, batches) error) (err error) {
+	q.from = q.to
+	if i := strings.Index(q.body[q.to:], sql); i >= 0 {
+		q.from, q.to = q.to+i, q.to+i+len(sql)
+	}
+	res, err := q.conn.Query(ctx, sql)
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(err, res.Close()) }()
+	var sent []string
+	warn := func() error {
+		before := len(sent)
+		for _, text := range render.HeaderWarnings(res.Summary().Stats) {
+			if !slices.Contains(sent, text) {
+				sent = append(sent, text)
+			}
+		}
+		return q.out.warn(sent[before:])
+	}
+	if err := warn(); err != nil {
+		return err
+	}
+	return write(res.Schema, render.Batches(ctx, func(ctx context.Context) (arrow.Record, error) {
+		rec, err := res.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			err = cmp.Or(warn(), err)
+		}
+		return rec, err
+	}))
+}
+
+// writeArrow writes a result as an Arrow stream with standard types.
+func (q *request) writeArrow(schema *arrow.Schema, rows batches) error {
+	schema = metadata.Schema(schema)
+	w := ipc.NewWriter(q.out, ipc.WithSchema(schema))
+	for rec, err := range rows {
+		if err != nil {
+			return err
+		}
+		converted := stdarrow.Record(rec, schema)
+		err = w.Write(converted)
+		converted.Release()
+		if err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+// writeError responds with the status of err and a line of JSON.
+func (q *request) writeError(err error) {
+	w := q.out.ResponseWriter
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(diag.KindOf(err).HTTP())
+	var d *diag.Error
+	body := map[string]any{"error": err.Error(), "kind": diag.KindOf(err)}
+	if errors.As(err, &d) {
+		body["error"], body["hint"] = d.Msg, d.Hint
+		if d.Span != (diag.Span{}) && q.from+d.Span.Start <= q.to && q.from < q.to {
+			body["line"], body["column"] = diag.Position(q.body, q.from+d.Span.Start)
+		}
+	}
+	writeJSON(w, body)
+}
+
+// applyParameters gives conn the database and the settings of a request. Any other parameter is a warning, or an error if it looks like a
+// misspelt "database", since the statements would run in the wrong one.
+func applyParameters(conn *coord.Conn, query url.Values) error {
+	const database = "database"
+	for _, key := range slices.Sorted(maps.Keys(query)) {
+		switch hint := diag.DidYouMean(strings.ToLower(key), []string{database}); {
+		case key == database:
+		case coord.IsSetting(key):
+			conn.Option(key, query[key][len(query[key])-1])
+		case hint != "" || strings.EqualFold(key, database):
+			return diag.Errorf(diag.Config, "there is no parameter %q", key).WithHint("did you mean %q?", database)
+		default:
+			conn.Warn(fmt.Sprintf("the parameter %q has no effect: a request takes database and settings", key))
+		}
+	}
+	if db := query.Get(database); db != "" {
+		conn.Resume(coord.State{Database: db})
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"github.com/winnowdb/winnow/exec/render"
+)
+
+// maxBuffered is the number of bytes of a response that are held back, so that an error can still replace them.
+const maxBuffered = 64 << 10
+
+// response holds back the beginning of a response's body.
+type response struct {
+	http.ResponseWriter
+	buffered []byte
+	started  bool // the status and the headers have been sent
+}
+
+func (r *response) Write(b []byte) (int, error) {
+	if !r.started && len(r.buffered)+len(b) <= maxBuffered {
+		r.buffered = append(r.buffered, b...)
+		return len(b), nil
+	}
+	if err := r.start(); err != nil {
+		return 0, err
+	}
+	return r.ResponseWriter.Write(b)
+}
+
+// start sends what was held back.
+func (r *response) start() error {
+	if r.started {
+		return nil
+	}
+	r.started = true
+	_, err := r.ResponseWriter.Write(r.buffered)
+	return err
+}
+
+// warn adds warnings to the headers, or to the trailers if the response has started.
+func (r *response) warn(warnings []string) error {
+	name := render.WarningHeader
+	if r.started {
+		name = http.TrailerPrefix + name
+	}
+	for _, text := range warnings {
+		r.Header().Add(name, text)
+	}
+	if r.started && len(warnings) > 0 { // a short response that is not flushed is sent without trailers
+		return http.NewResponseController(r.ResponseWriter).Flush()
+	}
+	return nil
+}

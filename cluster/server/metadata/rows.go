@@ -1,0 +1,96 @@
+// Package metadata has what the servers share to describe tables, columns and types to JDBC and ODBC clients.
+//
+// Read Types first, then AddRow.
+package metadata
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/catalog"
+)
+
+// AddRow appends a row of strings, numbers, booleans, lists of strings, and nil for NULL.
+func AddRow(b *array.RecordBuilder, cells ...any) {
+	for i, c := range cells {
+		switch c := c.(type) {
+		case nil:
+			b.Field(i).AppendNull()
+		case string:
+			b.Field(i).(*array.StringBuilder).Append(c)
+		case int16:
+			b.Field(i).(*array.Int16Builder).Append(c)
+		case int32:
+			b.Field(i).(*array.Int32Builder).Append(c)
+		case bool:
+			b.Field(i).(*array.BooleanBuilder).Append(c)
+		case []byte:
+			b.Field(i).(*array.BinaryBuilder).Append(c)
+		case []string:
+			list := b.Field(i).(*array.ListBuilder)
+			if c == nil {
+				list.AppendNull()
+				continue
+			}
+			list.Append(true)
+			list.ValueBuilder().(*array.StringBuilder).AppendValues(c, nil)
+		}
+	}
+}
+
+// The types of tables.
+const (
+	Table = "TABLE"
+	View  = "VIEW"
+)
+
+// TableType returns TABLE or VIEW.
+func TableType(t *catalog.Table) string {
+	if t.Kind == catalog.View {
+		return View
+	}
+	return Table
+}
+
+// WantedType reports whether a client asks for tables of this kind. Some clients use the names of the SQL standard.
+func WantedType(kinds []string, kind string) bool {
+	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k string) bool {
+		return strings.EqualFold(k, kind) || kind == Table && strings.EqualFold(k, "BASE TABLE")
+	})
+}
+
+// Matches reports whether name matches an SQL pattern with % and _. nil and "" match every name.
+func Matches(pattern *string, name string) bool {
+	return pattern == nil || *pattern == "" || like(strings.ToLower(*pattern), name)
+}
+
+func like(p, s string) bool {
+	for p != "" {
+		switch p[0] {
+		case '%':
+			for i := range len(s) + 1 {
+				if like(p[1:], s[i:]) {
+					return true
+				}
+			}
+			return false
+		case '\\':
+			if len(p) > 1 {
+				p = p[1:]
+			}
+		case '_':
+			if s == "" {
+				return false
+			}
+			p, s = p[1:], s[1:]
+			continue
+		}
+		if s == "" || s[0] != p[0] {
+			return false
+		}
+		p, s = p[1:], s[1:]
+	}
+	return s == ""
+}

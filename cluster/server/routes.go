@@ -1,0 +1,73 @@
+package server
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/server/httpapi"
+	"github.com/winnowdb/winnow/cluster/server/trino"
+	"github.com/winnowdb/winnow/cluster/server/web"
+)
+
+// readHeaderTimeout is how long a client may take to send the headers of a request.
+const readHeaderTimeout = 10 * time.Second
+
+// startHTTP serves the HTTP routes of the node on l.
+func (n *Node) startHTTP(l net.Listener) error {
+	mux := http.NewServeMux()
+	if n.cfg.Role != member.RoleWorker {
+		var err error
+		n.webUI, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: instance.UserName(), Logins: n.users != nil, Hosts: n.cfg.HTTPNames})
+		if err != nil {
+			return err
+		}
+		n.webUI.Register(mux)
+	}
+	ok := func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok\n") }
+	mux.HandleFunc("GET /healthz", ok)
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if n.flight != nil && n.engine.Catalog.Ready(r.Context()) != nil { // workers use no catalog; unauthenticated callers get no details
+			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; a query of the tables says what to do", http.StatusServiceUnavailable)
+			return
+		}
+		ok(w, r)
+	})
+	mux.Handle("GET /v1/nodes", httpapi.Nodes(n.gossip))
+	mux.Handle("GET /v1/queries", httpapi.Queries(n.engine.Coord, n.users != nil))
+	mux.Handle("GET /metrics", n.metricsHandler())
+	if n.flight != nil {
+		n.trino = trino.New(n.engine.Coord, n.cfg.Version, n.engine.Machine.Now)
+		n.trino.Logins = n.users != nil
+		n.trino.Register(mux)
+		mux.Handle("POST /v1/query", httpapi.Query(n.engine.Coord))
+	}
+	mux.HandleFunc("/debug/pprof/", loopbackOnly(pprof.Index))
+	mux.HandleFunc("/debug/pprof/profile", loopbackOnly(pprof.Profile))
+	mux.HandleFunc("/debug/pprof/trace", loopbackOnly(pprof.Trace))
+	n.http = &http.Server{Handler: web.GuardPrograms(n.cfg.HTTPNames, auth.Handler(n.users, mux)), ReadHeaderTimeout: readHeaderTimeout, TLSConfig: n.tls}
+	go n.serve("http", func() error {
+		if n.tls != nil {
+			return n.http.ServeTLS(l, "", "")
+		}
+		return n.http.Serve(l)
+	})
+	return nil
+}
+
+// loopbackOnly refuses callers from other machines.
+func loopbackOnly(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		host, _, err := net.SplitHostPort(r.RemoteAddr)
+		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
+			http.Error(w, "profiles are served to this machine only", http.StatusForbidden)
+			return
+		}
+		h(w, r)
+	}
+}

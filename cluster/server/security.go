@@ -1,0 +1,185 @@
+package server
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/secret"
+	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/connectors/client/egress"
+)
+
+// Security configures authentication, authorization and encryption. With the zero value anybody who can connect may do everything.
+type Security struct {
+	UsersFile string // turns on authentication
+	RulesFile string // privileges, row filters and masks in the form of Trino's file-based access control
+	JWT       auth.IssuerConfig
+	LDAP      auth.LDAPConfig
+
+	AllowPaths     []string // folders and URLs below which statements may name files; nil allows any
+	AllowEndpoints []string // private hosts that locations and webhooks may use
+
+	TLSCert, TLSKey string // PEM files; the default key is the certificate's path with the extension .key
+	TLSClientCA     string // PEM file with the authorities of client certificates
+	ClusterKeyFile  string // the secret that the nodes of a cluster share
+	AuditLog        string
+
+	UserMaxRunning int    // queries that each user may run at once; 0 means no limit
+	UserMaxBytes   string // bytes that each user may read a day, such as "1TiB"; "" means no limit
+}
+
+// check reports invalid values, and values that cannot be combined.
+func (s Security) check(join []string, bad func(flag string, err error)) {
+	if s.RulesFile != "" && s.UsersFile == "" {
+		bad("rules-file", errors.New("rules need authentication: --users-file is missing"))
+	}
+	if s.TLSCert == "" && s.TLSKey != "" {
+		bad("tls-cert", errors.New("--tls-cert and --tls-key go together"))
+	}
+	if s.TLSClientCA != "" && s.TLSCert == "" {
+		bad("tls-client-ca", errors.New("client certificates need TLS: --tls-cert and --tls-key are missing"))
+	}
+	for _, x := range []struct {
+		flag string
+		set  bool
+	}{
+		{"jwt-issuer", s.JWT.Name != ""}, {"ldap-url", len(s.LDAP.Servers) > 0}, {"tls-client-ca", s.TLSClientCA != ""},
+		{"user-max-running", s.UserMaxRunning != 0}, {"user-max-bytes", s.UserMaxBytes != ""},
+	} {
+		if x.set && s.UsersFile == "" {
+			bad(x.flag, errors.New("this flag needs authentication: --users-file is missing, whose first user is the administrator"))
+		}
+	}
+	if s.JWT.Name != "" || s.JWT.Keys != "" || s.JWT.Audience != "" {
+		bad("jwt-issuer", s.JWT.Check())
+	}
+	if len(s.LDAP.Servers) > 0 {
+		bad("ldap-url", s.LDAP.Check())
+	} else if s.LDAP.UserDN != "" || s.LDAP.Base != "" {
+		bad("ldap-url", errors.New("--ldap-url is missing: it names the LDAP server"))
+	}
+	_, err := s.quota()
+	bad("user-max-bytes", err)
+	if s.UserMaxRunning < 0 {
+		bad("user-max-running", fmt.Errorf("want a number from 0 on, not %d", s.UserMaxRunning))
+	}
+	if s.UsersFile != "" {
+		_, err := auth.Open(s.UsersFile)
+		bad("users-file", err)
+		if len(join) > 0 && s.ClusterKeyFile == "" {
+			bad("join", errors.New("nodes with users authenticate each other by a key: --cluster-key-file is missing"))
+		}
+	}
+	if s.ClusterKeyFile != "" {
+		_, err := secret.Open(s.ClusterKeyFile)
+		bad("cluster-key-file", err)
+	}
+	_, err = egress.New(s.AllowEndpoints, nil)
+	bad("allow-endpoint", err)
+	if s.RulesFile != "" {
+		_, err := readRules(s.RulesFile)
+		bad("rules-file", err)
+	}
+	if s.TLSCert != "" {
+		_, err := s.tls()
+		bad("tls-cert", err)
+	}
+}
+
+// guards returns the rules for the hosts that webhooks and locations may use; nil allows any host. Webhooks are restricted if the node has users or
+// exposed ports. Locations are restricted only if it has users, because otherwise anybody may name any place.
+func (s Security) guards(exposed []string) (receivers, locations *egress.Guard, err error) {
+	if s.UsersFile == "" && len(exposed) == 0 {
+		return nil, nil, nil
+	}
+	allow := append(egress.Proxies(), s.AllowEndpoints...)
+	for _, place := range s.AllowPaths {
+		if u, err := url.Parse(place); err == nil && strings.EqualFold(u.Scheme, "hdfs") && u.Host != "" {
+			allow = append(allow, u.Host)
+		}
+	}
+	if receivers, err = egress.New(allow, nil); err != nil || s.UsersFile == "" {
+		return receivers, nil, err
+	}
+	return receivers, receivers, nil
+}
+
+// quota returns the limits of each user.
+func (s Security) quota() (coord.Quota, error) {
+	out := coord.Quota{Queries: s.UserMaxRunning}
+	var err error
+	if s.UserMaxBytes != "" {
+		out.Bytes, err = instance.ParseSize(s.UserMaxBytes)
+	}
+	return out, err
+}
+
+// openUsers returns the users who can authenticate.
+func (s Security) openUsers(log *slog.Logger) (*auth.Users, error) {
+	users, err := auth.Open(s.UsersFile)
+	if err != nil {
+		return nil, err
+	}
+	users.Log = log
+	if s.JWT.Name != "" {
+		users.Issuer = &auth.Issuer{IssuerConfig: s.JWT, Log: log}
+	}
+	if len(s.LDAP.Servers) > 0 {
+		users.LDAP = &auth.LDAP{LDAPConfig: s.LDAP, Log: log}
+	}
+	return users, nil
+}
+
+// key returns the secret that this node shares with others, or nil if there is none. A node with users but without such a file gets a random
+// secret. Otherwise anybody could read all data through its ports for other nodes.
+func (s Security) key() (*secret.Key, error) {
+	switch {
+	case s.ClusterKeyFile != "":
+		return secret.Open(s.ClusterKeyFile)
+	case s.UsersFile != "":
+		return secret.Own(), nil
+	}
+	return nil, nil
+}
+
+// tls returns the TLS configuration for clients, or nil if there is no certificate.
+func (s Security) tls() (*tls.Config, error) {
+	if s.TLSCert == "" {
+		return nil, nil
+	}
+	key := s.TLSKey
+	if key == "" {
+		key = strings.TrimSuffix(s.TLSCert, filepath.Ext(s.TLSCert)) + ".key"
+	}
+	return auth.ServerTLS(s.TLSCert, key, s.TLSClientCA)
+}
+
+// Exposure describes what anybody on the network could do with the node, and the flags that prevent it. It returns "" if there is nothing.
+func (c Config) Exposure() string {
+	s, exposed := c.Security, c.exposedPorts()
+	var what, flags []string
+	add := func(ports []string, missing bool, text, flag string) {
+		for _, p := range ports {
+			if missing && slices.Contains(exposed, p) {
+				what, flags = append(what, text), append(flags, flag)
+				return
+			}
+		}
+	}
+	clients, nodes := []string{"flight", "http", "hive-port"}, []string{"gossip", "rpc"}
+	add(clients, s.UsersFile == "", "anybody who reaches it may read and write everything", "--users-file")
+	add(clients, s.TLSCert == "", "passwords and rows travel in clear", "--tls-cert and --tls-key")
+	add(nodes, s.ClusterKeyFile == "" && s.UsersFile == "", "any machine may join the cluster", "--cluster-key-file")
+	if len(what) == 0 {
+		return ""
+	}
+	return strings.Join(what, "; ") + ": set " + strings.Join(flags, ", ")
+}

@@ -1,0 +1,115 @@
+package server
+
+import (
+	"context"
+	"log/slog"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
+	"github.com/winnowdb/winnow/cluster/server/hiveserver2"
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// openEngine sets up authentication, authorization and the audit log, and opens the engine with them.
+func (n *Node) openEngine() (err error) {
+	sec := n.cfg.Security
+	cl := instance.Cluster{
+		Members:  n.gossip,
+		Runner:   func(here dispatch.InProcess) dispatch.Runner { return dispatch.Remote{Here: here, Peers: n.peers} },
+		Exchange: n.addresses.RPC, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued,
+		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
+	}
+	if cl.Quota, err = sec.quota(); err != nil {
+		return err
+	}
+	if sec.UsersFile != "" {
+		if n.users, err = sec.openUsers(n.log); err != nil {
+			return err
+		}
+		p, err := openPolicy(sec.RulesFile, n.users, n.log)
+		if err != nil {
+			return err
+		}
+		cl.Rights = p.current
+	}
+	if sec.AuditLog != "" {
+		if n.audit, err = openAudit(sec.AuditLog); err != nil {
+			return err
+		}
+		cl.Audit = n.audit
+		if n.users != nil {
+			n.users.OnAttempt = n.audit.login
+		}
+	}
+	if cl.Receivers, cl.Locations, err = sec.guards(n.cfg.exposedPorts()); err != nil {
+		return err
+	}
+	if n.engine, err = instance.Open(n.cfg.Engine, n.cfg.Version, cl); err != nil {
+		return err
+	}
+	if n.users != nil {
+		n.users.StoreGroups = n.engine.Coord.Learn
+	}
+	return nil
+}
+
+// startServices opens the engine, and starts what the node's role needs apart from HTTP.
+func (n *Node) startServices() (err error) {
+	if err := n.startMonitoring(); err != nil {
+		return err
+	}
+	if n.tls, err = n.cfg.Security.tls(); err != nil {
+		return err
+	}
+	if err := n.openEngine(); err != nil {
+		return err
+	}
+	slots := n.cfg.Engine.TaskSlots()
+	if n.cfg.Role == member.RoleCoordinator {
+		slots = 0
+	}
+	n.worker = worker.NewServer(n.engine.Base, n.addresses.Name, n.cfg.Version, slots, n.peers)
+	winnowpb.RegisterWorkerServiceServer(n.rpc, n.worker)
+	winnowpb.RegisterWorkerServiceServer(n.localRPC, n.worker)
+	if n.cfg.Role == member.RoleWorker {
+		return nil
+	}
+	winnowpb.RegisterExchangeServiceServer(n.rpc, dispatch.ExchangeServer{Running: n.engine.Coord.Running})
+	winnowpb.RegisterExchangeServiceServer(n.localRPC, dispatch.ExchangeServer{Running: n.engine.Coord.Running})
+	var options []grpc.ServerOption
+	if n.tls != nil {
+		options = append(options, grpc.Creds(credentials.NewTLS(n.tls)))
+	}
+	n.flight = flightsql.NewServer(n.engine.Coord, n.cfg.Version, n.users, options...)
+	go n.serve("flight", func() error { return n.flight.Serve(n.listeners.flight) })
+	if n.listeners.hive != nil {
+		n.hive = hiveserver2.New(hiveserver2.Config{Coordinator: n.engine.Coord, Version: n.cfg.Version, Users: n.users, TLS: n.tls, Now: n.engine.Machine.Now})
+		go n.serve("hive", func() error { return n.hive.Serve(n.listeners.hive) })
+	}
+	n.stopScheduler = startScheduler(n.engine, n.log)
+	return nil
+}
+
+// scheduledAtOnce is the number of scheduled queries that a coordinator runs at once.
+const scheduledAtOnce = 4
+
+// startScheduler runs the scheduled queries of e until stop is called. stop cancels the running ones, which another coordinator can take over.
+func startScheduler(e *instance.Engine, log *slog.Logger) (stop func()) {
+	e.Reports.Log = log
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		e.Reports.Serve(ctx, scheduledAtOnce)
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}
