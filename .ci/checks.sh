@@ -36,10 +36,10 @@ check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
 check sessions "$bin" 'suite sessions' 'the cases of statements that go test does not run'
-check torture_broken_reads $torture 'torture P14 20' 'broken reads of S3 resume'
-check torture_replaced $torture 'torture P15 50' 'an object that is replaced during a read is never mixed'
-check torture_bytes $torture 'torture P34 20000' 'a server survives random bytes on its ports'
-check torture_slow_clients $torture 'torture P27 60' 'slow and lost clients do not hold up others'
+check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'
+check torture_replaced $torture 'torture replaced-objects 50' 'an object that is replaced during a read is never mixed'
+check torture_messages $torture 'torture malformed-messages 20000' 'a server survives random bytes on its ports'
+check torture_slow_clients $torture 'torture slow-clients 60' 'slow and lost clients do not hold up others'
 check jdbc_metadata "$java jars:flight-jdbc" 'fault jdbc_metadata' "the methods of JDBC's DatabaseMetaData"
 check writes_together "$bin" 'fault writes_together' 'concurrent INSERTs'
 check overwrite_seen_whole "$bin" 'fault overwrite_seen_whole' 'readers see INSERT OVERWRITE as atomic'
@@ -73,8 +73,8 @@ check random_tests '' random_tests 'the random Go tests, with more cases'
 check real_servers "$java server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
 check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
-check torture_reports $torture 'torture P39 12' 'scheduled reports write their rows once despite kills'
-check torture_writers $torture 'torture P38 60' 'killed writers tear and lose nothing'
+check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
+check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
 check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'
 check inference "$bin" 'suite inference' "schema inference on other people's files (external data)"
