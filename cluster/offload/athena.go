@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Athena returns e, a workgroup of AWS Athena, as an engine for questions. Definitions are Hive's there, and queries are Trino's.
+// Athena returns e, a workgroup of AWS Athena, as an engine to offload queries to. Athena uses Hive's dialect for DDL and Trino's for queries.
 func Athena(e remote.Engine) *Engine {
 	hive := func(t *catalog.Table) string { return "`" + t.DatabaseThere() + "`.`" + t.Name + "`" }
 	return &Engine{Engine: e, Target: deparse.Athena, Tables: Tables{
@@ -19,7 +19,7 @@ func Athena(e remote.Engine) *Engine {
 		Read:   readCreateTable,
 		Partitions: func(t *catalog.Table) string {
 			if property.Projection.Get(t.Props) {
-				return "" // it computes them by the properties that readCreateTable compares
+				return "" // Athena computes them from the properties, which readCreateTable compares
 			}
 			return "SHOW PARTITIONS " + hive(t)
 		},

@@ -60,12 +60,12 @@ func TestAthena(t *testing.T) {
 
 // TestSameGlue: Athena is not asked for a definition that comes from its own catalog.
 func TestSameGlue(t *testing.T) {
-	for glue, asked := range map[string]bool{"glue://eu-central-1": false, "glue://us-east-1": true, "glue://123456789012@eu-central-1": true, "": true} {
+	for glue, queries := range map[string]bool{"glue://eu-central-1": false, "glue://us-east-1": true, "glue://123456789012@eu-central-1": true, "": true} {
 		x := Athena(workgroup{&Fake{}}) // it fails each statement
 		x.Glue = "glue://eu-central-1"
 		table := orders(t)
 		table.Location, table.Catalog, table.Database, table.Glue = "s3://b/orders", "hive", "hive.shop", glue
-		if _, err := New(time.Now, x).table(t.Context(), x, &Query{Source: &parts{}}, table); (err != nil) != asked {
+		if _, err := New(time.Now, x).table(t.Context(), x, &Query{Source: &parts{}}, table); (err != nil) != queries {
 			t.Errorf("a table of %q: %v", glue, err)
 		}
 	}

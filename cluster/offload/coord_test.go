@@ -37,7 +37,7 @@ func TestRights(t *testing.T) {
 		cfg.Engines = offload.New(time.Now, offload.Trino(there))
 		cfg.Set.Handlers = map[string]connectors.Handler{offload.Handler: cfg.Engines}
 	})
-	ask := func(user, sql string) (string, error) {
+	run := func(user, sql string) (string, error) {
 		conn := c.Connect(user)
 		defer conn.Close(t.Context())
 		conn.Option("winnow.engine", "trino")
@@ -64,7 +64,7 @@ func TestRights(t *testing.T) {
 		}
 	}
 	for _, sql := range []string{"create external table sales (customer string, amount int) location '" + dir + "'", "grant select on table sales to user ann"} {
-		if _, err := ask("root", sql); err != nil {
+		if _, err := run("root", sql); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -77,17 +77,17 @@ func TestRights(t *testing.T) {
 		{"ann", "explain select * from sales", "DENIED", ""},
 		{"bob", "select * from sales", "UNKNOWN", ""},
 	} {
-		there.Asked = nil
-		got, err := ask(step.user, step.sql)
+		there.Statements = nil
+		got, err := run(step.user, step.sql)
 		if err != nil {
 			got = string(diag.KindOf(err))
 		}
-		sent := strings.Join(there.Asked, "\n")
+		sent := strings.Join(there.Statements, "\n")
 		if got != step.want || !strings.Contains(sent, step.sent) || step.sent == "" && sent != "" {
 			t.Errorf("%s> %s: got %s, %v, and the engine %q", step.user, step.sql, got, err, sent)
 		}
 	}
-	if _, err := ask("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "no storage handler") {
-		t.Errorf("a table of the handler of questions gives %v", err)
+	if _, err := run("root", "create table t (a int) stored by 'question'"); !strings.Contains(fmt.Sprint(err), "no storage handler") {
+		t.Errorf("a table of the handler of remote queries gives %v", err)
 	}
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// Definition is what decides which rows an engine finds in a table.
+// Definition has the parts of a table's definition that decide which rows an engine reads.
 type Definition struct {
-	Columns  []string          // name and type, with a blank between them
-	Location string            // "": the engine does not tell
-	Format   map[string]string // the rest, by the engine's names
+	Columns  []string          // name and type, separated by a space
+	Location string            // "" if the engine does not report it
+	Format   map[string]string // all other properties, under the engine's names
 }
 
 // firstMissing returns the first of a that is not in b; both are sorted.
@@ -30,7 +30,7 @@ func firstMissing(a, b []string) string {
 	return ""
 }
 
-// differs returns the first difference between what winnow says and what an engine says, or "".
+// differs describes the first difference between winnow's definition d and that of an engine, or returns "".
 func (d *Definition) differs(there *Definition) string {
 	for i := range max(len(d.Columns), len(there.Columns)) {
 		switch {
@@ -42,7 +42,7 @@ func (d *Definition) differs(there *Definition) string {
 			return "column " + there.Columns[i] + " is " + d.Columns[i] + " in winnow"
 		}
 	}
-	if there.Location != "" && place(d.Location) != place(there.Location) {
+	if there.Location != "" && normalizeLocation(d.Location) != normalizeLocation(there.Location) {
 		return "it reads " + there.Location + ", and winnow " + d.Location
 	}
 	// Other properties depend on the format.
@@ -68,8 +68,8 @@ func keysOf(maps ...map[string]string) func(func(string) bool) {
 	}
 }
 
-// place returns a location in a form that is the same for all spellings.
-func place(location string) string {
+// normalizeLocation returns the same string for all spellings of a location.
+func normalizeLocation(location string) string {
 	scheme := connectors.Scheme(location)
 	_, path, ok := strings.Cut(location, ":/")
 	if !ok {
@@ -98,8 +98,8 @@ func partitionNames(t *catalog.Table, parts []catalog.PartitionSpec) []string {
 	return names
 }
 
-// partitionName returns the name of a partition with these values, written in one way: engines drop the zero of 07 from integers, and add
-// zeros to fractions.
+// partitionName returns the normalized name of the partition with these values. It is needed because engines drop the leading zero of an integer such
+// as 07, and add zeros to fractions.
 func partitionName(t *catalog.Table, values []string) string {
 	parts := make([]string, len(t.Partition))
 	for i, c := range t.Partition {

@@ -9,14 +9,14 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// otherFiles returns an error if x may read other files of t than winnow does, although both have the same definition.
+// otherFiles returns an error if x may read other files of t than winnow does, although both have the same definition of t.
 func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, replaced func() ([]string, error)) error {
 	if property.Recursive.Get(t.Props) && !x.Tables.Recursive && !x.definesFormat(t) {
-		return diag.Errorf(diag.Unsupported, "%s has the files of subfolders, and %s does not tell whether it reads those", t.FullName(), x.Name()).
+		return diag.Errorf(diag.Unsupported, "cannot offload the query: %s includes files in subfolders, and %s does not report whether it reads those", t.FullName(), x.Name()).
 			WithHint("set winnow.engine=local")
 	}
 	if _, pattern := connectors.Glob(t.Location); pattern != nil && t.Kind == catalog.External {
-		return diag.Errorf(diag.Unsupported, "the location of %s is a pattern of names, and %s wants a folder", t.FullName(), x.Name()).
+		return diag.Errorf(diag.Unsupported, "cannot offload the query: the location of %s is a glob, and %s needs a folder", t.FullName(), x.Name()).
 			WithHint("set winnow.engine=local")
 	}
 	folders := map[string]bool{catalog.Canonical(t.Location): true}
@@ -24,8 +24,8 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 		if p.Location == t.PartitionLocation(p.Values) && p.Own == "" {
 			continue
 		}
-		if t.Catalog == "" { // else the metastore tells the engine as it tells winnow
-			return diag.Errorf(diag.Unsupported, "partition %s of %s has a folder or a format of its own, and %s does not tell whether it knows that",
+		if t.Catalog == "" { // otherwise the engine learns it from the metastore, as winnow does
+			return diag.Errorf(diag.Unsupported, "cannot offload the query: partition %s of %s has a folder or a format of its own, which %s may not know",
 				t.PartitionName(p.Values), t.FullName(), x.Name()).WithHint("keep the table in the metastore of that engine, or set winnow.engine=local")
 		}
 		folders[catalog.Canonical(p.Location)] = true
@@ -41,7 +41,7 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 		file := folder + "/"
 		for i := range len(file) {
 			if file[i] == '/' && folders[file[:i]] {
-				return diag.Errorf(diag.Conflict, "replaced files of %s are still in its folders, and %s would read them too", t.FullName(), x.Name()).
+				return diag.Errorf(diag.Conflict, "cannot offload the query: replaced files of %s are still in its folders, and %s would read them too", t.FullName(), x.Name()).
 					WithHint("winnow vacuum deletes them once no statement reads them")
 			}
 		}
@@ -49,7 +49,8 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 	return nil
 }
 
-// sample looks at files of the first, the middle and the last partition. It returns the columns that x would misread, or an error for a whole file.
+// sample inspects files of the first, the middle and the last partition. It returns the columns that x would misread, or an error if x would misread
+// a whole file.
 func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpec) ([]string, error) {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p catalog.PartitionSpec) bool { return p.Own != "" })
 	if q.Sample == nil || x.definesFormat(t) || t.IsPartitioned() && len(parts) == 0 {

@@ -15,13 +15,13 @@ import (
 	"github.com/winnowdb/winnow/planner/deparse"
 )
 
-// Hive returns e, a HiveServer2 of Hive 4, as an engine for questions.
+// Hive returns e, a HiveServer2 of Hive 4, as an engine to offload queries to.
 func Hive(e remote.Engine) *Engine {
 	tables := hiveTables()
 	tables.Define = func(t *catalog.Table) string { return "SHOW CREATE TABLE " + hiveName(t) }
 	tables.Read = func(text string) (*Definition, error) {
 		d, err := readCreateTable(text)
-		if err == nil && strings.HasSuffix(d.Format["class"], ".JsonSerDe") { // the export names the one that Hive has built in
+		if err == nil && strings.HasSuffix(d.Format["class"], ".JsonSerDe") { // the export names Hive's built-in class
 			d.Format["class"] = "JsonSerDe"
 		}
 		return d, err
@@ -44,7 +44,8 @@ func hiveName(t *catalog.Table) string {
 	return ast.HiveName(t.DatabaseThere()) + "." + ast.HiveName(t.Name)
 }
 
-// withNulls returns name, or a query of that table if a partition has NULL for a text: from text files these engines give the name of the folder instead.
+// withNulls returns name, or a subquery on that table if a partition has NULL in a string column. For text files, Hive and Spark return the name of
+// the default partition's folder instead of NULL.
 func withNulls(name string, t *catalog.Table, parts []catalog.PartitionSpec) string {
 	var columns []string
 	needed := false
@@ -73,7 +74,7 @@ func partitionValues(row []string) []string {
 	return out
 }
 
-// readCreateTable reads the answer to SHOW CREATE TABLE, or the statements of winnow's export.
+// readCreateTable parses the result of SHOW CREATE TABLE, or the statements of winnow's export.
 func readCreateTable(text string) (*Definition, error) {
 	d := &Definition{Format: map[string]string{"skip.header.line.count": "0", "skip.footer.line.count": "0"}}
 	maps.Copy(d.Format, sparkDefaults)

@@ -1,7 +1,7 @@
-// Package offload gives questions to other SQL engines: it decides which engine runs a query, compares the tables there with winnow's, and reads
-// the rows as those of a table. Everything that takes rows of a table so takes those of an engine too.
+// Package offload runs queries on other SQL engines. It decides which engine runs a query, compares the tables there with winnow's, and reads the
+// result as if it were a table. Every statement that can read a table can therefore read the result of a remote query.
 //
-// Read Engines first, then Engines.Route and Question.
+// Read Engines first, then Engines.Route and RemoteQuery.
 package offload
 
 import (
@@ -23,33 +23,33 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Handler is the name of the storage handler under which Engines belongs into connectors.Set. No table of a user can have it.
+// Handler is the name under which Engines is registered as a storage handler in connectors.Set. Users cannot create a table with it.
 const Handler = "question"
 
-// Engine is an SQL engine, and how winnow speaks with it.
+// Engine is a remote SQL engine, with the dialect and the metadata statements that winnow uses for it.
 type Engine struct {
 	remote.Engine
-	// Target returns how queries are written for the engine.
+	// Target returns the dialect in which queries are written for the engine.
 	Target func() *deparse.Target
-	// Tables compares its tables with winnow's.
+	// Tables is used to compare the engine's tables with winnow's.
 	Tables Tables
-	// Glue is the address of the Data Catalog that has its tables, as in catalog.Table; "": it is not known to use one.
+	// Glue is the address of the Data Catalog that has the engine's tables, as in catalog.Table. It is "" if the engine is not known to use one.
 	Glue string
 }
 
-// Engines are the engines that questions can go to. Who starts the program sets them. As a connectors.Handler it reads their rows.
+// Engines are the configured engines that queries can be offloaded to. As a connectors.Handler, Engines reads the results of those queries.
 type Engines struct {
 	list []*Engine
 	now  func() time.Time
 
-	mu    sync.Mutex
-	asked map[string]*RemoteQuery // by their keys
-	same  map[compared]outcome
+	mu      sync.Mutex
+	queries map[string]*RemoteQuery // by key
+	same    map[compared]outcome
 }
 
-// New returns engines; auto tries them in this order.
+// New returns the engines in list. Auto tries them in this order.
 func New(now func() time.Time, list ...*Engine) *Engines {
-	return &Engines{list: list, now: now, asked: map[string]*RemoteQuery{}, same: map[compared]outcome{}}
+	return &Engines{list: list, now: now, queries: map[string]*RemoteQuery{}, same: map[compared]outcome{}}
 }
 
 // Names returns the names of the engines.
@@ -73,28 +73,29 @@ func (e *Engines) find(name string) (*Engine, error) {
 	return nil, diag.Errorf(diag.Config, "no engine %s is set", name).WithHint("start winnow with --%s ADDRESS", name)
 }
 
-// RemoteQuery is a query that an engine runs.
+// RemoteQuery is a query that another engine runs.
 type RemoteQuery struct {
-	Engine string // name
-	SQL    string // as the engine gets it
+	Engine string // the engine's name
+	SQL    string // as it is sent to the engine
 	engine *Engine
 	fields []logical.Field
 	key    string
 
 	mu     sync.Mutex
-	answer remote.Answer // nil: the engine does not run it yet
+	result remote.Answer // nil until the query has started
 }
 
-// Prepare prepares to run the query n, with the SQL of route, and returns a plan that reads its rows. The question is forgotten when ctx ends.
+// Prepare registers the query n with the SQL of route, and returns a plan that runs it remotely and reads its rows. The query is unregistered when
+// ctx ends.
 func (e *Engines) Prepare(ctx context.Context, route *Route, n logical.Node) (*RemoteQuery, logical.Node) {
 	q := &RemoteQuery{Engine: route.Engine.Name(), SQL: route.SQL, engine: route.Engine, fields: n.Fields(), key: rand.Text()}
 	e.mu.Lock()
-	e.asked[q.key] = q
+	e.queries[q.key] = q
 	e.mu.Unlock()
 	context.AfterFunc(ctx, func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		delete(e.asked, q.key)
+		delete(e.queries, q.key)
 	})
 	t := &catalog.Table{Name: q.Engine, Handler: Handler, Props: map[string]string{"question": q.key}}
 	scan := &logical.Scan{Table: t, Alias: q.Engine, ID: 1}
@@ -105,28 +106,28 @@ func (e *Engines) Prepare(ctx context.Context, route *Route, n logical.Node) (*R
 	return q, scan
 }
 
-// Identity returns the name of the engine, and its name of the statement, which is "" before it runs. Both are "" for nil: no engine is asked.
+// Identity returns the name of the engine and the engine's ID of the query. The ID is "" until the query starts. Both are "" if q is nil.
 func (q *RemoteQuery) Identity() (engine, id string) {
 	if q == nil {
 		return "", ""
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.answer != nil {
-		id = q.answer.ID()
+	if q.result != nil {
+		id = q.result.ID()
 	}
 	return q.Engine, id
 }
 
-// Count returns p with the engine's figures of what it reads. It may be called for nil.
+// Count returns p with the engine's metrics of what it has read. q may be nil.
 func (q *RemoteQuery) Count(p dispatch.Progress) dispatch.Progress {
 	if q == nil {
 		return p
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.answer != nil {
-		there := q.answer.Progress()
+	if q.result != nil {
+		there := q.result.Progress()
 		p.SplitsDone, p.SplitsTotal = there.SplitsDone, there.SplitsTotal
 		p.Stats.RowsRead, p.Stats.BytesRead = there.Rows, there.Bytes
 	}
@@ -135,28 +136,28 @@ func (q *RemoteQuery) Count(p dispatch.Progress) dispatch.Progress {
 
 // Schema implements connectors.Handler.
 func (e *Engines) Schema(context.Context, map[string]string) (*arrow.Schema, error) {
-	return nil, diag.Errorf(diag.Unsupported, "a question is no table")
+	return nil, diag.Errorf(diag.Unsupported, "cannot get the schema of a remote query: it is not a table")
 }
 
 // Append implements connectors.Handler.
 func (e *Engines) Append(context.Context, map[string]string, connectors.Run, array.RecordReader) (connectors.Added, error) {
-	return connectors.Added{}, diag.Errorf(diag.Unsupported, "a question is no table")
+	return connectors.Added{}, diag.Errorf(diag.Unsupported, "cannot insert into a remote query: it is not a table")
 }
 
-// Read implements connectors.Handler. It starts the question.
+// Read implements connectors.Handler. It starts the remote query.
 func (e *Engines) Read(ctx context.Context, props map[string]string) (array.RecordReader, error) {
 	e.mu.Lock()
-	q := e.asked[props["question"]]
+	q := e.queries[props["question"]]
 	e.mu.Unlock()
 	if q == nil {
-		return nil, diag.Errorf(diag.Lost, "the question to another engine is not known here")
+		return nil, diag.Errorf(diag.Lost, "cannot read the result of the remote query: this process does not know it")
 	}
 	a, err := q.engine.Run(ctx, q.SQL)
 	if err != nil {
 		return nil, err
 	}
 	q.mu.Lock()
-	q.answer = a
+	q.result = a
 	q.mu.Unlock()
 	return newReader(ctx, q, a), nil
 }

@@ -24,14 +24,14 @@ import (
 
 // Fake is an engine with fixed answers, by how the statement begins.
 type Fake struct {
-	Answers map[string]FakeAnswer
-	Asked   []string
+	Answers    map[string]FakeAnswer
+	Statements []string
 }
 
 func (*Fake) Name() string { return "trino" }
 func (*Fake) Billed() bool { return false }
 func (f *Fake) Run(_ context.Context, sql string) (remote.Answer, error) {
-	f.Asked = append(f.Asked, sql)
+	f.Statements = append(f.Statements, sql)
 	for begin, a := range f.Answers {
 		if strings.HasPrefix(sql, begin) {
 			return &a, a.Refused
@@ -122,8 +122,8 @@ func TestTypes(t *testing.T) {
 		text, err    string
 	}{
 		{want: "bigint", there: "bigint", value: "-9223372036854775808", text: "-9223372036854775808"},
-		{want: "tinyint", there: "integer", value: "300", err: "is no tinyint"},
-		{want: "int", there: "varchar", value: "1", err: "gives column c as varchar, and the question has int"},
+		{want: "tinyint", there: "integer", value: "300", err: "is not a valid tinyint"},
+		{want: "int", there: "varchar", value: "1", err: "returns column c as varchar, but the query has int"},
 		{want: "int", there: "double", value: "1.5", err: "as double"},
 		{want: "int", there: "unknown", value: "NULL", text: "NULL"},
 		{want: "void", there: "unknown", value: "NULL", text: "NULL"},
@@ -134,7 +134,7 @@ func TestTypes(t *testing.T) {
 		{want: "boolean", there: "boolean", value: "false", text: "false"},
 		{want: "decimal(10,2)", there: "decimal(10, 2)", value: "-1.50", text: "-1.50"},
 		{want: "decimal(10,2)", there: "decimal(12, 3)", value: "1.505", err: "as decimal(12, 3)"},
-		{want: "decimal(3,1)", there: "decimal(38, 1)", value: "12345.6", err: "is no decimal(3,1)"},
+		{want: "decimal(3,1)", there: "decimal(38, 1)", value: "12345.6", err: "is not a valid decimal(3,1)"},
 		{want: "decimal(10,2)", there: "bigint", value: "7", text: "7.00"},
 		{want: "string", there: "varchar(7)", value: "Zürich", text: "Zürich"},
 		{want: "string", there: "date", value: "2024-01-02", err: "as date"},
@@ -172,7 +172,7 @@ func TestCut(t *testing.T) {
 	}
 	e := New(time.Now)
 	if _, err := e.Read(t.Context(), map[string]string{"question": "another"}); diag.KindOf(err) != diag.Lost {
-		t.Errorf("an unknown question gives %v", err)
+		t.Errorf("an unknown remote query gives %v", err)
 	}
 }
 
@@ -238,7 +238,7 @@ func TestCompare(t *testing.T) {
 		{"   format", "   skip_header_line_count = 1,\n   format", "skip_header_line_count is '1', and '0' in winnow"},
 		{"   external_location = 'file:/data/orders',\n", "", ""}, // a managed table: its files tell
 		{"   external_location = 'file:/data/orders',\n", " ", "it reads file:/data/copy/a, and winnow file:///data/orders"},
-		{"CREATE TABLE", "CREATE VIEW", "what trino says of shop.orders"},
+		{"CREATE TABLE", "CREATE VIEW", "cannot parse trino's definition of shop.orders"},
 	} {
 		text := strings.Replace(shown, c.from, c.to, 1)
 		if strings.HasPrefix(c.to, "CREATE VIEW") {
@@ -271,9 +271,9 @@ func TestCompareOnce(t *testing.T) {
 	e := New(func() time.Time { return now }, Trino(f))
 	source, table := &parts{years: []string{"2024"}}, orders(t)
 	for _, step := range []struct {
-		do    func()
-		asked int
-		want  string
+		do      func()
+		queries int
+		want    string
 	}{
 		{func() {}, 2, ""},
 		{func() {}, 2, ""},
@@ -285,8 +285,8 @@ func TestCompareOnce(t *testing.T) {
 	} {
 		step.do()
 		_, err := e.table(t.Context(), e.list[0], &Query{Source: source}, table)
-		if len(f.Asked) != step.asked || step.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), step.want) {
-			t.Errorf("asked %d times and got %v; want %d and %q", len(f.Asked), err, step.asked, step.want)
+		if len(f.Statements) != step.queries || step.want == "" && err != nil || !strings.Contains(fmt.Sprint(err), step.want) {
+			t.Errorf("asked %d times and got %v; want %d and %q", len(f.Statements), err, step.queries, step.want)
 		}
 	}
 }
@@ -311,7 +311,7 @@ func TestRoute(t *testing.T) {
 		{without, Auto, "", 99, "winnow: no other engine is set"},
 		{with, Auto, "", 10, "winnow: it reads 10 bytes, not more than the 10"},
 		{with, Auto, "", 11, "trino: it reads 11 bytes, more than the 10"},
-		{with, Auto, "the file 'x'", 11, "but the file 'x' cannot be asked in trino"},
+		{with, Auto, "the file 'x'", 11, "but the file 'x' cannot be queried in trino"},
 	} {
 		r, err := c.e.Route(t.Context(), c.to, &Query{Plan: one, Session: &funcs.Session{Zone: time.UTC}, Own: c.own, MaxLocalBytes: 10, Bytes: func() (int64, error) { return c.n, nil }})
 		got := fmt.Sprint(err)
@@ -325,8 +325,8 @@ func TestRoute(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", c.to, got, c.want)
 		}
 	}
-	if len(f.Asked) > 0 {
-		t.Errorf("%v was asked", f.Asked)
+	if len(f.Statements) > 0 {
+		t.Errorf("%v was asked", f.Statements)
 	}
 }
 

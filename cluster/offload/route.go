@@ -19,36 +19,36 @@ import (
 
 // The values of the setting winnow.engine besides the names of engines.
 const (
-	Local   = "local"   // winnow itself
-	Cluster = "cluster" // the same: it uses all workers that there are
-	Auto    = "auto"    // what reads much goes to another engine
+	Local   = "local"   // run in winnow
+	Cluster = "cluster" // the same as Local, which uses all available workers
+	Auto    = "auto"    // offload queries that read a lot
 )
 
 // Route says where a query runs.
 type Route struct {
-	Engine *Engine // nil: winnow runs it
-	SQL    string  // that Engine gets
+	Engine *Engine // nil if winnow runs the query
+	SQL    string  // the text that is sent to Engine
 	Why    string
 }
 
 // Query is a query for which Route looks for an engine.
 type Query struct {
-	Plan    logical.Node // as the binder makes it
+	Plan    logical.Node // as the binder returns it
 	Session *funcs.Session
 	Source  catalog.Source
 	// Replaced lists the canonical folders in which replaced files are still in place; it may be nil.
 	Replaced func() ([]string, error)
-	// Foreign says why winnow cannot read a table of the query; nil: it reads all.
+	// Foreign says why winnow cannot read one of the query's tables. It is nil if winnow can read them all.
 	Foreign error
-	// Sample looks at files of a table in some of its folders. It may be nil.
+	// Sample inspects files of a table in some of its folders. It may be nil.
 	Sample func(t *catalog.Table, folders []string) (inspect.Unportable, error)
-	// Own names something in the query that only winnow has, such as a file or sys.queries; "": nothing.
+	// Own names something in the query that only winnow has, such as a file or sys.queries. It is "" if there is nothing of that kind.
 	Own string
 	// Bytes returns how many bytes of files winnow would read.
 	Bytes func() (int64, error)
-	// MaxLocalBytes is how many bytes winnow reads itself under Auto.
+	// MaxLocalBytes is the size of the largest scan that Auto leaves to winnow.
 	MaxLocalBytes int64
-	// Billed: Auto may choose an engine that charges for the bytes that it reads.
+	// Billed allows Auto to choose an engine that charges for the bytes that it reads.
 	Billed bool
 }
 
@@ -70,7 +70,7 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 	if q.Own != "" && !scans(q.Plan) {
 		return &Route{Why: q.Own + " is winnow's own"}, nil
 	}
-	r, err := e.to(ctx, x, q)
+	r, err := e.routeTo(ctx, x, q)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 	return r, nil
 }
 
-// WithOffloadHint returns err, with the hint that other engines take larger queries if it says that one is too large for winnow.
+// WithOffloadHint adds a hint about offloading to an error that says that a query is too large for winnow. It returns other errors unchanged.
 func (e *Engines) WithOffloadHint(err error) error {
 	var d *diag.Error
 	if !errors.As(err, &d) || d.Kind != diag.Limit || !strings.Contains(d.Hint, op.MoreMemory) && !strings.Contains(d.Hint, op.FewerRows) {
@@ -110,7 +110,7 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	if e == nil || len(e.list) == 0 {
 		return &Route{Why: "no other engine is set"}, nil
 	}
-	why, away, err := q.beyond()
+	why, away, err := q.wantsOffload()
 	if err != nil || !away {
 		return &Route{Why: why}, err
 	}
@@ -120,7 +120,7 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 			not = append(not, x.Name()+" charges for what it reads, and winnow.engine.auto.billed is false")
 			continue
 		}
-		r, err := e.to(ctx, x, q)
+		r, err := e.routeTo(ctx, x, q)
 		if err == nil {
 			r.Why = why
 			return r, nil
@@ -137,8 +137,8 @@ func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	return &Route{Why: why}, nil
 }
 
-// beyond reports whether Auto looks for another engine, and why or why not.
-func (q *Query) beyond() (why string, is bool, err error) {
+// wantsOffload reports whether Auto looks for another engine, and why or why not.
+func (q *Query) wantsOffload() (why string, is bool, err error) {
 	if q.Foreign != nil {
 		return reason(q.Foreign), true, nil
 	}
@@ -149,7 +149,7 @@ func (q *Query) beyond() (why string, is bool, err error) {
 	return fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.MaxLocalBytes), true, err
 }
 
-// reason returns err without its kind.
+// reason returns the message of err without its kind.
 func reason(err error) string {
 	var d *diag.Error
 	if errors.As(err, &d) {
@@ -158,14 +158,14 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// to returns the way of q to x, or why x cannot run it.
-func (e *Engines) to(ctx context.Context, x *Engine, q *Query) (*Route, error) {
+// routeTo returns the route of q to x, or an error that says why x cannot run it.
+func (e *Engines) routeTo(ctx context.Context, x *Engine, q *Query) (*Route, error) {
 	if q.Own != "" {
-		return nil, diag.Errorf(diag.Unsupported, "%s cannot be asked in %s: only winnow has it", q.Own, x.Name()).WithHint("set winnow.engine=local")
+		return nil, diag.Errorf(diag.Unsupported, "%s cannot be queried in %s: only winnow has it", q.Own, x.Name()).WithHint("set winnow.engine=local")
 	}
 	for _, f := range q.Plan.Fields() {
 		if datatype.IsNested(f.T) && (datatype.IsZoned(f.T) || strings.Contains(datatype.Name(f.T), "binary")) {
-			return nil, diag.Errorf(diag.Unsupported, "%s does not give column %s: bytes and times with a zone within %s", x.Name(), f.Name, datatype.Name(f.T))
+			return nil, diag.Errorf(diag.Unsupported, "%s cannot return column %s: it has binary values or times with a zone inside %s", x.Name(), f.Name, datatype.Name(f.T))
 		}
 	}
 	to := x.Target()
@@ -177,13 +177,13 @@ func (e *Engines) to(ctx context.Context, x *Engine, q *Query) (*Route, error) {
 	}
 	to.Column = func(t *catalog.Table, name string) error {
 		if x.Tables.Texts != nil && slices.ContainsFunc(x.Tables.Texts(t), func(c catalog.Column) bool { return c.Name == name }) {
-			return diag.Errorf(diag.Unsupported, "column %s of %s has delimiters of its own, so it is a text in %s", name, t.FullName(), x.Name()).
+			return diag.Errorf(diag.Unsupported, "cannot offload the query: column %s of %s has delimiters of its own, so it is a string in %s", name, t.FullName(), x.Name()).
 				WithHint("keep the table in the metastore of that engine, or copy it to Parquet")
 		}
 		if !slices.Contains(last.misread, name) {
 			return nil
 		}
-		return diag.Errorf(diag.Unsupported, "column %s of %s has dates or times in a form that %s may read as NULL", name, t.FullName(), x.Name()).
+		return diag.Errorf(diag.Unsupported, "cannot offload the query: column %s of %s has dates or times in a form that %s may read as NULL", name, t.FullName(), x.Name()).
 			WithHint("declare it as string and convert it in the query, or copy the table to Parquet")
 	}
 	sql, err := deparse.SQL(q.Plan, to)

@@ -17,11 +17,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// reader converts the rows of an answer to the types that winnow's binder has given them. A value that does not fit ends the query.
+// reader converts a remote result to the types that winnow's binder has given its columns. A value that does not fit fails the query.
 type reader struct {
-	ctx    context.Context // of the scan: array.RecordReader has none in its calls
+	ctx    context.Context // the scan's context, because the methods of array.RecordReader take none
 	q      *RemoteQuery
-	answer remote.Answer
+	result remote.Answer
 	schema *arrow.Schema
 	casts  *funcs.Ctx
 	rec    arrow.Record
@@ -35,7 +35,7 @@ func newReader(ctx context.Context, q *RemoteQuery, a remote.Answer) *reader {
 		fields[i] = arrow.Field{Name: f.Name, Type: f.T, Nullable: true}
 	}
 	return &reader{
-		ctx: ctx, q: q, answer: a, schema: arrow.NewSchema(fields, nil),
+		ctx: ctx, q: q, result: a, schema: arrow.NewSchema(fields, nil),
 		casts: &funcs.Ctx{Context: ctx, Mem: memory.DefaultAllocator, Session: &funcs.Session{Zone: time.UTC}, Warn: func(string) {}},
 	}
 }
@@ -43,10 +43,10 @@ func newReader(ctx context.Context, q *RemoteQuery, a remote.Answer) *reader {
 // Retain implements array.RecordReader; a reader has one owner.
 func (r *reader) Retain() {}
 
-// Release implements array.RecordReader. It ends the question.
+// Release implements array.RecordReader. It ends the remote query.
 func (r *reader) Release() {
 	r.drop()
-	r.answer.Close() // whoever reads has what it needs, and an engine ends what nobody asks for
+	r.result.Close() // the error does not matter: the rows have been read, and engines cancel abandoned queries
 }
 
 func (r *reader) drop() {
@@ -71,8 +71,8 @@ func (r *reader) Next() bool {
 	if r.err != nil {
 		return false
 	}
-	texts, err := r.answer.Next(r.ctx)
-	if err == io.EOF { // itself: an error that wraps it is of a connection that ended too early
+	texts, err := r.result.Next(r.ctx)
+	if err == io.EOF { // not errors.Is: a wrapped EOF means that the connection ended too early
 		return false
 	}
 	if err == nil {
@@ -85,7 +85,7 @@ func (r *reader) Next() bool {
 
 // convert returns rows with winnow's types.
 func (r *reader) convert(texts arrow.Record) (arrow.Record, error) {
-	columns := r.answer.Columns()
+	columns := r.result.Columns()
 	if !r.begun {
 		if err := r.check(columns); err != nil {
 			return nil, err
@@ -101,27 +101,27 @@ func (r *reader) convert(texts arrow.Record) (arrow.Record, error) {
 	for i, f := range r.q.fields {
 		a, err := r.column(texts.Column(i), f.T)
 		if err != nil {
-			return nil, diag.Errorf(diag.Protocol, "%s gives column %s as %s: %w", r.q.Engine, f.Name, columns[i].Type, err)
+			return nil, diag.Errorf(diag.Protocol, "%s returns column %s as %s: %w", r.q.Engine, f.Name, columns[i].Type, err)
 		}
 		out = append(out, a)
 	}
 	return array.NewRecord(r.schema, out, texts.NumRows()), nil
 }
 
-// check returns an error if the engine has other columns than the query.
+// check returns an error if the columns of the result are not those of the query.
 func (r *reader) check(columns []remote.Column) error {
 	if len(columns) != len(r.q.fields) {
-		return diag.Errorf(diag.Protocol, "%s gives %d columns, and the question has %d", r.q.Engine, len(columns), len(r.q.fields))
+		return diag.Errorf(diag.Protocol, "%s returns %d columns, but the query has %d", r.q.Engine, len(columns), len(r.q.fields))
 	}
 	for i, f := range r.q.fields {
 		if !holds(f.T, columns[i].Type) {
-			return diag.Errorf(diag.Protocol, "%s gives column %s as %s, and the question has %s", r.q.Engine, f.Name, columns[i].Type, datatype.Name(f.T))
+			return diag.Errorf(diag.Protocol, "%s returns column %s as %s, but the query has %s", r.q.Engine, f.Name, columns[i].Type, datatype.Name(f.T))
 		}
 	}
 	return nil
 }
 
-// families are the types whose texts are alike, by the first words of their names in any engine.
+// families groups the types whose values are written alike. The key is the first word of a type's name in any engine.
 var families = map[string]string{
 	"tinyint": "integer", "smallint": "integer", "int": "integer", "integer": "integer", "bigint": "integer", "decimal": "decimal", "numeric": "decimal",
 	"real": "floating", "float": "floating", "double": "floating", "boolean": "boolean", "varchar": "text", "char": "text", "string": "text", "json": "text",
@@ -137,7 +137,7 @@ func family(name string) string {
 	return families[name]
 }
 
-// holds reports whether t holds the values of an engine's type without a loss. Whether a value is within its range is seen when it comes.
+// holds reports whether t can represent the values of an engine's type without loss. The range is checked for each value when it arrives.
 func holds(t arrow.DataType, there string) bool {
 	have, want := family(there), family(datatype.Name(t))
 	if d, ok := t.(*arrow.Decimal128Type); ok && have == "decimal" {
@@ -148,7 +148,7 @@ func holds(t arrow.DataType, there string) bool {
 	return have == want || have == "null" || want == "null" || have == "integer" && want == "decimal" || have == "text" && datatype.IsNested(t)
 }
 
-// column converts one column. Casts give NULL for a text that is no value of their type, which here is an error.
+// column converts one column. A cast returns NULL for a string that is not a value of its type, and column reports that as an error.
 func (r *reader) column(in arrow.Array, t arrow.DataType) (arrow.Array, error) {
 	if datatype.Equal(t, in.DataType()) {
 		in.Retain()
@@ -171,7 +171,7 @@ func (r *reader) column(in arrow.Array, t arrow.DataType) (arrow.Array, error) {
 	for i := range in.Len() {
 		if out.IsNull(i) && !in.IsNull(i) {
 			out.Release()
-			return nil, diag.Errorf(diag.BadValue, "%.100q is no %s", in.ValueStr(i), datatype.Name(t))
+			return nil, diag.Errorf(diag.BadValue, "%.100q is not a valid %s", in.ValueStr(i), datatype.Name(t))
 		}
 	}
 	return out, nil

@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Spark returns e, a Spark with tables of Hive, as an engine for questions.
+// Spark returns e, a Spark server with Hive tables, as an engine to offload queries to.
 func Spark(e remote.Engine) *Engine {
 	tables := hiveTables()
 	tables.Define = func(t *catalog.Table) string { return "DESCRIBE TABLE EXTENDED " + hiveName(t) }
@@ -27,7 +27,7 @@ func Spark(e remote.Engine) *Engine {
 	return &Engine{Engine: e, Target: deparse.Spark, Tables: tables}
 }
 
-// sparkDefaults are the properties of Hive's classes that decide which rows a table has, with what they are if none is set.
+// sparkDefaults are the properties of Hive's SerDes that decide which rows a table has, with their default values.
 var sparkDefaults = map[string]string{
 	"field.delim": "\x01", "serialization.format": "1", "colelction.delim": "\x02", "mapkey.delim": "\x03", "escape.delim": "",
 	"serialization.null.format": `\N`, "serialization.last.column.takes.rest": "false", "serialization.encoding": "", "separatorChar": ",", "quoteChar": `"`,
@@ -45,7 +45,7 @@ func readSpark(text string) (*Definition, error) {
 		return d, err
 	}
 	cells := strings.Split(text, "\n")
-	list := true // of columns
+	list := true // still in the list of columns
 	for i := 0; i+2 < len(cells); i += 3 {
 		name, value := cells[i], cells[i+1]
 		switch {
@@ -78,7 +78,7 @@ func (d *Definition) column(name, t string) {
 	d.Columns = append(d.Columns, strings.ToLower(name)+" "+strings.ToLower(t))
 }
 
-// storageName matches the name of a property and what stands before it.
+// storageName matches the name of a property and the separator before it.
 var storageName = lazyregexp.New(`, [A-Za-z][A-Za-z0-9.]*=`)
 
 // readStorage reads [field.delim=,, serialization.format=,], in which nothing is quoted: a value ends before what looks like the next name.
@@ -96,7 +96,7 @@ func (d *Definition) readStorage(list string) {
 	}
 }
 
-// readExport reads a definition in Hive's language, and returns it.
+// readExport parses a definition in Hive's dialect into d, and returns its statement.
 func (d *Definition) readExport(text string) (*ast.CreateTable, error) {
 	statements, err := parse.Parse(dialect.Hive, text)
 	if err != nil {
@@ -130,7 +130,7 @@ func (d *Definition) readExport(text string) (*ast.CreateTable, error) {
 	return t, nil
 }
 
-// settle leaves out of the format what counts only where something else is missing.
+// settle removes serialization.format, which matters only as the fallback for field.delim.
 func (d *Definition) settle() {
 	if old := d.Format["serialization.format"]; d.Format["field.delim"] == sparkDefaults["field.delim"] && old != "1" {
 		d.Format["field.delim"] = old

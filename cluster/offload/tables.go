@@ -16,56 +16,57 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sameFor is how long a table of an engine is taken to be the same as winnow's once they have been compared. A table that changes in winnow is
-// compared at once.
+// sameFor is how long the outcome of comparing a table with winnow's is cached. A table that changes in winnow is compared again at once.
 const sameFor = 10 * time.Minute
 
-// Tables says how an engine tells of its tables.
+// Tables has the statements and parsers with which winnow gets the metadata of an engine's tables.
 type Tables struct {
-	Name func(t *catalog.Table) string // for queries, with quotes
-	// From returns what stands for a table with these partitions in FROM; nil: its Name.
+	Name func(t *catalog.Table) string // quoted, for use in queries
+	// From returns the FROM item for a table with these partitions. If it is nil, Name is used.
 	From func(t *catalog.Table, parts []catalog.PartitionSpec) string
-	// Shown removes from a table of a metastore what the engine follows but does not show; nil: it shows all.
+	// Shown removes from a metastore table the properties that the engine obeys but does not show. It is nil if the engine shows them all.
 	Shown func(t *catalog.Table)
-	// Texts returns the arrays, maps and structs of a table that are plain texts there; nil: none are.
+	// Texts returns the array, map and struct columns that are plain strings in the engine. It is nil if there are never any.
 	Texts func(t *catalog.Table) []catalog.Column
-	// DataSources: the engine reads Spark's data source tables. Recursive: it reads the folders below those of a table.
+	// DataSources is set if the engine reads Spark's data source tables, and Recursive if it reads the subfolders of a table.
 	DataSources, Recursive bool
-	// Define returns the statement that shows the definition, and Read what is in its answer, or in a statement of export.Table.
+	// Define returns the statement that shows a table's definition. Read parses the result of that statement, or a statement of export.Table.
 	Define func(t *catalog.Table) string
 	Read   func(text string) (*Definition, error)
-	// File returns a query of the path of any file of the table, for definitions without a location; nil: they all have one.
+	// File returns a query for the path of any file of the table, which is used if the definition has no location. It is nil if every definition has
+	// one.
 	File func(t *catalog.Table) string
-	// Partitions returns a query of the values of all partitions, in the order of the columns; "": the definition says which there are.
+	// Partitions returns a query for the values of all partitions, in the order of the columns. It returns "" if the definition determines the
+	// partitions.
 	Partitions func(t *catalog.Table) string
-	// Values returns the values in a row of that query; nil: the row has them.
+	// Values extracts the partition values from a row of that query. It is nil if the row consists of the values.
 	Values func(row []string) []string
-	// Sync returns how someone makes the engine know all partitions.
+	// Sync returns the hint that tells a user how to register all partitions in the engine.
 	Sync func(t *catalog.Table) string
 }
 
-// compared identifies a table that an engine has as winnow has it.
+// compared identifies a table that is the same in an engine as in winnow.
 type compared struct {
 	engine  string
 	version [sha256.Size]byte // of the definition and the partitions in winnow
 }
 
-// outcome is what is kept of a comparison.
+// outcome is the cached result of a comparison.
 type outcome struct {
 	at      time.Time
 	misread []string
 }
 
-// usable is a table that an engine can be asked about.
+// usable is a table that an engine can query.
 type usable struct {
-	from    string   // what stands for it in FROM
+	from    string   // its FROM item
 	misread []string // columns that would have other values there
 }
 
 // table returns how a query for x can use t. It returns an error unless x reads the same rows from it as winnow does.
 func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Table) (usable, error) {
 	if t.Temporary {
-		return usable{}, diag.Errorf(diag.Unsupported, "%s is a temporary table: %s does not have it", t.Name, x.Name())
+		return usable{}, diag.Errorf(diag.Unsupported, "cannot offload the query: %s is a temporary table, which %s does not have", t.Name, x.Name())
 	}
 	var parts []catalog.PartitionSpec
 	if t.IsPartitioned() {
@@ -86,13 +87,13 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	return usable{x.Tables.Name(t), misread}, err
 }
 
-// definesFormat reports whether the rows of t are by definition those that x finds in its files: winnow reads none, or only imitates x.
+// definesFormat reports whether x has the last word on which rows the files of t contain, because winnow cannot read them or only imitates x.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
 	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
 }
 
-// sharesDefinition reports whether x reads t by the very definition that winnow reads it by. Athena cannot even show all of those. A data source of
-// Spark has a second definition in its properties, which only winnow follows.
+// sharesDefinition reports whether x and winnow read t by the same stored definition. Athena cannot even show all such definitions. A Spark data
+// source table has a second definition in its properties, which only winnow follows.
 func (x *Engine) sharesDefinition(t *catalog.Table) bool {
 	return t.Glue != "" && t.Glue == x.Glue && t.SparkProvider() == ""
 }
@@ -100,7 +101,7 @@ func (x *Engine) sharesDefinition(t *catalog.Table) bool {
 // expected returns the definition that x should show of t.
 func (x *Engine) expected(t *catalog.Table) (string, error) {
 	shown := t.Clone()
-	if x.definesFormat(t) { // any format that has all types: it is not compared
+	if x.definesFormat(t) { // the format is not compared, so any format that supports all types will do
 		shown.Refused, shown.Props, shown.Format = nil, nil, catalog.Format{SerDe: serde.ParquetName}
 	} else if t.Catalog != "" && x.Tables.Shown != nil {
 		x.Tables.Shown(shown)
@@ -108,7 +109,7 @@ func (x *Engine) expected(t *catalog.Table) (string, error) {
 	return export.Table(shown, nil, x.Name())
 }
 
-// compare returns an error unless x has t, with these partitions, as winnow has it.
+// compare returns an error unless t and its partitions are the same in x as in winnow.
 func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.Table, parts []catalog.PartitionSpec) (misread []string, err error) {
 	text, err := x.expected(t)
 	if err != nil {
@@ -140,9 +141,10 @@ func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.T
 	return misread, nil
 }
 
-// differs returns what of a table is different in x. text and parts are its definition for x and its partitions in winnow.
+// differs returns an error that describes how t is different in x. text is winnow's definition of t as exported for x, and parts are winnow's
+// partitions.
 func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []catalog.PartitionSpec) error {
-	shown, err := x.ask(ctx, x.Tables.Define(t))
+	shown, err := x.queryMetadata(ctx, x.Tables.Define(t))
 	if diag.KindOf(err) == diag.NotFound {
 		return diag.Errorf(diag.NotFound, "%s has no table %s", x.Name(), t.FullName()).
 			WithHint("winnow export ddl --for %s %s writes the statements that make it there", x.Name(), t.FullName())
@@ -161,11 +163,11 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	}
 	there, err := x.Tables.Read(strings.Join(lines, "\n"))
 	if err != nil {
-		return diag.Errorf(diag.Protocol, "what %s says of %s: %w", x.Name(), t.FullName(), err)
+		return diag.Errorf(diag.Protocol, "cannot parse %s's definition of %s: %w", x.Name(), t.FullName(), err)
 	}
 	here, err := x.Tables.Read(text)
 	if err != nil {
-		return diag.Errorf(diag.Internal, "the definition of %s for %s: %w", t.FullName(), x.Name(), err)
+		return diag.Errorf(diag.Internal, "cannot parse the definition of %s that was exported for %s: %w", t.FullName(), x.Name(), err)
 	}
 	if there.Location == "" && x.Tables.File != nil {
 		if there.Location, err = x.locate(ctx, t, parts, here.Location); err != nil {
@@ -184,7 +186,7 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 	if !t.IsPartitioned() || x.Tables.Partitions(t) == "" {
 		return nil
 	}
-	rows, err := x.ask(ctx, x.Tables.Partitions(t))
+	rows, err := x.queryMetadata(ctx, x.Tables.Partitions(t))
 	if err != nil {
 		return err
 	}
@@ -210,28 +212,30 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 
 // locate returns want if x reads files below it or in one of the partitions, else the path of a file that x reads.
 func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.PartitionSpec, want string) (string, error) {
-	rows, err := x.ask(ctx, x.Tables.File(t))
+	rows, err := x.queryMetadata(ctx, x.Tables.File(t))
 	if err != nil {
 		return "", err
 	}
 	if len(rows) == 0 || len(rows[0]) == 0 {
-		return "", diag.Errorf(diag.Conflict, "%s does not tell where the files of %s are, and finds no rows in it", x.Name(), t.FullName()).
+		return "", diag.Errorf(diag.Conflict, "cannot offload the query: %s does not report the location of %s, and finds no rows in it", x.Name(), t.FullName()).
 			WithHint("make it there as an external table: winnow export ddl --for %s %s", x.Name(), t.FullName())
 	}
-	below := func(folder string) bool { return strings.HasPrefix(place(rows[0][0]), place(folder)+"/") }
+	below := func(folder string) bool {
+		return strings.HasPrefix(normalizeLocation(rows[0][0]), normalizeLocation(folder)+"/")
+	}
 	if below(want) || slices.ContainsFunc(parts, func(p catalog.PartitionSpec) bool { return below(p.Location) }) {
 		return want, nil
 	}
 	return rows[0][0], nil
 }
 
-// ask returns the rows of a statement about tables; "" stands for NULL.
-func (x *Engine) ask(ctx context.Context, sql string) (rows [][]string, err error) {
+// queryMetadata runs a statement about tables and returns its rows, with "" for NULL.
+func (x *Engine) queryMetadata(ctx context.Context, sql string) (rows [][]string, err error) {
 	a, err := x.Run(ctx, sql)
 	if err != nil {
 		return nil, err
 	}
-	defer a.Close() // the error of Next is the one to tell
+	defer a.Close() // the error of Next is the one to report
 	for {
 		rec, err := a.Next(ctx)
 		if err == io.EOF {

@@ -76,7 +76,7 @@ func parseFile(path, text string) (*ReportFile, error) {
 		key, value, ok := strings.Cut(comment, ":")
 		key, value = strings.ToLower(strings.TrimSpace(key)), strings.TrimSpace(value)
 		switch {
-		case !ok || strings.ContainsAny(key, " \t"): // a comment for people
+		case !ok || strings.ContainsAny(key, " \t"): // an ordinary comment
 		case key == "schedule":
 			f.When = value
 		case key == "name":
@@ -199,7 +199,7 @@ func difference(old, q *schedule.Query) string {
 	return strings.Join(changes, ", ")
 }
 
-// explain converts the place of an error from the statement to the file. head is the number of bytes before the statement.
+// explain converts the position of an error from the statement to the file. head is the number of bytes before the statement.
 func (f *ReportFile) explain(err error, head int) error {
 	var d *diag.Error
 	if !errors.As(err, &d) {
@@ -215,7 +215,7 @@ func (f *ReportFile) explain(err error, head int) error {
 	return &FileError{Path: f.Path, Text: f.Text, Err: &e}
 }
 
-// FileError is an error in a file of a report.
+// FileError is an error in the file of a scheduled query.
 type FileError struct {
 	Path, Text string
 	Err        *diag.Error

@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Backfill adds a run for each time of a query in [from, to], by the clock of its schedule, in order. It returns their number. It skips times whose
-// run has succeeded, because their rows would be added again, unless again is set. If the range is a single day or time without a scheduled time,
-// there is one run.
+// Backfill adds a run for each scheduled time of a query in [from, to], in order and in the time zone of its schedule. It returns the number of runs.
+// Unless again is set, it skips the times whose run has succeeded, because their rows would be added twice. If the range is a single day or time
+// without a scheduled time, it adds one run.
 func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, again bool) (added int, err error) {
 	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error {
 		q, err := schedule.Find(s, name)
@@ -23,7 +23,7 @@ func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, 
 			return err
 		}
 		if to.Before(from) {
-			return diag.Errorf(diag.BadValue, "the range ends before it begins")
+			return diag.Errorf(diag.BadValue, "cannot backfill: the range ends before it begins")
 		}
 		when, err := q.Schedule()
 		if err != nil {
@@ -37,7 +37,7 @@ func (r *Runner) Backfill(ctx context.Context, name string, from, to time.Time, 
 			times = []schedule.Time{when.At(from)}
 		}
 		if last := times[len(times)-1]; last.At.After(r.Now()) {
-			return diag.Errorf(diag.BadValue, "%s is in the future", last.Clock.Format(time.DateTime))
+			return diag.Errorf(diag.BadValue, "cannot backfill: %s is in the future", last.Clock.Format(time.DateTime))
 		}
 		added, err = schedule.Backfill(s, q, times, r.Now(), again)
 		return err

@@ -26,7 +26,7 @@ const (
 // colours can be distinguished by colour-blind people too (Okabe and Ito's palette).
 var colours = []color.RGBA{{0, 114, 178, 255}, {230, 159, 0, 255}, {0, 158, 115, 255}, {204, 121, 167, 255}, {86, 180, 233, 255}, {213, 94, 0, 255}}
 
-// chart draws the columns of numbers over the first other column, as lines or bars. It returns nil if there is nothing to draw.
+// chart draws the numeric columns as lines or bars, with the first other column as the x axis. It returns nil if there is nothing to draw.
 func chart(kind string, t *Table) ([]byte, error) {
 	names := -1
 	var series []int
@@ -115,7 +115,7 @@ func numbers(t *Table, series []int) (values [][]float64, low, high float64) {
 	return values, low, high
 }
 
-// niceStep returns the next of 1, 2, 5, 10 … times a power of ten.
+// niceStep rounds v up to 1, 2, 5 or 10 times a power of ten.
 func niceStep(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{1, 2, 5} {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// notices stores the notices about e that must be sent.
+// notices queues the notifications about e.
 func (r *Runner) notices(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table) error {
 	receivers := strings.Fields(property.Notify.Get(q.Props))
 	status, err := outcome(s, q, e)
@@ -23,7 +23,7 @@ func (r *Runner) notices(s schedule.State, q *schedule.Query, e *schedule.Execut
 	}
 	wanted, ok := property.NotifyOn.Lookup(q.Props)
 	if !ok {
-		if wanted = []string{"failure", "recovery"}; table != nil { // who gets rows wants them
+		if wanted = []string{"failure", "recovery"}; table != nil { // receivers of a result also want to hear of successful runs
 			wanted = append(wanted, "success")
 		}
 	}
@@ -69,13 +69,13 @@ func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string
 	return "success", err
 }
 
-// lease is how long a notice belongs to the process that sends it; tries end after a day.
+// lease is how long a notification is reserved for the process that sends it. maxAttempts makes the retries end within a day.
 const (
-	lease  = 2 * sendLimit
-	giveUp = 10
+	lease       = 2 * sendLimit
+	maxAttempts = 10
 )
 
-// deliver sends the notices that wait. One that does not arrive waits longer each time; no run waits for it.
+// deliver sends the queued notifications. One that fails is retried with a growing delay. No run waits for it.
 func (r *Runner) deliver(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var m *schedule.Message
@@ -110,7 +110,7 @@ func (r *Runner) deliver(ctx context.Context) error {
 			r.Log.Warn("notice", "run", n.ID, "to", redact.Receivers(m.To), "attempt", m.Attempts, "err", err)
 		}
 		err = r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
-			if err == nil || m.Attempts >= giveUp || diag.KindOf(err) == diag.Denied {
+			if err == nil || m.Attempts >= maxAttempts || diag.KindOf(err) == diag.Denied {
 				return s.DropMessage(m.ID)
 			}
 			m.After = r.Now().Add(time.Minute << m.Attempts)

@@ -42,25 +42,25 @@ type Runner struct {
 	Senders   *Senders
 	Now       func() time.Time
 	Log       *slog.Logger
-	Folder    string // where rows wait for their spreadsheets
-	// Attach returns a file with the saved rows at a path: csv or xlsx.
+	Folder    string // stores results until they are written to their spreadsheets
+	// Attach converts the saved rows at a path to an attachment. kind is csv or xlsx.
 	Attach func(ctx context.Context, kind, path string) ([]byte, error)
 }
 
-// look is how often a Runner checks for runs that other processes have planned or abandoned.
-const look = 30 * time.Second
+// pollInterval is how often a Runner checks for runs that other processes have planned or abandoned.
+const pollInterval = 30 * time.Second
 
-// Serve runs reports until ctx ends, up to n at once.
+// Serve runs scheduled queries until ctx ends, up to n at once.
 func (r *Runner) Serve(ctx context.Context, n int) {
-	places := make(chan struct{}, n)
+	slots := make(chan struct{}, n)
 	if err := r.warnLeft(ctx); err != nil {
 		r.Log.Error("scheduled queries", "err", err)
 	}
 	for {
-		places <- struct{}{}
+		slots <- struct{}{}
 		found := make(chan bool, 1)
 		go func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			ran, err := r.one(ctx, func() { found <- true })
 			if err != nil && ctx.Err() == nil {
 				r.Log.Error("scheduled queries", "err", err)
@@ -75,8 +75,8 @@ func (r *Runner) Serve(ctx context.Context, n int) {
 		}
 		select {
 		case <-ctx.Done():
-			for range n { // those under way see ctx too
-				places <- struct{}{}
+			for range n { // wait for the active runs, which see ctx too
+				slots <- struct{}{}
 			}
 			return
 		case <-time.After(wait):
@@ -84,10 +84,10 @@ func (r *Runner) Serve(ctx context.Context, n int) {
 	}
 }
 
-// pause returns the time until the next look.
+// pause returns the time until the next poll.
 func (r *Runner) pause(ctx context.Context) time.Duration {
 	now := r.Now()
-	wait := look
+	wait := pollInterval
 	err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
 		all, err := s.Queries()
 		for _, q := range all {
@@ -100,12 +100,13 @@ func (r *Runner) pause(ctx context.Context) time.Duration {
 		return err
 	})
 	if err != nil {
-		return look
+		return pollInterval
 	}
 	return max(wait, time.Millisecond)
 }
 
-// RunDue runs everything that is due now, one after the other, and returns how many runs succeeded and how many failed. Others will be retried.
+// RunDue runs everything that is due now, one after the other, and returns how many runs succeeded and how many failed for good. The other runs will
+// be retried.
 func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 	for ctx.Err() == nil {
 		status := schedule.Status("")
@@ -126,7 +127,7 @@ func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 	return done, failed, ctx.Err()
 }
 
-// warnLeft names the queries whose due runs this process may not execute.
+// warnLeft logs the queries whose due runs this process may not execute.
 func (r *Runner) warnLeft(ctx context.Context) error {
 	if r.Coord.Logins() {
 		return nil
@@ -145,7 +146,7 @@ func (r *Runner) one(ctx context.Context, claimed func()) (bool, error) {
 	return r.run(ctx, claimed, &status)
 }
 
-// run claims one execution, runs it and sends the waiting notices. It reports whether there was one.
+// run claims one execution, runs it and sends the queued notifications. It reports whether there was an execution.
 func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Status) (bool, error) {
 	none := false
 	if err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
@@ -182,7 +183,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	return true, errors.Join(err, r.deliver(ctx))
 }
 
-// execute runs e and stores how it ended. The returned error is one of the catalog. The error of the statement is stored as the reason of e.
+// execute runs e and stores how it ended. It returns only errors of the catalog. The error of the statement is stored as the reason of e.
 func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Execution) error {
 	run := ctx
 	if limit := property.TimeLimit.Get(q.Props); limit > 0 {
@@ -194,7 +195,7 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 	if committed {
 		return nil
 	}
-	if ctx.Err() != nil && err != nil { // this process is asked to end: another goes on
+	if ctx.Err() != nil && err != nil { // this process is shutting down, so another one takes over
 		return r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
 			e.Owner, e.Status, e.Attempts = 0, schedule.Waiting, e.Attempts-1
 			return s.Put(e)
@@ -203,7 +204,7 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, q, e, table, err) })
 }
 
-// end stores how e ended, with the notices of it.
+// end stores how e ended and queues its notifications.
 func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table, err error) error {
 	now := r.Now()
 	var skip *skipped
@@ -214,7 +215,7 @@ func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution,
 	case errors.As(err, &wait) && now.Sub(e.Planned) < schedule.Patience:
 		e.Status, e.Reason, e.Owner, e.After, e.Attempts = schedule.Waiting, err.Error(), 0, now.Add(time.Minute), e.Attempts-1
 	case err != nil:
-		e.Fail(q, now, err.Error(), passes(err))
+		e.Fail(q, now, err.Error(), retryable(err))
 	default:
 		e.Status, e.Reason, e.Ended, e.Owner = schedule.Done, "", now, 0
 		if err := schedule.Cover(s, q, e); err != nil {
@@ -229,8 +230,8 @@ func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution,
 	return s.Put(e)
 }
 
-// passes reports whether the next attempt could succeed after err.
-func passes(err error) bool {
+// retryable reports whether the next attempt could succeed after err.
+func retryable(err error) bool {
 	switch diag.KindOf(err) {
 	case diag.Throttled, diag.Unavailable, diag.Lost, diag.Changed, diag.Conflict:
 		return true
@@ -238,14 +239,14 @@ func passes(err error) bool {
 	return false
 }
 
-// statement runs the statement of e. Where it writes, its rows and e's end are one change of the catalog, and committed is true.
+// statement runs the statement of e. If the statement writes, its rows and the end of e are committed together, and committed is true.
 func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.Execution) (table *Table, committed bool, err error) {
 	text, err := parse.Expand(q.Statement, e.Variables())
 	if err != nil {
 		return nil, false, err
 	}
 	conn := r.Coord.ConnectFor(q, q.User, e.Settings)
-	defer conn.Close(context.WithoutCancel(ctx)) // temporary tables: none
+	defer conn.Close(context.WithoutCancel(ctx)) // there are no temporary tables to drop
 	if _, ok := property.MaxBadRows.Lookup(q.Props); ok {
 		// The rows of skipped files are not counted, so the share would depend on what earlier queries have left in the cache.
 		conn.Option(settings.Cache.Key, "false")
@@ -257,7 +258,7 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	if err != nil {
 		return nil, false, err
 	}
-	// Rows that an attempt has saved before the query was redefined are not those of this statement.
+	// The name includes the statement, so that rows which were saved before the query was redefined are not used.
 	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
 	res, err := conn.Scheduled(ctx, text, &coord.Scheduled{
 		Run: connectors.Run{ID: e.Run, Open: open, Time: e.Clock}, Saved: saved, Keep: property.Attach.Get(q.Props) != "",
@@ -268,7 +269,7 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 			return r.end(s, q, e, nil, nil)
 		}},
 	})
-	if _, kept := os.Stat(saved); kept == nil && err != nil {
+	if _, statErr := os.Stat(saved); statErr == nil && err != nil {
 		e.Status = schedule.Delivering
 	}
 	if err != nil {
@@ -276,7 +277,7 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	}
 	defer func() {
 		if err := errors.Join(res.Close(), r.removeSaved(e)); err != nil {
-			r.Log.Warn("rows that were delivered stay", "file", saved, "err", err)
+			r.Log.Warn("cannot remove the saved rows after their delivery", "file", saved, "err", err)
 		}
 	}()
 	if committed || len(res.Schema.Fields()) == 0 {
@@ -288,8 +289,8 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	}
 	if kind := property.Attach.Get(q.Props); kind != "" && err == nil {
 		table.File = &File{Name: q.Name + "-" + e.Clock.Format("2006-01-02-1504") + "." + kind}
-		if table.File.Data, err = r.Attach(ctx, kind, saved); len(table.File.Data) > mostAttached {
-			err = diag.Errorf(diag.Limit, "the attached file has %d bytes, more than %d", len(table.File.Data), mostAttached).WithHint("write it into a table or sheet instead")
+		if table.File.Data, err = r.Attach(ctx, kind, saved); len(table.File.Data) > maxAttachmentBytes {
+			err = diag.Errorf(diag.Limit, "cannot attach the result: the file has %d bytes, more than %d", len(table.File.Data), maxAttachmentBytes).WithHint("write it into a table or sheet instead")
 		}
 	}
 	return table, false, err
@@ -309,8 +310,8 @@ func (r *Runner) removeSaved(e *schedule.Execution) error {
 	return err
 }
 
-// mostAttached is the size of the largest file that a mail gets, in bytes: servers refuse more.
-const mostAttached = 8 << 20
+// maxAttachmentBytes is the size of the largest attachment. Mail servers refuse larger ones.
+const maxAttachmentBytes = 8 << 20
 
 // rows reads the result of a SELECT. Notices show its first rows.
 func (r *Runner) rows(ctx context.Context, res *coord.Result) (*Table, error) {
@@ -356,7 +357,7 @@ func (s *skipped) Error() string { return s.reason }
 // notYet is the error of a run whose files are not complete yet. The run is tried again later.
 type notYet struct{ error }
 
-// open lists the runs that may still be repeated.
+// open lists the runs that may still be retried.
 func (r *Runner) open(ctx context.Context) (runs []string, err error) {
 	err = r.Schedules.Schedules(ctx, func(s schedule.State) error {
 		all, err := s.Queries()

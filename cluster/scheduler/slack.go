@@ -12,7 +12,7 @@ const (
 	slackLine    = 300
 	slackReason  = 1500 // if a table follows
 	slackCell    = 80
-	slackNarrow  = 10 // a cell, before columns are left out
+	slackNarrow  = 10 // the narrowest cell; after that, columns are left out
 )
 
 // slack returns the notice as one message of Slack.
@@ -54,7 +54,7 @@ func (t *Table) slack(room int) string {
 	}
 }
 
-// part returns the first rows and columns of t, with cells of at most a width.
+// part returns the first rows and columns of t, with each cell cut to width.
 func (t *Table) part(rows, columns, width int) *Table {
 	cut := func(row []string) []string {
 		out := make([]string, columns)
@@ -70,7 +70,7 @@ func (t *Table) part(rows, columns, width int) *Table {
 	return p
 }
 
-// block draws the table as a block of code, with the number of columns that it lacks.
+// block draws the table as a code block, followed by the number of columns that were left out.
 func (t *Table) block(moreColumns int) string {
 	text := t.Text()
 	if moreColumns > 0 {

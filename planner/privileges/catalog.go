@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Catalog returns the databases, tables and columns that the user has a right to. Names that are not in it need no further check.
+// Catalog returns the databases, tables and columns on which the user has a privilege. Names that are not in it need no further check.
 func (r *Set) Catalog() *catalog.Snapshot {
 	out := *r.whole
 	out.Whole = r.whole // without the temporary tables that a connection adds
@@ -18,7 +18,7 @@ func (r *Set) Catalog() *catalog.Snapshot {
 	}
 	out.Databases = map[string]*catalog.Database{}
 	for name, db := range r.whole.Databases {
-		if db.Catalog != "" && !r.admin && r.whole.Only == "" { // no grants are kept for them; others read them by views, or where there are none by rules
+		if db.Catalog != "" && !r.admin && r.whole.Only == "" { // attached catalogs store no grants; users read them through views, or by rules if there can be no views
 			continue
 		}
 		seen := *db
@@ -31,7 +31,7 @@ func (r *Set) Catalog() *catalog.Snapshot {
 	return &out
 }
 
-// visible has the tables of a database to which r has any right.
+// visible has the tables of a database on which r has any privilege.
 type visible struct {
 	r  *Set
 	of *catalog.Tables
@@ -59,7 +59,7 @@ func (v *visible) any() bool {
 	return slices.ContainsFunc(v.of.Names(), func(n string) bool { return v.Table(n) != nil })
 }
 
-// shown returns the part of t's definition that r may see; nil without a right to t.
+// shown returns the part of t's definition that r may see, or nil if r has no privilege on t.
 func (r *Set) shown(t *catalog.Table) *catalog.Table {
 	a := r.to(t)
 	writes := a.owner || a.has[Insert].any() || a.has[Delete].any()
@@ -75,7 +75,7 @@ func (r *Set) shown(t *catalog.Table) *catalog.Table {
 	}
 	out.Columns, out.Partition = slices.DeleteFunc(out.Columns, hidden), slices.DeleteFunc(out.Partition, hidden)
 	if !a.owner {
-		out.View = catalog.ViewDef{} // its text is the owner's
+		out.View = catalog.ViewDef{} // only the owner may see its text
 		out.Grants = nil
 	}
 	if !writes && !r.SeesAll(t) {

@@ -9,7 +9,7 @@ import (
 // Has reports whether the user is p, or has the role p.
 func (r *Set) Has(p catalog.Principal) bool { return r.is(p) }
 
-// Grants returns the rights to t that were given and still count.
+// Grants returns the grants on t that are still in effect.
 func (r *Set) Grants(t *catalog.Table) []catalog.Grant {
 	t = r.Original(t)
 	return r.live(t.Grants, r.whole.Database(t.Database))
@@ -18,7 +18,7 @@ func (r *Set) Grants(t *catalog.Table) []catalog.Grant {
 // DatabaseGrants is Grants for a database.
 func (r *Set) DatabaseGrants(db *catalog.Database) []catalog.Grant { return r.live(db.Grants, nil) }
 
-// Decided reports whether a rule of the file decides the rights of p to t, so that grants to p have no effect. It is false for roles.
+// Decided reports whether a rule of the rules file decides the privileges of p on t, so that grants to p have no effect. It is false for roles.
 func (r *Set) Decided(p catalog.Principal, t *catalog.Table) bool {
 	if p.Role {
 		return false
@@ -27,8 +27,8 @@ func (r *Set) Decided(p catalog.Principal, t *catalog.Table) bool {
 	return rule != nil && rule.decides
 }
 
-// Sweep returns the change that removes the grants which no longer count: those to a role that does not exist, and those that were passed on
-// with a grant option that has ended. If they stayed, a new role of that name or a new grant option would bring them back.
+// Sweep returns the change that removes the grants that are no longer in effect: those to a role that does not exist, and those that were made with a
+// grant option that has been revoked. If they stayed, a new role of that name or a new grant option would bring them back.
 func (r *Set) Sweep() catalog.Change {
 	return catalog.KeepGrants{Keep: func(s *catalog.Snapshot, db *catalog.Database, grants []catalog.Grant) []catalog.Grant {
 		return r.policy.Of(r.user, s).live(slices.DeleteFunc(slices.Clone(grants), func(g catalog.Grant) bool {
@@ -37,7 +37,7 @@ func (r *Set) Sweep() catalog.Change {
 	}}
 }
 
-// Give returns old with the rights of list. A right that exists is replaced, but keeps its grant option.
+// Give returns old with the grants in list added. A grant that exists is replaced, but keeps its grant option.
 func Give(old, list []catalog.Grant) []catalog.Grant {
 	out := slices.Clone(old)
 	for _, g := range list {
@@ -52,8 +52,8 @@ func samePrivilege(a, b catalog.Grant) bool {
 	return a.To == b.To && a.Right == b.Right && slices.Equal(a.Columns, b.Columns)
 }
 
-// Revoke returns old without the rights of list, or only without their grant options. With own, it revokes only the rights that the user has
-// granted, because a grant option allows no more. Rights that depend on a revoked right are revoked too.
+// Revoke returns old without the grants in list or, if option is set, only without their grant options. If own is set, it revokes only the grants
+// that the user has made, because a grant option allows no more. Grants that depend on a revoked grant are revoked too.
 func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
 	var out []catalog.Grant
 	for _, o := range old {
@@ -95,7 +95,7 @@ func Revoke(old, list []catalog.Grant, option, own bool) []catalog.Grant {
 	return out
 }
 
-// SeesGrant reports whether the user may know of g. owner: they own what it is for.
+// SeesGrant reports whether the user may see g. owner says whether the user owns the object of the grant.
 func (r *Set) SeesGrant(g catalog.Grant, owner bool) bool {
 	return owner || r.Has(g.To) || g.By == r.User()
 }

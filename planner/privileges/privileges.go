@@ -1,10 +1,10 @@
-// Package privileges decides who may see and do what. No other package does. The binder asks it which part of a table a query may see, and the
-// coordinator which statements are allowed. Both use the reduced catalog that it makes for each user.
+// Package privileges makes all authorization decisions. The binder uses it to find which part of a table a query may see, and the coordinator to
+// check statements. Both use the filtered catalog that it makes for each user.
 //
-// A right comes from the rules of a file if one of them matches, else from GRANT, from owning the table, or from being an administrator. Limits
-// (row filters, masks and hidden columns) come only from the rules and apply to everybody.
+// A privilege comes from the rules file if one of its rules matches. Otherwise it comes from GRANT, from owning the table, or from being an
+// administrator. Restrictions (row filters, masks and hidden columns) come only from the rules and apply to everybody.
 //
-// Read Policy and Rights first.
+// Read Policy and Set first.
 package privileges
 
 import (
@@ -21,7 +21,7 @@ import (
 // Privilege is something that a user may do with a table, a view or all tables of a database.
 type Privilege string
 
-// The rights.
+// The privileges.
 const (
 	Select Privilege = "SELECT"
 	Insert Privilege = "INSERT"
@@ -29,7 +29,7 @@ const (
 	Create Privilege = "CREATE" // tables and views in a database
 )
 
-// All are the rights in the order in which they are shown.
+// All lists the privileges in the order in which they are shown.
 var All = []Privilege{Select, Insert, Delete, Create}
 
 // Roles that exist without CREATE ROLE.
@@ -41,15 +41,15 @@ const (
 // Dialect is the dialect of expressions in rules.
 var Dialect = dialect.Athena
 
-// Policy has the data that rights depend on besides the catalog.
+// Policy has the data that privileges depend on besides the catalog.
 type Policy struct {
 	Rules  *Rules   // nil: none
 	Admins []string // users who are administrators whatever the catalog says
-	// Replaced are the users who were removed and added again, with the time of the removal. They get nothing of the earlier user of their name.
+	// Replaced has the users who were removed and added again, with the time of the removal. They inherit nothing from the earlier user of that name.
 	Replaced map[string]time.Time
 }
 
-// Set are the rights of one user in one snapshot of the catalog.
+// Set is the set of privileges of one user in one snapshot of the catalog.
 type Set struct {
 	policy *Policy
 	user   string
@@ -60,7 +60,7 @@ type Set struct {
 	through []*Set
 }
 
-// Of returns the rights of a user in s. s may already be the view that another user has of a snapshot.
+// Of returns the privileges of a user in s. s may be a snapshot that is already filtered for another user.
 func (p *Policy) Of(user string, s *catalog.Snapshot) *Set {
 	if s.Whole != nil {
 		s = s.Whole
@@ -72,7 +72,7 @@ func (p *Policy) Of(user string, s *catalog.Snapshot) *Set {
 	}
 	if groups := s.Groups[user]; groups != nil {
 		for _, group := range groups.Names {
-			if group != Admin { // who manages groups elsewhere makes no administrators here
+			if group != Admin { // an external group cannot make its members administrators
 				r.roles[group] = true
 			}
 		}
@@ -89,7 +89,7 @@ func (p *Policy) Of(user string, s *catalog.Snapshot) *Set {
 	return r
 }
 
-// is reports whether a right of p is one of r.
+// is reports whether a grant to p applies to r.
 func (r *Set) is(p catalog.Principal) bool {
 	if p.Role {
 		return r.roles[p.Name]
@@ -100,14 +100,14 @@ func (r *Set) is(p catalog.Principal) bool {
 // User returns the user's name.
 func (r *Set) User() string { return r.user }
 
-// Admin reports whether r is an administrator's.
+// Admin reports whether the user is an administrator.
 func (r *Set) Admin() bool { return r.admin }
 
 // Roles returns the names of the user's roles, sorted.
 func (r *Set) Roles() []string { return slices.Sorted(maps.Keys(r.roles)) }
 
-// Quota returns what the user may ask for. Each limit is the user's own, else the largest of the user's roles, else that of everybody; nil if none of
-// them has it.
+// Quota returns the user's quota. Each limit is the user's own, else the largest of the user's roles, else that of the role public. It is nil if none
+// of them has that limit.
 func (r *Set) Quota() catalog.Quota {
 	var roles catalog.Quota
 	for name := range r.roles {
@@ -124,7 +124,7 @@ func (r *Set) Quota() catalog.Quota {
 	return out
 }
 
-// larger returns the limit that allows more; nil is none, and 0 any number.
+// larger returns the limit that allows more. nil means that no limit is set, and 0 means unlimited.
 func larger(a, b *int64) *int64 {
 	if a == nil || b != nil && *a != 0 && (*b == 0 || *b > *a) {
 		return b
@@ -135,10 +135,10 @@ func larger(a, b *int64) *int64 {
 // Whole returns the snapshot with all tables.
 func (r *Set) Whole() *catalog.Snapshot { return r.whole }
 
-// held describes one right of a user.
+// held describes on which columns a user has one privilege.
 type held struct {
-	all     bool            // of all columns
-	columns map[string]bool // else of these
+	all     bool            // on all columns
+	columns map[string]bool // otherwise, on these
 }
 
 func (h held) any() bool { return h.all || len(h.columns) > 0 }
@@ -159,23 +159,23 @@ func (h held) with(columns []string) held {
 	return out
 }
 
-// access has the rights to one table.
+// access has the privileges on one table.
 type access struct {
-	has, passes map[Privilege]held // passes: with grant option
+	has, passes map[Privilege]held // passes has those with grant option
 	owner       bool
-	rule        *tableRule // whose limits hold; nil: no rule matches
+	rule        *tableRule // the rule whose restrictions apply; nil if none matches
 }
 
 // everything returns the access of an owner.
 func everything(owner bool) access {
 	a := access{has: map[Privilege]held{}, passes: map[Privilege]held{}, owner: owner}
-	for _, right := range All {
-		a.has[right], a.passes[right] = held{all: true}, held{all: true}
+	for _, privilege := range All {
+		a.has[privilege], a.passes[privilege] = held{all: true}, held{all: true}
 	}
 	return a
 }
 
-// to returns the rights of r to t.
+// to returns the privileges of r on t.
 func (r *Set) to(t *catalog.Table) access {
 	if t.Temporary {
 		return everything(true)
@@ -207,10 +207,10 @@ func (a *access) add(r *Set, grants []catalog.Grant) {
 		if !r.is(g.To) {
 			continue
 		}
-		right := Privilege(g.Right)
-		a.has[right] = a.has[right].with(g.Columns)
+		privilege := Privilege(g.Right)
+		a.has[privilege] = a.has[privilege].with(g.Columns)
 		if g.Option {
-			a.passes[right] = a.passes[right].with(g.Columns)
+			a.passes[privilege] = a.passes[privilege].with(g.Columns)
 		}
 	}
 }
@@ -282,7 +282,7 @@ func (r *Set) ownsDatabase(db *catalog.Database) bool {
 	return r.admin || db.Owner != "" && db.Owner == r.user
 }
 
-// OwnsDatabase reports whether the user may alter and drop a database and grant rights to it.
+// OwnsDatabase reports whether the user may alter and drop a database and grant privileges on it.
 func (r *Set) OwnsDatabase(db *catalog.Database) bool { return r.ownsDatabase(db) }
 
 // MayCreate reports whether the user may make tables and views in a database.
@@ -300,8 +300,10 @@ func (r *Set) toDatabase(db *catalog.Database) access {
 	return a
 }
 
-// May reports whether the user has a right to the whole of t.
-func (r *Set) May(right Privilege, t *catalog.Table) bool { return r.to(r.Original(t)).has[right].all }
+// May reports whether the user has a privilege on the whole of t.
+func (r *Set) May(privilege Privilege, t *catalog.Table) bool {
+	return r.to(r.Original(t)).has[privilege].all
+}
 
 // Owns reports whether the user may alter, drop and grant t.
 func (r *Set) Owns(t *catalog.Table) bool { return r.to(r.Original(t)).owner }
@@ -315,28 +317,28 @@ func (r *Set) SeesAll(t *catalog.Table) bool {
 // MayUseFiles reports whether the user may read the files of t and add others without going through t.
 func (r *Set) MayUseFiles(t *catalog.Table) bool { return r.SeesAll(t) && r.May(Insert, t) }
 
-// MayPass reports whether the user may grant others a right to t, or to some of its columns.
-func (r *Set) MayPass(right Privilege, columns []string, t *catalog.Table) bool {
+// MayPass reports whether the user may grant others a privilege on t, or on some of its columns.
+func (r *Set) MayPass(privilege Privilege, columns []string, t *catalog.Table) bool {
 	a := r.to(r.Original(t))
-	return a.owner || covers(a.passes[right], columns)
+	return a.owner || covers(a.passes[privilege], columns)
 }
 
-// MayPassDatabase is MayPass for a right to a database.
-func (r *Set) MayPassDatabase(right Privilege, db *catalog.Database) bool {
+// MayPassDatabase is MayPass for a privilege on a database.
+func (r *Set) MayPassDatabase(privilege Privilege, db *catalog.Database) bool {
 	a := r.toDatabase(db)
-	return a.owner || a.passes[right].all
+	return a.owner || a.passes[privilege].all
 }
 
 func (rule *tableRule) limits() bool {
 	return rule != nil && (rule.filter != "" || len(rule.columns) > 0)
 }
 
-// hides reports whether the rule closes or masks a column.
+// hides reports whether the rule denies or masks a column.
 func (rule *tableRule) hides(column string) bool {
 	return rule != nil && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return c.name == column && (c.closed || c.mask != "") })
 }
 
-// Original returns the complete table of t, which can be a reduced one.
+// Original returns the complete definition of t, which may come from a filtered catalog.
 func (r *Set) Original(t *catalog.Table) *catalog.Table {
 	if t.Temporary {
 		return t
@@ -347,7 +349,7 @@ func (r *Set) Original(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// As returns the rights of a view's owner for a user who reads the view. They include only tables whose rows the owner may pass on.
+// As returns the privileges of a view's owner while r reads the view. They include only the tables on which the owner has the grant option.
 func (r *Set) As(owner string) *Set {
 	if owner == r.user {
 		return r

@@ -30,24 +30,24 @@ func snapshot(roles map[string]*catalog.Role, tables ...*catalog.Table) *catalog
 	return s
 }
 
-// TestMay: who has which right to a table, by owning it, by roles and by what was passed on.
+// TestMay: who has which privilege on a table, by owning it, by roles and by what was passed on.
 func TestMay(t *testing.T) {
 	roles := map[string]*catalog.Role{
 		"sellers": {Name: "sellers", Members: []catalog.Principal{user("bob"), role("juniors")}},
 		"juniors": {Name: "juniors", Members: []catalog.Principal{user("cid"), role("sellers")}}, // a ring ends
 	}
 	for _, c := range []struct {
-		name   string
-		grants []catalog.Grant
-		who    string
-		right  Privilege
-		want   bool
+		name      string
+		grants    []catalog.Grant
+		who       string
+		privilege Privilege
+		want      bool
 	}{
 		{"the owner", nil, "ann", Delete, true},
 		{"an administrator", nil, "root", Insert, true},
 		{"nobody else", nil, "bob", Select, false},
 		{"one who was granted", []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, "bob", Select, true},
-		{"no other right than that", []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, "bob", Insert, false},
+		{"no other privilege than that", []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, "bob", Insert, false},
 		{"some columns are not the whole", []catalog.Grant{{To: user("bob"), Right: "SELECT", Columns: []string{"region"}}}, "bob", Select, false},
 		{"a role", []catalog.Grant{{To: role("sellers"), Right: "SELECT"}}, "bob", Select, true},
 		{"a role in a role", []catalog.Grant{{To: role("sellers"), Right: "SELECT"}}, "cid", Select, true},
@@ -62,8 +62,8 @@ func TestMay(t *testing.T) {
 			"dan", Select, false},
 	} {
 		tab := table("sales", c.grants...)
-		if got := (&Policy{Admins: []string{"root"}}).Of(c.who, snapshot(roles, tab)).May(c.right, tab); got != c.want {
-			t.Errorf("%s: %s may %s: %t", c.name, c.who, c.right, got)
+		if got := (&Policy{Admins: []string{"root"}}).Of(c.who, snapshot(roles, tab)).May(c.privilege, tab); got != c.want {
+			t.Errorf("%s: %s may %s: %t", c.name, c.who, c.privilege, got)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func TestUnclaimed(t *testing.T) {
 	}
 }
 
-// TestCatalog: what one has no right to is not there.
+// TestCatalog: what one has no privilege on is not there.
 func TestCatalog(t *testing.T) {
 	s := snapshot(nil, table("sales", catalog.Grant{To: user("bob"), Right: "SELECT", Columns: []string{"region"}}), table("staff"))
 	s.Databases["vault"] = &catalog.Database{Name: "vault", Tables: catalog.NewTables(nil, table("keys"))}
@@ -130,7 +130,7 @@ func TestRules(t *testing.T) {
 		}
 	}
 	if p.Of("bob", s).May(Insert, sales) {
-		t.Error("a later rule has given a right")
+		t.Error("a later rule has given a privilege")
 	}
 	g, err := p.Of("bob", s).Read(sales)
 	if err != nil || !slices.Equal(g.Masks("card"), []string{"'x'"}) || g.Masks("region") != nil {
@@ -165,7 +165,7 @@ func TestWrongRules(t *testing.T) {
 	}
 }
 
-// TestRevoke: what was passed on ends with the right that it came from.
+// TestRevoke: what was passed on ends with the privilege that it came from.
 func TestRevoke(t *testing.T) {
 	list := Give(nil, []catalog.Grant{{To: user("bob"), Right: "SELECT", Option: true, By: "ann"}})
 	list = Give(list, []catalog.Grant{{To: user("cid"), Right: "SELECT", Option: true, By: "bob", Passed: true}})
@@ -182,7 +182,7 @@ func TestRevoke(t *testing.T) {
 		got  []catalog.Grant
 		want string
 	}{
-		{"the right", Revoke(list, []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, false, false), "eve"},
+		{"the privilege", Revoke(list, []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, false, false), "eve"},
 		{"its grant option", Revoke(list, []catalog.Grant{{To: user("bob"), Right: "SELECT"}}, true, false), "bob eve"},
 		{"another's gift", Revoke(list, []catalog.Grant{{To: user("eve"), Right: "SELECT", By: "bob"}}, false, true), "bob cid dan eve"},
 		{"columns of the whole", Revoke(list, []catalog.Grant{{To: user("eve"), Right: "INSERT"}}, false, false), "bob cid dan eve"},

@@ -10,13 +10,13 @@ import (
 // Reading describes the part of a table or view that a query may see.
 type Reading struct {
 	Table   *catalog.Table // its whole definition
-	All     bool           // every row and column, hidden ones too, and so for everybody who reads through views
+	All     bool           // every row and column is visible, including hidden ones, to every user in the chain of views
 	Filters []string       // conditions that hold for the rows that are shown, in Dialect
 	masks   []*tableRule   // innermost first
 	shown   held
 }
 
-// Shows reports whether there is a column of this name.
+// Shows reports whether the column is visible.
 func (g *Reading) Shows(column string) bool {
 	if !g.shown.has(column) {
 		return false
@@ -31,7 +31,7 @@ func (g *Reading) Masks(column string) []string {
 		for _, c := range rule.columns {
 			switch {
 			case c.name != column:
-			case c.closed && i > 0: // closed to one who reads through a view that shows it
+			case c.closed && i > 0: // denied to a user who reads through a view that shows it
 				out = append(out, "null")
 			case c.mask != "":
 				out = append(out, c.mask)
@@ -50,9 +50,9 @@ func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 	t = r.Original(t)
 	a := r.to(t)
 	g := &Reading{Table: t, shown: a.has[Select], All: a.has[Select].all && !a.rule.limits()}
-	// The limits of all users in a chain of views apply. A rule that several share applies once. r's own is first.
+	// The restrictions of all users in a chain of views apply. A rule that several users share applies once. The rule of r is first.
 	seen := []*tableRule{a.rule}
-	through := true // everybody on the way may read t themselves
+	through := true // every user in the chain may read t directly
 	for i := len(r.through) - 1; i >= 0; i-- {
 		other := r.through[i].to(t)
 		g.All = g.All && other.has[Select].all && !other.rule.limits()

@@ -11,11 +11,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Rules name tables and columns, and grants name columns, while the files have values by position or under names of their own. A change that
-// would move values out from under such a name is refused here.
+// Rules refer to tables and columns by name, and grants refer to columns by name. The files, however, hold values by position or under names of their
+// own. This file refuses changes after which a protected name would refer to other values.
 
-// Redefine checks that the table or view old may get the definition next, and returns the grants that it has then: those to a column follow it
-// when action renames it, and end when it is dropped. r is nil in a process without logins, which knows no rules.
+// Redefine checks that the table or view old may get the definition next, and returns its grants after the change. A grant on a column follows the
+// column when action renames it, and ends when it is dropped. r is nil in a process without authentication, which has no rules.
 func Redefine(r *Set, old, next *catalog.Table, action ast.AlterAction) ([]catalog.Grant, error) {
 	if r != nil {
 		if err := r.policy.Rules.redefine(old, next, true); err != nil {
@@ -45,7 +45,7 @@ func Redefine(r *Set, old, next *catalog.Table, action ast.AlterAction) ([]catal
 	return grants, nil
 }
 
-// Replace checks that the rules for the table old hold for next, which takes its place. sameFiles: next reads the files that old has now.
+// Replace checks that the rules for the table old also protect next, which replaces it. sameFiles says whether next reads the current files of old.
 func Replace(r *Set, old, next *catalog.Table, sameFiles bool) error {
 	if r == nil {
 		return nil
@@ -53,8 +53,8 @@ func Replace(r *Set, old, next *catalog.Table, sameFiles bool) error {
 	return r.policy.Rules.redefine(old, next, sameFiles)
 }
 
-// RedefinePartition checks that a partition of t, whose files are read as old, may be read as next. Their columns give their values to those of
-// t at the same positions, and may have other names.
+// RedefinePartition checks that the definition of a partition of t may change from old to next. The columns of both map to those of t by position,
+// and may have other names.
 func RedefinePartition(r *Set, t, old, next *catalog.Table) error {
 	for i, c := range t.Columns[:min(len(t.Columns), len(old.Columns), len(next.Columns))] {
 		if sameValues(old, old.Columns[i].Name, next, next.Columns[i].Name) {
@@ -71,16 +71,16 @@ func RedefinePartition(r *Set, t, old, next *catalog.Table) error {
 }
 
 func errGranted(t *catalog.Table, column string) error {
-	return diag.Errorf(diag.Denied, "column %s of %s is granted by itself, and could show the values of other columns afterwards", column, t.FullName()).
+	return diag.Errorf(diag.Denied, "cannot change column %s of %s: it has grants of its own, and could show the values of other columns afterwards", column, t.FullName()).
 		WithHint("revoke the grants of columns first: SHOW GRANT ON TABLE %s lists them", t.FullName())
 }
 
 func errRuled(t *catalog.Table, column string) error {
-	return diag.Errorf(diag.Denied, "a rule that hides a part of %s depends on column %s as it is: change the rules first", t.FullName(), column)
+	return diag.Errorf(diag.Denied, "cannot change %s: a rule that hides a part of it depends on column %s; change the rules first", t.FullName(), column)
 }
 
-// redefine returns an error if a rule that limits old, for whichever user, would hide other values in next. Without sameFiles next has
-// files of its own, in which a column may have any position.
+// redefine returns an error if a rule that restricts old, for any user, would hide other values in next. Without sameFiles, next has files of its
+// own, in which a column may have any position.
 func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	for _, rule := range rules.of(old) {
 		for _, c := range old.AllColumns() {
@@ -97,7 +97,7 @@ func (rules *Rules) redefine(old, next *catalog.Table, sameFiles bool) error {
 	return nil
 }
 
-// follow returns an error unless the rules that restrict from would hold for its rows in to.
+// follow returns an error unless the rules that restrict from would still apply to its rows once they are in to.
 func (rules *Rules) follow(from, to *catalog.Table) error {
 	before, after := rules.of(from), rules.of(to)
 	for _, rule := range before {
@@ -107,12 +107,12 @@ func (rules *Rules) follow(from, to *catalog.Table) error {
 		// The first rule that matches decides, so a new one before it would take its place.
 		at := slices.Index(after, rule)
 		if at < 0 || rule.limits() && slices.ContainsFunc(after[:at], func(first *tableRule) bool { return !slices.Contains(before, first) }) {
-			return diag.Errorf(diag.Denied, "a rule that hides a part of %s goes by its name: change the rules first", from.FullName())
+			return diag.Errorf(diag.Denied, "cannot move the rows of %s to another name: a rule that hides a part of it matches by name; change the rules first", from.FullName())
 		}
 	}
 	for _, rule := range after {
 		if rule.single && !slices.Contains(before, rule) && slices.ContainsFunc(rule.columns, func(c columnRule) bool { return rule.hides(c.name) && !to.Has(c.name) }) {
-			return diag.Errorf(diag.Denied, "a rule for %s hides a column that %s does not have: change the rules first", to.FullName(), from.FullName())
+			return diag.Errorf(diag.Denied, "cannot move rows to %s: a rule for it hides a column that %s does not have; change the rules first", to.FullName(), from.FullName())
 		}
 	}
 	return nil

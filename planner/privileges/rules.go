@@ -21,7 +21,7 @@ type Rules struct {
 	tables  []*tableRule
 }
 
-// match are the regular expressions of a rule; each has to match the whole name. nil matches all.
+// match has the regular expressions of a rule. Each must match the whole name, and nil matches every name.
 type match struct{ user, role, catalog, schema, table *regexp.Regexp }
 
 // schemaRule says whether its users own databases.
@@ -30,18 +30,18 @@ type schemaRule struct {
 	owner bool
 }
 
-// tableRule grants rights to tables, and sets limits.
+// tableRule grants privileges on tables and restricts their rows and columns.
 type tableRule struct {
 	match
-	decides    bool // it has privileges; else grants decide, and it only limits
+	decides    bool // the rule lists privileges; otherwise grants decide, and the rule only restricts
 	privileges []string
 	filter     string
 	columns    []columnRule
 	reads      []string // names in the filter and the masks
-	single     bool     // its table is one name, and no pattern
+	single     bool     // its table is a plain name, not a pattern
 }
 
-// columnRule closes or masks a column.
+// columnRule denies or masks a column.
 type columnRule struct {
 	name   string
 	closed bool
@@ -79,8 +79,8 @@ type (
 	}
 )
 
-// privileges are the words for rights in a rule. OWNERSHIP is all of them, and GRANT_SELECT is SELECT with grant option. UPDATE is accepted but has
-// no effect, because no statement needs it.
+// privileges are the names of privileges in a rule. OWNERSHIP is all of them, and GRANT_SELECT is SELECT with grant option. UPDATE is accepted but
+// has no effect, because no statement needs it.
 var privileges = []string{"SELECT", "INSERT", "DELETE", "UPDATE", "OWNERSHIP", "GRANT_SELECT"}
 
 // ParseRules reads a file of rules. Its error names the rule that is wrong.
@@ -207,12 +207,12 @@ func (m match) forUser(r *Set) bool {
 	return false
 }
 
-// fits reports whether the rule is one for r and a table, or with an empty name for a database. in is the attached catalog that they are in.
+// fits reports whether the rule applies to r and a table or, if table is "", to a database. in is the attached catalog that contains them.
 func (m match) fits(r *Set, in, database, table string) bool {
 	return m.forUser(r) && m.names(in, database, table)
 }
 
-// names reports whether the rule is one for tables of these names. winnow's own catalog is also called hive, as in files written for Trino.
+// names reports whether the rule matches these names. winnow's own catalog is also called hive, as in files written for Trino.
 func (m match) names(in, database, table string) bool {
 	catalogs := []string{"winnow", "hive"}
 	if in != "" {
@@ -222,7 +222,7 @@ func (m match) names(in, database, table string) bool {
 		(m.schema == nil || m.schema.MatchString(database)) && (m.table == nil || m.table.MatchString(table))
 }
 
-// table returns the rule that is the first to match, or nil.
+// table returns the first rule that matches, or nil.
 func (r *Set) table(t *catalog.Table) *tableRule {
 	if r.policy.Rules == nil || t.Temporary {
 		return nil
@@ -248,7 +248,7 @@ func (r *Set) schema(db *catalog.Database) (decides, owner bool) {
 	return false, false
 }
 
-// free reports whether no rule can limit r: there are no rules, or the first one for r allows all tables.
+// free reports whether no rule can restrict r: there are no rules, or the first one for r allows all tables.
 func (r *Set) free() bool {
 	if r.policy.Rules == nil {
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ownerOf returns the rights of the user who owns t; nil if it belongs to an administrator.
+// ownerOf returns the privileges of the user who owns t, or nil if t belongs to an administrator.
 func (r *Set) ownerOf(t *catalog.Table) *Set {
 	if !t.Claimed {
 		return nil
@@ -19,15 +19,17 @@ func (r *Set) ownerOf(t *catalog.Table) *Set {
 	return nil
 }
 
-// MayShare reports whether a use of t depends on the other tables that have its files; see CheckShared. removes: the use removes files.
+// MayShare reports whether a use of t depends on the other tables that share its files; see CheckShared. removes says whether the use removes files.
 func (r *Set) MayShare(t *catalog.Table, removes bool) bool {
 	t = r.Original(t)
 	return t.Kind != catalog.View && !r.admin && (removes || r.ownerOf(t) != nil)
 }
 
-// CheckShared returns an error if neither the user nor the owner of t has the privileges of a table whose files t shares. owners are those of the
-// locations of t. Only tables that take precedence count, so that nobody is locked out by a table that a user has put over theirs: a table of an
-// administrator precedes that of a user, and otherwise the one that had the location first. warehouse is its resolved folder.
+// CheckShared returns an error if t shares files with a table on which neither the user nor the owner of t has the needed privileges. owners are the
+// tables that use the locations of t, and warehouse is the resolved folder of the warehouse.
+//
+// Only tables that take precedence count, so that a user cannot lock others out by creating a table over their files. An administrator's table takes
+// precedence over a user's. Otherwise the table that had the location first does.
 func (r *Set) CheckShared(t *catalog.Table, owners []catalog.Owner, warehouse string, removes bool) error {
 	t = r.Original(t)
 	owner := r.ownerOf(t)
@@ -70,6 +72,6 @@ func errShared(t *catalog.Table, removes bool) error {
 	if removes {
 		needed = "SELECT, INSERT and DELETE"
 	}
-	return diag.Errorf(diag.Denied, "%s shares its files with another table, for which you lack privileges", t.FullName()).
+	return diag.Errorf(diag.Denied, "cannot use %s: it shares its files with another table, for which you lack privileges", t.FullName()).
 		WithHint("ask for %s on all of that table, or give %s another location", needed, t.Name)
 }

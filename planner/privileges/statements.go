@@ -9,13 +9,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Allows returns an error if the user may not run st. snap is the catalog as the user sees it, and database the current one. Statements that it
-// does not know are for administrators only. The binder checks the rights to read tables.
+// Allows returns an error if the user may not run st. snap is the catalog as the user sees it, and database is the current database. Statements that
+// Allows does not know are for administrators only. The binder checks the privileges to read tables.
 func (r *Set) Allows(st ast.Statement, snap *catalog.Snapshot, database string) error {
 	return check{r, snap, database}.statement(st)
 }
 
-// check checks the rights for one statement.
+// check checks the privileges for one statement.
 type check struct {
 	r       *Set
 	snap    *catalog.Snapshot
@@ -48,7 +48,7 @@ func (c check) statement(st ast.Statement) error {
 			}
 		}
 		return nil
-	case *ast.Unload: // its place is checked
+	case *ast.Unload: // its location is checked separately
 		return nil
 	case *ast.Load:
 		return c.writes(st.Table, st.Overwrite)
@@ -78,7 +78,7 @@ func (c check) statement(st ast.Statement) error {
 			return nil
 		}
 		return c.alter(st)
-	case *ast.UndropTable: // whose it was is in the trash
+	case *ast.UndropTable: // the trash records who owned it
 		return nil
 	case *ast.DropDatabase:
 		return c.dropDatabase(st)
@@ -126,7 +126,7 @@ func (c check) repair(st *ast.Msck) error {
 	return c.seesAll(st.Name)
 }
 
-// writes checks the right to add rows to a table and, with replace, to remove the present ones.
+// writes checks the privilege to add rows to a table and, with replace, to remove the existing ones.
 func (c check) writes(name ast.QName, replace bool) error {
 	t, err := c.table(name)
 	if err != nil {
@@ -141,7 +141,7 @@ func (c check) writes(name ast.QName, replace bool) error {
 	return nil
 }
 
-// removes checks the right to remove rows. Users cannot remove rows or values that are hidden from them.
+// removes checks the privilege to remove rows. Users cannot remove rows or values that are hidden from them.
 func (c check) removes(name ast.QName) error {
 	t, err := c.table(name)
 	if err != nil {
@@ -191,7 +191,7 @@ func (c check) ownsIfThere(name ast.QName, ifExists bool) error {
 	return err
 }
 
-// creates checks the right to create a table or view in a database and, with replace, to change an existing one.
+// creates checks the privilege to create a table or view in a database and, with replace, to change an existing one.
 func (c check) creates(name ast.QName, replace bool) error {
 	database := name.Database()
 	if database == "" {
@@ -238,10 +238,10 @@ func (c check) alter(st *ast.AlterTable) error {
 		return c.writes(st.Name, false)
 	case *ast.SetOwner:
 		if a.Kind == "role" || a.Kind == "group" {
-			return diag.At(a.Span(), diag.Unsupported, "a table belongs to a user").WithHint("grant the role its rights: GRANT ALL ON TABLE t TO ROLE r")
+			return diag.At(a.Span(), diag.Unsupported, "a role or group cannot own a table").WithHint("grant it the privileges: GRANT ALL ON TABLE t TO ROLE r")
 		}
 		if !c.r.Admin() && a.Name.Name != c.r.User() {
-			return denied(a, "only administrators give a table to another user")
+			return denied(a, "only administrators may give a table to another user")
 		}
 	case *ast.ExchangePartition:
 		if err := cmp.Or(c.owns(a.With), c.owns(st.Name)); err != nil {
@@ -294,7 +294,7 @@ func (c check) dropDatabase(st *ast.DropDatabase) error {
 	}
 	for t := range whole.Tables.All() {
 		if st.Cascade && !c.r.Owns(t) {
-			return denied(st.Name, "database %s has tables of others", db.Name)
+			return denied(st.Name, "cannot drop database %s: it has tables of other users", db.Name)
 		}
 		if st.Cascade && !c.r.SeesAll(t) {
 			return denied(st.Name, "%s may not drop %s, of which a rule hides a part", c.r.User(), t.FullName())
@@ -305,7 +305,7 @@ func (c check) dropDatabase(st *ast.DropDatabase) error {
 
 func (c check) alterDatabase(st *ast.AlterDatabase) error {
 	if st.Owner != "" && !c.r.Admin() {
-		return denied(st, "only administrators give a database to another user")
+		return denied(st, "only administrators may give a database to another user")
 	}
 	_, err := c.database(st.Name)
 	return err

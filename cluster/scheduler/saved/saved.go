@@ -36,7 +36,7 @@ func (h Handler) Read(_ context.Context, props map[string]string) (array.RecordR
 // Append writes the file in one step. The file must not exist.
 func (h Handler) Append(_ context.Context, props map[string]string, _ connectors.Run, rows array.RecordReader) (added connectors.Added, err error) {
 	path := filepath.FromSlash(props["path"])
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil { // the rows are whoever's who may read the tables
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil { // private, because the rows come from tables that not everybody may read
 		return added, err
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
