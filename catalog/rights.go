@@ -15,7 +15,7 @@ type Principal struct {
 	Name string
 }
 
-// Grant is a right of a user or role to a table, view or database. Package rights decides what it allows.
+// Grant is a privilege of a user or role on a table, view or database. Package privileges decides what it allows.
 type Grant struct {
 	To      Principal
 	Right   string   // SELECT, INSERT, DELETE or CREATE

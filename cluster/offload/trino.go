@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/export"
 )
 
-// Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine for questions.
+// Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine to offload queries to.
 func Trino(e remote.Engine) *Engine {
 	name := func(t *catalog.Table) string {
 		return ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name)
@@ -25,7 +25,7 @@ func Trino(e remote.Engine) *Engine {
 		Read:   readTrino,
 		Shown:  shownByTrino,
 		Texts: func(t *catalog.Table) []catalog.Column {
-			if t.Catalog != "" { // the metastore tells Trino the delimiters
+			if t.Catalog != "" { // Trino gets the delimiters from the metastore
 				return nil
 			}
 			return export.TrinoTexts(t)
@@ -54,13 +54,13 @@ func shownByTrino(t *catalog.Table) {
 	}
 }
 
-// trinoDefaults are the properties of tables that decide which rows their files have, with what they are if the engine does not show them.
+// trinoDefaults are the properties of tables that decide which rows their files have, with the values that apply if the engine does not show them.
 var trinoDefaults = map[string]string{
 	"format": "", "partitioned_by": "", "csv_separator": ",", "csv_quote": `"`, "csv_escape": `\`, "textfile_field_separator": "\x01",
 	"textfile_field_separator_escape": "", "skip_header_line_count": "0", "skip_footer_line_count": "0", "null_format": `\N`,
 }
 
-// timePrecision is that of an engine's setting, and not of the table.
+// timePrecision matches the precision of a timestamp, which comes from a setting of the engine and not from the table.
 var timePrecision = regexp.MustCompile(`timestamp\(\d+\)`)
 
 // readTrino reads CREATE TABLE name (columns) WITH (properties).

@@ -120,7 +120,7 @@ type laxSchedules struct {
 // schedules names the embedded field, which would hide the method Schedules.
 type schedules = scheduler.Schedules
 
-// ChangeSchedules implements report.Schedules.
+// ChangeSchedules implements scheduler.Schedules.
 func (l laxSchedules) ChangeSchedules(ctx context.Context, f func(schedule.State) error) error {
 	return l.schedules.ChangeSchedules(ctx, func(s schedule.State) error { return f(laxState{s, l.without}) })
 }
