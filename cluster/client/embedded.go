@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -48,8 +49,8 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 func (e Embedded) Progress() dispatch.Progress { return e.Conn.Progress() }
 
 // Price returns which files sql would read. It leaves no entry in the history.
-func (e Embedded) Price(ctx context.Context, sql string) ([]coord.Read, error) {
-	return e.Conn.Price(ctx, sql)
+func (e Embedded) Price(ctx context.Context, sql string) ([]scans.Estimate, error) {
+	return e.Conn.EstimateScans(ctx, sql)
 }
 
 // State returns the state of the session.
@@ -57,11 +58,11 @@ func (e Embedded) State() State { return StateOf(e.Conn) }
 
 // StateOf returns the state of a connection to a coordinator.
 func StateOf(c *coord.Conn) State {
-	return State{Database: c.Database(), Zone: c.Zone().String(), Dialect: c.Dialect()}
+	return State{Database: c.Session.Database(), Zone: c.Session.Zone().String(), Dialect: c.Session.Dialect()}
 }
 
 // SetVar sets a variable.
-func (e Embedded) SetVar(name, value string) { e.Conn.SetVar(name, value) }
+func (e Embedded) SetVar(name, value string) { e.Conn.Session.SetVar(name, value) }
 
 // Close ends the connection.
 func (e Embedded) Close() error { return e.Conn.Close(context.Background()) }

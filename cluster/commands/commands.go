@@ -1,11 +1,12 @@
-// Package commands runs the statements that change the catalog or write files: DDL, INSERT, DELETE, LOAD DATA and exports. Each is one transaction. The
-// coordinator checks privileges first, and runs the plans.
+// Package commands runs the statements that change the catalog or write files: DDL, INSERT, DELETE, LOAD DATA, exports, ANALYZE and GRANT.
+// Each is one transaction. The coordinator checks privileges first, and runs the plans.
 //
 // Read Statement first, then transaction.
 package commands
 
 import (
 	"context"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -27,10 +28,12 @@ type Host interface {
 	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
 	// Release drops the snapshot. The next call of Snapshot returns the newest one.
 	Release()
-	// HandOver returns the plan for the rows of a query, which another engine may compute.
-	HandOver(ctx context.Context, query logical.Node) (logical.Node, error)
+	// Offload returns the plan for the rows of a query, which another engine may compute.
+	Offload(ctx context.Context, query logical.Node) (logical.Node, error)
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
+	// BuildStatistics reads the files of t that lack statistics with the result of query, and says what it has done.
+	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
 	// Warn adds a warning for the user.
 	Warn(text string)
 }
@@ -46,11 +49,11 @@ type Statement struct {
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
-	Rows   int64    // written so far
-	Handed bool     // a handler has got rows, which no error takes back
-	Read   []string // folders that its queries read; the Host adds them
+	Rows   int64 // written so far
+	Handed bool  // a handler has got rows, which no error takes back
 
 	env   *ddl.Env // set by Run
+	read  []string // folders that its queries read; see NoteRead
 	saved []saved  // rows of a scheduled run that the commit delivers
 }
 
@@ -58,12 +61,19 @@ type Statement struct {
 type Outcome struct {
 	Rows   int64  // the count that clients are told
 	Text   string // what the command has found or done; may be empty
-	Listed bool   // the result has a row for each of Lines
+	Column string // name of the only column, which has a row for each of Lines; "": there are no rows
 	Lines  []string
 }
 
 // Run runs st.
 func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err error) {
+	if create, ok := st.(*ast.CreateTable); ok && create.As == nil && create.LikeFile != nil {
+		if format := create.LikeFile.Format; !format.Given() || strings.EqualFold(format.Name, "parquet") {
+			if st, err = s.likeFile(ctx, create); err != nil {
+				return out, err
+			}
+		}
+	}
 	s.saved = nil
 	if s.env, err = s.Env(ctx); err != nil {
 		return out, err
@@ -89,6 +99,9 @@ func (s *Statement) Run(ctx context.Context, st ast.Statement) (out Outcome, err
 	}
 	return Outcome{Rows: s.Rows}, err
 }
+
+// RepairColumn is the name of the column in which MSCK lists what it has found.
+const RepairColumn = "result"
 
 // warnCleanUp adds a warning unless err is nil. The next statement that writes tries again.
 func (s *Statement) warnCleanUp(err error) {

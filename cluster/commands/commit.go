@@ -76,7 +76,7 @@ func (t *transaction) finish(ctx context.Context) {
 func (t *transaction) declare() {
 	t.write.Files = t.placed
 	access := &t.write.Access
-	access.Read, access.Added, access.Replaced = t.s.Read, nil, nil
+	access.Read, access.Added, access.Replaced = t.s.read, nil, nil
 	for _, p := range t.placed {
 		access.Added = append(access.Added, parent(p))
 	}

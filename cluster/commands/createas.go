@@ -31,7 +31,7 @@ func (s *Statement) createAs(ctx context.Context, st *ast.CreateTable) error {
 		if st.NoData {
 			return nil
 		}
-		if n, err = s.HandOver(ctx, n); err != nil {
+		if n, err = s.Offload(ctx, n); err != nil {
 			return err
 		}
 		if n, err = inOrder(n, t, st.Columns); err != nil {

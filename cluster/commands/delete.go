@@ -33,7 +33,7 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	if err != nil {
 		return Outcome{}, err
 	}
-	s.Read = append(s.Read, t.Location) // it would also remove a partition that another statement adds meanwhile
+	s.read = append(s.read, t.Location) // it would also remove a partition that another statement adds meanwhile
 	tx := s.begin()
 	defer tx.end()
 	tx.change(catalog.Into{Table: t})

@@ -83,7 +83,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	if err != nil {
 		return nil, err
 	}
-	s.Read = append(s.Read, dir)
+	s.read = append(s.read, dir)
 	folder, err := connectors.Absolute(dir)
 	if err != nil {
 		return nil, err

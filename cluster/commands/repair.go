@@ -89,7 +89,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	if st.Repair {
 		return Outcome{Text: fmt.Sprintf("partitions found %d, added %d, dropped %d", len(wanted), added, dropped)}, nil
 	}
-	return Outcome{Listed: true, Lines: lines}, nil
+	return Outcome{Column: RepairColumn, Lines: lines}, nil
 }
 
 // addFound registers folders of t. If they are its first registered ones, no other statement may add a folder meanwhile, which t would not read.

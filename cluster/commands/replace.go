@@ -174,7 +174,7 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
 		}
 		if st.Partition == nil { // it would also empty a partition that another statement adds meanwhile
-			s.Read = append(s.Read, t.Location)
+			s.read = append(s.read, t.Location)
 		}
 		folders = nil
 		for _, p := range parts {

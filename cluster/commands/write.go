@@ -114,7 +114,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 			return err
 		}
 	}
-	plan, err := s.HandOver(ctx, b.Plan)
+	plan, err := s.Offload(ctx, b.Plan)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
@@ -31,44 +33,21 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 	if err != nil || st == nil {
 		return Prepared{Schema: arrow.NewSchema(nil, nil)}, err
 	}
-	p, err := n.described(ctx, text, st, values)
+	p, err := n.prepare(ctx, text, st, values)
 	if err != nil { // the statement will not run, but the history shows the error
 		err = n.Refuse(ctx, text, err)
 	}
 	return p, err
 }
 
-// described is Prepare for a statement that is parsed.
-func (n *Conn) described(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
+// prepare is Prepare for a statement that is parsed.
+func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
 	p := Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, CountParams(st))}
 	if len(values) == 0 {
 		values = make([]expr.Expr, len(p.Params))
 	}
 	err := n.describe(ctx, text, st, values, &p)
 	return p, err
-}
-
-// ReturnsRows reports whether sql is a statement that returns rows, if perhaps none. It only reads the text.
-func (n *Conn) ReturnsRows(sql string) bool {
-	_, st, err := n.parse(sql)
-	return err == nil && n.returnsRows(st)
-}
-
-func (n *Conn) returnsRows(st ast.Statement) bool {
-	switch st := st.(type) {
-	case *ast.Query, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Explain, *ast.Dfs:
-		return true
-	case *ast.Set:
-		return st.Value == nil
-	case *ast.Resource:
-		return st.Verb == "list"
-	case *ast.Msck:
-		return !st.Repair
-	case *ast.Execute:
-		_, named, err := n.Executed(st)
-		return err == nil && n.returnsRows(named)
-	}
-	return false
 }
 
 // CountParams returns the number of values that st needs for its ? marks. Those in the statement of a PREPARE get theirs from EXECUTE.
@@ -91,7 +70,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 	p.Acts = true
 	switch st := st.(type) {
 	case *ast.Query, *ast.Insert, *ast.MultiInsert:
-		s := &statement{c: n.coord, conn: n, session: n.session(), params: values}
+		s := n.newStatement(nil, values)
 		env, err := s.bindEnv(ctx)
 		if err != nil {
 			return err
@@ -109,11 +88,11 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		env.Shown = true
 		plan, err := bind.Query(env, q)
 		for ; err != nil; plan, err = bind.Query(env, q) {
-			if err := s.guesses.Correct(ctx, err); err != nil {
+			if err := s.Guesses.Correct(ctx, err); err != nil {
 				return err
 			}
 		}
-		p.Schema, p.Acts = schemaOf(plan), false
+		p.Schema, p.Acts = execution.Schema(plan), false
 	case *ast.Show, *ast.Describe:
 		res, err := n.Query(ctx, text)
 		if err != nil {
@@ -122,81 +101,28 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		p.Schema, p.Acts = res.Schema, false
 		return res.Close()
 	case *ast.Explain:
-		if p.Schema, p.Acts = lineSchema("explain"), false; st.Mode == ast.ExplainIO {
-			p.Schema = lineSchema(costColumn)
+		if p.Schema, p.Acts = execution.LinesSchema("explain"), false; st.Mode == ast.ExplainIO {
+			p.Schema = execution.LinesSchema(costColumn)
 		}
 	case *ast.Set:
 		if st.Value == nil {
-			p.Schema, p.Acts = lineSchema("set"), false
+			p.Schema, p.Acts = execution.LinesSchema(sessions.SetColumn), false
 		}
 	case *ast.Execute:
-		if _, named, err := n.Executed(st); err == nil { // else the error comes when it runs
+		if _, named, err := n.Session.Executed(st); err == nil { // else the error comes when it runs
 			return n.describe(ctx, text, named, make([]expr.Expr, CountParams(named)), p)
 		}
 	case *ast.Msck:
 		if !st.Repair {
-			p.Schema = lineSchema("result")
+			p.Schema = execution.LinesSchema(commands.RepairColumn)
 		}
 	}
 	return nil
 }
 
-// prepared is a statement that PREPARE has given a name.
-type prepared struct {
-	text      string
-	statement ast.Statement // nil: text is parsed when it is used
-}
-
-// SetPrepared does what PREPARE does, without a statement. text is parsed when it is used.
-func (n *Conn) SetPrepared(name, text string) { n.keepPrepared(name, prepared{text: text}) }
-
-func (n *Conn) keepPrepared(name string, p prepared) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.prepared[name] = p
-}
-
-// PreparedTexts returns the texts of the prepared statements by their names.
-func (n *Conn) PreparedTexts() map[string]string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	texts := make(map[string]string, len(n.prepared))
-	for name, p := range n.prepared {
-		texts[name] = p.text
-	}
-	return texts
-}
-
-// Executed returns the statement that st runs, and its text. The text is "" if there is no such prepared statement.
-func (n *Conn) Executed(st *ast.Execute) (string, ast.Statement, error) {
-	n.mu.Lock()
-	p, ok := n.prepared[st.Name.Name]
-	n.mu.Unlock()
-	if st.Immediate != nil {
-		p = prepared{text: *st.Immediate}
-	} else if !ok {
-		return "", nil, noPrepared(st.Name)
-	}
-	if p.statement == nil {
-		var err error
-		if p.statement, err = parseOne(n.Dialect(), p.text); err != nil {
-			return p.text, nil, err
-		}
-	}
-	_, nested := p.statement.(*ast.Execute)
-	if d, ok := p.statement.(*ast.Describe); nested || ok && st.Immediate == nil && (d.Kind == ast.DescribeInput || d.Kind == ast.DescribeOutput) {
-		return p.text, nil, diag.Errorf(diag.Unsupported, "a prepared statement cannot refer to another one")
-	}
-	return p.text, p.statement, nil
-}
-
-func noPrepared(name ast.Ident) error {
-	return diag.At(name.Span(), diag.Unknown, "no prepared statement %q", name.Name)
-}
-
 // executePrepared runs EXECUTE, whose text is text.
 func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Execute) (*Result, error) {
-	inner, named, err := s.conn.Executed(st)
+	inner, named, err := s.conn.Session.Executed(st)
 	placed := func(err error) error { return err }
 	if st.Immediate != nil && st.Name.Pos != (ast.Pos{}) {
 		placed = func(err error) error { return inLiteral(err, inner, text, st.Name.Span()) }
@@ -222,12 +148,12 @@ func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Ex
 		values = append(values, e)
 	}
 	s.params = values
-	res, err := s.carryOut(ctx, inner, named)
+	res, err := s.run(ctx, inner, named)
 	if err != nil {
 		return nil, placed(err)
 	}
-	if hide := res.hide; hide != nil {
-		res.hide = func(err error) error { return placed(hide(err)) }
+	if redact := res.redact; redact != nil {
+		res.redact = func(err error) error { return placed(redact(err)) }
 	}
 	return res, nil
 }
@@ -247,12 +173,8 @@ func inLiteral(err error, inner, outer string, literal diag.Span) error {
 	return &moved
 }
 
-func (r sessionRunner) deallocate(st *ast.Deallocate) (*Result, error) {
-	r.conn.mu.Lock()
-	defer r.conn.mu.Unlock()
-	if _, ok := r.conn.prepared[st.Name.Name]; !ok {
-		return nil, noPrepared(st.Name)
-	}
-	delete(r.conn.prepared, st.Name.Name)
-	return r.c.done(), nil
+// Describe implements systables.Host.
+func (s *statement) Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error) {
+	p, err := s.conn.prepare(ctx, text, st, nil)
+	return p.Params, p.Schema, err
 }

@@ -2,31 +2,19 @@ package coord
 
 import (
 	"context"
-	"encoding/hex"
-	"maps"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/cluster/resultcache"
-	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/logical"
-	"github.com/winnowdb/winnow/planner/optimize"
-	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/planner/bind"
 )
-
-// Schedules stores the scheduled queries of a warehouse for all its processes. ChangeSchedules stores all changes that f makes, or none if f
-// returns an error.
-type Schedules interface {
-	Schedules(ctx context.Context, f func(schedule.State) error) error
-	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
-}
 
 // Scheduled describes a run of a scheduled query to its statement.
 type Scheduled struct {
-	Run   connectors.Run // rows of this run are added to a spreadsheet only once
-	Saved string         // file that keeps rows for a spreadsheet until they have arrived there
-	Keep  bool           // the rows of a SELECT go to that file too
+	Saved string // file that keeps rows for a spreadsheet until they have arrived there
+	Keep  bool   // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error ends the run.
 	Check func(Summary) error
 	// Warn gets all warnings of a write before Commit, with those of spreadsheets, which come after Check.
@@ -35,68 +23,49 @@ type Scheduled struct {
 	Commit catalog.Change
 }
 
-// Scheduled runs a statement as a run of a scheduled query.
-func (n *Conn) Scheduled(ctx context.Context, sql string, run *Scheduled) (*Result, error) {
-	n.BeginRun(run.Run)
-	n.scheduled = run
-	defer func() { n.scheduled = nil }()
-	return n.Query(ctx, sql)
-}
-
-// Logins reports whether users log in, so that their privileges and rules are known.
-func (c *Coordinator) Logins() bool { return c.cfg.Rights != nil }
-
-// ConnectFor opens a connection with the database, time zone, dialect and settings of q, whatever the defaults of this process are. The
-// settings in own override those of q.
-func (c *Coordinator) ConnectFor(q *schedule.Query, user string, own map[string]string) *Conn {
-	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
-	maps.Copy(all, q.Settings)
-	maps.Copy(all, own)
-	n := c.Connect(user)
-	n.Resume(State{Database: q.Database, Zone: q.Zone, Settings: all})
-	return n
-}
-
-// answerTable returns a table with the columns of a query.
-func answerTable(n logical.Node) *catalog.Table {
-	t := &catalog.Table{Name: "answer"}
-	for _, f := range n.Fields() {
-		t.Columns = append(t.Columns, catalog.Column{Name: f.Name, Type: f.T})
-	}
-	return t
-}
-
-// Files describes the files that a statement would read now.
-type Files struct {
-	Fingerprint string // digest of their names, sizes and versions
-	Missing     string // a partition that the statement asks for and that does not exist, or ""
-}
-
-// Files returns the files that a query, or the query of an INSERT, would read.
-func (n *Conn) Files(ctx context.Context, sql string) (files Files, err error) {
-	st, err := parseOne(n.Dialect(), sql)
+// RunScheduled runs a statement as a run of a scheduled query. The caller calls Session.BeginRun first.
+func (n *Conn) RunScheduled(ctx context.Context, sql string, run *Scheduled) (*Result, error) {
+	text, st, err := n.Parse(ctx, sql)
 	if err != nil {
-		return files, err
+		return nil, err
 	}
-	s := &statement{c: n.coord, conn: n, session: n.session()}
-	node, err := s.explained(ctx, &ast.Explain{Statement: st})
+	if st == nil {
+		return n.Run(ctx, text, nil)
+	}
+	return n.run(ctx, text, st, nil, run)
+}
+
+// Inputs describes the files that a query, or the query of an INSERT, would read now.
+func (n *Conn) Inputs(ctx context.Context, st ast.Statement) (execution.Inputs, error) {
+	s := n.newStatement(nil, nil)
+	query, err := s.bindQueryOf(ctx, st)
 	if err != nil {
-		return files, err
+		return execution.Inputs{}, err
 	}
-	p, err := s.plan(ctx, node, nil)
+	return s.Inputs(ctx, query)
+}
+
+// ScheduleDDL returns what checks the definitions of scheduled queries in this connection.
+func (n *Conn) ScheduleDDL() scheduleddl.Runner { return n.newStatement(nil, nil).scheduleDDL() }
+
+func (s *statement) scheduleDDL() scheduleddl.Runner {
+	cfg := &s.conn.coord.cfg
+	return scheduleddl.Runner{
+		Host: s, Store: cfg.Schedules, Session: s.conn.Session, Values: s.Session, Authenticates: cfg.Authenticates(), CheckReceiver: cfg.CheckReceiver,
+	}
+}
+
+// InSession implements scheduleddl.Host. The warnings of the binder go to s.
+func (s *statement) InSession(ctx context.Context, state sessions.State, f func(*sessions.Session, *bind.Env) error) error {
+	conn := s.conn.coord.Connect(s.Session.User)
+	defer conn.Close(context.WithoutCancel(ctx)) // it has no temporary tables
+	conn.Session.Resume(state)
+	inner := conn.newStatement(nil, nil)
+	env, err := inner.bindEnv(ctx)
 	if err != nil {
-		return files, err
+		return err
 	}
-	for _, scan := range optimize.Partitions(p.Logical) {
-		if files.Missing, err = optimize.Missing(ctx, &optimize.Env{Session: s.session, Source: n.source}, scan); err != nil || files.Missing != "" {
-			return files, err
-		}
-	}
-	if err := s.findAll(ctx, p); err != nil {
-		return files, err
-	}
-	listed, err := s.packed(p.Plan)
-	d := resultcache.FilesDigest(listed)
-	files.Fingerprint = hex.EncodeToString(d[:])
-	return files, err
+	err = f(conn.Session, env)
+	s.Warnings = append(s.Warnings, inner.Warnings...)
+	return err
 }

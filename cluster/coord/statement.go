@@ -1,265 +1,161 @@
 package coord
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"runtime/debug"
-	"strings"
 
-	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/execution"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/cluster/systables"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
-	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings"
-	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Query runs one statement. params are the values of its ? marks. The result of a blank statement, or of comments only, has no rows. Errors are
-// *diag.Error with spans in the text that Substitute returns.
-func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res *Result, err error) {
-	text, st, err := n.Parse(ctx, sql)
-	if err != nil {
+// statement is one statement of a connection. It is the Host of the packages that authorize and run it.
+type statement struct {
+	*execution.Statement // its snapshot, plans, warnings and metrics
+
+	conn      *Conn
+	params    []expr.Expr         // the values of its ? marks
+	writes    *commands.Statement // nil until it is needed
+	scheduled *Scheduled          // nil unless it is a run of a scheduled query
+}
+
+// newStatement returns a statement that begins now. tracked is nil if it is only bound or planned.
+func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *statement {
+	s := &statement{conn: n, params: params}
+	s.Statement = n.coord.executor.NewStatement(execution.Request{
+		Session: n.Session.ForStatement(), Source: n.source, Tracked: tracked, Policy: n.coord.cfg.Rights, OnScan: s.noteRead,
+	})
+	return s
+}
+
+// run authorizes st and passes it to the code for its kind. text is what st was parsed from.
+func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Result, error) {
+	if err := s.checker().Check(ctx, st); err != nil {
 		return nil, err
 	}
-	return n.Run(ctx, text, st, params...)
-}
-
-// Parse is the first half of Query, for a front end that looks at a statement before it runs. text is sql with the values of its variables. st is
-// nil for a blank statement. A statement that does not parse is added to the history.
-func (n *Conn) Parse(ctx context.Context, sql string) (text string, st ast.Statement, err error) {
-	if text, st, err = n.parse(sql); err != nil {
-		err = n.refuse(ctx, text, err, false)
-	}
-	return text, st, err
-}
-
-// parse is Parse without the history.
-func (n *Conn) parse(sql string) (string, ast.Statement, error) {
-	if n.refused != nil {
-		return sql, nil, n.refused
-	}
-	text, err := n.Substitute(sql)
-	if err != nil {
-		return sql, nil, err
-	}
-	list, err := parse.Parse(n.Dialect(), text)
-	switch {
-	case err != nil || len(list) == 0:
-		return text, nil, err
-	case len(list) > 1:
-		return text, nil, diag.At(list[1].Span(), diag.Syntax, "want one statement, found %d", len(list))
-	}
-	return text, list[0], nil
-}
-
-// Run is the second half of Query.
-func (n *Conn) Run(ctx context.Context, text string, st ast.Statement, params ...expr.Expr) (*Result, error) {
-	if st == nil {
-		return n.coord.done(), nil
-	}
-	return n.carryOut(ctx, text, st, params)
-}
-
-// Do runs a parsed statement and drops its rows. Its warnings go to the next statement.
-func (n *Conn) Do(ctx context.Context, st ast.Statement) error {
-	res, err := n.carryOut(ctx, ast.Print(st), st, nil)
-	if err != nil {
-		return err
-	}
-	n.keepWarnings(res.Progress().Stats.GetWarnings())
-	return res.Close()
-}
-
-// carryOut runs a parsed statement. The statement counts as running until its last row is read or the Result is closed.
-func (n *Conn) carryOut(ctx context.Context, text string, st ast.Statement, params []expr.Expr) (res *Result, err error) {
-	ctx, run := n.coord.enter(ctx, n, text)
-	s := &statement{c: n.coord, conn: n, run: run, session: n.session(), params: params, stats: &winnowpb.Stats{}, scheduled: n.scheduled}
-	ctx = settings.NewContext(ctx, s.session.Settings)
-	kept := n.takeWarnings()
-	s.warned = kept
-	defer func() {
-		if r := recover(); r != nil {
-			err = diag.Errorf(diag.Internal, "%v\n%s", r, debug.Stack())
-		}
-		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		if err != nil {
-			n.keepWarnings(kept)
-		} else if res.ID == "" {
-			s.tell(res)
-		}
-		if err != nil || res.ID == "" {
-			if res != nil {
-				run.rows.Store(res.held)
-			}
-			n.coord.leave(run, err)
-		}
-		err = run.hide(err)
-		if s.closed && err != nil && s.planned {
-			err = tellable(err)
-		} else if s.closed && err == nil {
-			res.closePlan()
-		}
-	}()
-	if err := n.coord.begun(run); err != nil {
+	if err := s.conn.Session.CheckTransaction(st); err != nil {
 		return nil, err
 	}
-	s.limitTime(ctx, st)
-	inserts := n.countInserts()
-	for try := 1; ; {
-		res, err = s.carryOut(ctx, text, st)
-		switch {
-		case err == nil:
-			return res, nil
-		case errors.Is(err, catalog.ErrStale):
-			if try++; try > maxPlans || s.writes != nil && s.writes.Rows > 0 {
-				return nil, diag.Errorf(diag.Conflict, "%w", err).WithHint("run the statement again")
-			}
-		case s.writes != nil && s.writes.Handed:
-			return res, err
-		default:
-			if err := s.guesses.Correct(ctx, err); err != nil {
-				return res, err
-			}
-			s.forgetRows(inserts)
-		}
-		s.release()
-		s.warned, s.own, s.foreign, s.asked = kept, "", nil, nil
-	}
-}
-
-// forgetRows prepares a statement that has failed without any effect to run again. inserts is what countInserts returned before it.
-func (s *statement) forgetRows(inserts int) {
-	s.run.rows.Store(0)
-	s.stats, s.writes = &winnowpb.Stats{}, nil
-	s.conn.mu.Lock()
-	defer s.conn.mu.Unlock()
-	s.conn.inserts = inserts
-}
-
-// maxPlans is how often a statement is planned again because another one has altered a table that it reads.
-const maxPlans = 10
-
-// tell adds the counts and warnings of a completed statement to its result.
-func (s *statement) tell(res *Result) {
-	res.asked = s.asked
-	stats := res.Progress().Stats
-	ofRun := stats.Warnings // of a cached result; as in a running one, they follow those of the planner
-	stats.Warnings = nil
-	op.MergeStats(s.withWarnings(stats), &winnowpb.Stats{Warnings: ofRun})
-}
-
-// withWarnings adds the counts and warnings of the statement so far to stats, and returns it.
-func (s *statement) withWarnings(stats *winnowpb.Stats) *winnowpb.Stats {
-	op.MergeStats(stats, s.stats)
-	for _, text := range s.run.hideAll(s.warned...) {
-		op.MergeStats(stats, &winnowpb.Stats{Warnings: []string{text}})
-	}
-	return stats
-}
-
-func (s *statement) carryOut(ctx context.Context, text string, st ast.Statement) (*Result, error) {
-	if err := s.allowed(ctx, st); err != nil {
-		return nil, err
-	}
-	if err := s.refuseInTransaction(st); err != nil {
-		return nil, err
-	}
-	if OfSession(st) {
-		return sessionRunner{s}.run(ctx, st)
+	if sessions.Handles(st) {
+		return s.changeSession(ctx, st)
 	}
 	switch st := st.(type) {
 	case *ast.Query:
 		return s.query(ctx, st)
 	case *ast.Explain:
 		return s.explain(ctx, st)
-	case *ast.Show, *ast.Describe:
+	case *ast.Show, *ast.Describe, *ast.ShowRights:
 		return s.show(ctx, st)
 	case *ast.Execute:
 		return s.executePrepared(ctx, text, st)
 	case *ast.KillQuery:
-		for _, id := range st.IDs {
-			if err := s.kill(ctx, id, st.Message); err != nil {
-				return nil, err
-			}
-		}
-		return s.c.done(), nil
+		return s.noRows(s.kill(ctx, st))
 	case *ast.Grant, *ast.GrantRole, *ast.CreateRole, *ast.DropRole, *ast.AlterQuota:
-		return s.changeRights(ctx, st)
-	case *ast.ShowRights:
-		return s.showRights(ctx, st)
+		return s.noRows(s.commands().ChangePrivileges(ctx, st))
 	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
-		return scheduleRunner{s}.run(ctx, st)
+		return s.noRows(s.scheduleDDL().Run(ctx, st))
 	case *ast.Source:
 		return nil, diag.At(st.Span(), diag.Unsupported, "source is a command of the shell")
 	case *ast.Analyze:
-		return s.analyzeTable(ctx, st)
-	case *ast.Dfs, *ast.ReloadFunctions, *ast.Refresh:
-		return s.maintain(ctx, st)
+		return s.commandResult(s.commands().Analyze(ctx, st))
+	case *ast.Dfs:
+		return s.commandResult(s.commands().Dfs(ctx, st))
+	case *ast.Refresh:
+		return s.noRows(s.refresh(ctx, st.Name))
+	case *ast.ReloadFunctions: // all functions are built in
+		return s.noRows(nil)
+	case *ast.MultiInsert:
+		defer s.PinPartitions()()
 	}
-	s.warnLeftOut(text)
-	return s.command(ctx, st)
+	s.commands().WarnRedacted(text)
+	return s.commandResult(s.commands().Run(ctx, st))
 }
 
-// Substitute replaces ${name}, ${hivevar:name}, ${hiveconf:key}, ${env:NAME} and ${system:name} by their values.
-func (n *Conn) Substitute(sql string) (string, error) {
-	if !strings.Contains(sql, "${") {
-		return sql, nil
+// query runs a SELECT.
+func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
+	env, err := s.bindEnv(ctx)
+	if err != nil {
+		return nil, err
 	}
-	var refused error
-	text, err := parse.Substitute(sql, func(space, name string) (string, bool) {
-		if space == "env" || space == "system" {
-			if refused = n.mayReadProcess(space); refused != nil {
-				return "", false
-			}
+	env.Shown = s.scheduled == nil
+	n, err := bind.Query(env, q)
+	if err != nil {
+		return nil, err
+	}
+	n, p, err := s.Offload(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	if s.scheduled != nil && s.scheduled.Keep {
+		p = nil
+		if n, err = s.commands().SaveRows(ctx, n, logical.TableOf(n, "answer")); err != nil {
+			return nil, err
 		}
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		switch space {
-		case "", "hivevar":
-			if v, ok := n.vars[name]; ok || space != "" {
-				return v, ok
-			}
-			v, ok := n.settings[strings.ToLower(name)]
-			return v, ok
-		case "hiveconf":
-			v, ok := n.settings[strings.ToLower(name)]
-			return v, ok
-		case "env":
-			return os.LookupEnv(name)
-		case "system":
-			v, ok := systemProperties()[name]
-			return v, ok
-		}
-		return "", false
-	})
-	return text, cmp.Or(refused, err)
+	}
+	out, err := s.Query(ctx, n, p)
+	if err != nil {
+		return nil, err
+	}
+	return s.result(out), nil
 }
 
-// mayReadProcess returns an error unless the user is an administrator, because variables of the server's process can be secrets.
-func (n *Conn) mayReadProcess(space string) error {
-	admin, err := n.Admin(context.Background())
-	if err == nil && !admin {
-		err = diag.Errorf(diag.Denied, "${%s:…} reads the server's process: only administrators may", space)
+// show runs SHOW and DESCRIBE.
+func (s *statement) show(ctx context.Context, st ast.Statement) (*Result, error) {
+	rows, query, err := s.systemTables().Show(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	if query != nil {
+		return s.query(ctx, query)
+	}
+	return s.result(execution.Strings(rows.Columns, rows.Cells)), nil
+}
+
+// changeSession runs SET, USE and the other statements about the session.
+func (s *statement) changeSession(ctx context.Context, st ast.Statement) (*Result, error) {
+	out, err := s.conn.Session.Run(st, func(database ast.Ident) error { return systables.CheckDatabase(ctx, s.Source, database) })
+	if out.Warning != "" {
+		s.Warn(out.Warning)
+	}
+	if err != nil || out.Column == "" {
+		return s.noRows(err)
+	}
+	return s.lines(out.Column, out.Lines), nil
+}
+
+// kill runs KILL QUERY. Only administrators can end the statements of others.
+func (s *statement) kill(ctx context.Context, st *ast.KillQuery) error {
+	r, err := s.Privileges(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range st.IDs {
+		if err := s.conn.coord.Tracker.View(r).Kill(id, st.Message); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refresh runs REFRESH TABLE. Only tables of another catalog are cached.
+func (s *statement) refresh(ctx context.Context, name ast.QName) error {
+	metastore := s.conn.coord.metastore
+	if metastore == nil {
+		return nil
+	}
+	env, err := s.Env(ctx)
+	if err != nil {
+		return err
+	}
+	t, err := env.Table(name)
+	if err == nil && t.Catalog != "" {
+		metastore.Refresh(t)
 	}
 	return err
 }
-
-// systemProperties returns those system properties of Java that scripts use.
-func systemProperties() map[string]string {
-	home, _ := os.UserHomeDir() // "" where there is none, as in Java
-	dir, _ := os.Getwd()
-	return map[string]string{
-		"user.name": os.Getenv("USER"), "user.home": home, "user.dir": dir,
-		"java.io.tmpdir": os.TempDir(), "file.separator": string(os.PathSeparator),
-	}
-}
-
-// message returns one formatted line.
-func message(format string, args ...any) []string { return []string{fmt.Sprintf(format, args...)} }

@@ -34,7 +34,7 @@ type archive struct {
 
 func newArchive(t *testing.T) *archive {
 	a := &archive{T: t, dir: t.TempDir()}
-	c, m := coordtest.New(t, func(cfg *coord.Config) { cfg.AnswerBytes, a.cache = -1, cfg.Cache })
+	c, m := coordtest.New(t, func(cfg *coord.Config) { cfg.ResultCacheBytes, a.cache = -1, cfg.Cache })
 	m.Now = func() time.Time { return time.Now().Add(time.Minute) } // all files are settled
 	a.cached, a.plain = c.Connect("ann"), c.Connect("bob")
 	for i := range days * hours {

@@ -73,8 +73,8 @@ func (a asking) run(sql string) (string, coord.Summary) {
 func (a asking) want(sql, rows string, kept bool) {
 	a.Helper()
 	got, sum := a.run(sql)
-	if got != rows || sum.Kept != kept {
-		a.Errorf("%s is %q, kept %v; want %q, %v", sql, got, sum.Kept, rows, kept)
+	if got != rows || sum.Cached != kept {
+		a.Errorf("%s is %q, kept %v; want %q, %v", sql, got, sum.Cached, rows, kept)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestAnswersAreKept(t *testing.T) {
 	a.want(sql, "1 | 3 | 2 / 2 | 3 | 2", false)
 	_, first := a.run("select n from t where s = 'z' order by n")
 	got, again := a.run("select  n from t where s = 'z'  order by n -- asked again")
-	if got != "3 / NULL" || !again.Kept || again.Stats.BadValues != 1 || again.Stats.BadValues != first.Stats.BadValues || again.Rows != 2 ||
+	if got != "3 / NULL" || !again.Cached || again.Stats.BadValues != 1 || again.Stats.BadValues != first.Stats.BadValues || again.Rows != 2 ||
 		fmt.Sprint(again.Stats.Bad) != fmt.Sprint(first.Stats.Bad) || again.PartitionsKept != 2 || again.Stats.BytesRead != 0 {
 		t.Errorf("%q %+v", got, again)
 	}
@@ -93,7 +93,7 @@ func TestAnswersAreKept(t *testing.T) {
 		t.Error(line)
 	}
 	a.want(sql, "1 | 3 | 2 / 2 | 3 | 2", true)
-	if got, sum := a.run("explain analyze " + sql); !strings.Contains(got, "rows read 4") || sum.Kept {
+	if got, sum := a.run("explain analyze " + sql); !strings.Contains(got, "rows read 4") || sum.Cached {
 		t.Errorf("explain analyze has read nothing: %s", got)
 	}
 	a.run("set hive.query.results.cache.nontransactional.tables.enabled=false")
@@ -113,7 +113,7 @@ func TestAnswersAreFresh(t *testing.T) {
 	a.want(macro, "4", false)
 	a.want(function, "4", false)
 	for _, s := range []string{sql, view, macro, function} {
-		if _, sum := a.run(s); !sum.Kept {
+		if _, sum := a.run(s); !sum.Cached {
 			t.Errorf("%s is not kept", s)
 		}
 	}
@@ -162,8 +162,8 @@ func TestAnswersAreFresh(t *testing.T) {
 	zone := "select max(cast(cast(n as timestamp with local time zone) as string)) from (select timestamp '2020-01-01 00:00:00' n from t where day = 1) x"
 	before, _ := a.run(zone)
 	a.run("set time zone 'America/New_York'")
-	if after, sum := a.run(zone); sum.Kept || after == before {
-		t.Errorf("in another zone %q, before %q, kept %v", after, before, sum.Kept)
+	if after, sum := a.run(zone); sum.Cached || after == before {
+		t.Errorf("in another zone %q, before %q, kept %v", after, before, sum.Cached)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestAnswersNotKept(t *testing.T) {
 		"reset",
 	} {
 		a.run(sql)
-		if _, sum := a.run(sql); sum.Kept {
+		if _, sum := a.run(sql); sum.Cached {
 			t.Errorf("%s is kept", sql)
 		}
 	}

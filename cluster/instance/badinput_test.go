@@ -69,8 +69,8 @@ func runBad(t *testing.T, file string) {
 				continue
 			}
 			// One bad statement never spoils the next.
-			if rows, _, err := enginetest.Rows(conn, "select 1"); err != nil || strings.TrimSpace(rows) != "1" || len(e.Coord.Queries()) > 0 {
-				t.Errorf("after %s\nselect 1 gives %q, %v; %d statements run", statement, rows, err, len(e.Coord.Queries()))
+			if rows, _, err := enginetest.Rows(conn, "select 1"); err != nil || strings.TrimSpace(rows) != "1" || len(e.Coord.Tracker.Running()) > 0 {
+				t.Errorf("after %s\nselect 1 gives %q, %v; %d statements run", statement, rows, err, len(e.Coord.Tracker.Running()))
 			}
 		}
 	}

@@ -16,13 +16,17 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/metastore"
 	"github.com/winnowdb/winnow/catalog/store"
+	"github.com/winnowdb/winnow/cluster/access"
+	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/offload"
 	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/cluster/scheduler/saved"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/client/egress"
 	"github.com/winnowdb/winnow/connectors/client/kerberos"
@@ -92,8 +96,8 @@ type Cluster struct {
 
 	Rights func() *privileges.Policy // nil: nobody logs in
 	Paths  []string                  // that statements may name; nil: any
-	Audit  coord.Audit               // nil: none
-	Quota  coord.Quota
+	Audit  tracker.Audit             // nil: none
+	Quota  admission.Quota
 
 	Receivers, Locations *egress.Guard // rules for the hosts of webhooks and of locations; nil: any host
 }
@@ -157,14 +161,16 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	}
 	here := dispatch.InProcess{Base: e.Base}
 	cfg := coord.Config{
-		Set: e.Set, Source: tables, Catalog: attached, Warehouse: warehouse, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Version: version, Zone: zone, Dialect: c.Dialect,
-		Engine: c.Engine, Engines: engines, Cache: cache,
-		AllowTransform: len(c.AllowTransform) > 0, Runner: here,
-		Rights: cl.Rights, Paths: cl.Paths, Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, History: cl.History, Ended: cl.Ended,
-		Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
+		Source: tables, Catalog: attached, Warehouse: warehouse, Version: version, Zone: zone, Dialect: c.Dialect, Engine: c.Engine,
+		Cluster: execution.Cluster{
+			Set: e.Set, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Engines: engines, Cache: cache,
+			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
+		},
+		Options: tracker.Options{Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, History: cl.History, Ended: cl.Ended},
+		Rules:   access.Rules{Rights: cl.Rights, Paths: cl.Paths},
 	}
 	if c.Cache.Off {
-		cfg.AnswerBytes = -1
+		cfg.ResultCacheBytes = -1
 	}
 	if cl.Members != nil {
 		cfg.Members, cfg.Runner, cfg.ExchangeAddress = cl.Members, cl.Runner(here), cl.Exchange

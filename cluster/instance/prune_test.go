@@ -290,7 +290,7 @@ func TestPruningChangesNoResult(t *testing.T) {
 		}
 		got, some, err := enginetest.Rows(with, sql)
 		if err != nil || enginetest.Sort(got) != enginetest.Sort(want) {
-			t.Fatalf("seed %d, in %v: %s: %d rows, without pruning %d; %v", seed, with.Zone(), sql, strings.Count(got, "\n"), strings.Count(want, "\n"), err)
+			t.Fatalf("seed %d, in %v: %s: %d rows, without pruning %d; %v", seed, with.Session.Zone(), sql, strings.Count(got, "\n"), strings.Count(want, "\n"), err)
 		}
 		if some.PartitionsKept < all.PartitionsKept {
 			pruned++

@@ -96,7 +96,7 @@ func TestStraysInParquet(t *testing.T) {
 	for column, filter := range map[string]string{"late": "late > '2031-05-22'", "text": "text like '%x'"} {
 		a.run(a.root, "alter table packed set tblproperties ('winnow.time.column' = '"+column+"')")
 		a.warns(a.root, "select count(*) from packed where "+filter, coveringSlack)
-		found, err := a.root.Doctor(t.Context(), "packed")
+		found, err := a.root.Browser().Doctor(t.Context(), "packed")
 		if err != nil || len(found) != 1 || !strings.HasSuffix(found[0].Mend, coveringSlack) {
 			t.Errorf("doctor with %s: %q, %v", column, found, err)
 		}

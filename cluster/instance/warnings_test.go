@@ -44,7 +44,7 @@ func TestWarningsOfScheduledRuns(t *testing.T) {
 	enginetest.SortedRows(t, conn, "create table commas (note string) row format delimited fields terminated by ','")
 	enginetest.SortedRows(t, conn, "create table sheet (a int, b int) stored by 'csv' location '"+dir+"/sheet.csv'")
 	var got []string
-	res, err := conn.Scheduled(t.Context(), "from (select 1) x insert into commas select 'a,b' insert into sheet select null, null", &coord.Scheduled{
+	res, err := conn.RunScheduled(t.Context(), "from (select 1) x insert into commas select 'a,b' insert into sheet select null, null", &coord.Scheduled{
 		Saved: dir + "/saved", Check: func(coord.Summary) error { return nil }, Warn: func(all []string) { got = all },
 		Commit: catalog.Schedules{Do: func(schedule.State) error { return nil }},
 	})

@@ -40,7 +40,7 @@ func TestRights(t *testing.T) {
 	run := func(user, sql string) (string, error) {
 		conn := c.Connect(user)
 		defer conn.Close(t.Context())
-		conn.Option("winnow.engine", "trino")
+		conn.Session.Option("winnow.engine", "trino")
 		res, err := conn.Query(t.Context(), sql)
 		if err != nil {
 			return "", err

@@ -1,4 +1,5 @@
-// Package profile makes a web page with the plan of a statement, drawn as on winnow's own page. The page is one file that loads nothing else.
+// Package profile describes the plan and the metrics of a statement: as text for EXPLAIN and the history, and as a web page that draws the plan as
+// the web UI does. The page is one file that loads nothing else.
 // cluster/server/web/page/build.sh makes the folder built together with winnow's page.
 package profile
 

@@ -134,7 +134,7 @@ func (r *Runner) Apply(ctx context.Context, conn *coord.Conn, files []*ReportFil
 	var errs []error
 	for _, f := range files {
 		head := f.create()
-		made, err := conn.NewSchedule(ctx, head+f.Statement())
+		made, err := conn.ScheduleDDL().Define(ctx, head+f.Statement())
 		if err != nil {
 			errs = append(errs, f.explain(err, len(head)))
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -20,7 +21,11 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 	if quiet == 0 && !partitions {
 		return nil
 	}
-	files, err := conn.Files(ctx, text)
+	st, err := parse.One(conn.Session.Dialect(), text)
+	if err != nil {
+		return err
+	}
+	files, err := conn.Inputs(ctx, st)
 	if err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 
 // warnLeft logs the queries whose due runs this process may not execute.
 func (r *Runner) warnLeft(ctx context.Context) error {
-	if r.Coord.Logins() {
+	if r.Coord.Config().Authenticates() {
 		return nil
 	}
 	return r.Schedules.Schedules(ctx, func(s schedule.State) error {
@@ -151,7 +151,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	none := false
 	if err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
 		all, err := s.Queries()
-		none = len(all) == 0 && (s.Logins() || !r.Coord.Logins())
+		none = len(all) == 0 && (s.Logins() || !r.Coord.Config().Authenticates())
 		return err
 	}); err != nil {
 		return false, err
@@ -167,7 +167,7 @@ func (r *Runner) run(ctx context.Context, claimed func(), status *schedule.Statu
 	var q *schedule.Query
 	var e *schedule.Execution
 	err = r.Schedules.ChangeSchedules(ctx, func(s schedule.State) (err error) {
-		q, e, err = schedule.Claim(s, r.Now(), owner, r.Schedules, r.Coord.Logins())
+		q, e, err = schedule.Claim(s, r.Now(), owner, r.Schedules, r.Coord.Config().Authenticates())
 		return err
 	})
 	if err != nil {
@@ -245,11 +245,11 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	if err != nil {
 		return nil, false, err
 	}
-	conn := r.Coord.ConnectFor(q, q.User, e.Settings)
+	conn := connectFor(r.Coord, q, e.Settings)
 	defer conn.Close(context.WithoutCancel(ctx)) // there are no temporary tables to drop
 	if _, ok := property.MaxBadRows.Lookup(q.Props); ok {
 		// The rows of skipped files are not counted, so the share would depend on what earlier queries have left in the cache.
-		conn.Option(settings.Cache.Key, "false")
+		conn.Session.Option(settings.Cache.Key, "false")
 	}
 	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
 		return nil, false, err
@@ -260,8 +260,9 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	}
 	// The name includes the statement, so that rows which were saved before the query was redefined are not used.
 	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
-	res, err := conn.Scheduled(ctx, text, &coord.Scheduled{
-		Run: connectors.Run{ID: e.Run, Open: open, Time: e.Clock}, Saved: saved, Keep: property.Attach.Get(q.Props) != "",
+	conn.Session.BeginRun(connectors.Run{ID: e.Run, Open: open, Time: e.Clock})
+	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
+		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
 		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
 		Warn:  func(all []string) { e.Warnings = all },
 		Commit: catalog.Schedules{Do: func(s schedule.State) error {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
@@ -94,8 +94,8 @@ func (a *auditLog) login(user string, ok bool) {
 	a.write(auditEntry{Event: event, User: user}) // if this fails, the next statement is refused
 }
 
-// Begin implements coord.Audit.
-func (a *auditLog) Begin(r *coord.Running) error {
+// Begin implements tracker.Audit.
+func (a *auditLog) Begin(r *tracker.Statement) error {
 	err := a.write(auditEntry{Event: "begin", User: r.User, Client: r.Client, ID: r.ID, Statement: r.SQL()})
 	if err != nil {
 		return diag.Errorf(diag.Unavailable, "the statement is refused, since the audit log cannot be written")
@@ -103,8 +103,8 @@ func (a *auditLog) Begin(r *coord.Running) error {
 	return nil
 }
 
-// End implements coord.Audit.
-func (a *auditLog) End(r *coord.Running, rows int64, err error) {
+// End implements tracker.Audit.
+func (a *auditLog) End(r *tracker.Statement, rows int64, err error) {
 	l := auditEntry{Event: "end", User: r.User, ID: r.ID, Rows: rows}
 	l.State, l.Kind, l.Error = dispatch.Outcome(err)
 	if err != nil { // a statement that was refused before it began has no other line

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/secret"
 	"github.com/winnowdb/winnow/cluster/server/auth"
@@ -113,8 +113,8 @@ func (s Security) guards(exposed []string) (receivers, locations *egress.Guard, 
 }
 
 // quota returns the limits of each user.
-func (s Security) quota() (coord.Quota, error) {
-	out := coord.Quota{Queries: s.UserMaxRunning}
+func (s Security) quota() (admission.Quota, error) {
+	out := admission.Quota{Queries: s.UserMaxRunning}
 	var err error
 	if s.UserMaxBytes != "" {
 		out.Bytes, err = instance.ParseSize(s.UserMaxBytes)

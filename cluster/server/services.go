@@ -54,7 +54,7 @@ func (n *Node) openEngine() (err error) {
 		return err
 	}
 	if n.users != nil {
-		n.users.StoreGroups = n.engine.Coord.Learn
+		n.users.StoreGroups = n.engine.Coord.StoreGroups
 	}
 	return nil
 }
@@ -80,8 +80,8 @@ func (n *Node) startServices() (err error) {
 	if n.cfg.Role == member.RoleWorker {
 		return nil
 	}
-	winnowpb.RegisterExchangeServiceServer(n.rpc, dispatch.ExchangeServer{Running: n.engine.Coord.Running})
-	winnowpb.RegisterExchangeServiceServer(n.localRPC, dispatch.ExchangeServer{Running: n.engine.Coord.Running})
+	winnowpb.RegisterExchangeServiceServer(n.rpc, dispatch.ExchangeServer{Running: n.engine.Coord.Tracker.Query})
+	winnowpb.RegisterExchangeServiceServer(n.localRPC, dispatch.ExchangeServer{Running: n.engine.Coord.Tracker.Query})
 	var options []grpc.ServerOption
 	if n.tls != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(n.tls)))

@@ -156,7 +156,7 @@ func TestStatisticsFollowChanges(t *testing.T) {
 	if !strings.Contains(plan, ", files 1, ") || !strings.Contains(plan, "skip default.t: files 5, ") {
 		t.Errorf("explain:\n%s", plan)
 	}
-	if reads, err := r.cached.Price(t.Context(), sql); err != nil || reads[0].Files != 1 || reads[0].SkippedFiles != 5 {
+	if reads, err := r.cached.EstimateScans(t.Context(), sql); err != nil || reads[0].Files != 1 || reads[0].SkippedFiles != 5 {
 		t.Errorf("price: %+v, %v", reads, err)
 	}
 	r.write("t/p=0/f0.json", `{"n":21,"id":"new"}`)
@@ -248,7 +248,7 @@ func TestLimitedUserLearnsNothingFromStatistics(t *testing.T) {
 		if got, sum := r.run(bob, sql); got != want || sum.Stats.FilesSkipped != 0 {
 			t.Errorf("%s: %q, want %q; %d files are shown as skipped", sql, got, want, sum.Stats.FilesSkipped)
 		}
-		if reads, _ := bob.Price(t.Context(), sql); reads != nil {
+		if reads, _ := bob.EstimateScans(t.Context(), sql); reads != nil {
 			t.Errorf("%s: bob sees the estimate %v", sql, reads)
 		}
 	}

@@ -1,7 +1,7 @@
-// Package systables has the tables that describe other tables: information_schema, Hive's sys and Trino's catalog system. Their rows come from a
-// snapshot of the catalog.
+// Package systables has the tables that winnow makes itself, and runs SHOW and DESCRIBE. The tables are those of information_schema, Hive's sys and
+// Trino's catalog system, and those such as "t$files". Their rows come from a snapshot of the catalog or from the state of the server.
 //
-// Read Rows first.
+// Read Reader first, then Rows.
 package systables
 
 import (

@@ -63,7 +63,7 @@ func (o *outcome) read(ctx context.Context, res *coord.Result) error {
 	}
 	summary := res.Summary()
 	s := summary.Stats
-	o.Skipped, o.Cached, o.Reused, o.Kept = s.GetBytesSkipped(), s.GetBytesCached(), s.GetBytesReused(), summary.Kept
+	o.Skipped, o.Cached, o.Reused, o.Kept = s.GetBytesSkipped(), s.GetBytesCached(), s.GetBytesReused(), summary.Cached
 	o.Findings = []string{fmt.Sprintf("%d bad rows, %d bad values, %d extra fields, %d long lines, %d texts not UTF-8",
 		s.GetBadRows(), s.GetBadValues(), s.GetExtraFields(), s.GetLongLines(), s.GetBadUtf8())}
 	for _, b := range s.GetBad() {

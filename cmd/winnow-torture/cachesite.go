@@ -101,7 +101,7 @@ func (v visit) engine(out *fence, o order, policy func() *privileges.Policy, cha
 			cfg.Members = member.Fixed{{Name: "here", Slots: v.Slots}}
 		}
 		if v.Results && s.cache != nil {
-			cfg.AnswerBytes = 0
+			cfg.ResultCacheBytes = 0
 		}
 	}
 	change(&s)

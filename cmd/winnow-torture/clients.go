@@ -123,10 +123,10 @@ func (st *stage) partWays(w *world, clients []*client) {
 		}
 		fates[c.fate].end(c)
 	}
-	for begun := time.Now(); len(w.coord.Queries()) > stay; time.Sleep(10 * time.Millisecond) {
+	for begun := time.Now(); len(w.coord.Tracker.Running()) > stay; time.Sleep(10 * time.Millisecond) {
 		if time.Since(begun) > busy*goneWithin {
 			st.r.Hung++
-			st.r.say("%d statements of clients that are gone go on", len(w.coord.Queries())-stay)
+			st.r.say("%d statements of clients that are gone go on", len(w.coord.Tracker.Running())-stay)
 			break
 		}
 	}

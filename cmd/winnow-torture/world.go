@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
@@ -142,10 +143,13 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	set := s.set(m)
 	here := dispatch.InProcess{Base: w.base(s, m, set)}
 	cfg := coord.Config{
-		Set: set, Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Version: "torture", Cache: here.Base.Cache,
-		AnswerBytes: -1, // a query is asked to be worked out
-		Runner:      here, Members: member.Fixed{{Name: "here", Slots: 2}}, BatchRows: s.batchRows, NoWorkers: 5 * time.Second,
-		Splits: splits.Config{TargetBytes: s.splitSize, MaxFiles: 512, Listings: 4}, BroadcastBytes: 4 << 10,
+		Source: lax{source, s.off}, Schedules: source, Warehouse: warehouse, Version: "torture",
+		Cluster: execution.Cluster{
+			Set: set, Machine: m, MemoryBytes: s.memory, Memory: w.memory, Cache: here.Base.Cache, Runner: here,
+			Members: member.Fixed{{Name: "here", Slots: 2}}, BatchRows: s.batchRows, NoWorkers: 5 * time.Second,
+			Splits: splits.Config{TargetBytes: s.splitSize, MaxFiles: 512, Listings: 4}, BroadcastBytes: 4 << 10,
+			ResultCacheBytes: -1, // every query must run
+		},
 	}
 	var exchange net.Listener
 	if s.workers > 0 {
@@ -164,7 +168,7 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	w.coord, w.set = coord.New(cfg), set
 	if exchange != nil {
 		rpc := s.rpc()
-		winnowpb.RegisterExchangeServiceServer(rpc, dispatch.ExchangeServer{Running: w.coord.Running})
+		winnowpb.RegisterExchangeServiceServer(rpc, dispatch.ExchangeServer{Running: w.coord.Tracker.Query})
 		w.serve(rpc, exchange)
 	}
 	w.conn = w.coord.Connect("torture")

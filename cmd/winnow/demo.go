@@ -121,7 +121,7 @@ func demo(ctx context.Context, out io.Writer, dir string) error {
 	if err := waitForWorkers(ctx, c, 2); err != nil {
 		return err
 	}
-	for _, w := range c.Workers() {
+	for _, w := range c.Config().Members.Workers() {
 		fmt.Fprintf(out, "worker %s at %s, %d slots\n", w.Name, w.Address, w.Slots)
 	}
 	conn := nodes[0].Engine().Connect()
@@ -217,14 +217,14 @@ func demoCluster(dir, cache string) ([]*server.Node, error) {
 func waitForWorkers(ctx context.Context, c *coord.Coordinator, n int) error {
 	deadline := time.After(15 * time.Second)
 	for {
-		changed := c.MembersChanged()
-		if len(c.Workers()) >= n {
+		changed := c.Config().Members.Changed()
+		if len(c.Config().Members.Workers()) >= n {
 			return nil
 		}
 		select {
 		case <-changed:
 		case <-deadline:
-			return diag.Errorf(diag.Unavailable, "only %d of %d workers were found by gossip", len(c.Workers()), n)
+			return diag.Errorf(diag.Unavailable, "only %d of %d workers were found by gossip", len(c.Config().Members.Workers()), n)
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -31,7 +31,7 @@ func doctorCommand() *cobra.Command {
 				return err
 			}
 			conn := e.Connect()
-			found, err := conn.Doctor(cmd.Context(), args[0])
+			found, err := conn.Browser().Doctor(cmd.Context(), args[0])
 			if err = errors.Join(err, instance.Close(conn)); err != nil {
 				return err
 			}

@@ -174,7 +174,7 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 	if err != nil {
 		return export.Script{}, err
 	}
-	conn.Option(sessionsettings.Dialect.Key, dialect.Hive.Name)
+	conn.Session.Option(sessionsettings.Dialect.Key, dialect.Hive.Name)
 	w := export.Warehouse{
 		Folder: filepath.ToSlash(e.Warehouse), Snapshot: snap, Secrets: secrets,
 		Partitions: func(t *catalog.Table) ([]catalog.PartitionSpec, error) { return partitionsOf(ctx, conn, t) },
@@ -208,7 +208,7 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 	if err := conn.Do(ctx, use); err != nil {
 		return err
 	}
-	undo, err := conn.Overlay(map[string]string{sessionsettings.Dialect.Key: v.View.Dialect})
+	undo, err := conn.Session.Overlay(map[string]string{sessionsettings.Dialect.Key: v.View.Dialect})
 	if err != nil {
 		return err
 	}

@@ -143,7 +143,7 @@ func askAgain(t *testing.T, conn *coord.Conn, s, rows string, sum coord.Summary)
 		t.Errorf("asked again: %v", err)
 	} else if told := func(s coord.Summary) string {
 		return fmt.Sprint(s.Rows, s.PartitionsKept, s.PartitionsTotal, s.Stats.BadRows, s.Stats.BadValues, s.Stats.ExtraFields, s.Stats.LongLines, s.Stats.BadUtf8, s.Stats.Bad, lines(s.Stats.Warnings))
-	}; kept.Kept && (again != rows || told(kept) != told(sum)) {
+	}; kept.Cached && (again != rows || told(kept) != told(sum)) {
 		t.Errorf("the answer that was kept is\n%s%s\nit was\n%s%s", again, told(kept), rows, told(sum))
 	}
 }

@@ -113,7 +113,7 @@ func reportRunCommand() *cobra.Command {
 				if err := sql.prepare(cmd.Context(), cl, sh); err != nil {
 					return told(err)
 				}
-				text, err := byHand(string(b), args[0], at, cl.Conn.Zone(), e.Machine.Now())
+				text, err := byHand(string(b), args[0], at, cl.Conn.Session.Zone(), e.Machine.Now())
 				if err != nil {
 					return err
 				}

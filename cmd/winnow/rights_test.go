@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -95,7 +96,7 @@ func usersSession(t *testing.T, dir string, policy *privileges.Policy, text stri
 // TestQuota: who has as many queries under way as one user may, or has read as much, gets no more. Administrators are free, and see who uses what.
 func TestQuota(t *testing.T) {
 	policy := &privileges.Policy{Admins: []string{"root"}}
-	open := func(warehouse string, quota coord.Quota) (conn func(user string) *coord.Conn) {
+	open := func(warehouse string, quota admission.Quota) (conn func(user string) *coord.Conn) {
 		f := instance.Config{Warehouse: warehouse, Memory: "64MiB", TimeZone: "UTC", Slots: 2}
 		e, err := instance.Open(f, "test", instance.Cluster{Rights: func() *privileges.Policy { return policy }, Quota: quota})
 		if err != nil {
@@ -104,7 +105,7 @@ func TestQuota(t *testing.T) {
 		t.Cleanup(func() { e.Coord.Disconnect(context.Background()) })
 		return e.Coord.Connect
 	}
-	start := func(quota coord.Quota) (conn func(user string) *coord.Conn) {
+	start := func(quota admission.Quota) (conn func(user string) *coord.Conn) {
 		conn = open(t.TempDir(), quota)
 		for _, sql := range []string{"create table t (n int)", "insert into t values (1), (2), (3)", "grant select on table t to role public"} {
 			if _, _, err := enginetest.Rows(conn("root"), sql); err != nil {
@@ -126,7 +127,7 @@ func TestQuota(t *testing.T) {
 	}
 	const used = "select user, queries, max_queries, bytes_today, max_bytes from sys.users order by user"
 
-	conn := start(coord.Quota{Queries: 1})
+	conn := start(admission.Quota{Queries: 1})
 	const endless = "select count(*) from (select explode(sequence(1, 100000)) as a) x cross join (select explode(sequence(1, 100000)) as b) y where a * b % 7 = 8"
 	long, err := conn("bob").Query(context.Background(), endless)
 	if err != nil {
@@ -145,7 +146,7 @@ func TestQuota(t *testing.T) {
 		t.Errorf("after the end of the other: %s", got)
 	}
 
-	conn = start(coord.Quota{Bytes: 8})
+	conn = start(admission.Quota{Bytes: 8})
 	if got := ask(conn("bob"), "select sum(n) from t"); got != "6\n" { // 6 bytes
 		t.Error(got)
 	}
@@ -163,8 +164,8 @@ func TestQuota(t *testing.T) {
 
 	// A statement gives bob another quota than the flag, and a server that opens the warehouse later keeps it.
 	warehouse := t.TempDir()
-	ask(open(warehouse, coord.Quota{})("root"), "alter user bob set max_queries = 2")
-	conn = open(warehouse, coord.Quota{Queries: 1})
+	ask(open(warehouse, admission.Quota{})("root"), "alter user bob set max_queries = 2")
+	conn = open(warehouse, admission.Quota{Queries: 1})
 	for user, most := range map[string]int{"ann": 1, "bob": 2} {
 		for range most {
 			long, err := conn(user).Query(context.Background(), endless)
@@ -207,7 +208,7 @@ func TestGroupsOfTwoCoordinators(t *testing.T) {
 		groups []string
 		want   string
 	}{{0, []string{"sales/north"}, "7"}, {-1, nil, "7"}, {1, []string{"ops"}, "UNKNOWN"}, {2, []string{"sales/north"}, "7"}} {
-		if err := one.Learn(t.Context(), "ann", c.groups, now.Add(c.at*time.Minute)); err != nil {
+		if err := one.StoreGroups(t.Context(), "ann", c.groups, now.Add(c.at*time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		if got := answer(two, "ann", "select n from t"); !strings.Contains(got, c.want) {

@@ -235,7 +235,7 @@ func runScript(t *testing.T, dir, script string, logins bool) string {
 	defer instance.Close(conn)
 	var rows strings.Builder
 	for {
-		sql, rest, ended := parse.First(conn.Dialect(), script)
+		sql, rest, ended := parse.First(conn.Session.Dialect(), script)
 		if !ended {
 			return rows.String()
 		}

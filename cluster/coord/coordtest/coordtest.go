@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
@@ -33,8 +34,11 @@ func New(t testing.TB, change ...func(*coord.Config)) (c *coord.Coordinator, m *
 	kept := diskcache.NewDefault(filepath.Join(t.TempDir(), "cache"), 64<<20, time.Now)
 	base := op.Env{Cache: kept, Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, CPUSlots: &op.CPUSlots{}}
 	cfg := coord.Config{
-		Set: set, Source: source, Schedules: source, Warehouse: warehouse, Machine: m, MemoryBytes: 64 << 20, Version: "test",
-		Runner: dispatch.InProcess{Base: base}, Members: member.Fixed{{Name: "here", Slots: 2}}, Cache: kept,
+		Source: source, Schedules: source, Warehouse: warehouse, Version: "test",
+		Cluster: execution.Cluster{
+			Set: set, Machine: m, MemoryBytes: 64 << 20, Runner: dispatch.InProcess{Base: base},
+			Members: member.Fixed{{Name: "here", Slots: 2}}, Cache: kept,
+		},
 	}
 	for _, f := range change {
 		f(&cfg)

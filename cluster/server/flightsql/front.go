@@ -67,7 +67,7 @@ func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActio
 		return sendJSON(stream, client.StateOf(ss.conn))
 	case client.ActionVar:
 		name, value, _ := strings.Cut(string(cmd.Body), "=")
-		ss.conn.SetVar(name, value)
+		ss.conn.Session.SetVar(name, value)
 		return stream.Send(&flight.Result{})
 	}
 	return f.FlightServer.DoAction(cmd, stream)

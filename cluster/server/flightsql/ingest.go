@@ -108,7 +108,7 @@ func (w *ingestion) target(ctx context.Context, cmd *flightpb.CommandStatementIn
 	}
 	database := strings.ToLower(cmd.GetSchema())
 	if database == "" {
-		database = w.conn.Database()
+		database = w.conn.Session.Database()
 	}
 	snap, err := w.conn.Snapshot(ctx)
 	if err != nil {

@@ -23,9 +23,9 @@ func (ss *session) options() *flightpb.GetSessionOptionsResult {
 		return &flightpb.SessionOptionValue{OptionValue: &flightpb.SessionOptionValue_StringValue{StringValue: s}}
 	}
 	out := map[string]*flightpb.SessionOptionValue{
-		optionCatalog: text(catalogName), optionSchema: text(ss.conn.Database()), optionZone: text(ss.conn.Zone().String()),
+		optionCatalog: text(catalogName), optionSchema: text(ss.conn.Session.Database()), optionZone: text(ss.conn.Session.Zone().String()),
 	}
-	for key, value := range ss.conn.State().Settings {
+	for key, value := range ss.conn.Session.State().Settings {
 		out[key] = text(value)
 	}
 	return &flightpb.GetSessionOptionsResult{SessionOptions: out}

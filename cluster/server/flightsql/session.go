@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/stats"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -47,17 +48,17 @@ func (s *server) newSession(t token, md metadata.MD) *session {
 	ss := &session{id: t.id, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
 	ss.conn.SetClient(strings.Join(md["user-agent"], " "))
 	for key, values := range md {
-		if _, set := t.State.Settings[key]; !set && coord.IsSetting(key) {
-			ss.conn.Option(key, values[len(values)-1])
+		if _, set := t.State.Settings[key]; !set && sessions.IsSetting(key) {
+			ss.conn.Session.Option(key, values[len(values)-1])
 		}
 	}
-	ss.conn.Resume(t.State)
+	ss.conn.Session.Resume(t.State)
 	return ss
 }
 
 // current returns the token for the present state of the session.
 func (ss *session) current() token {
-	state := ss.conn.State()
+	state := ss.conn.Session.State()
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if !reflect.DeepEqual(state, ss.token.State) {
@@ -83,7 +84,7 @@ func (s *server) resume(t token, md metadata.MD) *session {
 	defer ss.mu.Unlock()
 	if t.Changes > ss.token.Changes { // another coordinator has served the client meanwhile
 		ss.token = t
-		ss.conn.Resume(t.State)
+		ss.conn.Session.Resume(t.State)
 	}
 	return ss
 }

@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/timezone"
@@ -24,11 +24,11 @@ import (
 
 // token identifies a client. It has the state of the client's session, so that another or a restarted coordinator can continue the session.
 type token struct {
-	user, id    string
-	users       *auth.Users // who sign it; nil where nobody logs in
-	Changes     int         `json:"n,omitempty"` // how often the state has changed
-	Login       int64       `json:"l,omitempty"` // when the user has logged in, in seconds of Unix time
-	coord.State             // as of then
+	user, id       string
+	users          *auth.Users // who sign it; nil where nobody logs in
+	Changes        int         `json:"n,omitempty"` // how often the state has changed
+	Login          int64       `json:"l,omitempty"` // when the user has logged in, in seconds of Unix time
+	sessions.State             // as of then
 }
 
 // key is what the server knows the session of t by: nobody gets at that of another user.
@@ -48,7 +48,7 @@ const (
 func (t token) text() string {
 	b, err := json.Marshal(t)
 	if err != nil || len(b) > maxState {
-		b, _ = json.Marshal(token{Login: t.Login, State: coord.State{Database: t.Database, Zone: t.Zone, InTransaction: t.InTransaction}}) // strings can always be written
+		b, _ = json.Marshal(token{Login: t.Login, State: sessions.State{Database: t.Database, Zone: t.Zone, InTransaction: t.InTransaction}}) // strings can always be written
 	}
 	text := base64.RawURLEncoding.EncodeToString([]byte(t.user + ":" + t.id + ":" + string(b)))
 	if t.users != nil {

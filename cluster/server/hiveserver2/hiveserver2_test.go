@@ -24,6 +24,7 @@ import (
 	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/connectors"
@@ -52,9 +53,12 @@ func serve(t *testing.T, users *auth.Users, certificates ...tls.Certificate) *wo
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}}
 	w := &world{coord: coord.New(coord.Config{
-		Set: set, Source: source, Warehouse: warehouse, Machine: m, MemoryBytes: 64 << 20, Version: "test",
-		Runner:  dispatch.InProcess{Base: op.Env{Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1 << 10}},
-		Members: member.Fixed{{Name: "here", Slots: 2}},
+		Source: source, Warehouse: warehouse, Version: "test",
+		Cluster: execution.Cluster{
+			Set: set, Machine: m, MemoryBytes: 64 << 20,
+			Runner:  dispatch.InProcess{Base: op.Env{Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1 << 10}},
+			Members: member.Fixed{{Name: "here", Slots: 2}},
+		},
 	})}
 	now := func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load()) * time.Second) }
 	cfg := Config{Coordinator: w.coord, Version: "test", Users: users, Now: now}
@@ -324,7 +328,7 @@ func TestLostClient(t *testing.T) {
 			execute(t, to, session, forever, true)
 		} else {
 			go func() {
-				for len(w.coord.Queries()) == 0 {
+				for len(w.coord.Tracker.Running()) == 0 {
 					time.Sleep(time.Millisecond)
 				}
 				conn.Close()
@@ -337,9 +341,9 @@ func TestLostClient(t *testing.T) {
 		if async {
 			conn.Close()
 		}
-		for end := time.Now().Add(20 * time.Second); len(w.coord.Queries()) > 0 || w.open() > 0; time.Sleep(5 * time.Millisecond) {
+		for end := time.Now().Add(20 * time.Second); len(w.coord.Tracker.Running()) > 0 || w.open() > 0; time.Sleep(5 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatalf("after the client has gone %d statements run in %d sessions", len(w.coord.Queries()), w.open())
+				t.Fatalf("after the client has gone %d statements run in %d sessions", len(w.coord.Tracker.Running()), w.open())
 			}
 		}
 	}

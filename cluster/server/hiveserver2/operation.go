@@ -243,7 +243,7 @@ func (o *operation) fetch(ctx context.Context, most int64, fromFirst bool) (set 
 		}
 		rec.Release()
 	}
-	set = &hiveserver2pb.TRowSet{StartRowOffset: o.given, Rows: []*hiveserver2pb.TRow{}, Columns: columns(o.schema, page, o.session.conn.Zone())}
+	set = &hiveserver2pb.TRowSet{StartRowOffset: o.given, Rows: []*hiveserver2pb.TRow{}, Columns: columns(o.schema, page, o.session.conn.Session.Zone())}
 	o.given += rows
 	return set, !o.last || len(o.rows) > 0, nil
 }

@@ -106,7 +106,7 @@ const (
 func (ss *session) configure(ctx context.Context, given map[string]string) error {
 	for key, value := range given {
 		if name, ok := strings.CutPrefix(key, hivevarKey); ok {
-			ss.conn.SetVar(name, value)
+			ss.conn.Session.SetVar(name, value)
 			continue
 		}
 		name, prefixed := strings.CutPrefix(key, hiveconfKey)
@@ -120,7 +120,7 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 			if err := settings.Check(name, value); err != nil {
 				return err
 			}
-			ss.conn.Option(name, value)
+			ss.conn.Session.Option(name, value)
 		}
 	}
 	if database := given[useDatabase]; database != "" {

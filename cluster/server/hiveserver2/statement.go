@@ -14,8 +14,8 @@ func (c *client) executeStatement(ctx context.Context, req *hiveserver2pb.TExecu
 		return &hiveserver2pb.TOperationResp{Status: failed(err, "")}
 	}
 	timeout := time.Duration(min(max(req.GetQueryTimeout(), 0), int64(time.Duration(1<<62)/time.Second))) * time.Second
-	o := ss.begin(hiveserver2pb.TOperationType_EXECUTE_STATEMENT, req.Statement, ss.conn.ReturnsRows(req.Statement), c.server.cfg.Now(), func(o *operation) error {
-		restore, err := ss.conn.Overlay(req.ConfOverlay)
+	o := ss.begin(hiveserver2pb.TOperationType_EXECUTE_STATEMENT, req.Statement, ss.conn.Session.ReturnsRows(req.Statement), c.server.cfg.Now(), func(o *operation) error {
+		restore, err := ss.conn.Session.Overlay(req.ConfOverlay)
 		if err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (c *client) getQueryID(_ context.Context, req *hiveserver2pb.TOperationReq)
 	}
 	defer done()
 	if !o.isReady() {
-		id, _ := o.session.conn.Underway()
+		id, _ := o.session.conn.Current()
 		return &hiveserver2pb.TGetQueryIdResp{QueryId: id}
 	}
 	return &hiveserver2pb.TGetQueryIdResp{QueryId: o.queryID}

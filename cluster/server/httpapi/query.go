@@ -24,6 +24,8 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/server/metadata"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/planner/parse"
@@ -70,7 +72,7 @@ func (q *request) serve(r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	ctx := coord.WithTrace(r.Context(), r.Header.Get("traceparent"))
+	ctx := tracker.WithTrace(r.Context(), r.Header.Get("traceparent"))
 	switch accept := r.Header.Get("Accept"); {
 	case strings.Contains(accept, "arrow"):
 		q.out.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
@@ -101,11 +103,11 @@ func (q *request) runScript(ctx context.Context, format string) (err error) {
 		if len(schema.Fields()) == 0 {
 			return render.Write(out, "null", schema, render.Options{}, rows)
 		}
-		return render.Write(out, format, schema, render.Options{Cells: render.Cells{Zone: q.conn.Zone()}, Header: true}, rows)
+		return render.Write(out, format, schema, render.Options{Cells: render.Cells{Zone: q.conn.Session.Zone()}, Header: true}, rows)
 	}
 	for rest, more := q.body, true; more && err == nil; {
 		var sql string
-		if sql, rest, more = parse.First(q.conn.Dialect(), rest); !more {
+		if sql, rest, more = parse.First(q.conn.Session.Dialect(), rest); !more {
 			sql = rest
 		}
 		if !parse.Blank(sql) {
@@ -189,16 +191,16 @@ func applyParameters(conn *coord.Conn, query url.Values) error {
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		switch hint := diag.DidYouMean(strings.ToLower(key), []string{database}); {
 		case key == database:
-		case coord.IsSetting(key):
-			conn.Option(key, query[key][len(query[key])-1])
+		case sessions.IsSetting(key):
+			conn.Session.Option(key, query[key][len(query[key])-1])
 		case hint != "" || strings.EqualFold(key, database):
 			return diag.Errorf(diag.Config, "there is no parameter %q", key).WithHint("did you mean %q?", database)
 		default:
-			conn.Warn(fmt.Sprintf("the parameter %q has no effect: a request takes database and settings", key))
+			conn.Session.Warn(fmt.Sprintf("the parameter %q has no effect: a request takes database and settings", key))
 		}
 	}
 	if db := query.Get(database); db != "" {
-		conn.Resume(coord.State{Database: db})
+		conn.Session.Resume(sessions.State{Database: db})
 	}
 	return nil
 }

@@ -47,11 +47,11 @@ func Queries(c *coord.Coordinator, authenticated bool) http.Handler {
 // running returns the statements of a user, or all of them for an administrator.
 func running(c *coord.Coordinator, user string, all bool) []runningQuery {
 	out := []runningQuery{}
-	for _, r := range c.Queries() {
+	for _, r := range c.Tracker.Running() {
 		if !all && r.User != user {
 			continue
 		}
-		p := r.Shown()
+		p := r.VisibleProgress()
 		if all {
 			p = r.Progress()
 		}

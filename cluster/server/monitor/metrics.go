@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op"
@@ -163,7 +164,7 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 		now(nodes, float64(count), key[0], key[1])
 	}
 	if n.Coordinator != nil {
-		load := n.Coordinator.Load()
+		load := n.Coordinator.Tracker.Load()
 		now(statements, float64(load.Running), history.Running)
 		now(statements, float64(load.Queued), history.Queued)
 		now(tasks, float64(load.Tasks))
@@ -193,7 +194,7 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 }
 
 func (n Node) collectReports(out chan<- prometheus.Metric) {
-	failed, late, ok, err := n.Coordinator.Behind(context.Background())
+	failed, late, ok, err := scheduler.Behind(context.Background(), n.Coordinator)
 	switch {
 	case err != nil:
 		out <- prometheus.NewInvalidMetric(reports, err)

@@ -20,6 +20,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -205,8 +207,8 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 		return
 	}
-	q := &query{id: s.coord.NewID(), asked: s.now(), session: ses, pages: make(chan page, 2)}
-	q.ctx, q.cancel = context.WithCancelCause(coord.WithTrace(context.Background(), r.Header.Get("traceparent")))
+	q := &query{id: s.coord.Tracker.NewID(), asked: s.now(), session: ses, pages: make(chan page, 2)}
+	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(context.Background(), r.Header.Get("traceparent")))
 	s.mu.Lock()
 	s.running[q.id] = q
 	s.mu.Unlock()
@@ -296,19 +298,19 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 			return false
 		}
 	}
-	before := conn.State()
+	before := conn.Session.State()
 	a, res, err := start(q.ctx, conn, q.id, sql)
 	if err != nil {
 		send(page{done: true, err: err, text: a.text})
 		return
 	}
 	defer res.Close() // its error has come out of Next
-	style := style{parametric: q.session.parametric, zone: conn.Zone()}
-	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.State(), prepared: conn.PreparedTexts()})}
+	style := style{parametric: q.session.parametric, zone: conn.Session.Zone()}
+	p := page{headers: q.session.headers(change{statement: a.statement, base: base, before: before, after: conn.Session.State(), prepared: conn.Session.PreparedTexts()})}
 	if len(res.Schema.Fields()) == 0 {
 		p.update, p.changed, p.done, p.summary = a.updateType(), res.Summary().Changed, true, res.Summary()
 		p.columns, p.rows = []column{style.column(arrow.Field{Name: "rows", Type: datatype.BigInt})}, fmt.Appendf(nil, "[%d]", p.changed)
-		if coord.OfSession(a.statement) {
+		if sessions.Handles(a.statement) {
 			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true]")
 		}
 		send(p)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -38,7 +39,7 @@ type session struct {
 const (
 	varPrefix       = "hivevar:"       // a variable
 	keyPrefix       = "hiveconf:"      // a key of SET that has no effect by itself
-	insertsProperty = "winnow:inserts" // coord.State.Inserts
+	insertsProperty = "winnow:inserts" // sessions.State.Inserts
 	// transactionProperty is set while a transaction is open. A cursor of the Python client ignores the ID of a transaction that it has begun
 	// with a statement, and its writes would be committed in spite of a ROLLBACK.
 	transactionProperty = "winnow:transaction"
@@ -109,9 +110,9 @@ func keyOf(name string) string {
 func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.Conn, base map[string]string) {
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
-	n.Option(settings.Dialect.Key, "athena")
-	n.Option(settings.TimeZone.Key, s.zone)
-	base = n.State().Settings
+	n.Session.Option(settings.Dialect.Key, "athena")
+	n.Session.Option(settings.TimeZone.Key, s.zone)
+	base = n.Session.State().Settings
 	keys, inserts := map[string]string{}, 0
 	for _, name := range slices.Sorted(maps.Keys(s.properties)) {
 		value := s.properties[name]
@@ -119,35 +120,35 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 		count, err := strconv.Atoi(value)
 		switch key := keyOf(name); {
 		case isVariable:
-			n.SetVar(unescaped(variable), value)
+			n.Session.SetVar(unescaped(variable), value)
 		case name == insertsProperty && err == nil:
 			inserts = count
 		case name == transactionProperty:
 			s.inTransaction = true
 		case !strings.HasPrefix(name, keyPrefix):
-			n.SetProperty(name, value)
+			n.Session.SetProperty(name, value)
 		case settings.Find(key) != nil || settings.Own(key):
-			n.SetProperty(key, value)
+			n.Session.SetProperty(key, value)
 		default: // its SET has given the warning
 			keys[key] = value
 		}
 	}
-	state := n.State()
+	state := n.Session.State()
 	maps.Copy(state.Settings, keys)
 	state.Database, state.Inserts, state.InTransaction = s.database(ctx, n), inserts, s.inTransaction
-	n.Resume(state)
+	n.Session.Resume(state)
 	for name, text := range s.prepared {
-		n.SetPrepared(strings.ToLower(unescaped(name)), text)
+		n.Session.SetPrepared(strings.ToLower(unescaped(name)), text)
 	}
 	for _, name := range s.idle {
-		n.Warn("the header " + name + " has no effect in winnow")
+		n.Session.Warn("the header " + name + " has no effect in winnow")
 	}
 	return n, base
 }
 
 // database returns the database that the catalog and the schema of the headers name. It need not exist: tools connect to a schema to create it.
 func (s *session) database(ctx context.Context, n *coord.Conn) string {
-	within, attached := s.catalog+"."+s.schema, n.Dialect().Catalog
+	within, attached := s.catalog+"."+s.schema, n.Session.Dialect().Catalog
 	switch {
 	case s.catalog == "system" && s.schema != "" && s.schema != systables.InformationSchema:
 		return within
@@ -156,7 +157,7 @@ func (s *session) database(ctx context.Context, n *coord.Conn) string {
 			return within
 		}
 	case s.catalog != "" && s.catalog != "system" && !ast.OwnCatalog(s.catalog):
-		n.Warn(fmt.Sprintf("there is no catalog %q: tables are looked up in %s", s.catalog, systables.CatalogName))
+		n.Session.Warn(fmt.Sprintf("there is no catalog %q: tables are looked up in %s", s.catalog, systables.CatalogName))
 	}
 	return s.schema
 }
@@ -165,7 +166,7 @@ func (s *session) database(ctx context.Context, n *coord.Conn) string {
 type change struct {
 	statement     ast.Statement
 	base          map[string]string // see connect
-	before, after coord.State
+	before, after sessions.State
 	prepared      map[string]string // afterwards
 }
 

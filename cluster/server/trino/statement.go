@@ -28,7 +28,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a asked, res 
 		return a, nil, err
 	}
 	if e, ok := st.(*ast.Execute); ok {
-		if a.text, a.statement, err = conn.Executed(e); err != nil {
+		if a.text, a.statement, err = conn.Session.Executed(e); err != nil {
 			return a, nil, conn.Refuse(ctx, text, err)
 		}
 		if e.Name.Pos = (ast.Pos{}); len(e.Args) == 0 && coord.CountParams(a.statement) == 0 { // the places stay those in a.text
@@ -94,12 +94,12 @@ func describedTable(st ast.Statement) *ast.QName {
 // columnsOf replaces described, which has Hive's description of a table, by Trino's.
 func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
 	for _, text := range described.Summary().Stats.GetWarnings() {
-		conn.Warn(text)
+		conn.Session.Warn(text)
 	}
 	if err := described.Close(); err != nil {
 		return nil, err
 	}
-	sql := systables.ShowColumns(cmp.Or(table.Database(), conn.Database()), table.Name())
+	sql := systables.ShowColumns(cmp.Or(table.Database(), conn.Session.Database()), table.Name())
 	list, err := parse.Parse(dialect.Athena, sql)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/winnowdb/winnow/cluster/scheduler"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -26,11 +27,11 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	var out struct {
 		Error *fault `json:"error,omitempty"`
 	}
-	do := conn.Rehearse
+	do := scheduler.DryRun
 	if in.Again {
-		do = conn.Again
+		do = scheduler.Rerun
 	}
-	if err := do(r.Context(), in.Run, own); err != nil {
+	if err := do(r.Context(), s.cfg.Coordinator, conn, in.Run, own); err != nil {
 		out.Error = faultOf(err, "")
 	}
 	answer(w, out)

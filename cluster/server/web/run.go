@@ -15,6 +15,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -30,9 +31,9 @@ const (
 
 // request is the body of a request that runs a statement.
 type request struct {
-	Session string      `json:"session"`
-	State   coord.State `json:"state"` // of the session, as the page knows it
-	SQL     string      `json:"sql"`
+	Session string         `json:"session"`
+	State   sessions.State `json:"state"` // of the session, as the page knows it
+	SQL     string         `json:"sql"`
 }
 
 // run is a statement that the page has started, and its rows.
@@ -57,25 +58,25 @@ type run struct {
 
 // status describes a run to the page.
 type status struct {
-	ID      string      `json:"id"`
-	Query   string      `json:"query,omitempty"`
-	State   string      `json:"state"` // running, done, failed or cancelled
-	Columns []column    `json:"columns"`
-	Rows    int64       `json:"rows"`
-	Cut     bool        `json:"cut,omitempty"`
-	Seconds float64     `json:"seconds"`
-	Splits  int         `json:"splits"` // tasks that read files
-	Done    int         `json:"done"`   // of them
-	Listing bool        `json:"listing,omitempty"`
-	Bytes   int64       `json:"bytes"` // read, as stored
-	Records int64       `json:"records"`
-	Files   int64       `json:"files"`
-	Changed int64       `json:"changed,omitempty"` // rows written
-	Error   *fault      `json:"error,omitempty"`
-	Summary string      `json:"summary,omitempty"`
-	Notes   []string    `json:"notes,omitempty"` // warnings
-	Bad     []bad       `json:"bad,omitempty"`
-	Session coord.State `json:"session"`
+	ID      string         `json:"id"`
+	Query   string         `json:"query,omitempty"`
+	State   string         `json:"state"` // running, done, failed or cancelled
+	Columns []column       `json:"columns"`
+	Rows    int64          `json:"rows"`
+	Cut     bool           `json:"cut,omitempty"`
+	Seconds float64        `json:"seconds"`
+	Splits  int            `json:"splits"` // tasks that read files
+	Done    int            `json:"done"`   // of them
+	Listing bool           `json:"listing,omitempty"`
+	Bytes   int64          `json:"bytes"` // read, as stored
+	Records int64          `json:"records"`
+	Files   int64          `json:"files"`
+	Changed int64          `json:"changed,omitempty"` // rows written
+	Error   *fault         `json:"error,omitempty"`
+	Summary string         `json:"summary,omitempty"`
+	Notes   []string       `json:"notes,omitempty"` // warnings
+	Bad     []bad          `json:"bad,omitempty"`
+	Session sessions.State `json:"session"`
 	history.Avoided
 }
 
@@ -158,7 +159,7 @@ func (u *run) carryOut(ctx context.Context, s *Server) {
 		fail(err)
 		return
 	}
-	rows, err := newStored(s.cfg.Machine, res.Schema, conn.Zone())
+	rows, err := newStored(s.cfg.Machine, res.Schema, conn.Session.Zone())
 	if err != nil {
 		fail(errors.Join(err, res.Close()))
 		return
@@ -254,13 +255,13 @@ func (u *run) status(now time.Time) status {
 	select {
 	case <-u.done:
 		st.State = "done"
-		st.Session = u.session.conn.State().Shown() // browsers keep it
+		st.Session = u.session.conn.Session.State().Redacted() // browsers keep it
 	default:
 	}
 	id, progress := "", &winnowpb.Stats{}
 	if st.State == "running" {
 		// A run that waits for its turn in the session has no running statement.
-		if query, p := u.session.conn.Underway(); query != "" {
+		if query, p := u.session.conn.Current(); query != "" {
 			id, st.Splits, st.Done, st.Listing = query, p.SplitsTotal, p.SplitsDone, p.Listing
 			if p.Stats != nil {
 				progress = p.Stats
@@ -298,7 +299,7 @@ func (u *run) status(now time.Time) status {
 // fault returns the error of the run. If variables were substituted, the error has no place, because the place would be in another text than the
 // one on the page.
 func (u *run) fault() *fault {
-	if text, err := u.session.conn.Substitute(u.sql); err != nil || text != u.sql {
+	if text, err := u.session.conn.Session.Substitute(u.sql); err != nil || text != u.sql {
 		return faultOf(u.err, "")
 	}
 	return faultOf(u.err, u.sql)

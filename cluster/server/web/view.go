@@ -10,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -61,20 +62,26 @@ func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 	case "ddl":
 		out, err = ask(r.Context(), conn, "show create table "+ast.HiveName(r.FormValue("database"))+"."+ast.HiveName(r.FormValue("table")))
 	case "faults":
-		out, err = conn.Faults(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("file"), mostFaults)
+		out, err = conn.Browser().Faults(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("file"), mostFaults)
 	case "sample":
 		out, err = sample(r.Context(), conn, r.FormValue("database"), r.FormValue("table"))
 	case "running":
-		out, err = conn.Running(r.Context())
+		var statements tracker.View
+		if statements, err = conn.Statements(r.Context()); err == nil {
+			out = statements.Running()
+		}
 	case "statement":
-		out, err = conn.Statement(r.Context(), r.FormValue("of"))
+		var statements tracker.View
+		if statements, err = conn.Statements(r.Context()); err == nil {
+			out, err = statements.Find(r.FormValue("of"))
+		}
 	case "state":
 		out, err = s.state(r.Context(), conn, s.user(r))
 	case "size":
-		out, err = conn.Estimate(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("folder"))
+		out, err = conn.Browser().EstimateSize(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("folder"))
 	case "sizes":
 		most, _ := strconv.ParseInt(r.FormValue("most"), 10, 64) // 0 without
-		out, err = conn.Sizes(r.Context(), r.FormValue("database"), r.FormValue("table"), most)
+		out, err = conn.Browser().PartitionSizes(r.Context(), r.FormValue("database"), r.FormValue("table"), most)
 	default:
 		sql := views[name]
 		if sql == "" {
@@ -110,7 +117,7 @@ func ask(ctx context.Context, conn *coord.Conn, sql string) (t *table, err error
 			row := make([]*string, rec.NumCols())
 			for j, a := range rec.Columns() {
 				if !vec.IsNull(a, i) {
-					text := string(datatype.AppendTextIn(nil, a, i, conn.Zone()))
+					text := string(datatype.AppendTextIn(nil, a, i, conn.Session.Zone()))
 					row[j] = &text
 				}
 			}
@@ -128,11 +135,12 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 		Running int    `json:"running"`
 		Failed  int    `json:"failed"` // reports whose last run has failed
 		Cut     int    `json:"cut"`    // nodes and outside services that do not answer
-	}{User: user, Zone: conn.Zone().String()}
-	running, err := conn.Running(ctx)
+	}{User: user, Zone: conn.Session.Zone().String()}
+	statements, err := conn.Statements(ctx)
 	if err != nil {
 		return nil, err
 	}
+	running := statements.Running()
 	out.Running = len(running)
 	for sql, into := range map[string]*int{
 		"select last_state from information_schema.scheduled_queries where last_state = 'FAILED'": &out.Failed,
@@ -147,7 +155,7 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 		}
 		*into = len(t.Rows)
 	}
-	for _, n := range s.cfg.Coordinator.Nodes() { // sys.nodes asks each of them
+	for _, n := range s.cfg.Coordinator.Config().Members.Status() { // sys.nodes asks each of them
 		if n.Trouble != "" {
 			out.Cut++
 		}
@@ -194,7 +202,7 @@ func catalogOf(ctx context.Context, conn *coord.Conn) (any, error) {
 		Databases []string     `json:"databases"`
 		Tables    []knownTable `json:"tables"`
 		Zone      string       `json:"zone"`
-	}{Tables: []knownTable{}, Zone: conn.Zone().String()}
+	}{Tables: []knownTable{}, Zone: conn.Session.Zone().String()}
 	for name, db := range snap.Databases {
 		out.Databases = append(out.Databases, name)
 		for t := range db.Tables.All() {

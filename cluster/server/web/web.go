@@ -22,6 +22,8 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -253,7 +255,7 @@ func (s *Server) user(r *http.Request) string {
 }
 
 // session returns the session with this ID. If the server does not have it, it begins it with state, which the page has stored.
-func (s *Server) session(user, id string, state coord.State) *session {
+func (s *Server) session(user, id string, state sessions.State) *session {
 	id = user + "\x00" + id // nobody gets at another's
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -264,7 +266,7 @@ func (s *Server) session(user, id string, state coord.State) *session {
 	ss := &session{conn: s.cfg.Coordinator.Connect(user), turn: make(chan struct{}, 1)}
 	ss.conn.SetClient("page")
 	ss.failed = s.makeTables(context.Background(), ss.conn) // the session outlives the request
-	ss.conn.Resume(state)
+	ss.conn.Session.Resume(state)
 	ss.end = time.AfterFunc(idle, func() {
 		s.mu.Lock()
 		delete(s.sessions, id)
@@ -302,13 +304,13 @@ func (s *Server) price(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	conn := s.session(s.user(r), in.Session, in.State).conn
-	reads, err := conn.Price(r.Context(), in.SQL)
+	reads, err := conn.EstimateScans(r.Context(), in.SQL)
 	if err != nil {
 		answer(w, map[string]any{"error": faultOf(err, in.SQL)})
 		return
 	}
 	if reads == nil {
-		reads = []coord.Read{}
+		reads = []scans.Estimate{}
 	}
 	answer(w, map[string]any{"reads": reads})
 }

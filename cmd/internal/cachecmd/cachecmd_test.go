@@ -82,7 +82,7 @@ func TestSwitches(t *testing.T) {
 			enginetest.SortedRows(t, conn, sql)
 		}
 		_, again, err := enginetest.Rows(conn, "select sum(n) from t")
-		if err != nil || again.Kept != c.kept || again.Stats.FilesReused > 0 {
+		if err != nil || again.Cached != c.kept || again.Stats.FilesReused > 0 {
 			t.Errorf("%v: %v, %v", c, again, err)
 		}
 		enginetest.SortedRows(t, conn, "select max(n) from t")

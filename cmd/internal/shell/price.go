@@ -13,7 +13,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -46,7 +46,7 @@ func hasPrice(sql string) bool {
 
 // pricer is a Client that computes prices without EXPLAIN.
 type pricer interface {
-	Price(ctx context.Context, sql string) ([]coord.Read, error)
+	Price(ctx context.Context, sql string) ([]scans.Estimate, error)
 }
 
 // priceOf returns the price of sql. ok is false if sql reads nothing or cannot run.

@@ -239,7 +239,7 @@ func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
 // summary writes the warnings, and the last line with the figures of the statement.
 func (s *Shell) summary(sum coord.Summary) {
 	// Time spent on cached columns would count as time spent on the files that were read.
-	if sum.Stats != nil && !sum.Kept && sum.Engine == "" && sum.Stats.BytesCached == 0 {
+	if sum.Stats != nil && !sum.Cached && sum.Engine == "" && sum.Stats.BytesCached == 0 {
 		s.speed.learn(sum.Stats.BytesRead, sum.Elapsed)
 	}
 	if s.opts.Quiet || sum.Stats == nil {

@@ -1,0 +1,108 @@
+// Package access authorizes statements. It checks the privileges of the user, the paths that a statement names, and tables that share files, and it
+// shows each user only their part of the catalog. What a privilege allows is defined in planner/privileges; the binder checks the tables of queries.
+//
+// Read Checker first.
+package access
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Rules says who may do what.
+type Rules struct {
+	// Rights returns the privileges of all users. It is called for each statement. nil: there is no authentication, and everybody may do everything.
+	Rights func() *privileges.Policy
+	// Paths are the folders and URLs below which statements may name paths; nil: any.
+	Paths []string
+}
+
+// Authenticates reports whether users are authenticated, so that their privileges are known.
+func (r Rules) Authenticates() bool { return r.Rights != nil }
+
+// PrivilegesOf returns the privileges of a user in a snapshot; nil without authentication.
+func (r Rules) PrivilegesOf(user string, snap *catalog.Snapshot) *privileges.Set {
+	if r.Rights == nil {
+		return nil
+	}
+	return r.Rights().Of(user, snap)
+}
+
+// unrestricted reports whether every user may name every path.
+func (r Rules) unrestricted() bool { return r.Rights == nil && r.Paths == nil }
+
+// Host is what a Checker needs of the statement that it checks.
+type Host interface {
+	// Env returns the environment in which the names of the statement are resolved.
+	Env(ctx context.Context) (*ddl.Env, error)
+	// Snapshot returns the catalog as the statement sees it.
+	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
+	// Privileges returns those of the user in that snapshot; nil without authentication.
+	Privileges(ctx context.Context) (*privileges.Set, error)
+	// HideStatistics notes that the statement reads data that the user may only see in part.
+	HideStatistics()
+}
+
+// Checker authorizes one statement.
+type Checker struct {
+	Rules
+	Host      Host
+	Set       *connectors.Set
+	Source    catalog.Warehouse
+	Warehouse string // folder of managed tables
+	Session   *funcs.Session
+}
+
+// Check returns an error if the user may not run st. Statements that are not in its list are for administrators only.
+func (c *Checker) Check(ctx context.Context, st ast.Statement) error {
+	st = commands.AsRun(st, c.Session)
+	if err := c.checkPaths(ctx, st); err != nil {
+		return err
+	}
+	switch st := st.(type) {
+	case *ast.Query, *ast.Use, *ast.Set, *ast.SetSession, *ast.SetTimeZone, *ast.SetRole, *ast.Reset, *ast.Transaction,
+		*ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.KillQuery, *ast.CreateMacro, *ast.DropMacro, *ast.ReloadFunctions, *ast.Refresh, *ast.Source,
+		*ast.Grant, *ast.GrantRole, *ast.CreateRole, *ast.DropRole, *ast.AlterQuota, *ast.ShowRights:
+		return nil
+	case *ast.Explain:
+		if st.Mode == ast.ExplainAST {
+			return nil
+		}
+		return c.Check(ctx, st.Statement)
+	}
+	r, err := c.Host.Privileges(ctx)
+	if err != nil || r == nil {
+		return err
+	}
+	snap, err := c.Host.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if st, ok := st.(*ast.Msck); ok {
+		if t := snap.Table(cmp.Or(st.Name.Database(), c.Session.Database), st.Name.Name()); t != nil && !r.SeesAll(t) {
+			c.Host.HideStatistics() // its warnings name folders
+		}
+	}
+	return r.Allows(st, snap, c.Session.Database)
+}
+
+// denied returns the error for an action that the user may not do on something that they can see.
+func denied(n ast.Node, format string, args ...any) *diag.Error {
+	return diag.At(n.Span(), diag.Denied, format, args...)
+}
+
+// Restrict makes the binder check the paths and the shared files that it finds.
+func (c *Checker) Restrict(ctx context.Context, env *bind.Env) {
+	env.Place = func(r *privileges.Set, path string) error { return c.checkPath(ctx, r, path) }
+	env.Files = func(r *privileges.Set, t *catalog.Table) error { return c.checkShared(ctx, r, t, false) }
+}

@@ -1,0 +1,98 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// VisibleCatalog returns the part of whole that a user may see. That is all of it without authentication.
+func (r Rules) VisibleCatalog(whole catalog.Warehouse, user string) catalog.Warehouse {
+	if r.Rights == nil {
+		return whole
+	}
+	return &visibleCatalog{Warehouse: whole, user: user, policy: r.Rights}
+}
+
+// visibleCatalog is the catalog as the user of a connection may see it. Names, lists and hints come from it, so no other code needs to hide anything.
+type visibleCatalog struct {
+	catalog.Warehouse
+	user   string
+	policy func() *privileges.Policy
+
+	mu          sync.Mutex
+	whole, part *catalog.Snapshot  // the last snapshot that was loaded, and its visible part
+	by          *privileges.Policy // the policy that part was made with
+}
+
+// Load implements catalog.Source.
+func (s *visibleCatalog) Load(ctx context.Context) (*catalog.Snapshot, error) {
+	if err := s.replaceUsers(ctx); err != nil {
+		return nil, err
+	}
+	whole, err := s.Warehouse.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.show(whole), nil
+}
+
+// Hold implements catalog.Warehouse.
+func (s *visibleCatalog) Hold(ctx context.Context) (*catalog.Snapshot, func(), error) {
+	if err := s.replaceUsers(ctx); err != nil {
+		return nil, nil, err
+	}
+	whole, release, err := s.Warehouse.Hold(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return s.show(whole), release, nil
+}
+
+// replaceUsers revokes the privileges of removed users whose names have been given out again. The users file changes without the catalog, so this comes
+// before anybody reads or grants a privilege.
+func (s *visibleCatalog) replaceUsers(ctx context.Context) error {
+	for name, at := range s.policy().Replaced {
+		snap, err := s.Warehouse.Load(ctx)
+		if err != nil {
+			return err
+		}
+		change := catalog.ReplaceUser{Name: name, Removed: at}
+		if change.Applied(snap) {
+			continue
+		}
+		// A read-only catalog keeps the old privileges. Only that user is refused then.
+		if err := s.Warehouse.Apply(ctx, nil, change); err != nil && (diag.KindOf(err) != diag.Denied || strings.EqualFold(name, s.user)) {
+			return fmt.Errorf("end the rights of the earlier user %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (s *visibleCatalog) show(whole *catalog.Snapshot) *catalog.Snapshot {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.policy(); s.whole != whole || s.by != p {
+		s.whole, s.by, s.part = whole, p, p.Of(s.user, whole).Catalog()
+	}
+	return s.part
+}
+
+// StoreGroups stores the groups that a user has at authentication, for all coordinators and for scheduled queries, which run while the user is away.
+func StoreGroups(ctx context.Context, source catalog.Warehouse, user string, groups []string, at time.Time) error {
+	snap, err := source.Load(ctx)
+	if err != nil {
+		return err
+	}
+	change := catalog.ChangeGroups{User: user, Groups: catalog.Groups{Names: groups, At: at}}
+	if !snap.NewGroups(change) {
+		return nil
+	}
+	return source.Apply(ctx, nil, change)
+}

@@ -1,0 +1,87 @@
+package access
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// checkTargets is checkShared for the tables that st uses in other ways than by a query, which the binder checks.
+func (c *Checker) checkTargets(ctx context.Context, st ast.Statement) error {
+	targets := targetsOf(st)
+	if len(targets) == 0 || c.Rights == nil {
+		return nil
+	}
+	env, err := c.Host.Env(ctx)
+	if err != nil {
+		return err
+	}
+	for _, target := range targets {
+		t, _ := env.Table(*target.Table)
+		if t == nil { // the statement itself reports why
+			continue
+		}
+		if err := c.checkShared(ctx, env.Bind.Rights, t, target.Overwrite); err != nil {
+			return diag.Place(err, target.Table.Span())
+		}
+	}
+	return nil
+}
+
+// targetsOf returns the tables whose files st changes or lists. Overwrite is set for those that lose files.
+func targetsOf(st ast.Statement) (all []ast.InsertTarget) {
+	add := func(name *ast.QName, removes bool) {
+		if name != nil {
+			all = append(all, ast.InsertTarget{Table: name, Overwrite: removes})
+		}
+	}
+	switch st := st.(type) {
+	case *ast.Insert:
+		add(st.Target.Table, st.Target.Overwrite)
+	case *ast.MultiInsert:
+		for _, insert := range st.Inserts {
+			add(insert.Target.Table, insert.Target.Overwrite)
+		}
+	case *ast.Load:
+		add(&st.Table, st.Overwrite)
+	case *ast.Truncate:
+		add(&st.Name, true)
+	case *ast.Delete:
+		add(&st.Table, true)
+	case *ast.CreateTable:
+		if st.OrReplace && st.As != nil && st.Location != "" {
+			add(&st.Name, true)
+		}
+	case *ast.Msck:
+		add(&st.Name, false)
+	case *ast.Show:
+		if st.Kind == ast.ShowPartitions {
+			add(st.Table, false)
+		}
+	case *ast.AlterTable:
+		switch a := st.Action.(type) {
+		case *ast.DropPartitions, *ast.RenamePartition:
+			add(&st.Name, true)
+		case *ast.ExchangePartition:
+			add(&st.Name, false)
+			add(&a.With, true)
+		}
+	}
+	return all
+}
+
+// checkShared returns an error if t lets the user of r bypass the privileges of another table with the same files. It is called at each use of t,
+// since privileges can be revoked, and the other table can be made later.
+func (c *Checker) checkShared(ctx context.Context, r *privileges.Set, t *catalog.Table, removes bool) error {
+	if r == nil || !r.MayShare(t, removes) {
+		return nil
+	}
+	owners, err := c.Source.Owners(ctx, catalog.Question{Of: t})
+	if err != nil {
+		return err
+	}
+	return r.CheckShared(t, owners, new(catalog.Resolver).Folder(c.Warehouse), removes)
+}

@@ -1,0 +1,71 @@
+package admission
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Quota limits what one user may run. 0 is no limit. Administrators, scheduled queries and the web UI's own queries have no quota.
+type Quota struct {
+	Queries int   // that run or wait at once
+	Bytes   int64 // that queries read in a day of UTC, as they are stored
+}
+
+// Of returns the quota of a user: what ALTER USER and ALTER ROLE have set, else q.
+func (q Quota) Of(r *privileges.Set) Quota {
+	if r == nil || r.Admin() {
+		return Quota{}
+	}
+	own := r.Quota()
+	if own.Queries != nil {
+		q.Queries = int(*own.Queries)
+	}
+	if own.Bytes != nil {
+		q.Bytes = *own.Bytes
+	}
+	return q
+}
+
+// Usage counts the bytes that each user has read on the current day of UTC. The zero value is ready for use.
+type Usage struct {
+	mu    sync.Mutex
+	day   string
+	bytes map[string]int64
+}
+
+// SameDay reports whether a and b count for the same day.
+func SameDay(a, b time.Time) bool { return dayOf(a) == dayOf(b) }
+
+func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+
+// startDay drops the counts of an earlier day. u.mu is held.
+func (u *Usage) startDay(now time.Time) {
+	if day := dayOf(now); u.day != day {
+		u.day, u.bytes = day, map[string]int64{}
+	}
+}
+
+// Add counts n bytes for a user, and returns an error if the user has used up q. With n = 0 it checks whether another query may start.
+func (u *Usage) Add(now time.Time, user string, n int64, q Quota) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.startDay(now)
+	u.bytes[user] += n
+	if sum := u.bytes[user]; q.Bytes == 0 || sum < q.Bytes || n > 0 && sum == q.Bytes {
+		return nil
+	}
+	return diag.Errorf(diag.Limit, "%s has reached the quota of bytes read in a day: %d", user, q.Bytes).
+		WithHint("the next day begins at 00:00 UTC; conditions on partitions save bytes")
+}
+
+// Today returns the bytes that each user has read today.
+func (u *Usage) Today(now time.Time) map[string]int64 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.startDay(now)
+	return maps.Clone(u.bytes)
+}

@@ -1,0 +1,120 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/summary"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// rawColumn is the name of the column that has the whole record.
+const rawColumn = "$raw"
+
+// Analyze runs ANALYZE TABLE. Only FOR COLUMNS has work to do. Scripts for Hive run it on tables of every kind and do not depend on its effect,
+// so what keeps it from building statistics is a warning.
+func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, err error) {
+	env, err := s.Env(ctx)
+	if err != nil {
+		return Outcome{}, err
+	}
+	t, err := env.DataTable(st.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if !st.ForColumns || st.NoScan {
+		return out, nil
+	}
+	if t.Handler != "" {
+		err = errors.New("its rows come from a handler, and not from files")
+	} else {
+		out.Text, err = s.BuildStatistics(ctx, t, func() (logical.Node, error) { return s.bindStatistics(ctx, st, t) })
+	}
+	if kind := diag.KindOf(err); err != nil && (ctx.Err() != nil || errors.Is(err, catalog.ErrStale) || kind == diag.Cancelled || kind == diag.Timeout) {
+		return Outcome{}, err
+	}
+	if err != nil {
+		s.Warn(fmt.Sprintf("the statistics of %s are not built: %v", t.FullName(), err))
+	}
+	return out, nil
+}
+
+// bindStatistics returns a query that reads the columns and partitions of st with the privileges of the user.
+func (s *Statement) bindStatistics(ctx context.Context, st *ast.Analyze, t *catalog.Table) (logical.Node, error) {
+	ddlEnv, err := s.Env(ctx)
+	if err != nil {
+		return nil, err
+	}
+	env := ddlEnv.Bind
+	if env.Rights != nil && !env.Rights.SeesAll(t) {
+		return nil, errors.New("you may not read all of the table")
+	}
+	sql, err := s.statisticsQuery(st, t)
+	if err != nil {
+		return nil, err
+	}
+	query, err := env.Parse(dialect.Hive, sql)
+	if err != nil {
+		return nil, err
+	}
+	env.Foreign = nil // no other engine can do this
+	return bind.Query(env, query.(*ast.Query))
+}
+
+// statisticsQuery returns a query that reads the columns and partitions of st. It warns of named columns that can have no statistics.
+func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, error) {
+	var counts, conds []string
+	count := func(name string) { counts = append(counts, "count("+ast.HiveName(name)+")") }
+	for _, c := range t.Columns {
+		if len(st.Columns) == 0 && hasStatistics(c.Type) {
+			count(c.Name)
+		}
+	}
+	for _, id := range st.Columns {
+		named := func(c catalog.Column) bool { return strings.EqualFold(c.Name, id.Name) }
+		switch i := slices.IndexFunc(t.Columns, named); {
+		case i >= 0 && hasStatistics(t.Columns[i].Type), i < 0 && id.Name == rawColumn:
+			count(id.Name)
+		case i >= 0:
+			s.Warn(fmt.Sprintf("ANALYZE leaves out %s: it builds no statistics of arrays and maps", id.Name))
+		case !slices.ContainsFunc(t.Partition, named): // the values of a partition column are known
+			s.Warn(fmt.Sprintf("ANALYZE leaves out %s: %s has no such column", id.Name, t.FullName()))
+		}
+	}
+	if len(counts) == 0 {
+		return "", errors.New("none of the columns can have any")
+	}
+	sql := fmt.Sprintf("select %s from %s.%s", strings.Join(counts, ", "), ast.HiveName(t.Database), ast.HiveName(t.Name))
+	if st.Partition != nil {
+		for _, item := range st.Partition.Items {
+			if !slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return strings.EqualFold(c.Name, item.Key.Name) }) {
+				return "", fmt.Errorf("%s is not one of its partition columns", item.Key.Name)
+			}
+			if item.Value != nil {
+				conds = append(conds, fmt.Sprintf("%s = (%s)", ast.HiveName(item.Key.Name), ast.Print(item.Value)))
+			}
+		}
+	}
+	if len(conds) > 0 {
+		sql += " where " + strings.Join(conds, " and ")
+	}
+	return sql, nil
+}
+
+// hasStatistics reports whether a column of type t, or one of its fields, can have statistics.
+func hasStatistics(t arrow.DataType) bool {
+	if s, ok := t.(*arrow.StructType); ok {
+		return slices.ContainsFunc(s.Fields(), func(f arrow.Field) bool { return hasStatistics(f.Type) })
+	}
+	return summary.Possible(t) != 0
+}

@@ -1,0 +1,37 @@
+package commands
+
+import (
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/offload"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// NewEnv returns the environment in which DDL is checked. allow refuses table definitions that the user may not make; nil allows all.
+func NewEnv(b *bind.Env, set *connectors.Set, source catalog.Warehouse, warehouse string, allow func(*catalog.Table) *diag.Error) *ddl.Env {
+	return &ddl.Env{
+		Bind: b, Source: source, Warehouse: warehouse, Now: b.Session.Now, Check: inspect.Check, Allow: allow,
+		Handler: func(name string) error {
+			if strings.EqualFold(name, SavedHandler) || strings.EqualFold(name, offload.Handler) { // winnow's own
+				name = ""
+			}
+			_, err := set.Handler(name)
+			return err
+		},
+		Absolute: func(location string) (string, error) {
+			if _, err := set.Store(location); err != nil {
+				return "", err
+			}
+			if plain := catalog.Canonical(location); connectors.Below(plain, warehouse) && !connectors.Below(location, warehouse) {
+				location = plain // only in this spelling it follows a warehouse that is moved
+			}
+			return connectors.Absolute(location)
+		},
+		Warn: b.Warn,
+	}
+}

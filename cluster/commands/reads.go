@@ -1,0 +1,30 @@
+package commands
+
+import (
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// maxRead is the most partitions of a scan that a write declares one by one.
+const maxRead = 64
+
+// NoteRead adds the folders of a scan to those that a write declares at its commit. The folder of the table stands for all partitions in it,
+// also for new ones.
+func (s *Statement) NoteRead(scan *logical.Scan) {
+	if scan.Table.Location == "" {
+		return
+	}
+	p := scan.Pruned
+	whole := p == nil || len(p.Conditions) == 0 || len(p.Partitions) > maxRead || len(p.Partitions) == p.Total || len(p.Partitions) == 0
+	if whole {
+		s.read = append(s.read, scan.Table.Location)
+	}
+	if p == nil {
+		return
+	}
+	for _, part := range p.Partitions {
+		if !whole || !connectors.Below(part.Location, scan.Table.Location) {
+			s.read = append(s.read, part.Location)
+		}
+	}
+}

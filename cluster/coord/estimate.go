@@ -1,0 +1,70 @@
+package coord
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/systables"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// EstimateScans checks a statement and returns which files it would read. It is called while a user types, so it only lists files and leaves no entry in
+// the history. The result is nil for a statement that reads no table or cannot be planned in advance.
+func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate, error) {
+	_, st, err := n.Session.Parse(sql)
+	if err != nil {
+		return nil, err
+	}
+	return n.estimateScans(ctx, st, nil, nil)
+}
+
+// estimateScans is EstimateScans of a parsed statement. ifHidden is the error for one that reads a table which the user sees only in part; it may be nil.
+func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params []expr.Expr, ifHidden error) ([]scans.Estimate, error) {
+	switch st := parsed.(type) {
+	case *ast.Query, *ast.Insert:
+	case *ast.CreateTable:
+		if st.As == nil {
+			return nil, nil
+		}
+	default:
+		return nil, nil
+	}
+	s := n.newStatement(nil, params)
+	if s.AlwaysOffloads() {
+		return nil, nil // winnow reads nothing
+	}
+	ctx = s.Context(ctx)
+	if err := s.checker().Check(ctx, parsed); err != nil {
+		return nil, err
+	}
+	bound, err := s.bindQueryOf(ctx, parsed)
+	if err == nil && s.Hidden() {
+		return nil, ifHidden
+	}
+	if err != nil || s.RemoteOnly() {
+		return nil, err
+	}
+	p, err := s.Plan(ctx, bound, nil)
+	if err != nil {
+		return nil, err
+	}
+	return s.Estimates(ctx, p)
+}
+
+// explainCost runs EXPLAIN (TYPE IO, FORMAT JSON).
+func (s *statement) explainCost(ctx context.Context, st *ast.Explain) (*Result, error) {
+	estimates, err := s.conn.estimateScans(ctx, st.Statement, s.params, planHidden(st))
+	if err != nil {
+		return nil, err
+	}
+	var cost systables.Cost
+	for _, e := range estimates {
+		cost.Add(e.Table, e.Bytes)
+	}
+	text, err := cost.JSON()
+	return s.lines(costColumn, []string{text}), err
+}
+
+// costColumn is the name of the column of explainCost.
+const costColumn = "Query Plan"

@@ -1,0 +1,149 @@
+package execution
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// admit makes all checks that need no data, and then waits for a slot.
+func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
+	if !s.executor.AllowTransform && hasTransform(p.Logical) {
+		return diag.Errorf(diag.Denied, "TRANSFORM runs commands and is off").WithHint("start winnow with --allow-transform")
+	}
+	limit := settings.MaxPartitions.Get(s.Session.Settings)
+	for _, scan := range optimize.Partitions(p.Logical) {
+		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {
+			if s.hidden { // their number is a hidden statistic
+				return diag.Errorf(diag.Limit, "more partitions would be read than %s allows", settings.MaxPartitions.Key)
+			}
+			return diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), limit).
+				WithHint("write a condition on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
+		}
+		s.OnScan(scan)
+		s.warnTwice(scan)
+		s.warnStale(scan.Table)
+		if err := s.warnDisplaced(ctx, scan); err != nil {
+			return err
+		}
+		if scan.Table.Handler != "" || scan.Table.IsPartitioned() {
+			continue
+		}
+		if err := s.checkFolder(ctx, scan.Table); err != nil {
+			return err
+		}
+	}
+	if s.Tracked.Admitted() {
+		return nil
+	}
+	if err := s.checkQuota(ctx, p.Plan); err != nil {
+		return err
+	}
+	return s.Tracked.WaitForSlot(ctx)
+}
+
+// checkQuota refuses a plan whose user has reached a quota.
+func (s *Statement) checkQuota(ctx context.Context, p *winnowpb.Plan) error {
+	if s.Scheduled || s.Tracked.Quiet {
+		return nil
+	}
+	r, err := s.Privileges(ctx)
+	if err != nil {
+		return err
+	}
+	return s.Tracked.CheckQuota(r, slices.ContainsFunc(p.Stages, func(st *winnowpb.Stage) bool { return len(st.Scans) > 0 }))
+}
+
+func hasTransform(n logical.Node) bool {
+	if _, ok := n.(*logical.Transform); ok {
+		return true
+	}
+	for _, in := range n.Inputs() {
+		if hasTransform(in) {
+			return true
+		}
+	}
+	return false
+}
+
+// warnTwice warns if two partitions of a scan have the same folder.
+func (s *Statement) warnTwice(scan *logical.Scan) {
+	if scan.Pruned == nil {
+		return
+	}
+	root := strings.TrimSuffix(scan.Table.Location, "/") + "/"
+	folder := func(p logical.Partition) string { return strings.TrimSuffix(p.Location, "/") }
+	if !slices.ContainsFunc(scan.Pruned.Partitions, func(p logical.Partition) bool { return folder(p) != root+p.Name }) {
+		return // the common case
+	}
+	seen := map[string]string{}
+	for _, p := range scan.Pruned.Partitions {
+		at := folder(p)
+		if other, ok := seen[at]; ok {
+			s.Warn(fmt.Sprintf("partitions %s and %s of %s have the same folder, so its rows are read twice: %s",
+				other, p.Name, scan.Table.FullName(), at))
+		}
+		seen[at] = p.Name
+	}
+}
+
+// warnStale warns if the cached definition of t can be out of date.
+func (s *Statement) warnStale(t *catalog.Table) {
+	if s.executor.metastore != nil && t.Catalog != "" {
+		if age := s.executor.metastore.Old(t); age > 0 {
+			s.Warn(fmt.Sprintf("the metastore does not answer: %s is read as it was %s ago", t.FullName(), age.Round(time.Second)))
+		}
+	}
+}
+
+// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is made with
+// it: outside the warehouse a missing one has been moved away, or its disk is not mounted.
+func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
+	if t.Kind == catalog.External {
+		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)
+	}
+	folder := catalog.Canonical(t.Location)
+	if t.Kind != catalog.Managed || t.Catalog != "" || s.hidden || connectors.Scheme(folder) != "" || s.executor.trash.InWarehouse(folder) {
+		return nil
+	}
+	err := splits.Missing(ctx, s.stores, t.FullName(), t.Location)
+	if diag.KindOf(err) != diag.NotFound {
+		return err
+	}
+	s.Warn(fmt.Sprintf("%s has no rows, because its folder %s does not exist", t.FullName(), t.Location))
+	return nil
+}
+
+// warnDisplaced warns if an external or projected table, or one of the partitions that a scan reads, is stored in the former folder of a managed table.
+func (s *Statement) warnDisplaced(ctx context.Context, scan *logical.Scan) error {
+	t := scan.Table
+	if t.Kind != catalog.External && !t.PathPartitioned() || t.Catalog != "" || s.hidden || s.snap == nil {
+		return nil
+	}
+	managed := s.snap.Displaced(t.Location)
+	for i := 0; managed == nil && scan.Pruned != nil && i < len(scan.Pruned.Partitions); i++ {
+		if location := scan.Pruned.Partitions[i].Location; !connectors.Below(location, t.Location) {
+			managed = s.snap.Displaced(location)
+		}
+	}
+	if managed == nil {
+		return nil
+	}
+	r, err := s.Privileges(ctx)
+	if err == nil && (r == nil || r.SeesAll(managed)) {
+		s.Warn(catalog.DisplacedWarning(managed))
+	}
+	return err
+}

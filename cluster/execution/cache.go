@@ -1,0 +1,117 @@
+package execution
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// cache returns the cache on the disk, or nil if the statement uses none.
+func (s *Statement) cache() *diskcache.Cache {
+	if !settings.Cache.Get(s.Session.Settings) {
+		return nil
+	}
+	return s.executor.Cache
+}
+
+// reusesResults reports whether the statement may use and cache results of queries, and outputs of their tasks.
+func (s *Statement) reusesResults() bool {
+	return settings.Cache.Get(s.Session.Settings) && settings.ResultCache.Get(s.Session.Settings)
+}
+
+// runCached runs p, or returns the rows from the result cache if the same plan ran over the same files. The files are listed each time, so a cached
+// result is never stale.
+func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output, error) {
+	listed, err := s.files.Splits(p.Plan)
+	if err != nil {
+		return nil, err
+	}
+	if s.executor.results.MaxBytes <= 0 || !s.reusesResults() || !resultcache.Cacheable(p.Plan) {
+		return s.start(ctx, p, listed), nil
+	}
+	plan, err := resultcache.PlanDigest(p.Plan)
+	if err != nil {
+		return nil, err
+	}
+	if all := s.list(ctx, plan, p.Plan, listed); all != nil {
+		listed = all
+		if a := s.executor.results.Get(plan, resultcache.FilesDigest(all)); a != nil {
+			out := inMemory(Schema(p.Logical), a.Rows, withParts(p, dispatch.Progress{Stats: proto.CloneOf(a.Stats)}).Stats)
+			out.Cached, out.Plan = true, p
+			return out, nil
+		}
+	}
+	r := s.start(ctx, p, listed)
+	s.fillCache(r, plan, s.Tracked.Started) // planning may have listed already
+	return r, nil
+}
+
+// list returns the files of every scan of p, reusing the listings in some. It returns nil if the cache has no result for the plan or a listing
+// fails; a run then reports that error itself.
+func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnowpb.Plan, some map[uint32]*splits.Listing) map[uint32]*splits.Listing {
+	if !s.executor.results.Has(plan) {
+		return nil
+	}
+	listed := map[uint32]*splits.Listing{}
+	scans := dispatch.ScanNodes(p)
+	for _, stage := range p.Stages {
+		for _, src := range stage.Scans {
+			l := some[src.ScanId]
+			if l == nil {
+				var err error
+				if l, err = splits.Collect(ctx, s.stores, src, scans[src.ScanId], s.Splits()); err != nil {
+					return nil
+				}
+			}
+			listed[src.ScanId] = l
+		}
+	}
+	return listed
+}
+
+// fillCache makes r copy its rows to the result cache once all of them have been read. begun is a time before the files were listed.
+func (s *Statement) fillCache(r *Output, plan resultcache.Digest, begun time.Time) {
+	running := r.Rows.(*runningRows)
+	r.Rows = &cachingRows{running, resultcache.NewWriter(s.executor.results, s.executor.Set), plan, begun}
+}
+
+// cachingRows copies the rows of a running plan for the result cache.
+type cachingRows struct {
+	*runningRows
+	writer *resultcache.Writer
+	key    resultcache.Digest
+	start  time.Time // before the files were listed
+}
+
+// Next implements Rows.
+func (c *cachingRows) Next(ctx context.Context) (arrow.Record, error) {
+	rec, err := c.runningRows.Next(ctx)
+	switch {
+	case err == nil:
+		c.writer.Add(rec)
+	case errors.Is(err, io.EOF) && !c.writer.Closed:
+		q := c.query.Load()
+		c.writer.Store(c.key, q.Listed(), q.Progress().Stats, c.start)
+	default:
+		c.writer.Stop()
+	}
+	return rec, err
+}
+
+// Close implements Rows.
+func (c *cachingRows) Close() error {
+	c.writer.Stop()
+	return c.runningRows.Close()
+}

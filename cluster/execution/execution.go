@@ -1,0 +1,191 @@
+// Package execution takes a bound query to its rows. It decides whether another engine runs it, has it optimised, makes the checks that need no
+// data, waits for a slot, and then uses the result cache or starts the plan on the workers. It does not parse, authorize or write.
+//
+// Read Statement first, then Statement.Query and Output.
+package execution
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/offload"
+	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/tracker"
+	"github.com/winnowdb/winnow/cluster/trash"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Cluster has the machines, stores and limits with which plans run.
+type Cluster struct {
+	Set              *connectors.Set
+	Machine          *sys.Machine
+	Members          member.Members
+	Runner           dispatch.Runner
+	ExchangeAddress  string        // where other workers fetch the outputs of stages; "" if all workers are in this process
+	MemoryBytes      int64         // of one query in one process; 0: no limit
+	Memory           *op.Budget    // of all queries in this process; nil: no limit
+	AllowTransform   bool          // whether TRANSFORM may be planned; workers hold the list of commands
+	NoWorkers        time.Duration // how long a query waits for a worker; 0: 10 seconds
+	Splits           splits.Config
+	BroadcastBytes   int64            // the largest table that a join sends to all workers; 0: by MemoryBytes
+	BatchRows        int64            // 0: default
+	Engines          *offload.Engines // other engines for queries; nil: none. Set has them as a handler too
+	ResultCacheBytes int64            // 0: 64 MiB, negative: no result is cached
+	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
+}
+
+// Executor has what the statements of a coordinator share. Its methods may be called from several goroutines.
+type Executor struct {
+	Cluster
+	results   *resultcache.Cache
+	trash     *trash.Trash
+	metastore CachedCatalog // nil: none
+}
+
+// CachedCatalog is a catalog that caches the tables of another catalog.
+type CachedCatalog interface {
+	// Old returns the age of the cached definition of t if it should have been refreshed and the other catalog does not respond; else 0.
+	Old(t *catalog.Table) time.Duration
+	// Refresh drops t from the cache.
+	Refresh(t *catalog.Table)
+}
+
+// broadcastPart: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
+const broadcastPart = 8
+
+// New returns an executor for the warehouse that has this trash. metastore may be nil.
+func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
+	if c.Splits.TargetBytes == 0 {
+		c.Splits = splits.DefaultConfig
+	}
+	if c.BroadcastBytes == 0 {
+		c.BroadcastBytes = 64 << 20
+		if c.MemoryBytes > 0 {
+			c.BroadcastBytes = min(c.BroadcastBytes, c.MemoryBytes/broadcastPart)
+		}
+	}
+	if c.NoWorkers == 0 {
+		c.NoWorkers = 10 * time.Second
+	}
+	if c.ResultCacheBytes == 0 {
+		c.ResultCacheBytes = resultcache.DefaultSize
+	}
+	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
+}
+
+// Request says for whom and how the plans of a statement run.
+type Request struct {
+	Session   *funcs.Session
+	Source    catalog.Warehouse  // the catalog of the connection
+	Tracked   *tracker.Statement // nil: the statement is only bound or planned
+	Scheduled bool               // it is a run of a scheduled query
+	// Policy returns the privileges of all users; nil: there is no authentication.
+	Policy func() *privileges.Policy
+	// OnScan is called with each scan of a plan that is about to run.
+	OnScan func(*logical.Scan)
+}
+
+// Statement plans and runs the queries of one statement, on one snapshot of the catalog.
+type Statement struct {
+	Request
+	Warnings []string        // for the user
+	Stats    *winnowpb.Stats // metrics of the plans that have run to their end, such as those of an INSERT
+	Guesses  sample.Guesses  // the tables that were inferred for its paths
+	// LocalOnly names an input that no other engine has: a file, or a table such as sys.queries. The binder sets it.
+	LocalOnly string
+
+	executor *Executor
+	snap     *catalog.Snapshot // nil before the first use
+	pinned   catalog.Warehouse // where plans find partitions, if the statement has several plans
+	stores   *connectors.Set   // caches the listings that were made for the last plan
+	files    *scans.Lister     // of the last plan
+
+	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
+	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
+
+	hidden    bool // see HideStatistics
+	planned   bool // planning has begun, so the names are bound
+	continues bool // the statement goes on after its plan has run
+	analyzing bool // the plan runs only to build statistics
+	isPart    bool // this is a copy of the statement that runs a part of its plan first, with the same listings
+}
+
+// NewStatement returns the state for the plans of one statement.
+func (e *Executor) NewStatement(r Request) *Statement {
+	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e}
+}
+
+// BindEnv returns an environment for the binder with the snapshot and the privileges of the statement. What the binder finds is reported to s.
+func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
+	snap, err := s.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.Privileges(ctx)
+	if err != nil {
+		return nil, err
+	}
+	env := &bind.Env{
+		Snapshot: snap, Session: s.Session, Rights: r, Closed: s.HideStatistics, Warn: s.Warn,
+		Rows:         func(n logical.Node) (*expr.Literal, error) { return s.rowsFirst(ctx, n) },
+		Incomparable: s.Guesses.Compared, Expanded: s.Guesses.Starred, Outer: s.Guesses.Passed,
+	}
+	if s.MayOffload() {
+		env.Foreign = func(refused error) { s.remoteOnly = refused }
+	}
+	return env, nil
+}
+
+// Context returns ctx with the settings of the statement, which stores and handlers read.
+func (s *Statement) Context(ctx context.Context) context.Context {
+	return settings.NewContext(ctx, s.Session.Settings)
+}
+
+// Warn adds a warning for the user.
+func (s *Statement) Warn(text string) { s.Warnings = append(s.Warnings, text) }
+
+// AddStats adds the metrics and warnings of the statement so far to stats, and returns it.
+func (s *Statement) AddStats(stats *winnowpb.Stats) *winnowpb.Stats {
+	op.MergeStats(stats, s.Stats)
+	for _, text := range s.Tracked.RedactAll(s.Warnings...) {
+		op.MergeStats(stats, &winnowpb.Stats{Warnings: []string{text}})
+	}
+	return stats
+}
+
+// Finish adds the metrics and warnings of a completed statement to its output, whose rows are in memory.
+func (s *Statement) Finish(out *Output) {
+	out.Remote = s.remote
+	stats := out.Progress().Stats
+	ofRun := stats.Warnings // of a cached result; as in a running one, they follow those of the planner
+	stats.Warnings = nil
+	op.MergeStats(s.AddStats(stats), &winnowpb.Stats{Warnings: ofRun})
+}
+
+// Reset prepares the statement to be bound and planned again on the newest snapshot. It starts again with the given warnings.
+func (s *Statement) Reset(warnings []string) {
+	s.Release()
+	s.Warnings, s.LocalOnly, s.remoteOnly, s.remote = warnings, "", nil, nil
+}
+
+// DropMetrics forgets what an attempt has counted that failed without any effect.
+func (s *Statement) DropMetrics() {
+	s.Tracked.Rows.Store(0)
+	s.Stats = &winnowpb.Stats{}
+}

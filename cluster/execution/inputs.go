@@ -1,0 +1,36 @@
+package execution
+
+import (
+	"context"
+	"encoding/hex"
+
+	"github.com/winnowdb/winnow/cluster/resultcache"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+)
+
+// Inputs describes the files that a statement would read now.
+type Inputs struct {
+	Fingerprint string // digest of their names, sizes and versions
+	Missing     string // a partition that the statement asks for and that does not exist, or ""
+}
+
+// Inputs plans n and lists the files that it would read.
+func (s *Statement) Inputs(ctx context.Context, n logical.Node) (files Inputs, err error) {
+	p, err := s.Plan(ctx, n, nil)
+	if err != nil {
+		return files, err
+	}
+	for _, scan := range optimize.Partitions(p.Logical) {
+		if files.Missing, err = optimize.Missing(ctx, &optimize.Env{Session: s.Session, Source: s.Source}, scan); err != nil || files.Missing != "" {
+			return files, err
+		}
+	}
+	if err := s.files.ListAll(ctx, p); err != nil {
+		return files, err
+	}
+	listed, err := s.files.Splits(p.Plan)
+	d := resultcache.FilesDigest(listed)
+	files.Fingerprint = hex.EncodeToString(d[:])
+	return files, err
+}

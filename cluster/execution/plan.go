@@ -1,0 +1,141 @@
+package execution
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/discover"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/visibility"
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Plan optimises n and cuts it into stages, and reads no data for that. afterRule is called with the plan after every rule; it may be nil.
+func (s *Statement) Plan(ctx context.Context, n logical.Node, afterRule func(rule string, plan logical.Node)) (*planner.Planned, error) {
+	var each func(optimize.Step)
+	if afterRule != nil {
+		each = func(step optimize.Step) { afterRule(step.Rule, step.Plan) }
+	}
+	return s.planWith(ctx, n, each, nil)
+}
+
+// planWith is Plan, but lets parts, unless it is nil, run the parts of n whose values decide what is read.
+func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
+	if s.remoteOnly != nil && s.remote == nil {
+		return nil, s.remoteOnly
+	}
+	if err := s.Guesses.Check(ctx, n); err != nil {
+		return nil, err
+	}
+	s.planned = true
+	if !s.isPart {
+		s.stores = listing.Once(ctx, s.executor.Set)
+	}
+	s.files = scans.New(s.stores, s.Splits)
+	slots := s.slots()
+	cfg := planner.Config{
+		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now},
+		Size:   s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
+		Workers: len(s.executor.Members.Workers()), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
+		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
+	}
+	if parts != nil {
+		cfg.Row = parts.row
+	}
+	p, err := planner.Plan(ctx, n, s.Session, cfg)
+	if err != nil && diag.KindOf(err) == diag.BadValue {
+		// Pruning tests a condition with a computed bound on all partitions. The join tests it only on the rows that other conditions leave.
+		if parts != nil {
+			parts.plans, parts.read, parts.failed = nil, &winnowpb.Stats{}, err
+		}
+		cfg.RulesOff = append(cfg.RulesOff, "bounds")
+		s.files.Reset()
+		p, err = planner.Plan(ctx, n, s.Session, cfg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.Plan.Session = worker.SessionProto(s.Session)
+	return p, nil
+}
+
+// leastPartitions is the least number of partitions of a hash exchange. With more partitions a task groups, joins or sorts fewer rows at a time,
+// which needs less memory and fits into caches.
+const leastPartitions = 8
+
+// partitions returns the number of partitions of a hash exchange.
+func partitions(slots int) int { return min(max(slots, leastPartitions), 64) }
+
+// slots returns the number of tasks that can run at the same time.
+func (s *Statement) slots() (n int) {
+	for _, w := range s.executor.Members.Workers() {
+		n += w.Slots
+	}
+	return n
+}
+
+// PlanAndAdmit plans n, which can run parts of it, and waits for a slot.
+func (s *Statement) PlanAndAdmit(ctx context.Context, n logical.Node) (*planner.Planned, error) {
+	if s.pinned == nil && scansTwice(n) {
+		defer s.PinPartitions()()
+	}
+	parts := &firstParts{s: s, read: &winnowpb.Stats{}}
+	p, err := s.planWith(ctx, n, nil, parts)
+	if err == nil {
+		p.Before, p.Read = parts.plans, parts.read
+		err = s.admit(ctx, p)
+	}
+	if kind := diag.KindOf(err); err != nil && parts.failed != nil && (kind == diag.Denied || kind == diag.Limit) {
+		return nil, parts.failed // it is the reason why too many partitions would be read
+	}
+	return p, err
+}
+
+// Splits returns how the statement cuts files into splits.
+func (s *Statement) Splits() splits.Config { return s.SplitsIn(s.snap) }
+
+// SplitsIn is Splits for the files that are visible in snap.
+func (s *Statement) SplitsIn(snap *catalog.Snapshot) splits.Config {
+	cfg := s.executor.Splits
+	if bytes, ok := settings.SplitBytes.Lookup(s.Session.Settings); ok {
+		cfg.TargetBytes = bytes
+	}
+	cfg.Visible = &visibility.Filter{Snapshot: snap}
+	if s.Tracked != nil {
+		cfg.Begun = s.Tracked.Started
+	}
+	return cfg
+}
+
+// Inspect returns t with everything that is needed to read its files.
+func (s *Statement) Inspect(t *catalog.Table) inspect.Table {
+	return inspect.Table{Table: t, Set: s.executor.Set, Source: s.Source, Splits: s.Splits()}
+}
+
+// Estimates returns what each scan of p, the last plan of the statement, would read. It lists files and opens none.
+func (s *Statement) Estimates(ctx context.Context, p *planner.Planned) ([]scans.Estimate, error) {
+	return s.files.Estimates(ctx, p, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Hidden: s.hidden}, s.executor.Machine.Now())
+}
+
+// Schema returns the schema of n's rows.
+func Schema(n logical.Node) *arrow.Schema {
+	fields := n.Fields()
+	out := make([]arrow.Field, len(fields))
+	for i, f := range fields {
+		out[i] = arrow.Field{Name: f.Name, Type: f.T, Nullable: true}
+	}
+	return arrow.NewSchema(out, nil)
+}

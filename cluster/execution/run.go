@@ -1,0 +1,129 @@
+package execution
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/tracker"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// Query runs n, a SELECT whose rows go to the client. p is the plan that Offload has returned, or nil.
+func (s *Statement) Query(ctx context.Context, n logical.Node, p *planner.Planned) (out *Output, err error) {
+	if p == nil || p.Narrowed() {
+		p, err = s.PlanAndAdmit(ctx, n)
+	} else {
+		err = s.admit(ctx, p)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if out, err = s.runCached(ctx, p); err != nil || !s.Guesses.Any() {
+		return out, err
+	}
+	if running, ok := out.Rows.(interface{ holdBack(context.Context) error }); ok {
+		if err := running.holdBack(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// Execute runs n to its end, calls each with its batches, and adds its metrics to those of the statement.
+func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow.Record)) error {
+	s.continues = true
+	out, err := s.execute(ctx, n)
+	if err != nil {
+		return err
+	}
+	defer out.Close()
+	if err := s.drain(ctx, out, func(rec arrow.Record) error { each(rec); return nil }); err != nil {
+		return err
+	}
+	op.MergeStats(s.Stats, out.Progress().Stats)
+	return nil
+}
+
+// Measure runs p, which is admitted, and drops its rows. It returns their number, and the closed output for its metrics.
+func (s *Statement) Measure(ctx context.Context, p *planner.Planned) (out *Output, rows int64, err error) {
+	listed, err := s.files.Splits(p.Plan)
+	if err != nil {
+		return nil, 0, err
+	}
+	s.continues = true
+	out = s.start(ctx, p, listed)
+	defer out.Close()
+	err = s.drain(ctx, out, func(rec arrow.Record) error { rows += rec.NumRows(); return nil })
+	return out, rows, err
+}
+
+// drain calls each with the batches of out that have rows, until it returns an error. The batches are released after the call.
+func (s *Statement) drain(ctx context.Context, out *Output, each func(arrow.Record) error) error {
+	for {
+		rec, err := out.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return s.Tracked.Redact(err)
+		}
+		if rec.NumRows() > 0 {
+			err = each(rec)
+		}
+		if rec.Release(); err != nil {
+			return err
+		}
+	}
+}
+
+// execute plans n and starts it.
+func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error) {
+	p, err := s.PlanAndAdmit(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := s.files.Splits(p.Plan)
+	if err != nil {
+		return nil, err
+	}
+	return s.start(ctx, p, listed), nil
+}
+
+// start runs p. listed has the scans whose files are already listed.
+func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
+	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
+	r.proposals = s.timeProposals(p)
+	r.query.Store(s.newQuery(p, s.stores, listed))
+	ctx, r.cancel = context.WithCancelCause(ctx)
+	go r.run(ctx)
+	return &Output{Rows: r, Schema: r.schema, Running: true, Plan: p, Remote: s.remote}
+}
+
+// newQuery returns a query that runs p. It lists the scans that are not in listed by the stores of set.
+func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
+	q := dispatch.New(p.Plan, dispatch.Config{
+		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
+		ExchangeAddress: s.executor.ExchangeAddress, BatchRows: s.executor.BatchRows, Splits: s.Splits(), Listed: listed,
+		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner,
+		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
+		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
+		Read:  s.Tracked.CountRead,
+		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
+	})
+	remote := s.remote
+	s.Tracked.SetPlan(&tracker.Plan{
+		Planned: p, Query: q, Engine: remote.Identity,
+		Progress: func() dispatch.Progress { return withParts(p, remote.Count(q.Progress())) },
+	})
+	return q
+}

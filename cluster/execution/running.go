@@ -1,0 +1,214 @@
+package execution
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement passes its slot on,
+// because it is idle anyway.
+const (
+	buffered   = 4
+	slowClient = time.Second
+)
+
+// runningRows runs a plan in its own goroutine and returns the rows as they arrive. The goroutine ends when all rows have been read, or when
+// Close is called.
+type runningRows struct {
+	s      *Statement
+	plan   *planner.Planned
+	schema *arrow.Schema
+	query  atomic.Pointer[dispatch.Query] // replaced if the files have to be listed again
+	cancel context.CancelCauseFunc
+	rows   chan arrow.Record // closed at the end of the plan
+	begun  bool              // a batch has been sent
+	ended  chan error        // has the error of the plan once rows is closed
+	held   []arrow.Record    // batches that holdBack has taken from rows
+	waited bool              // err is set
+	err    error
+	// proposals are the time columns that the user gets a hint about if they would have saved reading.
+	proposals []timeProposal
+}
+
+func (r *runningRows) run(ctx context.Context) {
+	emit := func(_ uint32, rec arrow.Record) error { return r.send(ctx, rec) }
+	err := r.query.Load().Run(ctx, emit)
+	// Files were replaced after they were listed: list them again, once, if no row has been sent. A statement that writes is not repeated.
+	if diag.KindOf(err) == diag.Changed && !r.begun && !r.s.continues {
+		r.query.Store(r.s.newQuery(r.plan, listing.Once(ctx, r.s.executor.Set), nil))
+		err = r.query.Load().Run(ctx, emit)
+	}
+	if r.s.remote != nil { // what another engine has read counts for the next query: its error says nothing of this one
+		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
+	}
+	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends at once
+		r.s.Tracked.ReleaseSlot()
+	}
+	close(r.rows)
+	r.ended <- r.s.executor.Engines.WithOffloadHint(err)
+}
+
+// send hands a batch to the reader of the rows.
+func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
+	r.begun = true
+	n := rec.NumRows()
+	rec.Retain()
+	var slow <-chan time.Time
+	if !r.s.continues {
+		slow = time.After(slowClient)
+	}
+	for {
+		var err error
+		select {
+		case r.rows <- rec:
+			r.s.Tracked.Rows.Add(n)
+			return nil
+		case <-slow: // once
+			err = r.yieldSlot()
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+		if err != nil {
+			rec.Release()
+			return err
+		}
+	}
+}
+
+// yieldSlot passes the statement's slot and its memory on to others.
+func (r *runningRows) yieldSlot() error {
+	r.s.Tracked.ReleaseSlot()
+	return r.query.Load().Slow()
+}
+
+// The first rows of a query by path are held back, until they are that many bytes or the first has waited that long.
+const (
+	heldBytes = 64 << 20
+	heldTime  = 2 * time.Second
+)
+
+// holdBack waits until the plan has ended or has enough rows to send. If it has ended because an inferred table does not fit its files, holdBack
+// drops the rows and returns that error, so that the statement can begin again.
+func (r *runningRows) holdBack(ctx context.Context) error {
+	var late <-chan time.Time
+	for size := int64(0); size < heldBytes; {
+		select {
+		case rec, ok := <-r.rows:
+			if !ok {
+				return r.takeMisfit()
+			}
+			if r.held, size = append(r.held, rec), size+vec.Size(rec); late == nil && rec.NumRows() > 0 {
+				late = time.After(heldTime)
+			}
+		case <-late:
+			return nil
+		case <-ctx.Done():
+			return nil // Next reports it
+		}
+	}
+	return nil
+}
+
+// takeMisfit returns the error of a plan that has ended if it is a misfit, and otherwise leaves it for wait.
+func (r *runningRows) takeMisfit() error {
+	err := <-r.ended
+	if !isMisfit(err) {
+		r.ended <- err
+		return nil
+	}
+	r.cancel(err)
+	r.dropHeld()
+	return err
+}
+
+func isMisfit(err error) bool {
+	var d *diag.Error
+	return errors.As(err, &d) && d.Misfit != nil
+}
+
+func (r *runningRows) dropHeld() {
+	for _, rec := range r.held {
+		rec.Release()
+	}
+	r.held = nil
+}
+
+// Next implements Rows.
+func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
+	if len(r.held) > 0 {
+		rec := r.held[0]
+		r.held = r.held[1:]
+		defer rec.Release()
+		return dispatch.Relabel(rec, r.schema), nil
+	}
+	select {
+	case rec, ok := <-r.rows:
+		if ok {
+			defer rec.Release()
+			return dispatch.Relabel(rec, r.schema), nil
+		}
+		if err := r.wait(); err != nil {
+			return nil, err
+		}
+		return nil, io.EOF
+	case <-ctx.Done():
+		r.cancel(context.Cause(ctx))
+		return nil, context.Cause(ctx)
+	}
+}
+
+// Close implements Rows.
+func (r *runningRows) Close() error {
+	r.cancel(errClosed)
+	r.dropHeld()
+	for rec := range r.rows {
+		rec.Release()
+	}
+	if err := r.wait(); err != nil && !errors.Is(err, errClosed) && !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return nil
+}
+
+// wait returns the error of the plan after its end, and ends the statement.
+func (r *runningRows) wait() error {
+	if !r.waited {
+		r.err, r.waited = <-r.ended, true
+		if !r.s.continues {
+			r.s.Tracked.End(outcome(r.err))
+		}
+	}
+	return r.err
+}
+
+// Progress implements Rows. The planner's warnings come before those of the run.
+func (r *runningRows) Progress() dispatch.Progress {
+	p := withParts(r.plan, r.s.remote.Count(r.query.Load().Progress()))
+	p.Stats.Warnings = append(p.Stats.Warnings, timeHints(r.proposals, p)...)
+	if len(r.s.Warnings)+len(p.Stats.Warnings) > 0 {
+		p.Stats.Warnings = r.s.Tracked.RedactAll(append(append([]string{}, r.s.Warnings...), p.Stats.Warnings...)...)
+	}
+	return p
+}
+
+// errClosed ends a query whose reader needs no more rows.
+var errClosed = errors.New("the result was closed")
+
+// outcome returns the error that the history shows: a query whose reader had enough has not failed.
+func outcome(err error) error {
+	if errors.Is(err, errClosed) {
+		return nil
+	}
+	return err
+}

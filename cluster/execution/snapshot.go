@@ -1,0 +1,102 @@
+package execution
+
+import (
+	"context"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/planner/privileges"
+)
+
+// Snapshot returns the catalog as the statement sees it. Its files are not removed before the statement ends.
+func (s *Statement) Snapshot(ctx context.Context) (*catalog.Snapshot, error) {
+	if s.Tracked == nil { // it reads nothing
+		return s.Source.Load(ctx)
+	}
+	if s.snap != nil {
+		return s.snap, nil
+	}
+	snap, release, err := s.Source.Hold(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.snap = snap; snap.Files != nil && snap.Files.Older {
+		older := catalog.OlderError("the catalog is older than the files of the warehouse, so tables may lack rows")
+		s.Warn(older.Msg + ": " + older.Hint)
+	}
+	s.Tracked.HoldSnapshot(release)
+	return snap, nil
+}
+
+// Release drops the snapshot of the statement. The next call of Snapshot returns the newest one.
+func (s *Statement) Release() {
+	s.snap = nil
+	s.Tracked.ReleaseSnapshot()
+}
+
+// Privileges returns those of the user in the snapshot of the statement; nil without authentication.
+func (s *Statement) Privileges(ctx context.Context) (*privileges.Set, error) {
+	if s.Policy == nil {
+		return nil, nil
+	}
+	snap, err := s.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.Policy().Of(s.Session.User, snap), nil
+}
+
+// pinnedPartitions is a warehouse that reads the partitions of each of its tables once. The branches of a multi-insert are planned one after the
+// other, and must read the same rows although a partition is added meanwhile.
+type pinnedPartitions struct {
+	catalog.Warehouse
+	mu    sync.Mutex
+	lists map[string]arrow.Record // by the full name of the table
+}
+
+// Partitions implements catalog.Source.
+func (p *pinnedPartitions) Partitions(ctx context.Context, t *catalog.Table, prune catalog.Pruner) (arrow.Record, int, error) {
+	if t.Catalog != "" { // the whole list of a metastore can take minutes
+		return p.Warehouse.Partitions(ctx, t, prune)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec := p.lists[t.FullName()]
+	if rec == nil {
+		var err error
+		if rec, _, err = p.Warehouse.Partitions(ctx, t, nil); err != nil {
+			return nil, 0, err
+		}
+		p.lists[t.FullName()] = rec
+	}
+	rec.Retain()
+	return rec, int(rec.NumRows()), nil
+}
+
+// PinPartitions makes the plans of s share their lists of partitions until the returned function is called.
+func (s *Statement) PinPartitions() (unpin func()) {
+	pinned := &pinnedPartitions{Warehouse: s.Source, lists: map[string]arrow.Record{}}
+	s.pinned = pinned
+	return func() {
+		s.pinned = nil
+		for _, rec := range pinned.lists {
+			rec.Release()
+		}
+	}
+}
+
+// scansTwice reports whether n has several scans of a table with partitions. If one of them runs first, the others must find the same partitions.
+func scansTwice(n logical.Node) bool {
+	seen := map[string]bool{}
+	for _, scan := range optimize.Partitions(n) {
+		if scan.Table.IsPartitioned() && seen[scan.Table.FullName()] {
+			return true
+		}
+		seen[scan.Table.FullName()] = true
+	}
+	return false
+}

@@ -1,0 +1,122 @@
+package execution
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+)
+
+// BuildStatistics reads the files of a table that lack statistics, and says what it has done. query returns the query that reads the columns and
+// partitions to analyse; it is not called if the cache is off.
+func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (outcome string, err error) {
+	p, err := s.statisticsPlan(ctx, query)
+	if err != nil {
+		return "", err
+	}
+	tooNew, err := s.unsettled(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	s.continues, s.analyzing = true, true
+	out, _, err := s.Measure(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	stats := out.Progress().Stats
+	op.MergeStats(s.Stats, stats)
+	if tooNew > 0 {
+		s.Warn(fmt.Sprintf("%s of %s changed a moment ago, so a further change could go unnoticed: run ANALYZE again later",
+			countOfFiles(tooNew), t.FullName()))
+	}
+	lacking, err := s.lacking(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	if lacking > 0 {
+		s.Warn(fmt.Sprintf("the statistics of %s of %s were not kept: a file is damaged, or the cache is too small or cannot be written",
+			countOfFiles(lacking), t.FullName()))
+	}
+	return fmt.Sprintf("analyzed %s; %d had statistics already", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
+}
+
+func countOfFiles(n int64) string {
+	if n == 1 {
+		return "1 file"
+	}
+	return fmt.Sprintf("%d files", n)
+}
+
+// statisticsPlan returns the admitted plan of query.
+func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.Node, error)) (*planner.Planned, error) {
+	if s.cache() == nil {
+		return nil, errors.New("they are kept in the cache, which is off")
+	}
+	n, err := query()
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.PlanAndAdmit(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	for _, scan := range dispatch.ScanNodes(p.Plan) {
+		if why := skipping.WhyNoStatistics(scan); why != "" {
+			return nil, errors.New(why)
+		}
+	}
+	return p, nil
+}
+
+// unsettled lists the files of p for its run, and returns how many of them are too new for the cache.
+func (s *Statement) unsettled(ctx context.Context, p *planner.Planned) (files int64, err error) {
+	if err := s.files.ListAll(ctx, p); err != nil {
+		return 0, err
+	}
+	listed, err := s.files.Splits(p.Plan)
+	for _, l := range listed {
+		for _, split := range l.Splits {
+			for _, f := range split.Files {
+				if f.Pack == 0 && f.Offset == 0 {
+					files++
+				}
+			}
+		}
+	}
+	return files, err
+}
+
+// lacking returns how many files of p, which were listed for its run, another ANALYZE would read again.
+func (s *Statement) lacking(ctx context.Context, p *planner.Planned) (int64, error) {
+	listed, err := s.files.Splits(p.Plan)
+	if err != nil {
+		return 0, err
+	}
+	files := int64(0)
+	for _, stage := range p.Plan.Stages {
+		for _, src := range stage.Scans {
+			scan, err := skipping.New(ctx, skipping.Config{Cache: s.cache(), Session: p.Plan.Session, Analyze: true}, stage, src, dispatch.ScanNode(stage, src))
+			if err != nil {
+				return 0, err
+			}
+			for _, split := range listed[src.ScanId].Splits {
+				left, _, err := scan.Apply(split)
+				if err != nil {
+					return 0, err
+				}
+				for _, f := range left.GetFiles() {
+					if f.Offset == 0 { // the other ranges of a file that cannot be cut have no rows, and get no statistics
+						files++
+					}
+				}
+			}
+		}
+	}
+	return files, nil
+}

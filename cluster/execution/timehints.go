@@ -1,0 +1,66 @@
+package execution
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/exec/timerange"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// timeProposal is a column that a table could declare as its time column.
+type timeProposal struct{ table, column, example string }
+
+// timeProposals returns the columns by which p filters like by a time, in the tables that the user may alter. A query by path has no such table.
+func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
+	if s.hidden || s.snap == nil || s.Scheduled || s.isPart {
+		return nil
+	}
+	for _, scan := range p.Scans() {
+		if scan.Pruned == nil || scan.Pruned.Proposed == nil {
+			continue
+		}
+		t := s.snap.Table(scan.Table.Database, scan.Table.Name)
+		if t == nil || t.ID != scan.Table.ID || !t.Created.Equal(scan.Table.Created) {
+			continue
+		}
+		proposal := timeProposal{ast.QuoteTable(t.Database, t.Name), scan.Pruned.Proposed.Name, scan.Pruned.Proposed.Example}
+		var r *privileges.Set
+		if s.Policy != nil {
+			r = s.Policy().Of(s.Session.User, s.snap)
+		}
+		if (r == nil || r.Owns(t) && r.SeesAll(t)) && !slices.Contains(out, proposal) {
+			out = append(out, proposal)
+		}
+	}
+	return out
+}
+
+// manyFiles is the number of files that a query must have read in vain to get a hint.
+const manyFiles = 20
+
+// timeHints returns a hint for each proposal that would have saved a finished query many files, and that no row has contradicted.
+func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
+	if p.Listing || p.SplitsDone < p.SplitsTotal {
+		return nil
+	}
+	for _, c := range proposals {
+		key := timerange.Key(c.table, c.column)
+		files := p.Stats.FilesRuledOut[key]
+		if files < manyFiles || slices.ContainsFunc(p.Stats.Strays, func(s *winnowpb.Stray) bool { return s.Column == key }) {
+			continue
+		}
+		props := ast.Quote(property.TimeColumn.Key) + " = " + ast.Quote(c.column)
+		if c.example != "" {
+			props += ", " + ast.Quote(property.TimeExample.Key) + " = " + ast.Quote(c.example)
+		}
+		hints = append(hints, fmt.Sprintf("%d files were read in folders of other times than the query asks for. If rows are filed by %s, this skips them: "+
+			"alter table %s set tblproperties (%s)", files, c.column, c.table, props))
+	}
+	return hints
+}

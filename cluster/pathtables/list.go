@@ -1,0 +1,98 @@
+package pathtables
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Limits of files('…') and read_text('…'), which keep their rows in memory.
+const (
+	maxFiles = 100_000
+	maxText  = 64 << 20 // bytes of all files
+)
+
+// listFiles returns a row per file with its path, name, size and time; with text, its path and content.
+func listFiles(ctx context.Context, set *connectors.Set, location string, text bool) (*logical.Values, error) {
+	location, err := connectors.Absolute(location)
+	if err != nil {
+		return nil, err
+	}
+	store, err := set.Store(location)
+	if err != nil {
+		return nil, err
+	}
+	v := &logical.Values{Out: []logical.Field{{Name: "path", T: datatype.String}}}
+	if text {
+		v.Out = append(v.Out, logical.Field{Name: "content", T: datatype.String})
+	} else {
+		v.Out = append(v.Out, logical.Field{Name: "name", T: datatype.String}, logical.Field{Name: "size", T: datatype.BigInt},
+			logical.Field{Name: "modified", T: datatype.Timestamp})
+	}
+	folder, matches := connectors.Glob(location)
+	read := int64(0)
+	for o, err := range store.List(ctx, folder) {
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("list %s: %w", location, err)
+		case strings.HasSuffix(o.Path, "/"), matches != nil && !matches(o.Path):
+			continue
+		case len(v.Rows) == maxFiles:
+			return nil, diag.Errorf(diag.Limit, "%s has more than %d files", location, maxFiles).WithHint("name a folder below it")
+		}
+		row := []expr.Expr{expr.String(o.Path)}
+		if text {
+			if read += o.Size; read > maxText {
+				return nil, diag.Errorf(diag.Limit, "read_text: the files of %s have more than %d bytes", location, maxText).
+					WithHint("select from the path itself reads them as rows")
+			}
+			content, err := readText(ctx, store, o)
+			if err != nil {
+				return nil, err
+			}
+			row = append(row, expr.String(content))
+		} else {
+			at, err := Timestamp(o.ModTime)
+			if err != nil {
+				return nil, err
+			}
+			row = append(row, expr.String(path.Base(o.Path)), expr.BigInt(o.Size), at)
+		}
+		v.Rows = append(v.Rows, row)
+	}
+	if len(v.Rows) == 0 {
+		return nil, diag.Errorf(diag.NotFound, "there is no file at %s", location)
+	}
+	return v, nil
+}
+
+func readText(ctx context.Context, store connectors.Store, o connectors.Object) (string, error) {
+	r, err := store.OpenRange(ctx, o, 0, o.Size)
+	if err != nil {
+		return "", fmt.Errorf("open %s: %w", o.Path, err)
+	}
+	defer r.Close()
+	b, err := io.ReadAll(r)
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", o.Path, err)
+	}
+	if !utf8.Valid(b) {
+		return "", diag.Errorf(diag.BadFile, "%s is not text in UTF-8", o.Path)
+	}
+	return string(b), nil
+}
+
+// Timestamp returns the time of a file as an SQL value in UTC.
+func Timestamp(t time.Time) (expr.Expr, error) {
+	return expr.NewCast(expr.String(t.UTC().Format("2006-01-02 15:04:05.999999999")), datatype.Timestamp, diag.Span{})
+}

@@ -1,0 +1,65 @@
+// Package pathtables resolves a path in FROM. The path of data files becomes a table that is inferred for the statement; files('…') and
+// read_text('…') become one row for each file. The caller checks first that the user may read the path.
+//
+// Read Resolver first.
+package pathtables
+
+import (
+	"context"
+	"errors"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/infer"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Resolver resolves the paths of one statement.
+type Resolver struct {
+	Set     *connectors.Set
+	Source  catalog.Warehouse
+	Guesses *sample.Guesses // the tables that were inferred for the statement so far
+	// Env returns the environment in which an inferred definition is checked.
+	Env  func(context.Context) (*ddl.Env, error)
+	Warn func(text string)
+}
+
+// Resolve resolves a path in FROM. It returns the inferred table of the files, or for files and read_text one row per file.
+func (r Resolver) Resolve(ctx context.Context, from *ast.Table) (*catalog.Table, *logical.Values, error) {
+	location := connectors.ReadPath(from.Path)
+	if how := from.Name.Name(); ast.ListsFiles(how) {
+		rows, err := listFiles(ctx, r.Set, location, how == "read_text")
+		return nil, rows, err
+	}
+	o, err := infer.OptionsOf(from)
+	if err != nil {
+		return nil, nil, err
+	}
+	// The text of files does not show whether backslashes are escapes, but the catalog may know.
+	if o.Escaped, err = commands.InEscapedTable(ctx, r.Source, location); err != nil {
+		return nil, nil, err
+	}
+	t, err := r.Guesses.Table(ctx, r.Set, location, o, func(found *sample.Table) (*catalog.Table, error) {
+		env, err := r.Env(ctx)
+		if err != nil {
+			return nil, err
+		}
+		st, err := found.Create()
+		if err != nil {
+			return nil, err
+		}
+		r.Warn(found.Summary(location))
+		t, err := env.CreateTable(st, nil)
+		var refused *diag.Error
+		if errors.As(err, &refused) { // its place is in the inferred definition, which the user does not see
+			refused.Span = from.Name.Span()
+		}
+		return t, err
+	})
+	return t, nil, err
+}

@@ -1,0 +1,137 @@
+package scans
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// sizeProbe is how many partitions are listed to estimate the size of a scan.
+const sizeProbe = 8
+
+// scanSize is the estimated bytes of a scan, and its first files.
+type scanSize struct {
+	bytes int64
+	files []connectors.Object
+}
+
+// sizeOf estimates the size of a scan from its first partitions, once. It returns nil if the files cannot be listed; the run reports that.
+func (l *Lister) sizeOf(ctx context.Context, scan *logical.Scan) *scanSize {
+	if size, ok := l.sizes[scan.ID]; ok {
+		return size
+	}
+	l.sizes[scan.ID] = nil
+	src := &winnowpb.ScanSource{Table: scan.Table.FullName()}
+	parts := 1
+	if scan.Pruned != nil {
+		parts = len(scan.Pruned.Partitions)
+		for _, p := range scan.Pruned.Partitions[:min(sizeProbe, parts)] {
+			src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location})
+		}
+	} else {
+		src.Partitions = []*winnowpb.PartitionDir{{Location: scan.Table.Location}}
+		src.Recursive = true
+	}
+	f, err := l.find(ctx, src)
+	if err != nil {
+		return nil
+	}
+	size := &scanSize{}
+	if _, size.bytes = f.Total(src); parts > sizeProbe {
+		size.bytes = size.bytes * int64(parts) / sizeProbe
+	}
+	for _, dir := range src.Partitions {
+		size.files = append(size.files, f.Files(dir.Location)...)
+	}
+	l.sizes[scan.ID] = size
+	return size
+}
+
+// Size implements optimize.Env.Size.
+func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
+	if size := l.sizeOf(ctx, scan); size != nil {
+		return size.bytes, true
+	}
+	return 0, false
+}
+
+// Statistics implements optimize.Env.Statistics by the footer of the largest Parquet file. Its rows are scaled to the bytes of the scan. Its
+// values stand for the others only if it has most of those bytes.
+func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
+	if !serde.IsParquet(scan.Table.Format.Reader()) {
+		return nil
+	}
+	size := l.sizeOf(ctx, scan)
+	if size == nil || len(size.files) == 0 {
+		return nil
+	}
+	o := slices.MaxFunc(size.files, func(a, b connectors.Object) int { return cmp.Compare(a.Size, b.Size) })
+	f := l.footer(ctx, o)
+	if f == nil {
+		return nil
+	}
+	return &optimize.Statistics{
+		Rows: int64(float64(f.Rows()) * float64(size.bytes) / float64(o.Size)),
+		Column: func(index int) (least, largest arrow.Array, distinct int64) {
+			c := scan.Table.Columns[index]
+			if parquet.ByPosition(scan.Table.Properties()) { // the footer has other names
+				return nil, nil, 0
+			}
+			if least, largest, distinct = f.Summary(parquet.Column{Name: strings.ToLower(c.Name), Type: c.Type}); o.Size < size.bytes/2 {
+				return nil, nil, distinct
+			}
+			return least, largest, distinct
+		},
+	}
+}
+
+// footer returns nil if the file cannot be read. The run reports that.
+func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File {
+	f, ok := l.footers[o.Path]
+	if ok {
+		return f
+	}
+	store, err := l.stores.Store(o.Path)
+	if err == nil {
+		f, err = parquet.Open(o.Path, parquet.Object(ctx, store, o), o.Size)
+	}
+	if err != nil {
+		f = nil
+	}
+	l.footers[o.Path] = f
+	return f
+}
+
+// maxSized is the most partitions that are listed to plan by their sizes, because no file is read before the listing has ended.
+const maxSized = 1024
+
+// PartitionSizes returns the bytes of each partition of a scan. The run uses the listing again.
+func (l *Lister) PartitionSizes(ctx context.Context, scan *logical.Scan) ([]int64, bool) {
+	if len(scan.Pruned.Partitions) > maxSized {
+		return nil, false
+	}
+	src := &winnowpb.ScanSource{Table: scan.Table.FullName(), Recursive: scan.Recursive}
+	for _, p := range scan.Pruned.Partitions {
+		src.Partitions = append(src.Partitions, &winnowpb.PartitionDir{Location: p.Location, Name: p.Name})
+	}
+	f, err := l.find(ctx, src)
+	if err != nil {
+		return nil, false // the run reports the error if it needs the listing
+	}
+	l.found[scan.ID] = f
+	bytes := make([]int64, len(src.Partitions))
+	for i, dir := range src.Partitions {
+		_, bytes[i] = f.Stored(dir.Location)
+	}
+	return bytes, true
+}

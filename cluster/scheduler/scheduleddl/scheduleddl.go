@@ -1,0 +1,245 @@
+// Package scheduleddl runs CREATE, ALTER and DROP SCHEDULED QUERY. It checks the schedule, the receivers and the statement before it stores them.
+// Package scheduler runs the queries.
+//
+// Read Runner first.
+package scheduleddl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Store stores the scheduled queries of a warehouse for all its processes. ChangeSchedules stores all changes that f makes, or none if f
+// returns an error.
+type Store interface {
+	Schedules(ctx context.Context, f func(schedule.State) error) error
+	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
+}
+
+// Host is what a Runner needs of the statement that it runs.
+type Host interface {
+	// Snapshot returns the catalog as the statement sees it.
+	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
+	// InSession calls f with a new session of the same user that has this state, and with its environment for the binder.
+	InSession(ctx context.Context, state sessions.State, f func(*sessions.Session, *bind.Env) error) error
+	// Warn adds a warning for the user.
+	Warn(text string)
+}
+
+// Runner runs one statement about a scheduled query.
+type Runner struct {
+	Host          Host
+	Store         Store // nil: the catalog has no scheduled queries
+	Session       *sessions.Session
+	Values        *funcs.Session // of the session when the statement began
+	Authenticates bool           // whether the server authenticates users
+	// CheckReceiver returns an error if notifications cannot be sent to a receiver; nil accepts all.
+	CheckReceiver func(to string) error
+}
+
+// Run runs CREATE, ALTER or DROP SCHEDULED QUERY.
+func (r Runner) Run(ctx context.Context, st ast.Statement) error {
+	if r.Store == nil {
+		return diag.At(st.Span(), diag.Unsupported, "this catalog does not support scheduled queries")
+	}
+	now := r.Values.Now.UTC()
+	var do func(schedule.State) error
+	switch st := st.(type) {
+	case *ast.CreateSchedule:
+		q, err := r.newQuery(ctx, st)
+		if err != nil {
+			return err
+		}
+		do = func(state schedule.State) error {
+			if old, err := schedule.Find(state, q.Name); err == nil {
+				return diag.At(st.Name.Span(), diag.Exists, "the scheduled query %q exists", old.Name)
+			}
+			if err := schedule.Order(state, q); err != nil {
+				return err
+			}
+			return state.PutQuery(q)
+		}
+	case *ast.DropSchedule:
+		do = func(state schedule.State) error {
+			q, err := findQuery(state, st.Name)
+			if err != nil {
+				return err
+			}
+			all, err := state.Queries()
+			for _, other := range all {
+				if slices.Contains(other.After(), q.Name) {
+					r.Host.Warn(other.Name + " runs after " + q.Name + ": its runs fail unless a query of that name exists, or its property after is changed")
+				}
+			}
+			return cmp.Or(err, state.DropQuery(q))
+		}
+	case *ast.AlterSchedule:
+		var q *schedule.Query
+		do = func(state schedule.State) (err error) {
+			if q, err = findQuery(state, st.Name); err != nil {
+				return err
+			}
+			return r.alter(state, q, st, now)
+		}
+		// The names in the changed query are looked up first: nobody can load the catalog while its schedules change. One that is
+		// only disabled needs no table any more.
+		if st.Action == ast.ScheduleDisable || st.Action == ast.ScheduleExecute {
+			break
+		}
+		errTried := errors.New("tried, and not kept")
+		err := r.Store.ChangeSchedules(ctx, func(state schedule.State) error { return cmp.Or(do(state), errTried) })
+		if !errors.Is(err, errTried) {
+			return err
+		}
+		if err := r.check(ctx, q, st.Definition, st.Span(), now); err != nil {
+			return err
+		}
+	}
+	return r.Store.ChangeSchedules(ctx, func(state schedule.State) error {
+		if err := do(state); err != nil || !r.Authenticates {
+			return err
+		}
+		return state.SetLogins()
+	})
+}
+
+func findQuery(state schedule.State, name ast.Ident) (*schedule.Query, error) {
+	q, err := schedule.Find(state, name.Name)
+	var d *diag.Error
+	if errors.As(err, &d) {
+		d.Span = name.Span()
+	}
+	return q, err
+}
+
+// Define checks the text of a CREATE SCHEDULED QUERY and returns the scheduled query, without storing it.
+func (r Runner) Define(ctx context.Context, sql string) (*schedule.Query, error) {
+	st, err := parse.One(r.Session.Dialect(), sql)
+	if err != nil {
+		return nil, err
+	}
+	create, ok := st.(*ast.CreateSchedule)
+	if !ok {
+		return nil, diag.At(st.Span(), diag.Syntax, "want one scheduled query")
+	}
+	return r.newQuery(ctx, create)
+}
+
+func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule.Query, error) {
+	now := r.Values.Now.UTC()
+	q := &schedule.Query{
+		Name: strings.ToLower(st.Name.Name), Disabled: st.Disabled, Props: props(st.Props), Zone: r.Session.Zone().String(), Created: now, Entered: now,
+	}
+	r.setStatement(q, st.Definition)
+	q.User, q.Local = cmp.Or(st.User, r.Values.User), st.User == "" && !r.Authenticates
+	if err := schedule.CheckProperties(q.Props); err != nil {
+		return nil, diag.Place(err, st.Schedule.Span())
+	}
+	if zone, ok := property.ScheduleZone.Lookup(q.Props); ok {
+		q.Zone = zone.String()
+	}
+	when, err := cronOf(&st.Schedule)
+	if err != nil {
+		return nil, err
+	}
+	q.When = when
+	return q, r.check(ctx, q, st.Definition, st.Schedule.Span(), now)
+}
+
+// setStatement sets the statement of q, with the database and the settings that give it its meaning in this session.
+func (r Runner) setStatement(q *schedule.Query, text ast.Definition) {
+	q.Statement, q.Database, q.Settings = text.Text, r.Session.Database(), r.Session.State().Settings
+}
+
+func props(list []ast.Property) map[string]string {
+	out := map[string]string{}
+	for _, p := range list {
+		out[strings.ToLower(p.Key)] = p.Value
+	}
+	return out
+}
+
+// cronOf returns s as a cron expression.
+func cronOf(s *ast.Schedule) (string, error) {
+	if s.Unit == "" {
+		return s.Cron, nil
+	}
+	offset := time.Duration(0)
+	if s.Offset != "" {
+		t, err := time.Parse("15:04:05", s.Offset)
+		if err != nil {
+			return "", diag.At(s.Span(), diag.BadValue, "%q is not a time of day", s.Offset).WithHint("write it as '6:30:00'")
+		}
+		offset = time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute + time.Duration(t.Second())*time.Second
+	}
+	when, err := schedule.Every(int(s.Every), s.Unit, offset)
+	return when, diag.Place(err, s.Span())
+}
+
+func (r Runner) alter(state schedule.State, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
+	switch st.Action {
+	case ast.ScheduleEnable, ast.ScheduleDisable:
+		if err := schedule.SetDisabled(state, q, st.Action == ast.ScheduleDisable, now); err != nil {
+			return err
+		}
+	case ast.ScheduleExecute:
+		_, err := schedule.Now(state, q, now)
+		return err
+	case ast.ScheduleWho:
+		q.User, q.Local = st.User, !r.Authenticates && st.User == r.Values.User
+	case ast.ScheduleWhen:
+		when, err := cronOf(st.Schedule)
+		if err == nil {
+			err = diag.Place(q.Change(when, q.Zone, now), st.Schedule.Span())
+		}
+		if err != nil {
+			return err
+		}
+	case ast.ScheduleProperties:
+		if err := schedule.CheckProperties(props(st.Props)); err != nil {
+			return diag.Place(err, st.Span())
+		}
+		q.Props = maps.Clone(q.Props)
+		for k, v := range props(st.Props) {
+			if q.Props[k] = v; v == "" {
+				delete(q.Props, k)
+			}
+		}
+		if zone, ok := property.ScheduleZone.Lookup(q.Props); ok && zone.String() != q.Zone {
+			if err := diag.Place(q.Change(q.When, zone.String(), now), st.Span()); err != nil {
+				return err
+			}
+		}
+		if err := schedule.Order(state, q); err != nil {
+			return diag.Place(err, st.Span())
+		}
+	case ast.ScheduleRedefine:
+		r.setStatement(q, st.Definition)
+	}
+	return state.PutQuery(q)
+}
+
+// StateOf returns the session in which q runs: with its database, time zone, dialect and settings, whatever the defaults of this process are.
+// overrides take precedence over the settings of q.
+func StateOf(q *schedule.Query, overrides map[string]string) sessions.State {
+	all := map[string]string{settings.Dialect.Key: settings.Dialect.Default}
+	maps.Copy(all, q.Settings)
+	maps.Copy(all, overrides)
+	return sessions.State{Database: q.Database, Zone: q.Zone, Settings: all}
+}

@@ -1,0 +1,102 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Parse parses one statement in the dialect of the session. It returns sql with the values of its variables too. The statement is nil if sql is
+// blank.
+func (s *Session) Parse(sql string) (string, ast.Statement, error) {
+	if s.refused != nil {
+		return sql, nil, s.refused
+	}
+	text, err := s.Substitute(sql)
+	if err != nil {
+		return sql, nil, err
+	}
+	list, err := parse.Parse(s.Dialect(), text)
+	switch {
+	case err != nil || len(list) == 0:
+		return text, nil, err
+	case len(list) > 1:
+		return text, nil, diag.At(list[1].Span(), diag.Syntax, "want one statement, found %d", len(list))
+	}
+	return text, list[0], nil
+}
+
+// StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. database applies if that names none.
+func (s *Session) StoredParser(database string) func(dialect.Dialect, string) (ast.Statement, error) {
+	return func(d dialect.Dialect, sql string) (ast.Statement, error) {
+		d.Catalog, d.Database = s.cfg.Catalog, cmp.Or(d.Database, database)
+		return parse.One(d, sql)
+	}
+}
+
+// SetVar sets a variable for ${name} and ${hivevar:name}.
+func (s *Session) SetVar(name, value string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.vars[name] = value
+}
+
+// Substitute replaces ${name}, ${hivevar:name}, ${hiveconf:key}, ${env:NAME} and ${system:name} by their values.
+func (s *Session) Substitute(sql string) (string, error) {
+	if !strings.Contains(sql, "${") {
+		return sql, nil
+	}
+	var refused error
+	text, err := parse.Substitute(sql, func(space, name string) (string, bool) {
+		if space == "env" || space == "system" {
+			if refused = s.mayReadProcess(space); refused != nil {
+				return "", false
+			}
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		switch space {
+		case "", "hivevar":
+			if v, ok := s.vars[name]; ok || space != "" {
+				return v, ok
+			}
+			v, ok := s.settings[strings.ToLower(name)]
+			return v, ok
+		case "hiveconf":
+			v, ok := s.settings[strings.ToLower(name)]
+			return v, ok
+		case "env":
+			return os.LookupEnv(name)
+		case "system":
+			v, ok := systemProperties()[name]
+			return v, ok
+		}
+		return "", false
+	})
+	return text, cmp.Or(refused, err)
+}
+
+// mayReadProcess returns an error unless the user is an administrator, because variables of the server's process can be secrets.
+func (s *Session) mayReadProcess(space string) error {
+	admin, err := s.cfg.Admin(context.Background())
+	if err == nil && !admin {
+		err = diag.Errorf(diag.Denied, "${%s:…} reads the server's process: only administrators may", space)
+	}
+	return err
+}
+
+// systemProperties returns those system properties of Java that scripts use.
+func systemProperties() map[string]string {
+	home, _ := os.UserHomeDir() // "" where there is none, as in Java
+	dir, _ := os.Getwd()
+	return map[string]string{
+		"user.name": os.Getenv("USER"), "user.home": home, "user.dir": dir,
+		"java.io.tmpdir": os.TempDir(), "file.separator": string(os.PathSeparator),
+	}
+}

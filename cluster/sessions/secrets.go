@@ -1,0 +1,45 @@
+package sessions
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+)
+
+// Secrets returns the secrets of sql, and those that the session has set.
+func (s *Session) Secrets(sql string) redact.Known {
+	k := redact.KnownOf(sql)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return k.WithSettings(s.settings).WithSettings(s.vars)
+}
+
+// RedactUnparsed returns what may be recorded of a text that does not parse, and of its error. A client that splits a script cuts a secret at a
+// semicolon, so in a session with a secret a text without spaces may be the rest of one.
+func (s *Session) RedactUnparsed(sql string, err error) (string, error) {
+	shown := redact.Unparsed(sql)
+	if len(strings.Fields(sql)) == 1 && s.holdsSecret() {
+		shown = redact.Mark
+	}
+	var d *diag.Error
+	if shown == sql || !errors.As(err, &d) || d.Span == (diag.Span{}) {
+		return shown, err
+	}
+	return shown, diag.Errorf(d.Kind, "the statement does not parse; the reason is not recorded, since it may quote a secret")
+}
+
+// holdsSecret reports whether a setting or variable of the session is a secret.
+func (s *Session) holdsSecret() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, values := range []map[string]string{s.settings, s.vars} {
+		for name, value := range values {
+			if redact.Setting(name, value) != value {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,165 @@
+// Package sessions holds the state of a client's connection: the current database, settings, variables, prepared statements and the transaction.
+// It parses statements with that state, and runs those that change it, such as SET and USE. It does not plan or run queries.
+//
+// Read Session first.
+package sessions
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Config has what a session takes from its server.
+type Config struct {
+	User    string
+	Catalog string         // name of the attached catalog, as in hive.db.table; "": none
+	Zone    *time.Location // default time zone
+	Dialect string         // default dialect; "" is hive
+	Engine  string         // default engine for queries; "" is local
+	Now     func() time.Time
+	// Admin reports whether the user is an administrator.
+	Admin func(context.Context) (bool, error)
+}
+
+// Session is the state of one connection. Its methods may be called from several goroutines.
+type Session struct {
+	cfg Config
+
+	mu       sync.Mutex
+	database string
+	zone     *time.Location
+	settings map[string]string // SET k=v; keys in lower case
+	vars     map[string]string // hivevar
+	options  map[string]string // the settings that RESET restores
+	refused  error             // error of a wrong option, which every statement returns
+	pending  []string          // warnings about options, which the next statement returns
+	prepared map[string]prepared
+	added    map[string][]string // ADD FILE, JAR, ARCHIVE: the paths by kind
+	run      connectors.Run      // see BeginRun
+	inserts  int                 // number of INSERTs of the run into tables with a handler
+
+	inTransaction bool
+}
+
+// New returns a session in the default database.
+func New(cfg Config) *Session {
+	s := &Session{
+		cfg: cfg, database: catalog.DefaultDatabase, zone: cfg.Zone,
+		settings: map[string]string{}, vars: map[string]string{}, options: map[string]string{},
+		prepared: map[string]prepared{}, added: map[string][]string{},
+	}
+	if cfg.Dialect != "" {
+		s.Option(settings.Dialect.Key, cfg.Dialect)
+	}
+	if cfg.Engine != "" {
+		s.Option(settings.Engine.Key, cfg.Engine)
+	}
+	return s
+}
+
+// User returns the name of the session's user.
+func (s *Session) User() string { return s.cfg.User }
+
+// Dialect returns the dialect of the session's statements.
+func (s *Session) Dialect() dialect.Dialect {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	d := dialect.Of(s.settings)
+	d.Catalog, d.Database = s.cfg.Catalog, s.database
+	return d
+}
+
+// Database returns the current database.
+func (s *Session) Database() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.database
+}
+
+// Zone returns the session's time zone.
+func (s *Session) Zone() *time.Location {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.zone
+}
+
+// ForStatement returns a copy of the values that a statement which begins now is planned and run with.
+func (s *Session) ForStatement() *funcs.Session {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return &funcs.Session{
+		Now: s.cfg.Now().In(s.zone), Zone: s.zone, User: s.cfg.User, Database: s.database,
+		Settings: maps.Clone(s.settings),
+	}
+}
+
+// BeginRun makes the following statements part of run r, until the next BeginRun. To repeat a run, open another connection and execute the same
+// statements in the same order: an INSERT that has already added its rows to a spreadsheet does not add them again.
+func (s *Session) BeginRun(r connectors.Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.run, s.inserts = r, 0
+}
+
+// MarkRun returns a function that takes back the later calls of NextRun, for a statement that is retried.
+func (s *Session) MarkRun() (rewind func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	inserts := s.inserts
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.inserts = inserts
+	}
+}
+
+// NextRun identifies the next INSERT into a table with a handler.
+func (s *Session) NextRun() *winnowpb.Run {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.run
+	if r.ID == "" {
+		r.ID = settings.RunID.Get(s.settings)
+	}
+	if r.Time.IsZero() {
+		r.Time = s.cfg.Now().In(s.zone)
+	}
+	s.inserts++
+	r = r.Step(s.inserts)
+	return &winnowpb.Run{Id: r.ID, Open: r.Open, Time: r.Time.Format(time.RFC3339Nano)}
+}
+
+// Warn adds warnings for the next statement.
+func (s *Session) Warn(warnings ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.warnNext(warnings...)
+}
+
+// warnNext saves warnings for the next statement, since they arose where the protocol has no place for them. s.mu is held.
+func (s *Session) warnNext(warnings ...string) {
+	for _, text := range warnings {
+		if text != "" && !slices.Contains(s.pending, text) {
+			s.pending = append(s.pending, text)
+		}
+	}
+}
+
+// TakeWarnings returns the pending warnings and forgets them.
+func (s *Session) TakeWarnings() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	pending := slices.Clip(s.pending)
+	s.pending = nil
+	return pending
+}

@@ -1,0 +1,274 @@
+package sessions
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/optimize"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// checkSetting returns an error for an unknown setting of winnow, and for a wrong value. The names of rules are checked here, because the
+// declarations cannot know the optimiser.
+func checkSetting(key, value string) *diag.Error {
+	if err := settings.Check(key, value); err != nil || !settings.RulesOff.Names(key) {
+		return err
+	}
+	var rules []string
+	for _, r := range optimize.Rules() {
+		rules = append(rules, r.Name)
+	}
+	for _, name := range settings.RulesOff.Get(map[string]string{key: value}) {
+		if !slices.Contains(rules, name) {
+			return diag.Errorf(diag.Config, "%s: no rule %q", key, name).WithHint("%s", cmp.Or(diag.DidYouMean(name, rules), "explain rules lists them"))
+		}
+	}
+	return nil
+}
+
+// IsSetting reports whether a header or a parameter of a request is meant as a setting, of winnow or of another engine.
+func IsSetting(key string) bool {
+	return settings.Own(key) || settings.Find(key) != nil || noEffect(key) != ""
+}
+
+// noEffect returns the warning for a setting that has no effect, or "". Keys without a dot are variables of a script.
+func noEffect(key string) string {
+	if settings.Find(key) == nil && strings.Contains(key, ".") && property.Tables.Find(key) != nil {
+		return strings.ToLower(key) + " has no effect: it is a property of tables: alter table … set tblproperties"
+	}
+	return settings.Unheeded(key)
+}
+
+// assign gives a setting a value that has been checked. s.mu is held.
+func (s *Session) assign(key, value string) {
+	for _, k := range settings.Spellings(key) {
+		s.settings[k] = value
+	}
+	s.changed(key)
+}
+
+// restore gives a setting the value that it has in old, or none. s.mu is held.
+func (s *Session) restore(key string, old map[string]string) {
+	for _, k := range settings.Spellings(key) {
+		delete(s.settings, k)
+		if v, ok := old[k]; ok {
+			s.settings[k] = v
+		}
+	}
+	s.changed(key)
+}
+
+// changed updates the state that follows from a setting. s.mu is held.
+func (s *Session) changed(key string) {
+	switch {
+	case settings.TimeZone.Names(key):
+		s.zone = cmp.Or(settings.TimeZone.Get(s.settings), s.cfg.Zone)
+	case settings.RunID.Names(key):
+		s.inserts = 0
+	}
+}
+
+// resetAll gives all settings the values of the options. s.mu is held.
+func (s *Session) resetAll() {
+	s.settings = maps.Clone(s.options)
+	s.changed(settings.TimeZone.Key)
+}
+
+// Option sets a setting to a value that RESET restores. If the value is wrong, every statement returns that error. If the setting has no
+// effect, the next statement has that warning.
+func (s *Session) Option(key, value string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := checkSetting(key, value); err != nil {
+		s.refused = err
+		return
+	}
+	s.warnNext(noEffect(key))
+	s.assign(key, value)
+	for _, k := range settings.Spellings(key) {
+		s.options[k] = value
+	}
+}
+
+// Overlay sets values until undo is called. It sets none if one is wrong.
+func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
+	keys := slices.Sorted(maps.Keys(values))
+	for _, key := range keys {
+		if err := checkSetting(key, values[key]); err != nil {
+			return nil, diag.WithoutSecrets(redact.Known{}.WithSettings(values), err)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before, zone := maps.Clone(s.settings), s.zone
+	for _, key := range keys {
+		s.warnNext(noEffect(key))
+		s.assign(key, values[key])
+	}
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for _, key := range keys {
+			if s.restore(key, before); settings.TimeZone.Names(key) {
+				s.zone = zone
+			}
+		}
+	}, nil
+}
+
+// SetProperty does what SET SESSION does, without a statement. If the property or its value is wrong, every statement returns that error.
+func (s *Session) SetProperty(name, text string) {
+	p, err := settings.FindProperty(name)
+	value := ""
+	if err == nil {
+		value, err = propertyValue(p, text)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil {
+		s.refused = err
+		return
+	}
+	s.warnNext(p.Warning())
+	s.assign(p.Key, value)
+}
+
+// propertyValue checks a value of p and returns it as the session keeps it.
+func propertyValue(p settings.Property, text string) (string, *diag.Error) {
+	value, err := p.Value(text)
+	if err != nil {
+		return "", err
+	}
+	return value, checkSetting(p.Key, value)
+}
+
+// Settings returns the values of all settings that are declared or set.
+func (s *Session) Settings() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := settings.WithDefaults(s.settings)
+	if zone := s.zone.String(); zone != s.cfg.Zone.String() {
+		all[settings.TimeZone.Key] = zone
+	}
+	return all
+}
+
+// set runs SET in all its forms. Settings of Hive and other engines that have no effect are stored with a warning; settings of winnow must exist.
+func (s *Session) set(st *ast.Set) (out Outcome, _ error) {
+	if st.Key == "" {
+		return s.listSettings(), nil
+	}
+	key := strings.ToLower(st.Key)
+	if st.Value == nil {
+		return s.showSetting(st, key)
+	}
+	if st.Space == "env" || st.Space == "system" {
+		return Outcome{}, diag.At(st.Span(), diag.Denied, "%s:%s belongs to the process and cannot be set", st.Space, st.Key)
+	}
+	if st.Space == "hivevar" {
+		s.SetVar(st.Key, *st.Value)
+		return out, nil
+	}
+	if err := checkSetting(st.Key, *st.Value); err != nil {
+		err.Span = st.Span()
+		return Outcome{}, err
+	}
+	if w := noEffect(key); w != "" {
+		out.Warning = w
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.assign(key, *st.Value)
+	return out, nil
+}
+
+// setSession runs SET SESSION and RESET SESSION.
+func (s *Session) setSession(st *ast.SetSession) (out Outcome, _ error) {
+	p, err := settings.FindProperty(st.Name)
+	if err == nil && st.Value == nil {
+		return s.reset(&ast.Reset{Pos: st.Pos, Key: p.Key})
+	}
+	value := ""
+	if err == nil {
+		value, err = propertyValue(p, *st.Value)
+	}
+	if err != nil {
+		err.Span = st.Span()
+		return Outcome{}, err
+	}
+	if p.Idle {
+		out.Warning = p.Warning()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.assign(p.Key, value)
+	return out, nil
+}
+
+func (s *Session) showSetting(st *ast.Set, key string) (Outcome, error) {
+	v, ok := s.Settings()[key]
+	s.mu.Lock()
+	if st.Space == "hivevar" {
+		v, ok = s.vars[st.Key]
+	}
+	s.mu.Unlock()
+	if !ok {
+		return Outcome{Column: SetColumn, Lines: []string{fmt.Sprintf("%s is undefined", st.Key)}}, nil
+	}
+	return Outcome{Column: SetColumn, Lines: []string{fmt.Sprintf("%s=%s", st.Key, redact.Setting(st.Key, v))}}, nil
+}
+
+func (s *Session) listSettings() Outcome {
+	all := s.Settings()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all["time.zone"] = s.zone.String()
+	var lines []string
+	for k, v := range all {
+		lines = append(lines, k+"="+redact.Setting(k, v))
+	}
+	for k, v := range s.vars {
+		lines = append(lines, "hivevar:"+k+"="+redact.Setting(k, v))
+	}
+	slices.Sort(lines)
+	return Outcome{Column: SetColumn, Lines: lines}
+}
+
+func (s *Session) setZone(name string, at ast.Node) (Outcome, error) {
+	zone, ok := settings.TimeZone.Lookup(map[string]string{settings.TimeZone.Key: name})
+	if !ok {
+		return Outcome{}, diag.At(at.Span(), diag.Config, "no time zone %q", name).WithHint("write a region such as Europe/Berlin, or UTC")
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, set := settings.TimeZone.Text(s.settings); set {
+		s.assign(settings.TimeZone.Key, name)
+	}
+	s.zone = cmp.Or(zone, s.cfg.Zone)
+	return Outcome{}, nil
+}
+
+// reset runs RESET. Unknown settings of winnow are errors, as in SET.
+func (s *Session) reset(st *ast.Reset) (Outcome, error) {
+	if settings.Find(st.Key) == nil {
+		if err := settings.Check(st.Key, ""); err != nil {
+			err.Span = st.Span()
+			return Outcome{}, err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if st.Key == "" {
+		s.resetAll()
+	} else {
+		s.restore(st.Key, s.options)
+	}
+	return Outcome{}, nil
+}

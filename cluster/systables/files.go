@@ -1,0 +1,85 @@
+package systables
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/pathtables"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// partitionsTable returns the rows of "t$partitions", which Trino and Athena have: a row per partition, a column per key.
+func (r Reader) partitionsTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
+	if !t.IsPartitioned() {
+		return nil, diag.Errorf(diag.Unknown, "%s has no partitions", t.FullName())
+	}
+	rec, _, err := r.Source.Partitions(catalog.ForNames(ctx), t, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer rec.Release()
+	v := &logical.Values{}
+	for _, c := range t.Partition {
+		v.Out = append(v.Out, logical.Field{Name: c.Name, T: c.Type})
+	}
+	for _, p := range catalog.Specs(t, rec) {
+		row := make([]expr.Expr, len(p.Values))
+		for i, key := range p.Values {
+			text := expr.String(key.Text)
+			if key.Null {
+				text = expr.Null(datatype.String)
+			}
+			if row[i], err = expr.NewCast(text, t.Partition[i].Type, diag.Span{}); err != nil {
+				return nil, err
+			}
+		}
+		v.Rows = append(v.Rows, row)
+	}
+	return v, nil
+}
+
+// filesTable returns the rows of "t$files": one for each data file.
+func (r Reader) filesTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
+	files, err := r.Host.Inspect(t).Files(ctx)
+	if err != nil {
+		return nil, err
+	}
+	v := &logical.Values{Out: []logical.Field{{Name: "path", T: datatype.String}, {Name: "partition_name", T: datatype.String},
+		{Name: "size", T: datatype.BigInt}, {Name: "modified", T: datatype.Timestamp}}}
+	for _, f := range files {
+		at, err := pathtables.Timestamp(f.ModTime)
+		if err != nil {
+			return nil, err
+		}
+		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.String(f.Partition), expr.BigInt(f.Size), at})
+	}
+	return v, nil
+}
+
+// errorsTable returns the rows of "t$errors": one for each record or value that does not fit the table. It reads all files.
+func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
+	v := &logical.Values{Out: []logical.Field{{Name: "path", T: datatype.String}, {Name: "line", T: datatype.BigInt}, {Name: "offset", T: datatype.BigInt},
+		{Name: "column_name", T: datatype.String}, {Name: "reason", T: datatype.String}, {Name: "text", T: datatype.String}}}
+	all, err := r.Host.Inspect(t).Faults(ctx, func(f inspect.File, e inspect.Fault, alike int) {
+		if alike == inspect.MaxAlike+1 {
+			r.Host.Warn(fmt.Sprintf("%s has more than %d errors of one kind: these are the first", f.Path, inspect.MaxAlike))
+		}
+		if alike > inspect.MaxAlike {
+			return
+		}
+		column := expr.String(e.Column)
+		if e.Column == "" {
+			column = expr.Null(datatype.String)
+		}
+		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.BigInt(e.Line), expr.BigInt(e.Offset), column, expr.String(e.Reason), expr.String(e.Text)})
+	})
+	if err == nil && !all {
+		r.Host.Warn(fmt.Sprintf("%s has more than %d errors: these are the first", t.FullName(), inspect.MaxFaults))
+	}
+	return v, err
+}

@@ -1,0 +1,132 @@
+package systables
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/cluster/tracker"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Host is what a Reader needs of the statement that it serves.
+type Host interface {
+	// Env returns the environment in which the names of the statement are resolved.
+	Env(ctx context.Context) (*ddl.Env, error)
+	// Snapshot returns the catalog as the statement sees it.
+	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
+	// Privileges returns those of the user in that snapshot; nil without authentication.
+	Privileges(ctx context.Context) (*privileges.Set, error)
+	// Inspect returns t with everything that is needed to read its files.
+	Inspect(t *catalog.Table) inspect.Table
+	// Describe returns the types of the parameters of a prepared statement, and the schema of its rows.
+	Describe(ctx context.Context, text string, st ast.Statement) ([]arrow.DataType, *arrow.Schema, error)
+	// Warn adds a warning for the user.
+	Warn(text string)
+}
+
+// Reader makes the rows of system tables, SHOW and DESCRIBE for one statement.
+type Reader struct {
+	Host      Host
+	Session   *sessions.Session
+	Values    *funcs.Session // of the session when the statement began
+	Source    catalog.Warehouse
+	Tracker   *tracker.Tracker
+	Policy    func() *privileges.Policy // nil: there is no authentication
+	Schedules scheduleddl.Store         // nil: there are no scheduled queries
+	Machine   *sys.Machine
+	Members   member.Members
+	Runner    dispatch.Runner
+	Memory    *op.Budget // of the queries in this process; nil: no limit
+}
+
+// Table returns the rows of a table that winnow makes itself; nil if there is no such table. env is the environment of the binder that asks.
+func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
+	snap, who := env.Snapshot, env.Rights
+	if err := checkVisible(who, snap, db, table); err != nil {
+		return nil, err
+	}
+	if name, _, ok := strings.Cut(table, "$"); ok && snap.Table(db, name) != nil {
+		if err := env.Files(who, snap.Table(db, name)); err != nil {
+			return nil, err
+		}
+	}
+	if name, ok := strings.CutSuffix(table, "$partitions"); ok && snap.Table(db, name) != nil {
+		return r.partitionsTable(ctx, snap.Table(db, name))
+	}
+	if name, ok := strings.CutSuffix(table, "$files"); ok && snap.Table(db, name) != nil {
+		return r.filesTable(ctx, snap.Table(db, name))
+	}
+	if name, ok := strings.CutSuffix(table, "$errors"); ok && snap.Table(db, name) != nil {
+		return r.errorsTable(ctx, snap.Table(db, name))
+	}
+	if db == Sys {
+		if rows, err := r.liveSys(ctx, who, table); rows != nil || err != nil {
+			return rows, err
+		}
+	}
+	if db == InformationSchema && table == "table_privileges" {
+		return TablePrivileges(snap, who)
+	}
+	if db == trinoRuntime {
+		return r.liveRuntime(who, table)
+	}
+	if db == InformationSchema && r.Schedules != nil {
+		scheduled := Schedules{Read: r.Schedules.Schedules, Now: r.Values.Now}
+		if rows, err := scheduled.Rows(ctx, table); rows != nil || err != nil {
+			return rows, err
+		}
+	}
+	return Rows(snap, db, table, dialect.Of(r.Values.Settings).Literals, func(t *catalog.Table) bool { return who == nil || who.SeesAll(t) })
+}
+
+// checkVisible refuses tables that would reveal hidden data: "t$partitions", "t$files" and "t$errors" if the user may only see a part of t, and
+// the tables of sys and information_schema about the statements of others.
+func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table string) error {
+	if r == nil || r.Admin() {
+		return nil
+	}
+	if name, what, ok := strings.Cut(table, "$"); ok && slices.Contains([]string{"partitions", "files", "errors"}, what) {
+		if t := snap.Table(database, name); t != nil && !r.SeesAll(t) {
+			return diag.Errorf(diag.Denied, "%s may not see all of %s", r.User(), t.FullName())
+		}
+	}
+	if slices.Contains([]string{"sys.tasks", "sys.breakers", "system.runtime.tasks", "information_schema.scheduled_queries", "information_schema.scheduled_executions"}, database+"."+table) {
+		return diag.Errorf(diag.Denied, "%s.%s is for administrators", database, table)
+	}
+	return nil
+}
+
+// builtinDatabases have the tables that winnow makes itself. They are in no catalog.
+var builtinDatabases = []string{InformationSchema, Sys, trinoRuntime, "system.jdbc", "system.metadata"}
+
+// CheckDatabase returns an error unless the catalog or winnow itself has a database of this name.
+func CheckDatabase(ctx context.Context, source catalog.Source, database ast.Ident) error {
+	snap, err := source.Load(ctx)
+	if err != nil {
+		return err
+	}
+	if name := strings.ToLower(database.Name); snap.Database(name) == nil && !slices.Contains(builtinDatabases, name) {
+		err := snap.NoDatabase(database.Name)
+		err.Span = database.Span()
+		return err
+	}
+	return nil
+}

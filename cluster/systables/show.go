@@ -1,0 +1,129 @@
+package systables
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/ddl"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/planner/parse"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Show runs SHOW and DESCRIBE. It returns their rows or, for some of Trino's forms, a query that the caller runs instead.
+func (r Reader) Show(ctx context.Context, st ast.Statement) (rows *ddl.Rows, query *ast.Query, err error) {
+	if show, ok := st.(*ast.Show); ok && show.Kind == ast.ShowQueries {
+		rows, err = r.showQueries(ctx)
+		return rows, nil, err
+	}
+	sql, err := r.rewrite(ctx, st)
+	if err != nil {
+		return nil, nil, err
+	}
+	if sql != "" {
+		q, err := parse.One(dialect.Athena, sql)
+		if err != nil {
+			return nil, nil, err
+		}
+		return nil, q.(*ast.Query), nil
+	}
+	env, err := r.Host.Env(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	switch st := st.(type) {
+	case *ast.Show:
+		rows, err = env.Show(ctx, st)
+	case *ast.Describe:
+		rows, err = env.Describe(ctx, ofTable(st))
+	case *ast.ShowRights:
+		rows, err = env.ShowRights(st)
+	}
+	return rows, nil, err
+}
+
+func (r Reader) showQueries(ctx context.Context) (*ddl.Rows, error) {
+	who, err := r.Host.Privileges(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var rows [][]*string
+	for _, q := range r.Tracker.View(who).Statements() {
+		since := q.Started.UTC().Format("2006-01-02 15:04:05")
+		text := q.SQL()
+		rows = append(rows, []*string{&q.ID, &q.User, &since, &text})
+	}
+	return &ddl.Rows{Columns: []string{"query_id", "user", "started", "statement"}, Cells: rows}, nil
+}
+
+// rewrite returns the query for one of Trino's forms of SHOW and DESCRIBE, or "" for another form.
+func (r Reader) rewrite(ctx context.Context, st ast.Statement) (string, error) {
+	switch st := st.(type) {
+	case *ast.Show:
+		switch st.Kind {
+		case ast.ShowCatalogs:
+			return ShowCatalogs(st), nil
+		case ast.ShowSession:
+			return ShowSession(st), nil
+		case ast.ShowStats:
+			return r.showStats(ctx, st)
+		}
+	case *ast.Describe:
+		if st.Kind == ast.DescribeInput || st.Kind == ast.DescribeOutput {
+			return r.describePrepared(ctx, st)
+		}
+	}
+	return "", nil
+}
+
+func (r Reader) showStats(ctx context.Context, st *ast.Show) (string, error) {
+	ddlEnv, err := r.Host.Env(ctx)
+	if err != nil {
+		return "", err
+	}
+	env := ddlEnv.Bind
+	if st.Query == nil {
+		if t := env.Snapshot.Table(cmp.Or(st.Table.Database(), r.Values.Database), st.Table.Name()); t != nil {
+			return ShowStats(t), nil
+		}
+		return "", diag.At(st.Table.Span(), diag.Unknown, "no table %q", st.Table.Name()).WithHint("SHOW TABLES lists them")
+	}
+	n, err := bind.Query(env, st.Query)
+	if err != nil {
+		return "", err
+	}
+	return ShowStats(logical.TableOf(n, "")), nil // nothing is known of a query but its columns
+}
+
+// describePrepared returns the query for DESCRIBE INPUT or OUTPUT. It returns "" if there is no such prepared statement but a table
+// called input or output, of which Hive describes a column by the same words.
+func (r Reader) describePrepared(ctx context.Context, st *ast.Describe) (string, error) {
+	text, named, err := r.Session.Executed(&ast.Execute{Name: st.Name.Parts[0]})
+	if err != nil {
+		snap, serr := r.Host.Snapshot(ctx)
+		if serr != nil || text == "" && snap.Table(r.Values.Database, string(st.Kind)) != nil {
+			return "", serr
+		}
+		return "", err
+	}
+	params, schema, err := r.Host.Describe(ctx, text, named)
+	if err != nil {
+		return "", err
+	}
+	if st.Kind == ast.DescribeInput {
+		return DescribeInput(params), nil
+	}
+	return DescribeOutput(schema.Fields()), nil
+}
+
+// ofTable returns DESCRIBE INPUT c and DESCRIBE OUTPUT c as statements about a column of a table, and other statements as they are.
+func ofTable(st *ast.Describe) *ast.Describe {
+	if st.Kind != ast.DescribeInput && st.Kind != ast.DescribeOutput {
+		return st
+	}
+	table := ast.QName{Pos: st.Pos, Parts: []ast.Ident{{Pos: st.Pos, Name: string(st.Kind)}}}
+	return &ast.Describe{Pos: st.Pos, Kind: ast.DescribeTable, Name: table, Column: st.Name.Parts}
+}

@@ -1,0 +1,73 @@
+package tracker
+
+import (
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/cluster/profile"
+)
+
+// The most bytes of a statement, its plan and its error in the history.
+const (
+	longestSQL   = 64 << 10
+	longestPlan  = 256 << 10
+	longestError = 4 << 10
+)
+
+// record writes s, which has ended with err, to the history.
+func (t *Tracker) record(s *Statement, err error) {
+	if s.Quiet {
+		return
+	}
+	end := t.machine.Now()
+	t.opts.History.Add(func() *history.Statement {
+		h := t.describe(s, end)
+		h.State, h.Kind, h.Error = dispatch.Outcome(err)
+		h.Error = cut(s.RedactAll(h.Error)[0], longestError)
+		if t.opts.Ended != nil {
+			t.opts.Ended(h)
+		}
+		return h
+	})
+}
+
+// describe returns the state of s at the time now.
+func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
+	t.mu.Lock()
+	plan, queued := s.plan, s.queued
+	t.mu.Unlock()
+	h := &history.Statement{
+		ID: s.ID, User: s.User, Client: s.Client, SQL: cut(s.SQL(), longestSQL), State: history.Running, Started: s.Started,
+		Wall: now.Sub(s.Started), Rows: s.Rows.Load(), Trace: s.trace, Closed: s.hidden.Load(),
+	}
+	if queued {
+		h.State = history.Queued
+	}
+	if plan == nil {
+		return h
+	}
+	h.Engine, h.EngineID = plan.Engine()
+	p := plan.Progress()
+	st := p.Stats
+	h.Splits, h.Done = p.SplitsTotal, p.SplitsDone
+	h.CPU, h.RowsRead, h.Bytes, h.Files = time.Duration(st.CpuNanos), st.RowsRead, st.BytesRead, st.Files
+	h.Spilled, h.Peak, h.Avoided = st.SpilledBytes, st.PeakMemory, history.AvoidedOf(st)
+	h.BadRows, h.BadValues, h.BadTexts, h.Warnings = st.BadRows, st.BadValues, st.BadUtf8, st.Warnings
+	_, h.Partitions, h.Of = plan.Planned.Count()
+	h.Plan = cut(profile.Stages(plan.Planned.Plan, st), longestPlan)
+	h.Tasks, h.ReadBy = plan.Query.Tasks(), plan.Query.ReadBy()
+	h.Warnings = s.RedactAll(h.Warnings...)
+	for i := range h.Tasks {
+		h.Tasks[i].Error = s.RedactAll(h.Tasks[i].Error)[0]
+	}
+	return h
+}
+
+func cut(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit], "") + " …"
+}

@@ -1,0 +1,54 @@
+package tracker
+
+import (
+	"errors"
+	"io"
+
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/diag/redact"
+)
+
+// SQL returns the statement without its secrets.
+func (s *Statement) SQL() string { return redact.SQL(cut(s.sql, redact.Longest)) }
+
+// Secrets returns the secrets that s has to do with: its own, those that its session has set, and those of the tables that its running plan reads.
+func (s *Statement) Secrets() redact.Known {
+	if p := s.currentPlan(); p != nil {
+		return s.SecretsWith(p.Planned)
+	}
+	return s.Session.Secrets(s.sql)
+}
+
+// SecretsWith is Secrets for a plan that need not run.
+func (s *Statement) SecretsWith(p *planner.Planned) redact.Known {
+	k := s.Session.Secrets(s.sql)
+	for _, scan := range p.Scans() {
+		k = k.WithProperties(scan.Table.Props).WithProperties(scan.Table.Format.Props)
+	}
+	return k
+}
+
+// Redact returns err with a text that has no secrets. It stays the error that it was for errors.Is, errors.As and diag.KindOf.
+func (s *Statement) Redact(err error) error {
+	if err == nil || errors.Is(err, io.EOF) {
+		return err
+	}
+	return diag.WithoutSecrets(s.Secrets(), err)
+}
+
+// RedactAll returns messages about the statement without their secrets.
+func (s *Statement) RedactAll(texts ...string) []string {
+	var k redact.Known
+	out := make([]string, len(texts))
+	for i, t := range texts {
+		if t == "" {
+			continue
+		}
+		if k == nil {
+			k = s.Secrets()
+		}
+		out[i] = k.Text(t)
+	}
+	return out
+}

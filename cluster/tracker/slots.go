@@ -1,0 +1,104 @@
+package tracker
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/cluster/admission"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Admitted reports whether s has a slot.
+func (s *Statement) Admitted() bool {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	return s.admitted
+}
+
+// WaitForSlot returns when s has a slot.
+func (s *Statement) WaitForSlot(ctx context.Context) error {
+	t := s.tracker
+	t.mu.Lock()
+	s.queued = true
+	t.mu.Unlock()
+	err := t.slots.Enter(ctx, s.User)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.queued, s.admitted = false, err == nil
+	return err
+}
+
+// ReleaseSlot passes the slot of s, if it has one, to the next statement.
+func (s *Statement) ReleaseSlot() {
+	t := s.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.counted = false
+	if s.admitted {
+		s.admitted = false
+		t.slots.Leave()
+	}
+}
+
+// CheckQuota refuses s if its user, who has the privileges r, runs too many statements or has read too much. A plan that reads no files is
+// allowed in the second case, so that the user can look up the usage.
+func (s *Statement) CheckQuota(r *privileges.Set, readsFiles bool) error {
+	t := s.tracker
+	s.quota = t.opts.Quota.Of(r)
+	if s.quota.Bytes > 0 {
+		t.countPast()
+	}
+	if readsFiles {
+		if err := s.CountRead(0); err != nil {
+			return err
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if limit := s.quota.Queries; limit > 0 && t.counted(s.User) >= limit {
+		return diag.Errorf(diag.Limit, "%s has reached the quota of running queries: %d", s.User, limit).
+			WithHint("wait until one has ended, or end one: SHOW QUERIES, KILL QUERY 'ID'")
+	}
+	s.counted = true
+	return nil
+}
+
+// CountRead counts n bytes that s has read, and returns an error if they exceed the quota of its user.
+func (s *Statement) CountRead(n int64) error {
+	return s.tracker.usage.Add(s.tracker.machine.Now(), s.User, n, s.quota)
+}
+
+// counted returns how many statements count towards the quota of a user. t.mu is held.
+func (t *Tracker) counted(user string) (n int) {
+	for _, s := range t.running {
+		if s.counted && s.User == user {
+			n++
+		}
+	}
+	return n
+}
+
+// DefaultQuota returns the quota of users for whom no statement has set one.
+func (t *Tracker) DefaultQuota() admission.Quota { return t.opts.Quota }
+
+// BytesToday returns the bytes that each user has read today.
+func (t *Tracker) BytesToday() map[string]int64 {
+	t.countPast()
+	return t.usage.Today(t.machine.Now())
+}
+
+// countPast adds today's statements of the history to the usage, so that a restart does not reset quotas. It reads the history once, on first need.
+func (t *Tracker) countPast() {
+	t.past.Do(func() {
+		past, err := t.opts.History.All()
+		if err != nil {
+			return // queries of the history report this error
+		}
+		now := t.machine.Now()
+		for _, s := range past {
+			if s.Started.Before(t.start) && admission.SameDay(s.Started, now) {
+				t.usage.Add(now, s.User, s.Bytes, admission.Quota{}) // without a limit there is no error
+			}
+		}
+	})
+}

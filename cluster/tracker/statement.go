@@ -1,0 +1,156 @@
+package tracker
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/admission"
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/planner"
+)
+
+// Origin says where a statement comes from.
+type Origin struct {
+	ID      string // "": the tracker chooses one
+	Session *sessions.Session
+	Client  string // name that the client program gives itself
+	Quiet   bool   // the statement is in no list and not in the history
+}
+
+// Statement is a statement that has not ended.
+type Statement struct {
+	Origin
+	User    string
+	Started time.Time
+	Rows    atomic.Int64 // number of rows returned so far
+
+	tracker *Tracker
+	sql     string // with its secrets: only SQL may be shown
+	trace   string // the client's trace; see history.Statement
+	cancel  context.CancelCauseFunc
+	hidden  atomic.Bool // see HideStatistics
+	quota   admission.Quota
+
+	// Tracker.mu guards these.
+	plan     *Plan  // the last one that was started; nil: none
+	plans    int    // number of plans that were started
+	admitted bool   // it has a slot
+	queued   bool   // it waits for a slot
+	counted  bool   // it counts towards the quota of running queries
+	release  func() // allows the files of its snapshot to be removed; nil: it holds none
+}
+
+// Plan is a running plan of a statement.
+type Plan struct {
+	Planned  *planner.Planned
+	Query    *dispatch.Query
+	Progress func() dispatch.Progress
+	// Engine returns the name of the other engine that computes the rows, and its ID of the query; "" if there is none.
+	Engine func() (name, id string)
+}
+
+// Begin registers a statement. The context that it returns ends when End is called or the statement is cancelled.
+func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.Context, *Statement) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	s := &Statement{Origin: from, User: from.Session.User(), Started: t.machine.Now(), tracker: t, sql: sql, trace: traceparent(ctx), cancel: cancel}
+	if s.ID == "" {
+		s.ID = t.NewID()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.running[s.ID] = s
+	return ctx, s
+}
+
+// Audit writes to the audit log that s is about to run. An error refuses the statement.
+func (s *Statement) Audit() error {
+	if s.tracker.opts.Audit == nil {
+		return nil
+	}
+	return s.tracker.opts.Audit.Begin(s)
+}
+
+// End releases what s holds, and writes it to the audit log and the history. err is the error of the statement, or nil.
+func (s *Statement) End(err error) {
+	t := s.tracker
+	s.ReleaseSlot()
+	if t.opts.Audit != nil {
+		t.opts.Audit.End(s, s.Rows.Load(), s.Redact(err))
+	}
+	t.record(s, err)
+	if s.ReleaseSnapshot() {
+		t.cleanUp()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.running, s.ID)
+	s.cancel(nil)
+}
+
+// Cancel ends the context of s with an error.
+func (s *Statement) Cancel(cause error) { s.cancel(cause) }
+
+// HoldSnapshot notes that s holds a snapshot of the catalog. release is called by ReleaseSnapshot or End.
+func (s *Statement) HoldSnapshot(release func()) {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	s.release = release
+}
+
+// ReleaseSnapshot drops the snapshot of s, if it has one.
+func (s *Statement) ReleaseSnapshot() (held bool) {
+	s.tracker.mu.Lock()
+	release := s.release
+	s.release = nil
+	s.tracker.mu.Unlock()
+	if release != nil {
+		release()
+	}
+	return release != nil
+}
+
+// planMark separates the ID of a statement from the number of its plan.
+const planMark = "."
+
+// NextPlanID returns an ID for the next plan of s. Workers use it to distinguish the data of different plans.
+func (s *Statement) NextPlanID() string {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	s.plans++
+	return fmt.Sprint(s.ID, planMark, s.plans)
+}
+
+// SetPlan makes s report the progress of p.
+func (s *Statement) SetPlan(p *Plan) {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	s.plan = p
+}
+
+func (s *Statement) currentPlan() *Plan {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	return s.plan
+}
+
+// Progress returns how far s is; nothing if no plan has started.
+func (s *Statement) Progress() dispatch.Progress {
+	if p := s.currentPlan(); p != nil {
+		return p.Progress()
+	}
+	return dispatch.Progress{}
+}
+
+// HideStatistics notes that s reads data that its user may only see in part. Its metrics, plan and error are then shown to administrators only.
+func (s *Statement) HideStatistics() { s.hidden.Store(true) }
+
+// VisibleProgress returns the part of the progress that the user may see: nothing after HideStatistics.
+func (s *Statement) VisibleProgress() dispatch.Progress {
+	if s.hidden.Load() {
+		return dispatch.Progress{}
+	}
+	return s.Progress()
+}

@@ -1,0 +1,85 @@
+package tracker
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// View is the part of the statements that one user may see: their own, or all for an administrator.
+type View struct {
+	tracker *Tracker
+	rights  *privileges.Set
+}
+
+// View returns the view of the user with the privileges r; nil sees everything.
+func (t *Tracker) View(r *privileges.Set) View { return View{t, r} }
+
+// Sees reports whether the view has the statements of a user.
+func (v View) Sees(user string) bool {
+	return v.rights == nil || v.rights.Admin() || strings.EqualFold(user, v.rights.User())
+}
+
+// Statements returns the running statements, oldest first.
+func (v View) Statements() []*Statement {
+	return slices.DeleteFunc(v.tracker.Running(), func(s *Statement) bool { return !v.Sees(s.User) })
+}
+
+// Kill is Tracker.Kill for a statement in the view.
+func (v View) Kill(id, message string) error {
+	if !slices.ContainsFunc(v.Statements(), func(s *Statement) bool { return s.ID == id }) {
+		return notRunning(id)
+	}
+	return v.tracker.Kill(id, message)
+}
+
+// Running describes the running statements, the latest first. The web UI polls it, so it reads no history.
+func (v View) Running() []*history.Statement {
+	out := []*history.Statement{}
+	for _, s := range slices.Backward(v.Statements()) {
+		out = append(out, v.visible(v.tracker.describe(s, v.tracker.machine.Now())))
+	}
+	return out
+}
+
+// All describes the running statements and those in the history, the latest first.
+func (v View) All() ([]*history.Statement, error) {
+	past, err := v.tracker.opts.History.All()
+	if err != nil {
+		return nil, err
+	}
+	out := v.Running()
+	for _, q := range past {
+		if v.Sees(q.User) {
+			out = append(out, v.visible(q))
+		}
+	}
+	return out, nil
+}
+
+// Find describes a statement that is running or has ended. The error is of kind NOT_FOUND if the view has none with this ID.
+func (v View) Find(id string) (*history.Statement, error) {
+	running := v.Running()
+	if i := slices.IndexFunc(running, func(q *history.Statement) bool { return q.ID == id }); i >= 0 {
+		return running[i], nil
+	}
+	past, err := v.tracker.opts.History.All()
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(past, func(q *history.Statement) bool { return q.ID == id && v.Sees(q.User) }); i >= 0 {
+		return v.visible(past[i]), nil
+	}
+	return nil, diag.Errorf(diag.NotFound, "no query %q runs or is in the history", id)
+}
+
+// visible returns what the user may know of q. With hidden statistics it has no metrics, no plan and no error.
+func (v View) visible(q *history.Statement) *history.Statement {
+	if !q.Closed || v.rights == nil || v.rights.Admin() {
+		return q
+	}
+	return &history.Statement{ID: q.ID, User: q.User, Client: q.Client, State: q.State, SQL: q.SQL, Started: q.Started, Wall: q.Wall, Rows: q.Rows, Kind: q.Kind}
+}

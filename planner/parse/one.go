@@ -1,0 +1,19 @@
+package parse
+
+import (
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// One parses a text that must have exactly one statement.
+func One(d dialect.Dialect, sql string) (ast.Statement, error) {
+	list, err := Parse(d, sql)
+	if err != nil {
+		return nil, err
+	}
+	if len(list) != 1 {
+		return nil, diag.Errorf(diag.Syntax, "want one statement, not %d", len(list))
+	}
+	return list[0], nil
+}
