@@ -23,7 +23,7 @@ func (n *Node) startHTTP(l net.Listener) error {
 	mux := http.NewServeMux()
 	if n.cfg.Role != member.RoleWorker {
 		var err error
-		n.webUI, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: instance.UserName(), Logins: n.users != nil, Hosts: n.cfg.HTTPNames})
+		n.webUI, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: instance.UserName(), Authenticated: n.users != nil, Hosts: n.cfg.HTTPNames})
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (n *Node) startHTTP(l net.Listener) error {
 	mux.Handle("GET /metrics", n.metricsHandler())
 	if n.flight != nil {
 		n.trino = trino.New(n.engine.Coord, n.cfg.Version, n.engine.Machine.Now)
-		n.trino.Logins = n.users != nil
+		n.trino.Authenticated = n.users != nil
 		n.trino.Register(mux)
 		mux.Handle("POST /v1/query", httpapi.Query(n.engine.Coord))
 	}
@@ -65,7 +65,7 @@ func loopbackOnly(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.RemoteAddr)
 		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-			http.Error(w, "profiles are served to this machine only", http.StatusForbidden)
+			http.Error(w, "the request is refused: profiles are served to this machine only", http.StatusForbidden)
 			return
 		}
 		h(w, r)

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Add adds a user to the file at path, which it makes if there is none, or gives one who is there another password. first tells that the
-// user is the first, an administrator.
+// Add adds a user to the file at path, or changes the password of an existing user. It creates the file if necessary. first reports whether the user
+// is the first one, the administrator.
 func Add(path, name, password string) (first bool, err error) {
 	name = strings.ToLower(name)
 	if !isName(name) {
@@ -41,7 +41,7 @@ func Add(path, name, password string) (first bool, err error) {
 	return names[0] == name, write(path, names, hashes, removed)
 }
 
-// Remove takes a user out of the file, and notes when: a later user of that name does not get their rights.
+// Remove removes a user from the file, and records the time, so that a later user of that name does not inherit the privileges.
 func Remove(path, name string) error {
 	name = strings.ToLower(name)
 	names, hashes, removed, err := parse(path)
@@ -67,7 +67,7 @@ func Remove(path, name string) error {
 	return write(path, rest, hashes, removed)
 }
 
-// write puts the file in place whole, readable for its owner only.
+// write replaces the file atomically. Only its owner can read it.
 func write(path string, names []string, hashes map[string]string, removed map[string]time.Time) error {
 	var b strings.Builder
 	b.WriteString("# users of winnow, NAME:HASH; the first one is an administrator\n")
@@ -86,7 +86,7 @@ func write(path string, names []string, hashes map[string]string, removed map[st
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
-		os.Remove(f.Name()) // the first error is the one to tell
+		os.Remove(f.Name()) // the first error is the one to report
 		return diag.Errorf(diag.Config, "--users-file: %w", err)
 	}
 	return nil

@@ -10,26 +10,26 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// hashed is a password's hash: argon2id with its parameters, in the form that other programs write too.
-type hashed struct {
+// passwordHash is a password's hash: argon2id with its parameters, in the PHC string format.
+type passwordHash struct {
 	memory, passes uint32 // memory in KiB
 	threads        uint8
 	salt, sum      []byte
 }
 
-// cost is that of new hashes: some 30 ms on one core.
-var cost = hashed{memory: 19 << 10, passes: 2, threads: 1}
+// cost has the parameters of new hashes, which take about 30 ms on one core.
+var cost = passwordHash{memory: 19 << 10, passes: 2, threads: 1}
 
-func (h hashed) of(password string) []byte {
+func (h passwordHash) of(password string) []byte {
 	return argon2.IDKey([]byte(password), h.salt, h.passes, h.memory, h.threads, 32)
 }
 
-func (h hashed) String() string {
+func (h passwordHash) String() string {
 	enc := base64.RawStdEncoding
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, h.memory, h.passes, h.threads, enc.EncodeToString(h.salt), enc.EncodeToString(h.sum))
 }
 
-func readHash(text string) (h hashed, err error) {
+func readHash(text string) (h passwordHash, err error) {
 	parts := strings.Split(text, "$")
 	if len(parts) != 6 || parts[1] != "argon2id" || parts[2] != fmt.Sprintf("v=%d", argon2.Version) {
 		return h, errors.New("no hash of argon2id")
@@ -49,7 +49,7 @@ func readHash(text string) (h hashed, err error) {
 	return h, err
 }
 
-// matches reports whether hash is that of password. An empty hash, of a user who is not there, takes as long.
+// matches reports whether hash is that of password. It takes as long for the empty hash of an unknown user.
 func matches(hash, password string) bool {
 	h, err := readHash(hash)
 	if err != nil {

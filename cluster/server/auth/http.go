@@ -10,18 +10,18 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// unguarded are the paths that need no login. Load balancers request them, and they reveal nothing.
-var unguarded = []string{"/healthz", "/readyz"}
+// publicPaths are the paths that need no authentication. Load balancers request them, and they reveal nothing.
+var publicPaths = []string{"/healthz", "/readyz"}
 
-// Handler lets requests pass if their user has logged in: by Basic authentication, for which browsers show a dialog, by a bearer token or by the
-// connection's certificate. next finds the user name as that of Basic authentication. Headers with which clients of Trino name another user are
-// removed. u may be nil: then nobody logs in.
+// Handler passes authenticated requests to next. It accepts Basic authentication, for which browsers show a dialog, a bearer token, or a client
+// certificate. next finds the user name as that of Basic authentication. Headers with which clients of Trino name another user are removed. If u is
+// nil, there is no authentication.
 func Handler(u *Users, next http.Handler) http.Handler {
 	if u == nil {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if slices.Contains(unguarded, r.URL.Path) {
+		if slices.Contains(publicPaths, r.URL.Path) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -48,7 +48,7 @@ func Handler(u *Users, next http.Handler) http.Handler {
 	})
 }
 
-// Reason returns what a client is told that may not log in: refused if the error is ErrRefused.
+// Reason returns the message for a client whose authentication has failed. For ErrRefused it is refused.
 func Reason(err error, refused string) string {
 	var d *diag.Error
 	if errors.Is(err, ErrRefused) || !errors.As(err, &d) {
@@ -57,7 +57,7 @@ func Reason(err error, refused string) string {
 	return d.Msg
 }
 
-// request finds out who has sent r.
+// request authenticates r.
 func (u *Users) request(r *http.Request) (Login, error) {
 	if name, password, ok := r.BasicAuth(); ok {
 		return u.Check(name, password)
@@ -72,5 +72,5 @@ func (u *Users) request(r *http.Request) (Login, error) {
 	if as, ok := u.Certificate(r.TLS); ok {
 		return as, nil
 	}
-	return Login{}, ErrRefused // at once: a browser asks whether it has to log in
+	return Login{}, ErrRefused // without a delay, because browsers first try without credentials
 }

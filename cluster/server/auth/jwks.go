@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	keysKept   = 15 * time.Minute // how long the keys of a URL are used before they are asked for again
-	keysPause  = time.Minute      // between two requests for them
-	keysMissed = 5 * time.Second  // the same if a token names a key that is not known
-	keysWait   = 5 * time.Second  // for an answer
-	keysLength = 1 << 20          // bytes, at most
+	keysCacheTTL = 15 * time.Minute // how long the keys of a URL are cached
+	keysPause    = time.Minute      // between two requests for them
+	keysMissed   = 5 * time.Second  // the same if a token names a key that is not known
+	keysTimeout  = 5 * time.Second  // for a response
+	maxKeysBytes = 1 << 20          // bytes, at most
 )
 
-// Check refuses settings that cannot work. It asks no other machine.
+// Check refuses settings that cannot work. It contacts no other machine.
 func (i IssuerConfig) Check() error {
 	if i.Name == "" {
 		return diag.Errorf(diag.Config, "--jwt-issuer is missing: it is what the tokens have as iss")
@@ -42,16 +42,16 @@ func (i IssuerConfig) Check() error {
 	return i.secure("--jwt-keys", i.Keys)
 }
 
-// secure refuses an address from which keys would come in clear, unless it is on this machine.
+// secure refuses an address from which keys would come unencrypted, unless it is on this machine.
 func (i IssuerConfig) secure(what, address string) error {
 	at, err := url.Parse(address)
 	switch {
 	case err != nil:
 		return diag.Errorf(diag.Config, "%s: %w", what, err)
 	case !isURL(address):
-		return diag.Errorf(diag.Config, "%s %s is no address at which its keys could be looked up", what, address).WithHint("--jwt-keys takes their file or address")
+		return diag.Errorf(diag.Config, "%s %s is refused: it is not an address at which keys can be looked up", what, address).WithHint("--jwt-keys takes their file or address")
 	case at.Scheme == "http" && !egress.IsHere(at):
-		return diag.Errorf(diag.Config, "%s %s: keys that come in clear can be replaced on the way", what, address).WithHint("write https://")
+		return diag.Errorf(diag.Config, "%s %s is refused: unencrypted keys can be replaced on the way", what, address).WithHint("write https://")
 	}
 	return nil
 }
@@ -60,20 +60,20 @@ func isURL(text string) bool {
 	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://")
 }
 
-// keys returns the keys with an ID, or all of them for "". One that is not known may be new.
+// keys returns the keys with an ID, or all of them for "". An unknown ID causes a refresh, because the key may be new.
 func (i *Issuer) keys(id string) []jose.JSONWebKey {
 	found, read := i.named(id)
-	if len(found) > 0 && time.Since(read) < keysKept && (i.Keys == "" || isURL(i.Keys)) {
+	if len(found) > 0 && time.Since(read) < keysCacheTTL && (i.Keys == "" || isURL(i.Keys)) {
 		return found
 	}
-	i.asking.Lock() // the keys that are known serve others meanwhile
-	defer i.asking.Unlock()
+	i.refreshing.Lock() // other calls use the cached keys meanwhile
+	defer i.refreshing.Unlock()
 	i.refresh(len(found) == 0)
 	found, _ = i.named(id)
 	return found
 }
 
-// named returns the known keys with an ID, and when they came.
+// named returns the cached keys with an ID, and when they were read.
 func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -86,7 +86,7 @@ func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 }
 
 // refresh reads the keys if they may have changed, or with missed if one was not among them. Keys that cannot be read leave the old ones in
-// force. It holds i.asking.
+// force. The caller holds i.refreshing.
 func (i *Issuer) refresh(missed bool) {
 	now := time.Now()
 	var set []jose.JSONWebKey
@@ -106,11 +106,11 @@ func (i *Issuer) refresh(missed bool) {
 		if serr == nil && !changed {
 			return
 		}
-		i.stamp = stamp // a wrong file is told of once
+		i.stamp = stamp // an invalid file is reported only once
 		set, err = i.fromFile()
 	}
 	if err != nil {
-		i.Log.Error("the keys of the issuer stay as they were", "err", err)
+		i.Log.Error("the keys of the issuer cannot be read, so the previous ones stay in force", "err", err)
 		return
 	}
 	i.mu.Lock()
@@ -130,12 +130,12 @@ func (i IssuerConfig) fromFile() ([]jose.JSONWebKey, error) {
 	return set, nil
 }
 
-// fetch asks for the keys. Without an address for them it first asks the issuer's discovery document for one.
+// fetch downloads the keys. If their address is not configured, it takes it from the issuer's discovery document.
 func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 	at := i.Keys
 	if at == "" {
-		page := strings.TrimSuffix(i.Name, "/") + "/.well-known/openid-configuration"
-		text, err := get(page)
+		document := strings.TrimSuffix(i.Name, "/") + "/.well-known/openid-configuration"
+		text, err := get(document)
 		if err != nil {
 			return nil, err
 		}
@@ -144,13 +144,13 @@ func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 			Keys   string `json:"jwks_uri"`
 		}
 		if err := json.Unmarshal(text, &found); err != nil {
-			return nil, fmt.Errorf("%s: %w", page, err)
+			return nil, fmt.Errorf("%s: %w", document, err)
 		}
 		if found.Issuer != i.Name {
-			return nil, fmt.Errorf("%s is of the issuer %q: --jwt-issuer %s is another one", page, found.Issuer, i.Name)
+			return nil, fmt.Errorf("%s is of the issuer %q: --jwt-issuer %s is another one", document, found.Issuer, i.Name)
 		}
 		at = found.Keys
-		if err := i.secure("the jwks_uri of "+page, at); err != nil {
+		if err := i.secure("the jwks_uri of "+document, at); err != nil {
 			return nil, err
 		}
 	}
@@ -166,20 +166,20 @@ func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 }
 
 func get(address string) ([]byte, error) {
-	client := http.Client{Timeout: keysWait, CheckRedirect: func(*http.Request, []*http.Request) error {
-		return errors.New("it leads to another address: name that one")
+	client := http.Client{Timeout: keysTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
+		return errors.New("a redirect is refused: name the final address")
 	}}
-	answer, err := client.Get(address)
+	resp, err := client.Get(address)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, keysLength))
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxKeysBytes))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", address, err)
 	}
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s", address, answer.Status)
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s responds with %s", address, resp.Status)
 	}
 	return text, nil
 }
@@ -210,7 +210,7 @@ func parseKeys(text []byte) (out []jose.JSONWebKey, err error) {
 				key = cert.PublicKey
 			}
 		default:
-			err = fmt.Errorf("%s is no public key", block.Type)
+			err = fmt.Errorf("%s is not a public key", block.Type)
 		}
 		if err != nil {
 			return nil, err

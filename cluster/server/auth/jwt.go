@@ -21,38 +21,38 @@ type Issuer struct {
 	IssuerConfig
 	Log *slog.Logger
 
-	asking sync.Mutex // held while the keys are asked for; it guards tried and stamp
-	tried  time.Time  // when the keys were last asked for
-	stamp  sys.Stamp  // of the file
+	refreshing sync.Mutex // held while the keys are requested; it guards tried and stamp
+	tried      time.Time  // when the keys were last requested
+	stamp      sys.Stamp  // of the file
 
 	mu   sync.Mutex
 	set  []jose.JSONWebKey
-	read time.Time // when they last came
+	read time.Time // when they were last read
 }
 
 // IssuerConfig describes an identity provider.
 type IssuerConfig struct {
 	Name     string // the issuer that tokens name
-	Keys     string // file or URL of its keys, as a JSON Web Key Set or in PEM; "": the discovery document at Name tells where they are
-	Audience string // the program that tokens are for or were given to; "": any
-	Claim    string // that has the user's name, such as preferred_username
+	Keys     string // file or URL of its keys, as a JSON Web Key Set or in PEM; "": the address in the discovery document at Name
+	Audience string // the client that tokens are for or were given to; "": any
+	Claim    string // the claim that has the user's name, such as preferred_username
 	Groups   string // the claim that has the user's groups; "": none
 }
 
-// clockSkew is accepted between the clocks of the issuer and this machine.
+// clockSkew is the accepted difference between the clocks of the issuer and this machine.
 const clockSkew = 30 * time.Second
 
-// algorithms are those that sign with a private key: one that is shared with the issuer would let each of its other servers make tokens.
+// algorithms are the asymmetric ones. With a shared key, every other server that has it could forge tokens.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// user returns who has a token. The error is ErrRefused if the issuer did not sign it. Else it gives the reason, which whoever has
-// the token can read in it.
-func (i *Issuer) user(token string) (holder, error) {
+// user returns the identity in a token. The error is ErrRefused if the issuer did not sign the token. Otherwise it gives the reason, which reveals
+// nothing that is not in the token.
+func (i *Issuer) user(token string) (identity, error) {
 	t, err := jwt.ParseSigned(token, algorithms)
 	if err != nil || len(t.Headers) != 1 {
-		return holder{}, ErrRefused
+		return identity{}, ErrRefused
 	}
 	var registered jwt.Claims
 	var all map[string]any
@@ -66,7 +66,7 @@ func (i *Issuer) user(token string) (holder, error) {
 		}
 	}
 	if !signed {
-		return holder{}, ErrRefused
+		return identity{}, ErrRefused
 	}
 	err = registered.ValidateWithLeeway(jwt.Expected{Issuer: i.Name, Time: time.Now()}, clockSkew)
 	party, _ := all["azp"].(string) // the program that the user has logged in to: Keycloak does not list it as an audience
@@ -74,24 +74,24 @@ func (i *Issuer) user(token string) (holder, error) {
 	name = strings.ToLower(name)
 	switch {
 	case errors.Is(err, jwt.ErrExpired), registered.Expiry == nil:
-		return holder{}, diag.Errorf(diag.Auth, "the token has ended")
+		return identity{}, diag.Errorf(diag.Auth, "the token has expired")
 	case errors.Is(err, jwt.ErrInvalidIssuer):
-		return holder{}, i.misfit("its issuer is %q, not %q", registered.Issuer, i.Name)
+		return identity{}, i.mismatch("its issuer is %q, not %q", registered.Issuer, i.Name)
 	case err != nil:
-		return holder{}, i.misfit("it is not valid yet: the clock of its issuer is ahead")
+		return identity{}, i.mismatch("it is not valid yet: the clock of its issuer is ahead")
 	case i.Audience != "" && party != i.Audience && !registered.Audience.Contains(i.Audience):
-		return holder{}, i.misfit("it was given to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
+		return identity{}, i.mismatch("it was given to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
 	case !isName(name):
-		return holder{}, i.misfit("its claim %s has no user name; it has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		return identity{}, i.mismatch("its claim %s has no user name; it has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
 	if i.Groups == "" {
-		return holder{name: name}, nil
+		return identity{name: name}, nil
 	}
-	return holder{name: name, told: true, groups: groupsIn(claim(all, i.Groups)), at: registered.IssuedAt.Time()}, nil
+	return identity{name: name, hasGroups: true, groups: groupsIn(claim(all, i.Groups)), at: registered.IssuedAt.Time()}, nil
 }
 
-// misfit is the error of a token that this server's flags do not fit. An administrator has to see it.
-func (i *Issuer) misfit(format string, args ...any) error {
+// mismatch returns and logs the error for a token that does not match this server's flags.
+func (i *Issuer) mismatch(format string, args ...any) error {
 	err := diag.Errorf(diag.Auth, "the token is refused: "+format, args...)
 	i.Log.Warn(err.Msg)
 	return err

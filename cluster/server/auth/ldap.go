@@ -22,15 +22,15 @@ import (
 //
 // In UserDN and both filters {user} is the user's name, and in GroupFilter {dn} is the distinguished name of the user's entry.
 type LDAPConfig struct {
-	Servers     []string // URLs; each is asked only if those before it do not answer
+	Servers     []string // URLs; each is tried only if those before it do not respond
 	UserDN      string   // the entry of a user, such as uid={user},ou=people,dc=corp; "": it is searched below Base
 	Base        string   // below which users and groups are searched; "": there are no groups
 	UserFilter  string   // of a search for a user
 	GroupFilter string   // of a search for a user's groups, whose cn are their names; "": there are none
-	Account     string   // distinguished name that searches; "": UserDN's user, else nobody in particular
+	Account     string   // distinguished name that searches; "": UserDN's user, else anonymous
 	Password    string   // its password
 	CA          string   // PEM file of the authorities that sign the servers' certificates; "": those of the system
-	Clear       []string // hosts to which passwords may go in clear
+	Clear       []string // hosts to which passwords may be sent unencrypted
 }
 
 // LDAP checks a password by binding to an LDAP server as the user.
@@ -38,28 +38,28 @@ type LDAP struct {
 	LDAPConfig
 	Log *slog.Logger
 
-	mu    sync.Mutex
-	known map[[32]byte]checked // by the sum of the login
+	mu     sync.Mutex
+	cached map[[32]byte]cachedBind // by the sum of the login
 }
 
-// checked is what the directory has said of a login.
-type checked struct {
-	right bool
+// cachedBind is the cached result of a bind.
+type cachedBind struct {
+	valid bool
 	until time.Time
 }
 
 const (
-	directoryKept = time.Minute     // how long an answer counts: most clients log in with each call, and directories lock users after a few wrong passwords
-	directoryDial = 3 * time.Second // for a connection
-	directoryWait = 5 * time.Second // for an answer
+	ldapCacheTTL    = time.Minute     // most clients log in with each call, and LDAP servers lock users after a few wrong passwords
+	ldapDialTimeout = 3 * time.Second // for a connection
+	ldapTimeout     = 5 * time.Second // for a response
 )
 
-// Check refuses settings that cannot work. It asks no other machine.
+// Check refuses settings that cannot work. It contacts no other machine.
 func (d LDAPConfig) Check() error {
 	for _, server := range d.Servers {
 		at, err := url.Parse(server)
 		if err != nil || at.Scheme != "ldap" && at.Scheme != "ldaps" || at.Hostname() == "" {
-			return diag.Errorf(diag.Config, "--ldap-url %s is no address of a directory", server).WithHint("write ldaps://HOST, or ldap://HOST for StartTLS")
+			return diag.Errorf(diag.Config, "--ldap-url %s is refused: it is not the URL of an LDAP server", server).WithHint("write ldaps://HOST, or ldap://HOST for StartTLS")
 		}
 	}
 	if d.UserDN == "" && d.Base == "" {
@@ -67,7 +67,7 @@ func (d LDAPConfig) Check() error {
 			WithHint("--ldap-user-dn 'uid={user},ou=people,dc=corp,dc=example'")
 	}
 	if _, err := ldap.ParseDN(fill(d.UserDN, "x", "", ldap.EscapeDN)); err != nil || d.UserDN != "" && !strings.Contains(d.UserDN, "{user}") {
-		return diag.Errorf(diag.Config, "--ldap-user-dn %s is no distinguished name with {user}", d.UserDN).
+		return diag.Errorf(diag.Config, "--ldap-user-dn %s is refused: it is not a distinguished name with {user}", d.UserDN).
 			WithHint("--ldap-base searches for users with other names")
 	}
 	for flag, filter := range map[string]string{"--ldap-user-filter": d.UserFilter, "--ldap-group-filter": d.GroupFilter} {
@@ -98,83 +98,83 @@ func fill(pattern, user, dn string, escape func(string) string) string {
 	return strings.NewReplacer("{user}", escape(user), "{dn}", escape(dn)).Replace(pattern)
 }
 
-// check checks a user's password. sum is that of both. The error is ErrRefused, or UNAVAILABLE if the directory cannot tell.
-func (d *LDAP) check(name, password string, sum [32]byte) (holder, error) {
+// check checks a user's password. sum is that of both. The error is ErrRefused, or UNAVAILABLE if LDAP fails.
+func (d *LDAP) check(name, password string, sum [32]byte) (identity, error) {
 	// A bind without a password is anonymous, and succeeds. Other spellings of a name would be other users here, and the same one there.
 	if password == "" || !isName(name) || !norm.NFKC.IsNormalString(name) {
-		return holder{}, ErrRefused
+		return identity{}, ErrRefused
 	}
 	d.mu.Lock()
-	known, ok := d.known[sum]
+	cached, ok := d.cached[sum]
 	d.mu.Unlock()
-	if ok && time.Now().Before(known.until) {
-		if !known.right {
-			return holder{}, ErrRefused
+	if ok && time.Now().Before(cached.until) {
+		if !cached.valid {
+			return identity{}, ErrRefused
 		}
-		return holder{name: name}, nil
+		return identity{name: name}, nil
 	}
-	of, err := d.ask(name, password)
+	of, err := d.authenticate(name, password)
 	if err != nil && !errors.Is(err, ErrRefused) {
-		d.Log.Error("the directory cannot check a password", "user", name, "err", err)
-		return holder{}, diag.Errorf(diag.Unavailable, "passwords cannot be checked now: the directory does not answer as it should")
+		d.Log.Error("LDAP cannot check a password", "user", name, "err", err)
+		return identity{}, diag.Errorf(diag.Unavailable, "passwords cannot be checked now: the LDAP server is unavailable")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.known == nil || len(d.known) >= mostKnown {
-		d.known = map[[32]byte]checked{}
+	if d.cached == nil || len(d.cached) >= maxCached {
+		d.cached = map[[32]byte]cachedBind{}
 	}
-	d.known[sum] = checked{err == nil, time.Now().Add(directoryKept)}
+	d.cached[sum] = cachedBind{err == nil, time.Now().Add(ldapCacheTTL)}
 	return of, err
 }
 
-// ask binds as the user.
-func (d *LDAP) ask(name, password string) (holder, error) {
+// authenticate binds as the user, and looks up the user's groups.
+func (d *LDAP) authenticate(name, password string) (identity, error) {
 	conn, err := d.connect()
 	if err != nil {
-		return holder{}, err
+		return identity{}, err
 	}
 	defer conn.Close()
 	dn := fill(d.UserDN, name, "", ldap.EscapeDN)
 	if dn == "" {
-		if err := d.searcher(conn); err != nil {
-			return holder{}, err
+		if err := d.bindAccount(conn); err != nil {
+			return identity{}, err
 		}
 		found, err := d.search(conn, fill(d.UserFilter, name, "", ldap.EscapeFilter))
 		if err != nil {
-			return holder{}, err
+			return identity{}, err
 		}
 		if len(found) > 1 {
-			d.Log.Warn("a user is refused: the directory has several of this name", "user", name, "first", found[0].DN, "second", found[1].DN)
+			d.Log.Warn("a user is refused: LDAP has several users of this name", "user", name, "first", found[0].DN, "second", found[1].DN)
 		}
 		if len(found) != 1 || found[0].DN == "" {
-			return holder{}, ErrRefused
+			return identity{}, ErrRefused
 		}
 		dn = found[0].DN
 	}
 	if err := conn.Bind(dn, password); err != nil {
-		return holder{}, bindError(err)
+		return identity{}, bindError(err)
 	}
-	of := holder{name: name, at: time.Now()}
+	of := identity{name: name, at: time.Now()}
 	if d.GroupFilter == "" || d.Base == "" {
 		return of, nil
 	}
-	if err := d.searcher(conn); err != nil {
-		return holder{}, err
+	if err := d.bindAccount(conn); err != nil {
+		return identity{}, err
 	}
 	groups, err := d.search(conn, fill(d.GroupFilter, name, dn, ldap.EscapeFilter))
-	if err != nil { // a directory may let nobody search
-		d.Log.Error("the groups of a user stay as they were", "user", name, "err", err)
+	if err != nil { // a server may forbid searches
+		d.Log.Error("the groups of a user cannot be searched, so the previous ones stay in force", "user", name, "err", err)
 		return of, nil
 	}
 	for _, g := range groups {
 		of.groups = append(of.groups, strings.ToLower(g.GetAttributeValue("cn")))
 	}
 	slices.Sort(of.groups)
-	of.groups, of.told = slices.Compact(of.groups), true
+	of.groups, of.hasGroups = slices.Compact(of.groups), true
 	return of, nil
 }
 
-// bindError returns ErrRefused if the directory has refused a user, and other errors as they are.
+// bindError returns ErrRefused if the LDAP server has refused a user, and other errors as they are.
 func bindError(err error) error {
 	var e *ldap.Error
 	if !errors.As(err, &e) || e.ResultCode >= ldap.ErrorNetwork || e.ResultCode == ldap.LDAPResultBusy || e.ResultCode == ldap.LDAPResultUnavailable ||
@@ -184,8 +184,8 @@ func bindError(err error) error {
 	return ErrRefused
 }
 
-// searcher logs the service account in, if there is one.
-func (d *LDAP) searcher(conn *ldap.Conn) error {
+// bindAccount binds as the service account, if there is one.
+func (d *LDAP) bindAccount(conn *ldap.Conn) error {
 	if d.Account == "" {
 		return nil
 	}
@@ -196,14 +196,14 @@ func (d *LDAP) searcher(conn *ldap.Conn) error {
 }
 
 func (d *LDAP) search(conn *ldap.Conn, filter string) ([]*ldap.Entry, error) {
-	found, err := conn.Search(ldap.NewSearchRequest(d.Base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 0, int(directoryWait/time.Second), false, filter, []string{"cn"}, nil))
+	found, err := conn.Search(ldap.NewSearchRequest(d.Base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 0, int(ldapTimeout/time.Second), false, filter, []string{"cn"}, nil))
 	if err != nil {
 		return nil, diag.Errorf(diag.Unavailable, "search %s below %q: %w", filter, d.Base, err)
 	}
 	return found.Entries, nil
 }
 
-// connect returns a connection to the first server that answers.
+// connect returns a connection to the first server that responds.
 func (d *LDAP) connect() (*ldap.Conn, error) {
 	conf, err := d.tls()
 	if err != nil {
@@ -213,7 +213,7 @@ func (d *LDAP) connect() (*ldap.Conn, error) {
 	for _, server := range d.Servers {
 		conn, err := d.dial(server, conf.Clone())
 		if err == nil {
-			conn.SetTimeout(directoryWait)
+			conn.SetTimeout(ldapTimeout)
 			return conn, nil
 		}
 		errs = append(errs, diag.Errorf(diag.Unavailable, "%s: %w", server, err))
@@ -221,7 +221,7 @@ func (d *LDAP) connect() (*ldap.Conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-// dial connects to a server. One at ldap:// has to encrypt by StartTLS, unless passwords may go there in clear.
+// dial connects to a server. One at ldap:// has to encrypt by StartTLS, unless it may get passwords unencrypted.
 func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	at, err := url.Parse(server)
 	if err != nil {
@@ -229,13 +229,13 @@ func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	}
 	conf.ServerName = at.Hostname()
 	connect := func() (*ldap.Conn, error) {
-		return ldap.DialURL(server, ldap.DialWithTLSConfig(conf), ldap.DialWithDialer(&net.Dialer{Timeout: directoryDial}))
+		return ldap.DialURL(server, ldap.DialWithTLSConfig(conf), ldap.DialWithDialer(&net.Dialer{Timeout: ldapDialTimeout}))
 	}
 	conn, err := connect()
 	if err != nil || at.Scheme == "ldaps" {
 		return conn, err
 	}
-	conn.SetTimeout(directoryWait)
+	conn.SetTimeout(ldapTimeout)
 	err = conn.StartTLS(conf)
 	if err == nil {
 		return conn, nil
@@ -248,7 +248,7 @@ func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	return connect()
 }
 
-// DirectoryFilters are the usual filters for users and for their groups.
+// The default filters for users and for their groups.
 const (
 	DefaultUserFilter  = "(uid={user})"
 	DefaultGroupFilter = "(|(member={dn})(uniqueMember={dn})(memberUid={user}))"

@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fakeDirectory answers binds and searches as an LDAP server without TLS does. Like a real one it accepts a bind without a password.
-type fakeDirectory struct {
+// fakeLDAP answers binds and searches as an LDAP server without TLS does. Like a real one it accepts a bind without a password.
+type fakeLDAP struct {
 	net.Listener
 	passwords map[string]string   // by distinguished name
 	found     map[string][]string // cn of the entries by filter; their distinguished name is cn=NAME
@@ -27,13 +27,13 @@ type fakeDirectory struct {
 	binds []string
 }
 
-func newDirectory(t *testing.T) *fakeDirectory {
+func newDirectory(t *testing.T) *fakeLDAP {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &fakeDirectory{Listener: l, passwords: map[string]string{}, found: map[string][]string{}}
+	f := &fakeLDAP{Listener: l, passwords: map[string]string{}, found: map[string][]string{}}
 	var served sync.WaitGroup
 	served.Go(func() {
 		for {
@@ -51,7 +51,7 @@ func newDirectory(t *testing.T) *fakeDirectory {
 	return f
 }
 
-func (f *fakeDirectory) serve(conn net.Conn) {
+func (f *fakeLDAP) serve(conn net.Conn) {
 	defer conn.Close()
 	for {
 		p, err := ber.ReadPacket(conn)
@@ -110,8 +110,8 @@ func text(s string) *ber.Packet {
 	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
 }
 
-// TestDirectory: users of a directory log in by its passwords, unless the file has their name.
-func TestDirectory(t *testing.T) {
+// TestLDAP: LDAP users log in by their LDAP passwords, unless the file has their name.
+func TestLDAP(t *testing.T) {
 	f := newDirectory(t)
 	f.passwords = map[string]string{`uid=cid,ou=people`: "c", `uid=a\+b,ou=people`: "ab", `uid=root,ou=people`: "other"}
 	f.found = map[string][]string{"(member=uid=cid,ou=people)": {"Buyers", "Sellers"}}
@@ -148,7 +148,7 @@ func TestDirectory(t *testing.T) {
 	}
 	now := time.Now()
 	proof := u.Sign("cid", "text")
-	if !u.Signed("cid", "text", proof, now) || u.Signed("cid", "text", proof, now.Add(-2*directoryLife)) || u.Signed("a+b", "text", proof, now) {
+	if !u.Signed("cid", "text", proof, now) || u.Signed("cid", "text", proof, now.Add(-2*ldapSessionLife)) || u.Signed("a+b", "text", proof, now) {
 		t.Error("the proof of a session is wrong")
 	}
 	f.Close()
@@ -157,8 +157,8 @@ func TestDirectory(t *testing.T) {
 	}
 }
 
-// TestDirectorySearch: a service account finds the entry of a user, of whom there must be one.
-func TestDirectorySearch(t *testing.T) {
+// TestLDAPSearch: a service account finds the entry of a user, of whom there must be one.
+func TestLDAPSearch(t *testing.T) {
 	f := newDirectory(t)
 	f.passwords = map[string]string{"cn=reader": "r", "cn=Cid C": "c", "cn=one": "x"}
 	f.found = map[string][]string{"(mail=cid@corp.example)": {"Cid C"}, "(mail=two)": {"one", "other"}}

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// NewCertificate writes a certificate for a server that clients know by names, which are host names or addresses, and its private key, to files
-// that are not there yet. It signs itself: clients trust it by its own file.
+// NewCertificate writes a self-signed server certificate and its private key to two new files. names are the server's host names or addresses.
+// Clients trust it by the certificate file.
 func NewCertificate(certFile, keyFile string, names []string, life time.Duration) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -53,7 +53,7 @@ func NewCertificate(certFile, keyFile string, names []string, life time.Duration
 func writeNew(file string, mode os.FileMode, block *pem.Block) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, os.ErrExist) {
-		return diag.Errorf(diag.Exists, "%s exists", file).WithHint("a server uses it perhaps: move it away first")
+		return diag.Errorf(diag.Exists, "%s exists", file).WithHint("it is not overwritten, because a server may use it: move it away first")
 	}
 	if err != nil {
 		return diag.Errorf(diag.Config, "%w", err)

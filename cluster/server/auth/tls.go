@@ -30,7 +30,7 @@ func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.load() // the old one stays
+		c.load() // after an error the previous certificate stays in force
 		return c.read, nil
 	}}
 	if clientCA == "" {
@@ -51,7 +51,7 @@ func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
 	return out, nil
 }
 
-// clientAuthorities are those who sign clients' certificates. Their file is read again when it has changed.
+// clientAuthorities are the certificate authorities for client certificates. Their file is read again when it has changed.
 type clientAuthorities struct {
 	file string
 
@@ -78,7 +78,7 @@ func (a *clientAuthorities) load() error {
 func (a *clientAuthorities) current() *x509.CertPool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.load() // the old ones stay
+	a.load() // after an error the previous authorities stay in force
 	return a.read
 }
 
@@ -115,7 +115,7 @@ func (c *certificate) load() error {
 	return nil
 }
 
-// ClientTLS returns the configuration of a client that trusts the certificates of a PEM file, or the system's if ca is "", and shows the
+// ClientTLS returns the configuration of a client that trusts the certificates of a PEM file, or the system's if ca is "", and presents the
 // certificate of two other files, if there are any.
 func ClientTLS(ca, cert, key string) (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12}

@@ -12,23 +12,23 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sessionLife is how long what Sign returns proves a login by password; directoryLife is the same for passwords of a directory, which does not tell
-// when they change.
+// sessionLife is how long a signature of Sign proves a login by password. ldapSessionLife is the same for LDAP passwords, whose changes the server
+// cannot see.
 const (
-	sessionLife   = 30 * 24 * time.Hour
-	directoryLife = 24 * time.Hour
+	sessionLife     = 30 * 24 * time.Hour
+	ldapSessionLife = 24 * time.Hour
 )
 
-// Sign returns what proves that the server gave text to a user. It is worth nothing when the user's password in the file has changed.
+// Sign returns a signature that proves that the server gave text to a user. It becomes invalid when the user's password in the file changes.
 func (u *Users) Sign(name, text string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return sign(u.signing(name), name, text)
+	return sign(u.signingKey(name), name, text)
 }
 
-// signing returns the secret that signs for a user; "" if there is none. Those of the directory have that of the first user, which all coordinators
-// with this file know. It holds u.mu.
-func (u *Users) signing(name string) string {
+// signingKey returns the secret that signs for a user, or "" if there is none. LDAP users have that of the first user, which all coordinators with
+// this file know. The caller holds u.mu.
+func (u *Users) signingKey(name string) string {
 	if hash := u.hashes[name]; hash != "" || u.LDAP == nil {
 		return hash
 	}
@@ -41,12 +41,12 @@ func sign(hash, name, text string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// Signed reports whether Sign gave proof for text, at a time that is not too long ago.
+// Signed reports whether proof is the signature of text, and a session that began at the given time has not expired.
 func (u *Users) Signed(name, text, proof string, at time.Time) bool {
 	life := sessionLife
 	u.mu.Lock()
 	if u.hashes[name] == "" {
-		life = directoryLife
+		life = ldapSessionLife
 	}
 	u.mu.Unlock()
 	return time.Since(at) < life && u.signed(name, text, proof)
@@ -55,19 +55,19 @@ func (u *Users) Signed(name, text, proof string, at time.Time) bool {
 func (u *Users) signed(name, text, proof string) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.read() // the users stay as they were
-	hash := u.signing(name)
+	u.read() // after an error the previous users stay in force
+	hash := u.signingKey(name)
 	return hash != "" && subtle.ConstantTimeCompare([]byte(sign(hash, name, text)), []byte(proof)) == 1
 }
 
-// An access token is accessMark, NAME:END in base64, a dot and the signature of both. accessPart stands before what is signed, so that the
-// signature is never that of another text.
+// An access token consists of accessPrefix, NAME:EXPIRY in base64, a dot and a signature. accessDomain precedes the signed text, so that the
+// signature is never valid for another purpose.
 const (
-	accessMark = "winnow_"
-	accessPart = "access:"
+	accessPrefix = "winnow_"
+	accessDomain = "access:"
 )
 
-// NewToken returns a token of a user of the file at path. It stands for the password until end, or until the password changes.
+// NewToken returns a token of a user of the file at path. It replaces the password until end, or until the password changes.
 func NewToken(path, name string, end time.Time) (string, error) {
 	name = strings.ToLower(name)
 	names, hashes, _, err := parse(path)
@@ -80,42 +80,42 @@ func NewToken(path, name string, end time.Time) (string, error) {
 		return "", e
 	}
 	text := base64.RawURLEncoding.EncodeToString([]byte(name + ":" + strconv.FormatInt(end.Unix(), 10)))
-	return accessMark + text + "." + sign(hashes[name], name, accessPart+text), nil
+	return accessPrefix + text + "." + sign(hashes[name], name, accessDomain+text), nil
 }
 
 // access returns the user of an access token, or "" if the token is not valid, or no longer valid.
 func (u *Users) access(token string) string {
-	text, proof, _ := strings.Cut(strings.TrimPrefix(token, accessMark), ".")
+	text, proof, _ := strings.Cut(strings.TrimPrefix(token, accessPrefix), ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return ""
 	}
 	name, last, _ := strings.Cut(string(b), ":")
 	end, err := strconv.ParseInt(last, 10, 64)
-	if err != nil || !time.Now().Before(time.Unix(end, 0)) || !u.signed(name, accessPart+text, proof) {
+	if err != nil || !time.Now().Before(time.Unix(end, 0)) || !u.signed(name, accessDomain+text, proof) {
 		return ""
 	}
 	return name
 }
 
-// holder is who has shown something that proves a login.
-type holder struct {
+// identity is an authenticated user.
+type identity struct {
 	name string // in lower case
-	// told: the user's groups are known too, as they were at a time.
-	told   bool
-	groups []string // in lower case, sorted
-	at     time.Time
+	// hasGroups is true if the user's groups are known too, as they were at the time at.
+	hasGroups bool
+	groups    []string // in lower case, sorted
+	at        time.Time
 }
 
-// owner returns the user of a token of this server or of the issuer. The error is ErrRefused if it is none, or says why it is not valid any more.
-func (u *Users) owner(token string) (holder, error) {
+// tokenIdentity returns the user of an access token or of a JWT. The error is ErrRefused if token is neither, or says why it is no longer valid.
+func (u *Users) tokenIdentity(token string) (identity, error) {
 	switch {
-	case strings.HasPrefix(token, accessMark):
+	case strings.HasPrefix(token, accessPrefix):
 		if name := u.access(token); name != "" {
-			return holder{name: name}, nil
+			return identity{name: name}, nil
 		}
 	case u.Issuer != nil && strings.Count(token, ".") == 2:
 		return u.Issuer.user(token)
 	}
-	return holder{}, ErrRefused
+	return identity{}, ErrRefused
 }

@@ -348,7 +348,7 @@ func TestCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(with ...tls.Certificate) string {
+	authenticate := func(with ...tls.Certificate) string {
 		conf := trust.Clone()
 		if len(with) > 0 { // shown although the server does not name its authority
 			conf.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &with[0], nil }
@@ -367,11 +367,11 @@ func TestCertificates(t *testing.T) {
 		return string(text)
 	}
 	for _, c := range []struct{ what, got, want string }{
-		{"ann's", ask(ours.client(t, "Ann", time.Hour)), "ann"},
-		{"one that has ended", ask(ours.client(t, "ann", -time.Hour)), "no connection"},
-		{"of another authority", ask(others.client(t, "ann", time.Hour)), "no connection"},
-		{"of no user", ask(ours.client(t, "a:b", time.Hour)), "401 Unauthorized"},
-		{"none", ask(), "401 Unauthorized"},
+		{"ann's", authenticate(ours.client(t, "Ann", time.Hour)), "ann"},
+		{"one that has ended", authenticate(ours.client(t, "ann", -time.Hour)), "no connection"},
+		{"of another authority", authenticate(others.client(t, "ann", time.Hour)), "no connection"},
+		{"of no user", authenticate(ours.client(t, "a:b", time.Hour)), "401 Unauthorized"},
+		{"none", authenticate(), "401 Unauthorized"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %s", c.what, c.got)
@@ -385,7 +385,7 @@ func TestCertificates(t *testing.T) {
 	if err := errors.Join(os.WriteFile(ca, text, 0o600), os.Chtimes(ca, later, later)); err != nil {
 		t.Fatal(err)
 	}
-	if was, is := ask(ours.client(t, "ann", time.Hour)), ask(others.client(t, "ann", time.Hour)); was != "no connection" || is != "ann" {
+	if was, is := authenticate(ours.client(t, "ann", time.Hour)), authenticate(others.client(t, "ann", time.Hour)); was != "no connection" || is != "ann" {
 		t.Errorf("after a change of the authority: %s, %s", was, is)
 	}
 }

@@ -1,5 +1,5 @@
-// Package auth checks who may log in to a server: by a password in a file of users or a directory, a token, a certificate or a token of an identity
-// provider. It does not handle rights.
+// Package auth authenticates the clients of a server: by a password from the users file or from LDAP, by an access token, by a client certificate,
+// or by a JWT of an identity provider. It does not handle privileges.
 //
 // Read Users first, then Handler for HTTP.
 package auth
@@ -30,18 +30,18 @@ import (
 // Users are the users of a file, which is read again when it has changed. A line is NAME:HASH. The first user is an administrator.
 type Users struct {
 	path string
-	// refusal is how long every failed login takes. It slows down guessing, and the time does not reveal the reason.
-	refusal time.Duration
+	// failureDelay is how long every failed login takes. It slows down guessing, and the time does not reveal the reason.
+	failureDelay time.Duration
 	// Issuer, if set before the first login, is an identity provider whose tokens are accepted too.
 	Issuer *Issuer
 	// LDAP, if set before the first login, checks the passwords of users who are not in the file.
 	LDAP *LDAP
-	// OnAttempt, if set before the first login, is called for each login that is tried. For a correct one it is called only once while the file is
-	// unchanged. The name of a wrong token is "".
-	OnAttempt func(user string, right bool)
-	// StoreGroups, if set before the first login, stores the groups of a user as an identity provider or directory has told them.
+	// OnAttempt, if set before the first login, is called for each authentication attempt. For a successful one it is called only once while the file is
+	// unchanged. The user of an invalid token is "".
+	OnAttempt func(user string, valid bool)
+	// StoreGroups, if set before the first login, stores the groups of a user as an identity provider or LDAP has reported them.
 	StoreGroups func(ctx context.Context, user string, groups []string, at time.Time) error
-	Log         *slog.Logger  // of what an administrator has to see; set with StoreGroups
+	Log         *slog.Logger  // for errors that an administrator has to see; required with StoreGroups
 	hashing     chan struct{} // holds a token for each password that is hashed now
 
 	mu       sync.Mutex
@@ -49,17 +49,17 @@ type Users struct {
 	names    []string             // in the order of the file
 	hashes   map[string]string    // by name
 	replaced map[string]time.Time // see Replaced
-	known    map[[32]byte]bool    // logins that were right for this file, by a keyed hash: most clients send theirs with each call
-	told     map[[32]byte]bool    // other logins of which OnAttempt knows, by the same hash
+	cached   map[[32]byte]bool    // cached valid passwords, by a keyed hash, because most clients send theirs with each call
+	reported map[[32]byte]bool    // other credentials that were reported to OnAttempt, by the same hash
 	key      [32]byte             // of these hashes
 }
 
-// refusal is the delay after a wrong login.
-const refusal = time.Second
+// failureDelay is the default of Users.failureDelay.
+const failureDelay = time.Second
 
 // Open reads the file of users at path. A server whose file is missing, damaged or empty does not start.
 func Open(path string) (*Users, error) {
-	u := &Users{path: path, refusal: refusal, hashing: make(chan struct{}, runtime.NumCPU()), told: map[[32]byte]bool{}}
+	u := &Users{path: path, failureDelay: failureDelay, hashing: make(chan struct{}, runtime.NumCPU()), reported: map[[32]byte]bool{}}
 	rand.Read(u.key[:]) // never fails
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -86,7 +86,7 @@ func (u *Users) read() error {
 		return diag.Errorf(diag.Config, "--users-file %s has no user", u.path).WithHint("winnow user add NAME --users-file %s adds one", u.path)
 	}
 	maps.DeleteFunc(removed, func(name string, _ time.Time) bool { return hashes[name] == "" })
-	u.stamp, u.names, u.hashes, u.replaced, u.known = stamp, names, hashes, removed, map[[32]byte]bool{}
+	u.stamp, u.names, u.hashes, u.replaced, u.cached = stamp, names, hashes, removed, map[[32]byte]bool{}
 	return nil
 }
 
@@ -105,7 +105,7 @@ func parse(path string) (names []string, hashes map[string]string, removed map[s
 		line = strings.TrimSpace(line)
 		if rest, ok := strings.CutPrefix(line, removedMark); ok {
 			name, when, _ := strings.Cut(rest, " ")
-			if at, err := time.Parse(time.RFC3339Nano, when); err == nil { // else it is a comment of somebody's own
+			if at, err := time.Parse(time.RFC3339Nano, when); err == nil { // otherwise it is an ordinary comment
 				removed[name] = at
 			}
 		}
@@ -139,7 +139,7 @@ func isName(name string) bool {
 func (u *Users) Admins() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.read() // the users stay as they were
+	u.read() // after an error the previous users stay in force
 	return u.names[:1:1]
 }
 
@@ -147,37 +147,37 @@ func (u *Users) Admins() []string {
 func (u *Users) Replaced() map[string]time.Time {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.read() // the users stay as they were
+	u.read() // after an error the previous users stay in force
 	return u.replaced
 }
 
 // ErrRefused is the error of a failed login. It does not reveal whether the user exists.
 var ErrRefused = diag.Errorf(diag.Auth, "wrong user or password")
 
-// Login is a successful login.
+// Login is the result of a successful authentication.
 type Login struct {
 	User string // the name in the file
-	// Password: the user has shown a password, and may get a session that lasts. A token or certificate has its own end.
+	// Password is true if the user gave a password, and so may get a lasting session. A token or certificate has its own expiry.
 	Password bool
 }
 
-// Check checks a name and password, as Basic authentication has them. A token of the user may stand for the password. The error, which comes after
-// some time, is ErrRefused, or says what is wrong with a token, or that the directory does not answer.
+// Check checks a name and password, as Basic authentication has them. A token of the user can replace the password. The error, which is delayed, is
+// ErrRefused, or says what is wrong with a token, or that LDAP is unavailable.
 func (u *Users) Check(name, password string) (Login, error) {
 	began := time.Now()
 	name = strings.ToLower(name)
-	switch of, err := u.owner(password); {
+	switch of, err := u.tokenIdentity(password); {
 	case err == nil && of.name == name:
 		return u.accept(of, password), nil
 	case err != nil && !errors.Is(err, ErrRefused):
 		return Login{}, u.refuse(name, began, err)
 	}
 	u.mu.Lock()
-	u.read() // the users stay as they were
-	hash, sum, all := u.hashes[name], u.sum(name, password), u.known
-	known := all[sum]
+	u.read() // after an error the previous users stay in force
+	hash, sum, all := u.hashes[name], u.sum(name, password), u.cached
+	cached := all[sum]
 	u.mu.Unlock()
-	if known {
+	if cached {
 		return Login{User: name, Password: true}, nil
 	}
 	if hash == "" && u.LDAP != nil {
@@ -185,78 +185,79 @@ func (u *Users) Check(name, password string) (Login, error) {
 		if err != nil {
 			return Login{}, u.refuse(name, began, err)
 		}
-		u.learn(of) // with each answer of the directory, whose groups change
-		return Login{User: u.accept(holder{name: name}, password).User, Password: true}, nil
+		u.storeGroups(of) // after each LDAP response, because groups change
+		return Login{User: u.accept(identity{name: name}, password).User, Password: true}, nil
 	}
 	u.hashing <- struct{}{}
-	right := matches(hash, password)
+	valid := matches(hash, password)
 	<-u.hashing
-	if !right || password == "" {
+	if !valid || password == "" {
 		return Login{}, u.refuse(name, began, ErrRefused)
 	}
-	u.hear(name, true)
+	u.report(name, true)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if len(all) < mostKnown {
-		all[sum] = true // of the file that said so
+	if len(all) < maxCached {
+		all[sum] = true // in the cache of that version of the file
 	}
 	return Login{User: name, Password: true}, nil
 }
 
-// Token checks a bearer token: one that NewToken made, or the issuer. The error is that of Check.
+// Token checks a bearer token: one from NewToken, or a JWT of the issuer. The error is that of Check.
 func (u *Users) Token(text string) (Login, error) {
 	began := time.Now()
-	of, err := u.owner(text)
+	of, err := u.tokenIdentity(text)
 	if err != nil {
 		return Login{}, u.refuse("", began, err)
 	}
 	return u.accept(of, text), nil
 }
 
-// Certificate returns the login of a connection whose client has shown a certificate; false if it has shown none.
+// Certificate authenticates a connection by its client certificate. It returns false if there is no valid one.
 func (u *Users) Certificate(conn *tls.ConnectionState) (Login, bool) {
 	if conn == nil || len(conn.VerifiedChains) == 0 {
 		return Login{}, false
 	}
 	cert := conn.PeerCertificates[0]
 	name := strings.ToLower(cert.Subject.CommonName)
-	if !isName(name) || time.Now().After(cert.NotAfter) { // connections may last longer than it
+	if !isName(name) || time.Now().After(cert.NotAfter) { // a connection can outlast its certificate
 		return Login{}, false
 	}
-	return u.accept(holder{name: name}, string(cert.Raw)), true
+	return u.accept(identity{name: name}, string(cert.Raw)), true
 }
 
-// accept is the login by something that is checked each time. It is told of once, when the user's groups are stored.
-func (u *Users) accept(who holder, shown string) Login {
-	sum := u.sum(who.name, shown)
+// accept returns the Login for a credential that is checked on each call. It reports the credential to OnAttempt once, when the user's groups have
+// been stored.
+func (u *Users) accept(who identity, credential string) Login {
+	sum := u.sum(who.name, credential)
 	u.mu.Lock()
-	told := u.told[sum]
+	reported := u.reported[sum]
 	u.mu.Unlock()
-	if told {
+	if reported {
 		return Login{User: who.name}
 	}
-	stored := u.learn(who)
+	stored := u.storeGroups(who)
 	u.mu.Lock()
-	told = u.told[sum] // by another call meanwhile
-	if len(u.told) >= mostKnown {
-		clear(u.told)
+	reported = u.reported[sum] // by another call meanwhile
+	if len(u.reported) >= maxCached {
+		clear(u.reported)
 	}
 	if stored {
-		u.told[sum] = true
+		u.reported[sum] = true
 	}
 	u.mu.Unlock()
-	if !told {
-		u.hear(who.name, true)
+	if !reported {
+		u.report(who.name, true)
 	}
 	return Login{User: who.name}
 }
 
-// learn stores the groups of a user who logs in. If it returns false, the user has those that were known, and the next call has to try again.
-func (u *Users) learn(who holder) bool {
-	if !who.told || u.StoreGroups == nil {
+// storeGroups stores the groups of a user who logs in. If it returns false, the user keeps the previous groups, and the next call has to try again.
+func (u *Users) storeGroups(who identity) bool {
+	if !who.hasGroups || u.StoreGroups == nil {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), learnWait)
+	ctx, cancel := context.WithTimeout(context.Background(), storeGroupsTimeout)
 	defer cancel()
 	err := u.StoreGroups(ctx, who.name, who.groups, who.at)
 	if err != nil {
@@ -265,28 +266,28 @@ func (u *Users) learn(who holder) bool {
 	return err == nil
 }
 
-// learnWait bounds how long a login waits until the user's groups are stored.
-const learnWait = 5 * time.Second
+// storeGroupsTimeout bounds how long a login waits until the user's groups are stored.
+const storeGroupsTimeout = 5 * time.Second
 
-// refuse returns err when a wrong login that began then has taken its time.
+// refuse reports a failed login, and returns err once failureDelay has passed since began.
 func (u *Users) refuse(name string, began time.Time, err error) error {
-	u.hear(name, false)
-	time.Sleep(u.refusal - time.Since(began))
+	u.report(name, false)
+	time.Sleep(u.failureDelay - time.Since(began))
 	return err
 }
 
-func (u *Users) hear(name string, right bool) {
+func (u *Users) report(name string, valid bool) {
 	if u.OnAttempt != nil {
-		u.OnAttempt(name, right)
+		u.OnAttempt(name, valid)
 	}
 }
 
-// sum is a keyed hash of a login, since what clients show is not kept.
-func (u *Users) sum(name, shown string) [32]byte {
+// sum returns a keyed hash of a credential, so that the credential itself is not stored.
+func (u *Users) sum(name, credential string) [32]byte {
 	mac := hmac.New(sha256.New, u.key[:])
-	fmt.Fprintf(mac, "%d:%s%s", len(name), name, shown)
+	fmt.Fprintf(mac, "%d:%s%s", len(name), name, credential)
 	return [32]byte(mac.Sum(nil))
 }
 
-// mostKnown bounds the logins that are remembered.
-const mostKnown = 10_000
+// maxCached limits the number of cached credentials.
+const maxCached = 10_000

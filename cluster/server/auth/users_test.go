@@ -34,7 +34,7 @@ func open(t *testing.T, path string) *Users {
 	if err != nil {
 		t.Fatal(err)
 	}
-	u.refusal = 0
+	u.failureDelay = 0
 	return u
 }
 
@@ -64,7 +64,7 @@ func TestCheck(t *testing.T) {
 // TestRefusalTakesItsTime: whatever is wrong with a login, the answer comes after the same time.
 func TestRefusalTakesItsTime(t *testing.T) {
 	u := open(t, file(t))
-	u.refusal = 50 * time.Millisecond
+	u.failureDelay = 50 * time.Millisecond
 	for name, try := range map[string]func() (Login, error){
 		"a wrong password": func() (Login, error) { return u.Check("bob", "wrong") },
 		"an unknown name":  func() (Login, error) { return u.Check("nobody", "wrong") },
@@ -76,7 +76,7 @@ func TestRefusalTakesItsTime(t *testing.T) {
 		if _, err := try(); err == nil {
 			t.Errorf("%s gets in", name)
 		}
-		if took := time.Since(began); took < u.refusal {
+		if took := time.Since(began); took < u.failureDelay {
 			t.Errorf("%s is refused after %s", name, took)
 		}
 	}

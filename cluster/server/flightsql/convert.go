@@ -29,8 +29,8 @@ func clientRecord(rec arrow.Record, schema *arrow.Schema, raw bool) arrow.Record
 // maxBatch is the size limit of a batch in bytes, because some clients refuse messages above 16 MiB.
 const maxBatch = 12 << 20
 
-// cut splits rec into batches that clients accept. A single row is never split. The caller releases the batches.
-func cut(rec arrow.Record) []arrow.Record {
+// splitRecord splits rec into batches that clients accept. A single row is never split. The caller releases the batches.
+func splitRecord(rec arrow.Record) []arrow.Record {
 	if vec.Size(rec) <= maxBatch || rec.NumRows() < 2 {
 		rec.Retain()
 		return []arrow.Record{rec}
@@ -39,7 +39,7 @@ func cut(rec arrow.Record) []arrow.Record {
 	first, second := rec.NewSlice(0, half), rec.NewSlice(half, rec.NumRows())
 	defer first.Release()
 	defer second.Release()
-	return append(cut(first), cut(second)...)
+	return append(splitRecord(first), splitRecord(second)...)
 }
 
 // paramType returns the Arrow type that clients see for a parameter. JDBC lets a caller bind only values of that type, so whole numbers have the

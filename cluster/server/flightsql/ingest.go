@@ -61,7 +61,7 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 	if err != nil {
 		return 0, err
 	}
-	first, more, err := gather(r)
+	first, more, err := readBatches(r)
 	if err != nil {
 		return 0, err
 	}
@@ -78,23 +78,23 @@ func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementI
 		}
 	}
 	if !more {
-		return w.write(ctx, cmd, exists, w.marks(), first)
+		return w.write(ctx, cmd, exists, w.placeholders(), first)
 	}
 	// The temporary table gets the batches; then one statement writes them all.
 	stage := *w
 	stage.table, stage.temporary = ast.QuoteName("ingest "+handle()), true
 	defer stage.run(context.WithoutCancel(ctx), "drop table if exists "+stage.table, nil)
-	if _, err := stage.create(ctx, stage.table, stage.marks(), first); err != nil {
+	if _, err := stage.create(ctx, stage.table, stage.placeholders(), first); err != nil {
 		return 0, err
 	}
 	for more {
-		if first, more, err = gather(r); err != nil {
+		if first, more, err = readBatches(r); err != nil {
 			return 0, err
 		}
 		if first == nil {
 			break
 		}
-		if _, err := stage.insert(ctx, stage.marks(), first); err != nil {
+		if _, err := stage.insert(ctx, stage.placeholders(), first); err != nil {
 			return 0, err
 		}
 	}
@@ -146,8 +146,8 @@ func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIng
 	return 0, diag.Errorf(diag.Exists, "table %s exists", w.table).WithHint("the modes append and replace write to a table that is there")
 }
 
-// marks returns a select list of one parameter for each column.
-func (w *ingestion) marks() string {
+// placeholders returns a select list of one parameter for each column.
+func (w *ingestion) placeholders() string {
 	out := make([]string, len(w.columns))
 	for i, name := range w.columns {
 		out[i] = "cast(? as " + datatype.Name(w.types[i]) + ") as " + name
@@ -167,13 +167,13 @@ func (w *ingestion) insert(ctx context.Context, rows string, params arrow.Record
 	return w.run(ctx, "insert into "+w.table+" ("+strings.Join(w.columns, ", ")+") select "+rows, params)
 }
 
-// run carries out sql, with all rows of params at once.
+// run runs sql, with all rows of params at once.
 func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (int64, error) {
 	out, err := &outcome{}, error(nil)
 	if params == nil {
-		out, err = w.act(ctx, sql, nil)
+		out, err = w.execStatement(ctx, sql, nil)
 	} else {
-		_, err = w.actOnce(ctx, sql, params, out)
+		_, err = w.execBatch(ctx, sql, params, out)
 	}
 	if err != nil {
 		return 0, err
@@ -182,8 +182,8 @@ func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (i
 	return out.changed, nil
 }
 
-// gather reads batches until there are enough rows for one statement. It returns nil if there are none. more reports whether others may follow.
-func gather(r flight.MessageReader) (rows arrow.Record, more bool, err error) {
+// readBatches reads batches until there are enough rows for one statement. It returns nil if there are none. more reports whether others may follow.
+func readBatches(r flight.MessageReader) (rows arrow.Record, more bool, err error) {
 	var all []arrow.Record
 	for size := int64(0); size < ingestBytes; {
 		rec, err := nextRows(r)

@@ -24,17 +24,17 @@ import (
 // catalogName is the one catalog that clients see.
 const catalogName = "winnow"
 
-// describe announces one of the metadata commands.
+// describe returns the FlightInfo of a metadata command.
 func describe(desc *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
 	return info(desc, schema, -1, desc.Cmd), nil
 }
 
-// one sends the rows in b, in types that clients support.
-func one(b *array.RecordBuilder) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+// sendRows sends the rows in b, in types that clients support.
+func sendRows(b *array.RecordBuilder) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	defer b.Release()
 	rec := b.NewRecord()
 	defer rec.Release()
-	parts := cut(rec)
+	parts := splitRecord(rec)
 	out := make(chan flight.StreamChunk, len(parts))
 	for _, part := range parts {
 		out <- flight.StreamChunk{Data: part}
@@ -52,7 +52,7 @@ func (s *server) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDes
 func (s *server) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.Catalogs)
 	metadata.AddRow(b, catalogName)
-	return one(b)
+	return sendRows(b)
 }
 
 // GetFlightInfoSchemas announces the databases.
@@ -72,7 +72,7 @@ func (s *server) DoGetDBSchemas(ctx context.Context, cmd flightsql.GetDBSchemas)
 			metadata.AddRow(b, catalogName, name)
 		}
 	}
-	return one(b)
+	return sendRows(b)
 }
 
 // GetFlightInfoTables announces the tables.
@@ -83,7 +83,7 @@ func (s *server) GetFlightInfoTables(_ context.Context, cmd flightsql.GetTables,
 	return describe(desc, schema_ref.Tables)
 }
 
-// DoGetTables lists tables and views, with their columns if asked.
+// DoGetTables lists tables and views, with their columns if they are requested.
 func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	snap, err := s.session(ctx).conn.Snapshot(ctx)
 	if err != nil {
@@ -117,7 +117,7 @@ func (s *server) DoGetTables(ctx context.Context, cmd flightsql.GetTables) (*arr
 			metadata.AddRow(b, row...)
 		}
 	}
-	return one(b)
+	return sendRows(b)
 }
 
 // byADBC reports whether the caller is ADBC's driver. SQLAlchemy uses it to list tables without their columns, and expects the type "table"; JDBC's
@@ -153,7 +153,7 @@ func (s *server) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.
 	b := array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.TableTypes)
 	metadata.AddRow(b, metadata.Table)
 	metadata.AddRow(b, metadata.View)
-	return one(b)
+	return sendRows(b)
 }
 
 // Text tables have no keys: these lists are empty.
@@ -165,7 +165,7 @@ func (s *server) GetFlightInfoPrimaryKeys(_ context.Context, _ flightsql.TableRe
 
 // DoGetPrimaryKeys lists no keys.
 func (s *server) DoGetPrimaryKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.PrimaryKeys))
+	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.PrimaryKeys))
 }
 
 // GetFlightInfoImportedKeys announces no keys.
@@ -175,7 +175,7 @@ func (s *server) GetFlightInfoImportedKeys(_ context.Context, _ flightsql.TableR
 
 // DoGetImportedKeys lists no keys.
 func (s *server) DoGetImportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ImportedKeys))
+	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ImportedKeys))
 }
 
 // GetFlightInfoExportedKeys announces no keys.
@@ -185,7 +185,7 @@ func (s *server) GetFlightInfoExportedKeys(_ context.Context, _ flightsql.TableR
 
 // DoGetExportedKeys lists no keys.
 func (s *server) DoGetExportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ExportedKeys))
+	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ExportedKeys))
 }
 
 // GetFlightInfoCrossReference announces no keys.
@@ -195,7 +195,7 @@ func (s *server) GetFlightInfoCrossReference(_ context.Context, _ flightsql.Cros
 
 // DoGetCrossReference lists no keys.
 func (s *server) DoGetCrossReference(context.Context, flightsql.CrossTableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
-	return one(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.CrossReference))
+	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.CrossReference))
 }
 
 func inCatalog(c *string) bool { return c == nil || *c == "" || *c == catalogName }

@@ -69,8 +69,8 @@ func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
 	return stdarrow.Import(in)
 }
 
-// together returns all rows as one value: an array of structs.
-func together(rec arrow.Record) (*expr.Literal, error) {
+// arrayOfRows returns all rows as one value: an array of structs.
+func arrayOfRows(rec arrow.Record) (*expr.Literal, error) {
 	fields, columns := make([]arrow.Field, rec.NumCols()), make([]arrow.ArrayData, rec.NumCols())
 	for i, c := range rec.Columns() {
 		fields[i] = arrow.Field{Name: "p" + strconv.Itoa(i+1), Type: c.DataType()}

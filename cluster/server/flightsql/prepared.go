@@ -24,7 +24,7 @@ import (
 type prepared struct {
 	statement
 	described coord.Prepared // with the parameters bound last
-	params    arrow.Record   // these, nil if none were
+	params    arrow.Record   // those parameters, or nil
 }
 
 // statement is the content of the handle of a prepared statement. With it, any server can prepare the statement again. It includes the parameters,
@@ -32,13 +32,13 @@ type prepared struct {
 type statement struct {
 	ID     string `json:"i"`
 	SQL    string `json:"q"`
-	Params []byte `json:"p,omitempty"` // packed
+	Params []byte `json:"p,omitempty"` // see encodeRecord
 }
 
-// maxHeld is how many prepared statements a session may hold.
-const maxHeld = 10_000
+// maxPrepared is how many prepared statements a session may hold.
+const maxPrepared = 10_000
 
-var errHeld = status.Errorf(codes.ResourceExhausted, "this session holds %d open statements: close those that are done", maxHeld)
+var errTooManyPrepared = status.Errorf(codes.ResourceExhausted, "this session holds %d open statements: close those that are done", maxPrepared)
 
 // prepare describes st and stores it. params may be nil.
 func (ss *session) prepare(ctx context.Context, st statement, params arrow.Record) (*prepared, error) {
@@ -46,17 +46,17 @@ func (ss *session) prepare(ctx context.Context, st statement, params arrow.Recor
 	var err error
 	if params != nil && params.NumRows() > 0 {
 		if values, err = stdarrow.Literals(params, 0); err != nil {
-			return nil, refusal(err, st.SQL)
+			return nil, statusError(err, st.SQL)
 		}
 	}
 	p := &prepared{statement: st, params: params}
 	if p.described, err = ss.conn.Prepare(ctx, st.SQL, values...); err != nil {
-		return nil, refusal(err, st.SQL)
+		return nil, statusError(err, st.SQL)
 	}
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	if len(ss.prepared) >= maxHeld && ss.prepared[st.ID] == nil {
-		return nil, errHeld
+	if len(ss.prepared) >= maxPrepared && ss.prepared[st.ID] == nil {
+		return nil, errTooManyPrepared
 	}
 	ss.prepared[st.ID] = p
 	return p, nil
@@ -77,7 +77,7 @@ func (ss *session) statement(ctx context.Context, h []byte) (*prepared, error) {
 	var params arrow.Record
 	if st.Params != nil {
 		var err error
-		if params, err = unpack(st.Params); err != nil {
+		if params, err = decodeRecord(st.Params); err != nil {
 			return nil, wire.Status(err)
 		}
 	}
@@ -112,7 +112,7 @@ func (s *server) CreatePreparedStatement(ctx context.Context, req flightsql.Acti
 func (s *server) ClosePreparedStatement(ctx context.Context, req flightsql.ActionClosePreparedStatementRequest) error {
 	var st statement
 	if json.Unmarshal(req.GetPreparedStatementHandle(), &st) != nil {
-		return nil // what nobody knows is closed
+		return nil // an unknown statement counts as closed
 	}
 	ss := s.session(ctx)
 	ss.mu.Lock()
@@ -121,7 +121,7 @@ func (s *server) ClosePreparedStatement(ctx context.Context, req flightsql.Actio
 	return nil
 }
 
-// GetFlightInfoPreparedStatement carries out a statement that acts, and announces the rows of a query, which DoGet runs.
+// GetFlightInfoPreparedStatement runs a statement that has an effect. For a query it returns a ticket, and DoGet runs it.
 func (s *server) GetFlightInfoPreparedStatement(ctx context.Context, q flightsql.PreparedStatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	p, err := s.session(ctx).statement(ctx, q.GetPreparedStatementHandle())
 	if err != nil {
@@ -148,7 +148,7 @@ func (s *server) DoGetPreparedStatement(ctx context.Context, q flightsql.Prepare
 	}
 	rows, err := ss.query(ctx, p.SQL, p.params)
 	if err != nil {
-		return nil, nil, refusal(err, p.SQL)
+		return nil, nil, statusError(err, p.SQL)
 	}
 	return send(ctx, rows, wantsRaw(ctx), func() {})
 }
@@ -168,7 +168,7 @@ func (s *server) DoPutPreparedStatementQuery(ctx context.Context, q flightsql.Pr
 	st := p.statement
 	st.Params = nil
 	if params != nil {
-		if st.Params, err = pack(params); err != nil {
+		if st.Params, err = encodeRecord(params); err != nil {
 			return wire.Status(err)
 		}
 	}

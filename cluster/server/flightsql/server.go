@@ -1,7 +1,7 @@
-// Package flightsql speaks Arrow Flight SQL over a coordinator: statements, prepared statements with
-// parameters, bulk writes, and the metadata that JDBC and ADBC clients browse. It only encodes.
+// Package flightsql serves Arrow Flight SQL: statements, prepared statements with parameters, bulk writes, and the metadata that JDBC and ADBC
+// clients browse. The coordinator runs the statements; this package only encodes.
 //
-// Read NewServer first, then session; Dial is the client that winnow's own shell uses.
+// Read NewServer first, then session.
 package flightsql
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/wire"
 )
 
-// NewServer returns a gRPC server that serves c by Flight SQL. users may be nil: then nobody logs in. more are options of the server, such as its
+// NewServer returns a gRPC server that serves c by Flight SQL. If users is nil, there is no authentication. more are options of the server, such as its
 // certificate.
 func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...grpc.ServerOption) *grpc.Server {
 	s := &server{coord: c, users: users, sessions: map[string]*session{}}
@@ -28,7 +28,7 @@ func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...
 	g := grpc.NewServer(append(append(wire.Guard(), more...), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream), grpc.StatsHandler(s),
 		grpc.MaxRecvMsgSize(maxClientMessage), grpc.MaxSendMsgSize(wire.MaxMessage),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingEvery, Timeout: pingTimeout}), wire.Pings())...)
-	flight.RegisterFlightServiceServer(g, &front{FlightServer: flightsql.NewFlightServer(s), server: s})
+	flight.RegisterFlightServiceServer(g, &extensions{FlightServer: flightsql.NewFlightServer(s), server: s})
 	return g
 }
 
@@ -46,7 +46,7 @@ const maxClientMessage = 16 << 20
 type server struct {
 	flightsql.BaseServer
 	coord *coord.Coordinator
-	users *auth.Users // nil: nobody logs in
+	users *auth.Users // nil without authentication
 
 	mu       sync.Mutex
 	sessions map[string]*session // those of tokens, by their keys

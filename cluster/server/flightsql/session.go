@@ -20,11 +20,11 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// An unused session is closed: after gone if its client has no connection any more, after silent if it has one, because that can be the connection
-// of a proxy. The client's token restores everything except temporary tables.
+// An unused session is closed: after disconnectedTimeout if its client has no connection any more, and after idleTimeout if it has one, because that
+// can be the connection of a proxy. The client's token restores everything except temporary tables.
 const (
-	gone   = 15 * time.Minute
-	silent = 24 * time.Hour
+	disconnectedTimeout = 15 * time.Minute
+	idleTimeout         = 24 * time.Hour
 )
 
 // session is the state of one client. It belongs to the token that the client sends on any connection. A client that keeps neither cookies nor
@@ -34,11 +34,11 @@ type session struct {
 	conn *coord.Conn
 	end  *time.Timer // nil if it ends with its connection
 
-	mu       sync.Mutex
-	token    token // as told last
-	prepared map[string]*prepared
-	last     *coord.Summary // of the last statement, for our own shell
-	lines    int            // connections that it is used by
+	mu          sync.Mutex
+	token       token // as last sent to the client
+	prepared    map[string]*prepared
+	last        *coord.Summary // of the last statement, for our own shell
+	connections int            // the number of connections that use it
 }
 
 // newSession begins the session of t. Headers with the names of settings are options of the connection: JDBC and ADBC send options that their
@@ -75,11 +75,11 @@ func (s *server) resume(t token, md metadata.MD) *session {
 	ss := s.sessions[t.key()]
 	if ss == nil {
 		ss = s.newSession(t, md)
-		ss.end = time.AfterFunc(silent, func() { s.close(ss) })
+		ss.end = time.AfterFunc(idleTimeout, func() { s.close(ss) })
 		s.sessions[t.key()] = ss
 		return ss
 	}
-	ss.end.Reset(silent)
+	ss.end.Reset(idleTimeout)
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if t.Changes > ss.token.Changes { // another coordinator has served the client meanwhile
@@ -99,46 +99,46 @@ func (s *server) close(ss *session) {
 		delete(s.sessions, key)
 	}
 	s.mu.Unlock()
-	ss.conn.Close(context.Background()) // nobody is left to tell of an error
+	ss.conn.Close(context.Background()) // there is no client to report an error to
 }
 
-// line is a network connection. It stores the sessions of clients that keep no token.
-type line struct {
-	mu    sync.Mutex
-	plain map[string]*session // by the authorization that they send
-	used  map[*session]bool   // those of tokens
+// connection is a network connection. It stores the sessions of clients that keep no token.
+type connection struct {
+	mu        sync.Mutex
+	tokenless map[string]*session // by the authorization that they send
+	used      map[*session]bool   // those of tokens
 }
 
-// lineKey and callKey are the keys of the line and the call in a context.
+// connectionKey and callKey are the keys of the connection and the call in a context.
 type (
-	lineKey struct{}
-	callKey struct{}
+	connectionKey struct{}
+	callKey       struct{}
 )
 
 // TagConn, HandleConn, TagRPC and HandleRPC implement stats.Handler, which reports the end of a connection.
 func (s *server) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
-	return context.WithValue(ctx, lineKey{}, &line{plain: map[string]*session{}, used: map[*session]bool{}})
+	return context.WithValue(ctx, connectionKey{}, &connection{tokenless: map[string]*session{}, used: map[*session]bool{}})
 }
 
 // HandleConn closes the sessions of a connection that has ended. Sessions with a token wait for another connection.
 func (s *server) HandleConn(ctx context.Context, st stats.ConnStats) {
-	l, _ := ctx.Value(lineKey{}).(*line)
+	l, _ := ctx.Value(connectionKey{}).(*connection)
 	if _, ended := st.(*stats.ConnEnd); !ended || l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, ss := range l.plain {
+	for _, ss := range l.tokenless {
 		s.close(ss)
 	}
 	for ss := range l.used {
 		ss.mu.Lock()
-		if ss.lines--; ss.lines == 0 {
-			ss.end.Reset(gone)
+		if ss.connections--; ss.connections == 0 {
+			ss.end.Reset(disconnectedTimeout)
 		}
 		ss.mu.Unlock()
 	}
-	clear(l.plain)
+	clear(l.tokenless)
 	clear(l.used)
 }
 
@@ -148,13 +148,13 @@ func (s *server) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Contex
 // HandleRPC does nothing.
 func (s *server) HandleRPC(context.Context, stats.RPCStats) {}
 
-// call is one call of a client and whose it is.
+// call is one RPC and its session.
 type call struct {
-	session *session
-	sent    string // the token that came, "" if none did
-	foreign bool   // the client logs in with each call by something that is not ours to replace
-	access  string // that is a token
-	told    bool   // the answer carries all that the client has to know
+	session       *session
+	sent          string // the token that the client sent, or ""
+	ownCredential bool   // the client sends its own credential with each call, which our token must not replace
+	access        string // that credential, if it is a token
+	headersSent   bool   // the response needs no further session headers
 
 	mu    sync.Mutex
 	stats winnowpb.Stats // with the warnings of the statements that the call has run
@@ -175,33 +175,33 @@ func (c *call) trailers() metadata.MD {
 	return metadata.MD{render.WarningHeader: render.HeaderWarnings(&c.stats)}
 }
 
-// begin finds out whose call this is.
+// begin authenticates a call and finds its session.
 func (s *server) begin(ctx context.Context) (*call, error) {
 	md, _ := metadata.FromIncomingContext(ctx)
-	who, err := s.caller(ctx, md)
+	caller, err := s.identify(ctx, md)
 	if err != nil {
 		return nil, err
 	}
-	l, _ := ctx.Value(lineKey{}).(*line)
-	c := &call{sent: who.sent, foreign: who.foreign, access: who.access}
-	if who.sent != "" {
-		c.session = s.resume(who.token, md)
+	l, _ := ctx.Value(connectionKey{}).(*connection)
+	c := &call{sent: caller.sent, ownCredential: caller.ownCredential, access: caller.access}
+	if caller.sent != "" {
+		c.session = s.resume(caller.token, md)
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if !l.used[c.session] {
 			l.used[c.session] = true
 			c.session.mu.Lock()
-			c.session.lines++
+			c.session.connections++
 			c.session.mu.Unlock()
 		}
 		return c, nil
 	}
-	key := who.user + "\x00" + first(md, "authorization")
+	key := caller.user + "\x00" + first(md, "authorization")
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.session = l.plain[key]; c.session == nil {
-		c.session = s.newSession(who.token, md)
-		l.plain[key] = c.session
+	if c.session = l.tokenless[key]; c.session == nil {
+		c.session = s.newSession(caller.token, md)
+		l.tokenless[key] = c.session
 	}
 	return c, nil
 }
@@ -209,10 +209,10 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 // headers returns the token that the client must send from now on. A client that has sent none gets its own, with the options that were set on its
 // connection, because a proxy can share a connection among clients.
 func (c *call) headers() metadata.MD {
-	if c.told {
+	if c.headersSent {
 		return nil
 	}
-	c.told = true
+	c.headersSent = true
 	t := c.session.current()
 	if c.sent == "" {
 		t.id = handle()
@@ -222,7 +222,7 @@ func (c *call) headers() metadata.MD {
 		return nil
 	}
 	md := metadata.Pairs("set-cookie", (&http.Cookie{Name: cookie, Value: text, Path: "/", HttpOnly: true}).String())
-	if !c.foreign {
+	if !c.ownCredential {
 		md.Set("authorization", bearer+" "+text)
 	}
 	return md
@@ -248,25 +248,25 @@ func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerI
 	if err != nil {
 		return err
 	}
-	t := &telling{ServerStream: stream, ctx: context.WithValue(stream.Context(), callKey{}, c), call: c}
+	t := &sessionStream{ServerStream: stream, ctx: context.WithValue(stream.Context(), callKey{}, c), call: c}
 	err = next(srv, t)
 	stream.SetHeader(c.headers()) // fails only for a client that has gone, or has all headers
 	stream.SetTrailer(c.trailers())
 	return err
 }
 
-// telling sends the session's token before the first message.
-type telling struct {
+// sessionStream sends the session's token before the first message.
+type sessionStream struct {
 	grpc.ServerStream
 	ctx  context.Context
 	call *call
 }
 
 // Context returns the context that has the call.
-func (t *telling) Context() context.Context { return t.ctx }
+func (t *sessionStream) Context() context.Context { return t.ctx }
 
 // SendMsg sends m.
-func (t *telling) SendMsg(m any) error {
+func (t *sessionStream) SendMsg(m any) error {
 	if md := t.call.headers(); md != nil {
 		if err := t.SetHeader(md); err != nil {
 			return err

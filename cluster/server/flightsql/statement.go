@@ -25,11 +25,11 @@ func wantsRaw(ctx context.Context) bool {
 	return len(md.Get(client.RawHeader)) > 0
 }
 
-// GetFlightInfoStatement carries out a statement that acts, and announces the rows of a query, which DoGet runs.
+// GetFlightInfoStatement runs a statement that has an effect. For a query it returns a ticket, and DoGet runs it.
 func (s *server) GetFlightInfoStatement(ctx context.Context, q flightsql.StatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
 	if err != nil {
-		return nil, refusal(err, q.GetQuery())
+		return nil, statusError(err, q.GetQuery())
 	}
 	return s.execute(ctx, desc, q.GetQuery(), p, nil)
 }
@@ -43,16 +43,16 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 		t.SQL = sql
 		var err error
 		if params != nil {
-			if t.Params, err = pack(params); err != nil {
+			if t.Params, err = encodeRecord(params); err != nil {
 				return nil, wire.Status(err)
 			}
 		}
 		b, err := t.bytes()
 		return info(desc, schema, -1, b), wire.Status(err)
 	}
-	res, err := ss.act(ctx, sql, params)
+	res, err := ss.execStatement(ctx, sql, params)
 	if err != nil {
-		return nil, refusal(err, sql)
+		return nil, statusError(err, sql)
 	}
 	defer res.release()
 	if len(res.rows) == 0 {
@@ -61,7 +61,7 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 	}
 	tickets := make([][]byte, len(res.rows))
 	for i, rec := range res.rows {
-		if t.Rows, err = pack(rec); err == nil {
+		if t.Rows, err = encodeRecord(rec); err == nil {
 			tickets[i], err = t.bytes()
 		}
 		if err != nil {
@@ -75,7 +75,7 @@ func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql
 func (s *server) GetSchemaStatement(ctx context.Context, q flightsql.StatementQuery, _ *flight.FlightDescriptor) (*flight.SchemaResult, error) {
 	p, err := s.session(ctx).conn.Prepare(ctx, q.GetQuery())
 	if err != nil {
-		return nil, refusal(err, q.GetQuery())
+		return nil, statusError(err, q.GetQuery())
 	}
 	return &flight.SchemaResult{Schema: flight.SerializeSchema(clientSchema(p.Schema, wantsRaw(ctx)), memory.DefaultAllocator)}, nil
 }
@@ -88,11 +88,11 @@ func (s *server) DoGetStatement(ctx context.Context, q flightsql.StatementQueryT
 	}
 	raw := wantsRaw(ctx)
 	if t.SQL == "" {
-		return given(t.Rows, raw)
+		return storedRows(t.Rows, raw)
 	}
 	var params arrow.Record
 	if t.Params != nil {
-		if params, err = unpack(t.Params); err != nil {
+		if params, err = decodeRecord(t.Params); err != nil {
 			return nil, nil, wire.Status(err)
 		}
 	}
@@ -100,19 +100,19 @@ func (s *server) DoGetStatement(ctx context.Context, q flightsql.StatementQueryT
 	rows, err := ss.query(ctx, t.SQL, params)
 	if err != nil {
 		done()
-		return nil, nil, refusal(err, t.SQL)
+		return nil, nil, statusError(err, t.SQL)
 	}
 	return send(ctx, rows, raw, done)
 }
 
-// given returns packed rows as a result. nil is a statement without rows.
-func given(packed []byte, raw bool) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+// storedRows returns encoded rows as a result. nil is a statement without rows.
+func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	out := make(chan flight.StreamChunk, 1)
 	defer close(out)
-	if packed == nil {
+	if encoded == nil {
 		return arrow.NewSchema(nil, nil), out, nil
 	}
-	rec, err := unpack(packed)
+	rec, err := decodeRecord(encoded)
 	if err != nil {
 		return nil, nil, wire.Status(err)
 	}
@@ -140,8 +140,8 @@ func (s *server) sessionOf(ctx context.Context, text string) (ss *session, done 
 	return ss, func() { s.close(ss) }
 }
 
-// answers are the rows of a query: those of one run for each row of its parameters, one after the other.
-type answers struct {
+// queryRows are the rows of a query, which runs once for each row of its parameters.
+type queryRows struct {
 	ss     *session
 	sql    string
 	params arrow.Record // nil if there are none
@@ -150,12 +150,12 @@ type answers struct {
 }
 
 // query starts sql.
-func (ss *session) query(ctx context.Context, sql string, params arrow.Record) (*answers, error) {
-	a := &answers{ss: ss, sql: sql, params: params}
+func (ss *session) query(ctx context.Context, sql string, params arrow.Record) (*queryRows, error) {
+	a := &queryRows{ss: ss, sql: sql, params: params}
 	return a, a.run(ctx)
 }
 
-func (a *answers) run(ctx context.Context) (err error) {
+func (a *queryRows) run(ctx context.Context) (err error) {
 	var values []expr.Expr
 	if a.params != nil {
 		if values, err = stdarrow.Literals(a.params, a.next); err != nil {
@@ -168,7 +168,7 @@ func (a *answers) run(ctx context.Context) (err error) {
 }
 
 // read returns the next batch; io.EOF ends.
-func (a *answers) read(ctx context.Context) (arrow.Record, error) {
+func (a *queryRows) read(ctx context.Context) (arrow.Record, error) {
 	for {
 		rec, err := a.res.Next(ctx)
 		if !errors.Is(err, io.EOF) || a.params == nil || a.next >= a.params.NumRows() {
@@ -183,8 +183,8 @@ func (a *answers) read(ctx context.Context) (arrow.Record, error) {
 	}
 }
 
-// close ends the run and stores its figures and warnings.
-func (a *answers) close(ctx context.Context) error {
+// close ends the run and stores its summary and warnings.
+func (a *queryRows) close(ctx context.Context) error {
 	if a.res == nil {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (a *answers) close(ctx context.Context) error {
 }
 
 // send sends rows to the client, in batches that it accepts, and calls done at the end.
-func send(ctx context.Context, rows *answers, raw bool, done func()) (*arrow.Schema, <-chan flight.StreamChunk, error) {
+func send(ctx context.Context, rows *queryRows, raw bool, done func()) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	schema := clientSchema(rows.res.Schema, raw)
 	out := make(chan flight.StreamChunk)
 	go func() { // ends with the rows, or when the client has gone
@@ -213,19 +213,19 @@ func send(ctx context.Context, rows *answers, raw bool, done func()) (*arrow.Sch
 				return false
 			}
 		}
-		err := pour(ctx, rows, schema, raw, func(rec arrow.Record) bool { return send(flight.StreamChunk{Data: rec}) })
+		err := sendBatches(ctx, rows, schema, raw, func(rec arrow.Record) bool { return send(flight.StreamChunk{Data: rec}) })
 		if cerr := rows.close(ctx); err == nil {
 			err = cerr
 		}
 		if err != nil {
-			send(flight.StreamChunk{Err: refusal(err, rows.sql)})
+			send(flight.StreamChunk{Err: statusError(err, rows.sql)})
 		}
 	}()
 	return schema, out, nil
 }
 
-// pour sends all rows until send returns false. It runs in a goroutine of its own, so it handles panics itself.
-func pour(ctx context.Context, rows *answers, schema *arrow.Schema, raw bool, send func(arrow.Record) bool) (err error) {
+// sendBatches sends all rows until send returns false. It runs in a goroutine of its own, so it handles panics itself.
+func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw bool, send func(arrow.Record) bool) (err error) {
 	defer wire.Recovered(&err)
 	for {
 		rec, err := rows.read(ctx)
@@ -237,7 +237,7 @@ func pour(ctx context.Context, rows *answers, schema *arrow.Schema, raw bool, se
 		}
 		c := clientRecord(rec, schema, raw)
 		rec.Release()
-		parts := cut(c)
+		parts := splitRecord(c)
 		c.Release()
 		for i, part := range parts {
 			if !send(part) {
@@ -253,7 +253,7 @@ func pour(ctx context.Context, rows *answers, schema *arrow.Schema, raw bool, se
 // outcome is the result of a statement that changes something.
 type outcome struct {
 	changed int64          // rows written
-	rows    []arrow.Record // that it answered with, few
+	rows    []arrow.Record // that it returned, which are few
 }
 
 func (o *outcome) release() {
@@ -262,23 +262,23 @@ func (o *outcome) release() {
 	}
 }
 
-// act carries out a statement to its end, once for each row of params, or once if these are nil. An INSERT of one row of values writes
+// execStatement runs a statement to its end, once for each row of params, or once if these are nil. An INSERT of one row of values writes
 // all of them together.
-func (ss *session) act(ctx context.Context, sql string, params arrow.Record) (*outcome, error) {
+func (ss *session) execStatement(ctx context.Context, sql string, params arrow.Record) (*outcome, error) {
 	out, runs := &outcome{}, int64(1)
 	if params != nil {
 		runs = params.NumRows()
 	}
 	if runs > 1 {
-		if ok, err := ss.actOnce(ctx, sql, params, out); ok || err != nil {
+		if ok, err := ss.execBatch(ctx, sql, params, out); ok || err != nil {
 			return out, err
 		}
 	}
 	for row := range runs {
-		a := &answers{ss: ss, sql: sql, params: params, next: row}
+		a := &queryRows{ss: ss, sql: sql, params: params, next: row}
 		err := a.run(ctx)
 		if err == nil {
-			a.params = nil // the next row is another turn
+			a.params = nil // the next row is another run
 			err = out.take(ctx, a)
 		}
 		if err != nil {
@@ -289,9 +289,9 @@ func (ss *session) act(ctx context.Context, sql string, params arrow.Record) (*o
 	return out, nil
 }
 
-// actOnce runs an INSERT or CREATE TABLE AS with one row of values once for all rows of params. It returns false if sql is another statement.
-func (ss *session) actOnce(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
-	all, err := together(params)
+// execBatch runs an INSERT or CREATE TABLE AS with one row of values once for all rows of params. It returns false if sql is another statement.
+func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
+	all, err := arrayOfRows(params)
 	if err != nil {
 		return false, err
 	}
@@ -299,11 +299,11 @@ func (ss *session) actOnce(ctx context.Context, sql string, params arrow.Record,
 	if err != nil || !ok {
 		return ok, err
 	}
-	return true, out.take(ctx, &answers{ss: ss, res: res})
+	return true, out.take(ctx, &queryRows{ss: ss, res: res})
 }
 
 // take reads a to its end.
-func (o *outcome) take(ctx context.Context, a *answers) error {
+func (o *outcome) take(ctx context.Context, a *queryRows) error {
 	for {
 		rec, err := a.read(ctx)
 		if errors.Is(err, io.EOF) {
@@ -311,7 +311,7 @@ func (o *outcome) take(ctx context.Context, a *answers) error {
 			return a.close(ctx)
 		}
 		if err != nil {
-			a.close(ctx) // the error of the rows is the one to tell
+			a.close(ctx) // the error of the rows is the one to report
 			return err
 		}
 		o.rows = append(o.rows, rec)
@@ -325,16 +325,16 @@ func (s *server) DoPutCommandStatementUpdate(ctx context.Context, u flightsql.St
 
 // update runs a statement to its end and returns how many rows it has written.
 func (ss *session) update(ctx context.Context, sql string, params arrow.Record) (int64, error) {
-	done, err := ss.act(ctx, sql, params)
+	done, err := ss.execStatement(ctx, sql, params)
 	if err != nil {
-		return 0, refusal(err, sql)
+		return 0, statusError(err, sql)
 	}
 	done.release()
 	return done.changed, nil
 }
 
-// refusal returns err for clients, which show only its text. The text has the place in sql and the hint.
-func refusal(err error, sql string) error {
+// statusError returns err for clients, which show only its text. The text has the place in sql and the hint.
+func statusError(err error, sql string) error {
 	st := status.Convert(wire.Status(err)).Proto()
 	var d *diag.Error
 	if errors.As(err, &d) && err == error(d) {

@@ -22,9 +22,9 @@ import (
 // query, or the result of a statement that has already changed something.
 type ticket struct {
 	Session string `json:"s"`           // the token of the session that it belongs to
-	SQL     string `json:"q,omitempty"` // "": Rows are the answer
-	Params  []byte `json:"p,omitempty"` // rows of parameters, packed
-	Rows    []byte `json:"r,omitempty"` // packed
+	SQL     string `json:"q,omitempty"` // if it is "", Rows are the result
+	Params  []byte `json:"p,omitempty"` // rows of parameters; see encodeRecord
+	Rows    []byte `json:"r,omitempty"` // see encodeRecord
 }
 
 // bytes returns t as clients carry it.
@@ -38,7 +38,7 @@ func (t ticket) bytes() ([]byte, error) {
 
 func readTicket(b []byte) (t ticket, err error) {
 	if err := json.Unmarshal(b, &t); err != nil {
-		return t, status.Error(codes.NotFound, "this ticket is not one of this server")
+		return t, status.Error(codes.NotFound, "the ticket is refused: it is not one of this server")
 	}
 	return t, nil
 }
@@ -52,8 +52,8 @@ func info(desc *flight.FlightDescriptor, schema *arrow.Schema, rows int64, ticke
 	return out
 }
 
-// pack writes rec with its types to bytes; unpack reads them.
-func pack(rec arrow.Record) ([]byte, error) {
+// encodeRecord serializes rec with its types; decodeRecord is the inverse.
+func encodeRecord(rec arrow.Record) ([]byte, error) {
 	plain := clientRecord(rec, clientSchema(rec.Schema(), true), true)
 	defer plain.Release()
 	var b bytes.Buffer
@@ -65,7 +65,7 @@ func pack(rec arrow.Record) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-func unpack(b []byte) (arrow.Record, error) {
+func decodeRecord(b []byte) (arrow.Record, error) {
 	rec, err := arrowipc.ReadRecord(b)
 	if err != nil {
 		return nil, diag.Errorf(diag.Protocol, "a ticket: %w", err)

@@ -25,13 +25,13 @@ import (
 // token identifies a client. It has the state of the client's session, so that another or a restarted coordinator can continue the session.
 type token struct {
 	user, id       string
-	users          *auth.Users // who sign it; nil where nobody logs in
+	users          *auth.Users // they sign it; nil without authentication
 	Changes        int         `json:"n,omitempty"` // how often the state has changed
 	Login          int64       `json:"l,omitempty"` // when the user has logged in, in seconds of Unix time
 	sessions.State             // as of then
 }
 
-// key is what the server knows the session of t by: nobody gets at that of another user.
+// key returns the key of t's session. It has the user, so that nobody can use the session of another.
 func (t token) key() string { return t.user + ":" + t.id }
 
 const (
@@ -59,7 +59,7 @@ func (t token) text() string {
 
 // readToken is the inverse of text. ok is false for a token that this server has not signed, and for one that is no longer valid. proven: the token
 // proves a login by itself.
-func readToken(users *auth.Users, text string) (t token, ok, proven bool) {
+func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	text, proof, _ := strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || !utf8.Valid(b) {
@@ -74,30 +74,30 @@ func readToken(users *auth.Users, text string) (t token, ok, proven bool) {
 	return t, true, users == nil || users.Signed(user, text, proof, time.Unix(t.Login, 0))
 }
 
-// who describes the client of a call, by the headers.
-type who struct {
+// callerInfo identifies the client of a call, by the headers.
+type callerInfo struct {
 	token
-	sent    string // the newest token of ours, "" if there is none
-	foreign bool   // the client logs in with each call by something that is not ours to replace
-	access  string // that is a token
+	sent          string // the newest token of ours, "" if there is none
+	ownCredential bool   // the client sends its own credential with each call, which our token must not replace
+	access        string // that credential, if it is a token
 }
 
-// caller reads the headers: a cookie or token of this server, else the user name of Basic authentication, and the database and time zone with which
+// identify reads the headers: a cookie or token of this server, else the user name of Basic authentication, and the database and time zone with which
 // the client begins. JDBC sends unknown options of its URL as headers. A user name takes precedence over a cookie, because a proxy can store one
 // cookie for all its clients.
-func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
-	w := who{token: token{user: anonymous, users: s.users}}
+func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, error) {
+	w := callerInfo{token: token{user: anonymous, users: s.users}}
 	w.Database, w.Zone = strings.ToLower(first(md, "schema")), first(md, "zone")
 	if _, err := timezone.Load(w.Zone); err != nil {
 		return w, status.Errorf(codes.InvalidArgument, "no time zone %q: write a region such as Europe/Berlin, or UTC", w.Zone)
 	}
 	named := false
-	kept := func(text string) bool {
-		t, ok, proven := readToken(s.users, text)
-		if !ok || !proven && !named || named && t.user != w.user {
+	adoptToken := func(text string) bool {
+		t, ok, verified := readToken(s.users, text)
+		if !ok || !verified && !named || named && t.user != w.user {
 			return false
 		}
-		if !proven { // it only says what the client has set
+		if !verified { // it only says what the client has set
 			t.Login = w.Login
 		}
 		if w.sent == "" || t.Changes > w.Changes {
@@ -105,12 +105,12 @@ func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
 		}
 		return true
 	}
-	entered := func(as auth.Login, token string) {
+	authenticated := func(as auth.Login, token string) {
 		w.user, named = as.User, true
 		if as.Password {
 			w.Login = time.Now().Unix()
 		} else {
-			w.foreign, w.access = true, token
+			w.ownCredential, w.access = true, token
 		}
 	}
 	given := md.Get("authorization")
@@ -129,19 +129,19 @@ func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
 				if err != nil {
 					return w, loginStatus(err, auth.ErrRefused.Msg)
 				}
-				entered(as, password)
+				authenticated(as, password)
 			}
 		case strings.EqualFold(scheme, bearer):
-			if kept(value) {
+			if adoptToken(value) {
 				continue
 			}
-			w.foreign = w.sent == ""
+			w.ownCredential = w.sent == ""
 			if s.users != nil {
 				as, err := s.users.Token(strings.TrimSpace(value))
 				if err != nil {
-					return w, loginStatus(err, "the token is wrong or has ended")
+					return w, loginStatus(err, "the token is invalid or has expired")
 				}
-				entered(as, value)
+				authenticated(as, value)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
 		if p, ok := peer.FromContext(ctx); ok {
 			if over, ok := p.AuthInfo.(credentials.TLSInfo); ok {
 				if as, ok := s.users.Certificate(&over.State); ok {
-					entered(as, "")
+					authenticated(as, "")
 				}
 			}
 		}
@@ -161,7 +161,7 @@ func (s *server) caller(ctx context.Context, md metadata.MD) (who, error) {
 		}
 		for _, c := range cookies {
 			if c.Name == cookie {
-				kept(c.Value)
+				adoptToken(c.Value)
 			}
 		}
 	}

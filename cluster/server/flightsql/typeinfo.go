@@ -50,5 +50,5 @@ func (s *server) DoGetXdbcTypeInfo(_ context.Context, cmd flightsql.GetXdbcTypeI
 		metadata.AddRow(b, name, int32(t.Code), size, quote, quote, t.Params, int32(pb.Nullable_NULLABILITY_NULLABLE), datatype.IsText(t.Type), int32(searchable),
 			signed, false, signed, name, least, scale, int32(code), subcode, radix, nil)
 	}
-	return one(b)
+	return sendRows(b)
 }

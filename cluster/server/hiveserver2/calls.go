@@ -11,10 +11,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// protocolLimits hold a message to what has come: no length in it makes memory for more.
+// protocolLimits keep a length in a message from allocating more memory than a message can have.
 var protocolLimits = &thrift.TConfiguration{MaxMessageSize: maxMessage}
 
-// call reads the arguments of a function of the service, carries it out and returns its result.
+// call reads the arguments of a function of the service, runs it and returns its result.
 type call func(*client, context.Context, thrift.TProtocol) (thrift.TStruct, error)
 
 // calls are the functions of the service TCLIService.
@@ -76,22 +76,22 @@ func method[Q any, R interface {
 	}
 }
 
-// answer carries out the call in a message and returns that with its result. An error means that the message is none, and what follows it
-// cannot be told either.
-func (c *client) answer(ctx context.Context, message []byte) ([]byte, error) {
+// handleMessage runs the call in a message and returns the reply. An error means that the message is malformed, so the rest of the connection cannot
+// be parsed either.
+func (c *client) handleMessage(ctx context.Context, message []byte) ([]byte, error) {
 	in := thrift.NewTBinaryProtocolConf(&thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(message)}, protocolLimits)
 	name, kind, number, err := in.ReadMessageBegin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if kind != thrift.CALL {
-		return nil, diag.Errorf(diag.Protocol, "a message of kind %d, which is no call", kind)
+		return nil, diag.Errorf(diag.Protocol, "a message of kind %d is refused: it is not a call", kind)
 	}
 	f := calls[name]
 	if f == nil {
 		return exception(name, number, thrift.UNKNOWN_METHOD, fmt.Sprintf("Invalid method name: '%.100s'", name)), nil
 	}
-	result, err := c.guarded(ctx, f, in)
+	result, err := c.callRecovering(ctx, f, in)
 	if err != nil {
 		return exception(name, number, thrift.PROTOCOL_ERROR, err.Error()), nil
 	}
@@ -106,8 +106,8 @@ func (c *client) answer(ctx context.Context, message []byte) ([]byte, error) {
 	})
 }
 
-// guarded keeps a message that upsets f from ending the process.
-func (c *client) guarded(ctx context.Context, f call, in thrift.TProtocol) (result thrift.TStruct, err error) {
+// callRecovering turns a panic of f into an error.
+func (c *client) callRecovering(ctx context.Context, f call, in thrift.TProtocol) (result thrift.TStruct, err error) {
 	defer wire.Recovered(&err)
 	return f(c, ctx, in)
 }
@@ -125,12 +125,12 @@ func reply(name string, kind thrift.TMessageType, number int32, body func(thrift
 	return out.Bytes(), err
 }
 
-// exception is the answer to a call that is none of ours or cannot be read.
+// exception returns the reply to an unknown or unreadable call.
 func exception(name string, number, kind int32, text string) []byte {
 	b, err := reply(name, thrift.EXCEPTION, number, func(out thrift.TProtocol) error {
 		return thrift.NewTApplicationException(kind, text).Write(context.Background(), out)
 	})
-	if err != nil { // memory refuses nothing
+	if err != nil { // writing to memory does not fail
 		return nil
 	}
 	return b

@@ -66,7 +66,7 @@ func serve(t *testing.T, users *auth.Users, certificates ...tls.Certificate) *wo
 		cfg.TLS = &tls.Config{Certificates: certificates}
 	}
 	w.server = New(cfg)
-	w.server.rest = 2 * time.Second
+	w.server.readTimeout = 2 * time.Second
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func messageOf(t *testing.T, name string, request thrift.TStruct) []byte {
 }
 
 // ask makes a call and reads its result into answer.
-func ask(t *testing.T, to caller, name string, request, answer thrift.TStruct) {
+func ask(t *testing.T, to caller, name string, request, response thrift.TStruct) {
 	t.Helper()
 	ctx, message := context.Background(), messageOf(t, name, request)
 	in := thrift.NewTBinaryProtocolConf(&thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(to(t, message))}, nil)
@@ -151,7 +151,7 @@ func ask(t *testing.T, to caller, name string, request, answer thrift.TStruct) {
 	if _, _, id, err := in.ReadFieldBegin(ctx); err != nil || id != 0 {
 		t.Fatal(id, err)
 	}
-	if err := answer.Read(ctx, in); err != nil {
+	if err := response.Read(ctx, in); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -365,14 +365,14 @@ func overHTTP(address, user, password string) caller {
 		}
 		r.Header.Set("Content-Type", thriftType)
 		r.SetBasicAuth(user, password)
-		answer, err := http.DefaultClient.Do(r)
+		response, err := http.DefaultClient.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer answer.Body.Close()
-		b, err := io.ReadAll(answer.Body)
-		if err != nil || answer.StatusCode != 200 {
-			t.Fatalf("%s: %s %v", answer.Status, b, err)
+		defer response.Body.Close()
+		b, err := io.ReadAll(response.Body)
+		if err != nil || response.StatusCode != 200 {
+			t.Fatalf("%s: %s %v", response.Status, b, err)
 		}
 		return b
 	}
@@ -422,20 +422,20 @@ func TestUsers(t *testing.T) {
 	}
 	r.Header.Set("Content-Type", thriftType)
 	r.Header.Set("Authorization", "Bearer "+token)
-	answer, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b, err := io.ReadAll(answer.Body); err != nil || !bytes.Contains(b, []byte("bob")) {
-		t.Errorf("with a token: %s %q %v", answer.Status, b, err)
+	if b, err := io.ReadAll(response.Body); err != nil || !bytes.Contains(b, []byte("bob")) {
+		t.Errorf("with a token: %s %q %v", response.Status, b, err)
 	}
-	answer.Body.Close()
-	answer, err = http.Post("http://"+w.address+"/healthz", thriftType, strings.NewReader(""))
+	response.Body.Close()
+	response, err = http.Post("http://"+w.address+"/healthz", thriftType, strings.NewReader(""))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.Body.Close(); answer.StatusCode != http.StatusUnauthorized {
-		t.Errorf("without a login: %s", answer.Status)
+	if response.Body.Close(); response.StatusCode != http.StatusUnauthorized {
+		t.Errorf("without a login: %s", response.Status)
 	}
 }
 
@@ -467,12 +467,12 @@ func TestIdle(t *testing.T) {
 	to := overHTTP(w.address, "me", "x")
 	session, _ := openSession(t, to, nil)
 	op := execute(t, to, session, "select 'a'", false).OperationHandle
-	w.ahead.Add(int64(abandoned/time.Second) - 10)
+	w.ahead.Add(int64(abandonAfter/time.Second) - 10)
 	w.server.sweepOnce()
 	if got := firstTexts(fetch(t, to, op, 10)); !slices.Equal(got, []string{"a"}) {
 		t.Errorf("%q", got)
 	}
-	w.ahead.Add(int64(abandoned/time.Second) + 10)
+	w.ahead.Add(int64(abandonAfter/time.Second) + 10)
 	w.server.sweepOnce()
 	if page := fetch(t, to, op, 10); page.Status.StatusCode != pb.TStatusCode_INVALID_HANDLE_STATUS || w.open() != 1 {
 		t.Errorf("after five minutes: %v, %d sessions", page, w.open())
@@ -496,7 +496,7 @@ func TestBadInput(t *testing.T) {
 		{"Kerberos", "\x01" + frame(6, "GSSAPI"), "the only mechanism is PLAIN"},
 		{"a name of 4 GB", start + "\x05" + frame(1<<32-1, "x"), ""},
 		{"no password", start + "\x05" + frame(2, "me"), "want a user and a password"},
-		{"a message of 2 GB", loggedIn + frame(1<<31-1, "x"), "at most 16777216 are taken"},
+		{"a message of 2 GB", loggedIn + frame(1<<31-1, "x"), "is refused: the limit is 16777216"},
 		{"garbage in a frame", loggedIn + frame(8, "garbage!"), ""},
 		{"an unknown call", loggedIn + frame(33, "\x80\x01\x00\x01\x00\x00\x00\x14CloseImpalaOperation\x00\x00\x00\x01\x00"), "Invalid method name: 'CloseImpalaOperation'"},
 		{"a call without its request", loggedIn + frame(24, "\x80\x01\x00\x01\x00\x00\x00\x0bOpenSession\x00\x00\x00\x01\x00"), "the call has no request"},
@@ -559,7 +559,7 @@ func FuzzMessage(f *testing.F) {
 			return
 		}
 		s := &Server{sessions: map[string]*session{}, cfg: Config{Now: time.Now}}
-		(&client{server: s, user: "me"}).answer(context.Background(), b) // any answer is right, a panic is not
+		(&client{server: s, user: "me"}).handleMessage(context.Background(), b) // any answer is right, a panic is not
 	})
 }
 

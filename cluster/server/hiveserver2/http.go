@@ -23,8 +23,8 @@ func withCertificate(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, certificateKey{}, c.(*peeked).tls)
 }
 
-// handler answers calls over HTTP, of users who have logged in. The path is a setting of each client, usually /cliservice: all are taken, and
-// none is open to everybody.
+// handler serves authenticated calls over HTTP. The path is a setting of each client, usually /cliservice. All paths are accepted, and all need
+// authentication.
 func (s *Server) handler() http.Handler {
 	guarded := auth.Handler(s.cfg.Users, http.HandlerFunc(s.serveHTTP))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -34,11 +34,11 @@ func (s *Server) handler() http.Handler {
 	})
 }
 
-// serveHTTP answers a call that is the body of a request. Pages in browsers are not answered: programs name no origin.
+// serveHTTP serves the call in the body of a request. It refuses browsers, which unlike programs send an origin.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":
-		http.Error(w, "this port answers no browser", http.StatusForbidden)
+		http.Error(w, "requests from browsers are refused on this port", http.StatusForbidden)
 		return
 	case r.Method != http.MethodPost || !strings.HasPrefix(r.Header.Get("Content-Type"), thriftType):
 		w.Header().Set("Allow", http.MethodPost)
@@ -46,7 +46,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	control := http.NewResponseController(w)
-	control.SetReadDeadline(time.Now().Add(s.rest))
+	control.SetReadDeadline(time.Now().Add(s.readTimeout))
 	message, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxMessage))
 	if err != nil {
 		w.Header().Set("Connection", "close")
@@ -55,11 +55,11 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	control.SetReadDeadline(time.Time{})
 	user, _, _ := r.BasicAuth() // it has been checked
-	answer, err := (&client{server: s, user: cmp.Or(user, anonymous)}).answer(r.Context(), message)
+	response, err := (&client{server: s, user: cmp.Or(user, anonymous)}).handleMessage(r.Context(), message)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	w.Header().Set("Content-Type", thriftType)
-	w.Write(answer) // fails if the client is gone
+	w.Write(response) // fails if the client is gone
 }

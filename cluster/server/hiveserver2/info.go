@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// info answers GetInfo by the numbers of ODBC's SQLGetInfo: texts, numbers of 16 bits, and lengths, of which 0 has no limit.
+// info returns the values of GetInfo by the numbers of ODBC's SQLGetInfo: strings, 16-bit numbers, and lengths, where 0 means no limit.
 func (c *client) info(ss *session) map[int32]any {
 	return map[int32]any{
 		2:     "winnow",                                             // data source
@@ -41,7 +41,7 @@ func (c *client) getInfo(_ context.Context, req *hiveserver2pb.TGetInfoReq) *hiv
 	out := &hiveserver2pb.TGetInfoResp{InfoValue: &hiveserver2pb.TGetInfoValue{StringValue: new(string)}}
 	ss, err := c.session(req.SessionHandle)
 	if err != nil {
-		out.Status = failed(err, "")
+		out.Status = errorStatus(err, "")
 		return out
 	}
 	switch v := c.info(ss)[req.InfoType].(type) {
@@ -52,7 +52,7 @@ func (c *client) getInfo(_ context.Context, req *hiveserver2pb.TGetInfoReq) *hiv
 	case int64:
 		out.InfoValue = &hiveserver2pb.TGetInfoValue{LenValue: &v}
 	default:
-		out.Status = failed(diag.Errorf(diag.Unsupported, "GetInfo does not know the number %d", req.InfoType), "")
+		out.Status = errorStatus(diag.Errorf(diag.Unsupported, "GetInfo does not know the number %d", req.InfoType), "")
 		return out
 	}
 	out.Status = success()

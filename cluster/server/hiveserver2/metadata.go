@@ -20,12 +20,12 @@ import (
 
 // The catalog's name is empty, as Hive's is: clients would write another in front of tables.
 
-// list answers a question about the catalog with the rows that fill adds to columns, names of strings, or of integers (#), smallints (%) and
-// truth values (?).
+// list starts a metadata operation whose rows fill adds. columns are the names of the columns. A column is a string, unless its name ends with #
+// (int), % (smallint) or ? (boolean).
 func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOperationType, columns string, fill func(context.Context, *session, *array.RecordBuilder) error) *hiveserver2pb.TOperationResp {
 	ss, err := c.session(h)
 	if err != nil {
-		return &hiveserver2pb.TOperationResp{Status: failed(err, "")}
+		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
 	}
 	o := ss.begin(kind, "", true, c.server.cfg.Now(), func(o *operation) error {
 		var fields []arrow.Field
@@ -55,19 +55,19 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 	<-o.ready
 	if o.err != nil {
 		o.remove()
-		return &hiveserver2pb.TOperationResp{Status: failed(o.err, "")}
+		return &hiveserver2pb.TOperationResp{Status: errorStatus(o.err, "")}
 	}
 	return &hiveserver2pb.TOperationResp{Status: success(), OperationHandle: o.handle()}
 }
 
-// nothing is the answer where winnow has none of what is asked for.
-func nothing(context.Context, *session, *array.RecordBuilder) error { return nil }
+// noRows fills the lists that are always empty in winnow.
+func noRows(context.Context, *session, *array.RecordBuilder) error { return nil }
 
 func (c *client) getCatalogs(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
-	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_CATALOGS, "TABLE_CAT", nothing)
+	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_CATALOGS, "TABLE_CAT", noRows)
 }
 
-// matches tells whether name fits a pattern of JDBC's, or of impyla's, which has .* or * where that has %.
+// matches reports whether name matches a JDBC pattern, or one of impyla, which writes .* or * for %.
 func matches(pattern *string, name string) bool {
 	if pattern == nil {
 		return true
@@ -92,7 +92,7 @@ func (c *client) getSchemas(_ context.Context, req *hiveserver2pb.TPatternReq) *
 		})
 }
 
-// eachTable calls f for the tables of ss whose names fit.
+// eachTable calls f for the tables of ss whose names match.
 func (ss *session) eachTable(ctx context.Context, schema, table *string, f func(*catalog.Table)) error {
 	snap, err := ss.conn.Snapshot(ctx)
 	if err != nil {
@@ -233,11 +233,11 @@ func (c *client) getFunctions(_ context.Context, req *hiveserver2pb.TPatternReq)
 }
 
 func (c *client) getPrimaryKeys(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
-	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_UNKNOWN, "TABLE_CAT TABLE_SCHEM TABLE_NAME COLUMN_NAME KEY_SEQ# PK_NAME", nothing)
+	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_UNKNOWN, "TABLE_CAT TABLE_SCHEM TABLE_NAME COLUMN_NAME KEY_SEQ# PK_NAME", noRows)
 }
 
 func (c *client) getCrossReference(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TOperationResp {
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_UNKNOWN,
 		"PKTABLE_CAT PKTABLE_SCHEM PKTABLE_NAME PKCOLUMN_NAME FKTABLE_CAT FKTABLE_SCHEM FKTABLE_NAME FKCOLUMN_NAME KEY_SEQ# UPDATE_RULE# DELETE_RULE# "+
-			"FK_NAME PK_NAME DEFERRABILITY%", nothing)
+			"FK_NAME PK_NAME DEFERRABILITY%", noRows)
 }

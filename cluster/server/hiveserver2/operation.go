@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	// A statement counts as finished when it has ended or this many rows or bytes are there. Before that a client can cancel it and hears of its
-	// error; afterwards its driver may wait for rows, and does nothing else meanwhile.
+	// A statement counts as finished when it has ended, or has produced this many rows or bytes. Before that a client can cancel it and gets its error;
+	// afterwards its driver may block while it waits for rows.
 	firstRows  = 1000
 	firstBytes = 4 << 20
-	// pageBytes is the size of rows, as they are in memory, above which an answer takes no more.
+	// pageBytes limits the size in memory of the rows in one response.
 	pageBytes = 4 << 20
-	// pageTime is how long an answer that has rows waits for more.
+	// pageTime is how long a response that has rows waits for more.
 	pageTime = 200 * time.Millisecond
-	// patience is how long a client that asks for the state of a running statement waits for its end.
-	patience = time.Second
+	// pollWait is how long a request for the state of a running statement waits for its end.
+	pollWait = time.Second
 )
 
-// operation is a statement or a question about the catalog, from the call that begins it to the one that closes it.
+// operation is a statement or a metadata request, from the call that begins it to the one that closes it.
 type operation struct {
 	id      *hiveserver2pb.THandleIdentifier
 	kind    hiveserver2pb.TOperationType
@@ -43,28 +43,28 @@ type operation struct {
 	cancel  context.CancelCauseFunc
 	ready   chan struct{} // closed when rows can be fetched or the statement has ended
 
-	asked time.Time // last; this and calls are under session.mu
-	calls int       // that use it now
+	lastRequest time.Time // this and calls are guarded by session.mu
+	calls       int       // that use it now
 
-	// What run finds out, for who has waited for ready.
+	// These are set by the time that ready is closed.
 	schema  *arrow.Schema // without fields if there are no rows
 	changed int64         // rows written
 	queryID string
 	ended   time.Time
 
-	mu     sync.Mutex // one call at a time reads rows
-	err    error      // of the statement, or of reading its rows
-	result *coord.Result
-	rows   []arrow.Record // that are to be fetched first
-	given  int64          // rows fetched
-	last   bool           // rows has all that are left
-	log    []string       // to be fetched: what the statement warns of
-	warned []string       // all that log has had
+	mu      sync.Mutex // one call at a time reads rows
+	err     error      // of the statement, or of reading its rows
+	result  *coord.Result
+	rows    []arrow.Record // that are to be fetched first
+	fetched int64          // rows fetched
+	last    bool           // rows has all remaining rows
+	log     []string       // the warnings that have not been fetched yet
+	warned  []string       // all warnings so far
 }
 
 // begin registers an operation of ss that calls run in the background.
 func (ss *session) begin(kind hiveserver2pb.TOperationType, sql string, hasRows bool, now time.Time, run func(*operation) error) *operation {
-	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, asked: now, ready: make(chan struct{})}
+	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, lastRequest: now, ready: make(chan struct{})}
 	o.ctx, o.cancel = context.WithCancelCause(context.Background())
 	ss.mu.Lock()
 	ss.operations[keyOf(o.id)] = o
@@ -79,13 +79,13 @@ func (ss *session) begin(kind hiveserver2pb.TOperationType, sql string, hasRows 
 	return o
 }
 
-// guard makes an error of a panic: nothing else does in a goroutine.
+// guard turns a panic into an error, because nothing else does in a goroutine.
 func guard(f func() error) (err error) {
 	defer wire.Recovered(&err)
 	return f()
 }
 
-// query carries out o's statement up to its first rows. timeout ends it, if it is not 0.
+// query runs o's statement up to its first rows. A timeout other than 0 cancels it.
 func (o *operation) query(timeout time.Duration) error {
 	if timeout > 0 {
 		timer := time.AfterFunc(timeout, func() {
@@ -115,7 +115,7 @@ func (o *operation) query(timeout time.Duration) error {
 	return nil
 }
 
-// warn adds the warnings that it has not added before to the log. It holds o.mu.
+// warn adds the warnings that it has not added before to the log. The caller holds o.mu.
 func (o *operation) warn(sum coord.Summary) {
 	for _, text := range render.Warnings(sum.Stats) {
 		if !slices.Contains(o.warned, text) {
@@ -124,7 +124,7 @@ func (o *operation) warn(sum coord.Summary) {
 	}
 }
 
-// read returns the next batch of the statement; nil at the end, which lets go what it holds. It holds o.mu.
+// read returns the next batch of the statement; at the end it closes the result and returns nil. The caller holds o.mu.
 func (o *operation) read(ctx context.Context) (arrow.Record, error) {
 	rec, err := o.result.Next(ctx)
 	if err == nil {
@@ -140,7 +140,7 @@ func (o *operation) read(ctx context.Context) (arrow.Record, error) {
 	return nil, err
 }
 
-// cause is err, or why the statement was ended.
+// cause returns err, or the reason why the statement was cancelled.
 func (o *operation) cause(err error) error {
 	if err != nil && errors.Is(err, context.Canceled) && o.ctx.Err() != nil {
 		return context.Cause(o.ctx)
@@ -194,16 +194,16 @@ func (o *operation) fetchLog() []string {
 	return lines
 }
 
-// fetch returns the next rows, at most most of them, and whether there may be more; none at the end. fromFirst asks for the first rows, which
-// are not kept. It ends the statement if ctx does before it has some.
-func (o *operation) fetch(ctx context.Context, most int64, fromFirst bool) (set *hiveserver2pb.TRowSet, more bool, err error) {
+// fetch returns up to limit rows, and whether there may be more. At the end it returns none. fromFirst requests the first rows, which is refused
+// once they have been fetched. If ctx ends first, the statement is cancelled.
+func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set *hiveserver2pb.TRowSet, more bool, err error) {
 	defer context.AfterFunc(ctx, func() { o.cancel(errGone) })()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.err != nil {
 		return nil, false, o.err
 	}
-	if fromFirst && o.given > 0 {
+	if fromFirst && o.fetched > 0 {
 		return nil, false, diag.Errorf(diag.Unsupported, "rows can be read forward only").WithHint("run the statement again")
 	}
 	var page []arrow.Record
@@ -213,7 +213,7 @@ func (o *operation) fetch(ctx context.Context, most int64, fromFirst bool) (set 
 		}
 	}()
 	var rows, bytes int64
-	for began := time.Now(); rows < most && bytes < pageBytes; {
+	for began := time.Now(); rows < limit && bytes < pageBytes; {
 		if len(o.rows) == 0 {
 			if o.last || rows > 0 && time.Since(began) > pageTime {
 				break
@@ -230,7 +230,7 @@ func (o *operation) fetch(ctx context.Context, most int64, fromFirst bool) (set 
 		}
 		rec := o.rows[0]
 		size := vec.Size(rec)
-		take := min(rec.NumRows(), most-rows)
+		take := min(rec.NumRows(), limit-rows)
 		if size > pageBytes { // a part of it
 			take = min(take, max(1, rec.NumRows()*pageBytes/size))
 		}
@@ -243,7 +243,7 @@ func (o *operation) fetch(ctx context.Context, most int64, fromFirst bool) (set 
 		}
 		rec.Release()
 	}
-	set = &hiveserver2pb.TRowSet{StartRowOffset: o.given, Rows: []*hiveserver2pb.TRow{}, Columns: columns(o.schema, page, o.session.conn.Session.Zone())}
-	o.given += rows
+	set = &hiveserver2pb.TRowSet{StartRowOffset: o.fetched, Rows: []*hiveserver2pb.TRow{}, Columns: columns(o.schema, page, o.session.conn.Session.Zone())}
+	o.fetched += rows
 	return set, !o.last || len(o.rows) > 0, nil
 }

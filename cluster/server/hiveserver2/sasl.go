@@ -10,10 +10,10 @@ import (
 	"github.com/winnowdb/winnow/proto/thriftsasl"
 )
 
-// anonymous is the user who does not say who it is.
+// anonymous is the name of users who do not send one.
 const anonymous = "anonymous"
 
-// negotiate logs a client in by SASL's mechanism PLAIN, and returns its user. A client that is refused is told why.
+// negotiate authenticates a client by the SASL mechanism PLAIN, and returns its user. A client that is refused gets the reason.
 func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err error) {
 	refused := func(step thriftsasl.Step, why string) error {
 		thriftsasl.Write(out, step, why) // the connection ends anyway
@@ -40,7 +40,7 @@ func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err er
 	return user, thriftsasl.Write(out, thriftsasl.Complete, "")
 }
 
-// check returns the user of a name and password. Where nobody logs in every name is taken.
+// check returns the user of a name and password. Without authentication every name is accepted.
 func (s *Server) check(name, password string) (string, error) {
 	if s.cfg.Users == nil {
 		return cmp.Or(name, anonymous), nil

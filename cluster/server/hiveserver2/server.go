@@ -1,5 +1,5 @@
-// Package hiveserver2 speaks HiveServer2's protocol over a coordinator: beeline, Hive's JDBC and ODBC drivers, PyHive, impyla and Hue connect
-// by it. One port answers binary Thrift, with SASL or without, and Thrift over HTTP. It only encodes.
+// Package hiveserver2 serves HiveServer2's protocol, which beeline, Hive's JDBC and ODBC drivers, PyHive, impyla and Hue use. One port serves binary
+// Thrift, with or without SASL, and Thrift over HTTP. The coordinator runs the statements; this package only encodes.
 //
 // Read Server first, then client, which has a method for each call of the service.
 package hiveserver2
@@ -21,9 +21,9 @@ import (
 
 const (
 	maxMessage   = 16 << 20         // bytes that a client may send at once
-	loginTimeout = 20 * time.Second // for a client that has connected to say who it is
+	loginTimeout = 20 * time.Second // for a new connection to authenticate
 	idleSession  = 4 * time.Hour    // after which a session without a call ends
-	abandoned    = 5 * time.Minute  // after which a statement over HTTP ends that nobody asks for: its client may be gone
+	abandonAfter = 5 * time.Minute  // after which an unused statement over HTTP ends, because its client may be gone
 	sweepEvery   = 30 * time.Second // for these two
 )
 
@@ -31,19 +31,19 @@ const (
 type Config struct {
 	Coordinator *coord.Coordinator
 	Version     string
-	Users       *auth.Users // nil: nobody logs in
-	TLS         *tls.Config // nil: in clear
+	Users       *auth.Users // nil without authentication
+	TLS         *tls.Config // nil without TLS
 	Now         func() time.Time
 }
 
-// Server answers the clients of one port.
+// Server serves the clients of one port.
 type Server struct {
-	cfg  Config
-	rest time.Duration // that a client has to send the rest of a message
-	http *http.Server
-	web  *handedOver // connections that speak HTTP
-	stop chan struct{}
-	done sync.WaitGroup // connections
+	cfg         Config
+	readTimeout time.Duration // how long a client may take to send the rest of a message
+	http        *http.Server
+	httpConns   *connListener // connections that speak HTTP
+	stop        chan struct{}
+	done        sync.WaitGroup // connections
 
 	mu       sync.Mutex
 	open     map[net.Conn]bool
@@ -54,13 +54,13 @@ type Server struct {
 
 // New returns a Server, which Serve starts and Close ends.
 func New(cfg Config) *Server {
-	s := &Server{cfg: cfg, rest: time.Minute, stop: make(chan struct{}), open: map[net.Conn]bool{}, sessions: map[string]*session{}}
+	s := &Server{cfg: cfg, readTimeout: time.Minute, stop: make(chan struct{}), open: map[net.Conn]bool{}, sessions: map[string]*session{}}
 	s.http = &http.Server{Handler: s.handler(), ConnContext: withCertificate, ReadHeaderTimeout: loginTimeout, IdleTimeout: idleSession}
-	s.web = &handedOver{conns: make(chan net.Conn), stop: s.stop}
+	s.httpConns = &connListener{conns: make(chan net.Conn), stop: s.stop}
 	return s
 }
 
-// Serve answers the clients that l accepts until Close.
+// Serve serves the clients that l accepts until Close.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
 	s.listener = l
@@ -68,15 +68,15 @@ func (s *Server) Serve(l net.Listener) error {
 		l.Close()
 	}
 	s.mu.Unlock()
-	s.web.address = l.Addr()
-	s.done.Go(func() { s.http.Serve(s.web) }) // ends with s.stop
+	s.httpConns.address = l.Addr()
+	s.done.Go(func() { s.http.Serve(s.httpConns) }) // ends with s.stop
 	s.done.Go(s.sweep)
 	for {
 		c, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return nil
 		}
-		if err != nil { // too many open files, for one
+		if err != nil { // such as too many open files
 			select {
 			case <-s.stop:
 				return nil
@@ -84,11 +84,11 @@ func (s *Server) Serve(l net.Listener) error {
 			}
 			continue
 		}
-		if tcp, ok := c.(*net.TCPConn); ok { // a client whose machine is gone ends nothing by itself
+		if tcp, ok := c.(*net.TCPConn); ok { // to detect clients whose machine is gone
 			tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3})
 		}
 		s.done.Go(func() {
-			if s.track(c, true) && !s.greet(c) {
+			if s.track(c, true) && !s.serveConn(c) {
 				c.Close()
 			}
 			s.track(c, false)
@@ -96,7 +96,7 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// track notes that c is open or no longer; false if the server has ended.
+// track records whether c is open. It returns false if the server is closed.
 func (s *Server) track(c net.Conn, open bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,25 +154,25 @@ func (s *Server) Close() {
 	s.mu.Unlock()
 	s.http.Close()
 	for _, ss := range all {
-		s.end(ss, errServerEnds)
+		s.end(ss, errShutdown)
 	}
 	s.done.Wait()
 }
 
 var (
-	errServerEnds = diag.Errorf(diag.Cancelled, "the server ends")
-	errGone       = diag.Errorf(diag.Cancelled, "the client has gone")
+	errShutdown = diag.Errorf(diag.Cancelled, "the server is shutting down")
+	errGone     = diag.Errorf(diag.Cancelled, "the client has gone")
 )
 
-// handedOver gives an HTTP server the connections that turned out to speak HTTP.
-type handedOver struct {
+// connListener gives an HTTP server the connections that turned out to speak HTTP.
+type connListener struct {
 	address net.Addr
 	conns   chan net.Conn
 	stop    chan struct{}
 }
 
 // Accept implements net.Listener.
-func (h *handedOver) Accept() (net.Conn, error) {
+func (h *connListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-h.conns:
 		return c, nil
@@ -182,16 +182,16 @@ func (h *handedOver) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener; stop ends it.
-func (h *handedOver) Close() error { return nil }
+func (h *connListener) Close() error { return nil }
 
 // Addr implements net.Listener.
-func (h *handedOver) Addr() net.Addr { return h.address }
+func (h *connListener) Addr() net.Addr { return h.address }
 
 // peeked is a connection whose first bytes have been looked at.
 type peeked struct {
 	net.Conn
 	in  *bufio.Reader
-	tls *tls.ConnectionState // nil: in clear
+	tls *tls.ConnectionState // nil without TLS
 }
 
 // Read implements net.Conn.

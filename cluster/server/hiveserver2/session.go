@@ -14,19 +14,19 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// client is who makes a call: a connection, or a request over HTTP.
+// client is the source of a call: a connection, or a request over HTTP.
 type client struct {
 	server   *Server
-	user     string            // "" on a connection without SASL: OpenSession tells it
+	user     string            // "" on a connection without SASL: OpenSession names the user
 	sessions map[*session]bool // that end with the connection; nil over HTTP
 }
 
 // session is what one client has set, and its statements.
 type session struct {
-	id   string // its handle
-	user string
-	conn *coord.Conn
-	web  bool // nothing tells when its client has gone
+	id      string // its handle
+	user    string
+	conn    *coord.Conn
+	viaHTTP bool // the server cannot see when its client has gone
 
 	mu         sync.Mutex
 	used       time.Time // last
@@ -45,14 +45,14 @@ func keyOf(h *hiveserver2pb.THandleIdentifier) string {
 	return string(h.GetGUID()) + string(h.GetSecret())
 }
 
-// fetchSize tells hive-jdbc 4 how many rows to ask for at a time, if its user does not say.
+// fetchSize is the setting with hive-jdbc 4's default number of rows for one fetch.
 const fetchSize = "hive.server2.thrift.resultset.default.fetch.size"
 
 func (c *client) openSession(ctx context.Context, req *hiveserver2pb.TOpenSessionReq) *hiveserver2pb.TOpenSessionResp {
 	version := min(req.ClientProtocol, hiveserver2pb.TProtocolVersion_V11)
 	ss, id, err := c.open(ctx, req, version)
 	if err != nil {
-		return &hiveserver2pb.TOpenSessionResp{Status: failed(err, ""), ServerProtocolVersion: version}
+		return &hiveserver2pb.TOpenSessionResp{Status: errorStatus(err, ""), ServerProtocolVersion: version}
 	}
 	return &hiveserver2pb.TOpenSessionResp{
 		Status: success(), ServerProtocolVersion: version, SessionHandle: &hiveserver2pb.TSessionHandle{SessionId: id},
@@ -65,14 +65,14 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 		return nil, nil, diag.Errorf(diag.Unsupported, "the client speaks version %d of HiveServer2's protocol; want 6 or newer, as of Hive 0.13", version+1)
 	}
 	user, err := c.user, error(nil)
-	if user == "" { // no SASL has told it
+	if user == "" { // there was no SASL
 		if user, err = c.server.check(req.GetUsername(), req.GetPassword()); err != nil {
 			return nil, nil, err
 		}
 	}
 	id := handle()
 	ss := &session{
-		id: keyOf(id), user: user, conn: c.server.cfg.Coordinator.Connect(user), web: c.sessions == nil, used: c.server.cfg.Now(), version: version,
+		id: keyOf(id), user: user, conn: c.server.cfg.Coordinator.Connect(user), viaHTTP: c.sessions == nil, used: c.server.cfg.Now(), version: version,
 		operations: map[string]*operation{},
 	}
 	ss.conn.SetClient("HiveServer2")
@@ -83,7 +83,7 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
 	if c.server.closed {
-		return nil, nil, errServerEnds
+		return nil, nil, errShutdown
 	}
 	c.server.sessions[ss.id] = ss
 	if c.sessions != nil {
@@ -92,7 +92,7 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	return ss, id, nil
 }
 
-// Prefixes of the keys in a session's configuration. JDBC sends what stands behind ? and # in its URL with them, Python's clients send plain
+// Prefixes of the keys in a session's configuration. JDBC sends what follows ? and # in its URL with them, Python's clients send plain
 // names of settings.
 const (
 	useDatabase  = "use:database"
@@ -114,8 +114,8 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 		switch {
 		case key == useDatabase, !prefixed && strings.HasPrefix(key, otherKey): // the first is for the end; the rest is for Java
 		case name == proxySetting && !strings.EqualFold(value, ss.user):
-			return diag.Errorf(diag.Denied, "%s may not act for %s", ss.user, value).WithHint("log in as the user whose rights you want")
-		case name == proxySetting, name == fetchSize: // these are about the connection, and drivers send them unasked
+			return diag.Errorf(diag.Denied, "%s may not act for %s", ss.user, value).WithHint("log in as the user whose privileges you want")
+		case name == proxySetting, name == fetchSize: // these are about the connection, and drivers send them by themselves
 		default:
 			if err := settings.Check(name, value); err != nil {
 				return err
@@ -151,7 +151,7 @@ var (
 func (c *client) closeSession(_ context.Context, req *hiveserver2pb.TSessionReq) *hiveserver2pb.TStatusResp {
 	ss, err := c.session(req.SessionHandle)
 	if err != nil {
-		return &hiveserver2pb.TStatusResp{Status: failed(err, "")}
+		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}
 	c.server.end(ss, errGone)
 	return &hiveserver2pb.TStatusResp{Status: success()}
@@ -159,13 +159,13 @@ func (c *client) closeSession(_ context.Context, req *hiveserver2pb.TSessionReq)
 
 func (c *client) setClientInfo(_ context.Context, req *hiveserver2pb.TSetClientInfoReq) *hiveserver2pb.TStatusResp {
 	if _, err := c.session(req.SessionHandle); err != nil {
-		return &hiveserver2pb.TStatusResp{Status: failed(err, "")}
+		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}
 	return &hiveserver2pb.TStatusResp{Status: success()}
 }
 
-// leave ends the sessions of a connection.
-func (c *client) leave() {
+// closeSessions ends the sessions of a connection.
+func (c *client) closeSessions() {
 	for ss := range c.sessions {
 		c.server.end(ss, errGone)
 	}
@@ -183,7 +183,7 @@ func (s *Server) end(ss *session, why error) {
 	for _, o := range ss.all() {
 		o.close(why)
 	}
-	ss.conn.Close(context.Background()) // nobody is left to tell of an error
+	ss.conn.Close(context.Background()) // there is no client to report an error to
 }
 
 func (ss *session) all() []*operation {
@@ -196,7 +196,7 @@ func (ss *session) all() []*operation {
 	return out
 }
 
-// sweep ends sessions that nobody uses, and over HTTP statements that nobody asks for, until the server ends.
+// sweep ends unused sessions, and unused statements over HTTP, until the server is closed.
 func (s *Server) sweep() {
 	for {
 		select {
@@ -222,7 +222,7 @@ func (s *Server) sweepOnce() {
 		var gone []*operation
 		for key, o := range ss.operations {
 			idle = idle && o.isReady()
-			if ss.web && o.calls == 0 && now.Sub(o.asked) > abandoned {
+			if ss.viaHTTP && o.calls == 0 && now.Sub(o.lastRequest) > abandonAfter {
 				gone = append(gone, o)
 				delete(ss.operations, key)
 			}

@@ -11,7 +11,7 @@ import (
 func (c *client) executeStatement(ctx context.Context, req *hiveserver2pb.TExecuteStatementReq) *hiveserver2pb.TOperationResp {
 	ss, err := c.session(req.SessionHandle)
 	if err != nil {
-		return &hiveserver2pb.TOperationResp{Status: failed(err, "")}
+		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
 	}
 	timeout := time.Duration(min(max(req.GetQueryTimeout(), 0), int64(time.Duration(1<<62)/time.Second))) * time.Second
 	o := ss.begin(hiveserver2pb.TOperationType_EXECUTE_STATEMENT, req.Statement, ss.conn.Session.ReturnsRows(req.Statement), c.server.cfg.Now(), func(o *operation) error {
@@ -26,7 +26,7 @@ func (c *client) executeStatement(ctx context.Context, req *hiveserver2pb.TExecu
 		o.wait(ctx)
 		if o.err != nil {
 			o.remove()
-			return &hiveserver2pb.TOperationResp{Status: failed(o.err, o.sql)}
+			return &hiveserver2pb.TOperationResp{Status: errorStatus(o.err, o.sql)}
 		}
 		o.hasRows = len(o.schema.Fields()) > 0
 	}
@@ -50,8 +50,8 @@ func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, don
 		o := ss.operations[key]
 		if o != nil {
 			o.calls++
-			o.asked = c.server.cfg.Now()
-			ss.used = o.asked
+			o.lastRequest = c.server.cfg.Now()
+			ss.used = o.lastRequest
 		}
 		ss.mu.Unlock()
 		if o != nil {
@@ -59,7 +59,7 @@ func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, don
 				ss.mu.Lock()
 				defer ss.mu.Unlock()
 				o.calls--
-				o.asked = c.server.cfg.Now()
+				o.lastRequest = c.server.cfg.Now()
 			}, nil
 		}
 	}
@@ -77,10 +77,10 @@ func (o *operation) remove() {
 func (c *client) getOperationStatus(ctx context.Context, req *hiveserver2pb.TOperationReq) *hiveserver2pb.TGetOperationStatusResp {
 	o, done, err := c.operation(req.OperationHandle)
 	if err != nil {
-		return &hiveserver2pb.TGetOperationStatusResp{Status: failed(err, "")}
+		return &hiveserver2pb.TGetOperationStatusResp{Status: errorStatus(err, "")}
 	}
 	defer done()
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(pollWait)
 	defer timer.Stop()
 	select {
 	case <-o.ready:
@@ -102,7 +102,7 @@ func (c *client) getOperationStatus(ctx context.Context, req *hiveserver2pb.TOpe
 		}
 	}
 	if err != nil {
-		st := failed(err, o.sql)
+		st := errorStatus(err, o.sql)
 		state, out.SqlState, out.ErrorCode, out.ErrorMessage = stateOf(err), st.SqlState, st.ErrorCode, st.ErrorMessage
 	}
 	out.OperationState = &state
@@ -125,34 +125,34 @@ func (c *client) getQueryID(_ context.Context, req *hiveserver2pb.TOperationReq)
 func (c *client) getResultSetMetadata(ctx context.Context, req *hiveserver2pb.TOperationReq) *hiveserver2pb.TGetResultSetMetadataResp {
 	o, done, err := c.operation(req.OperationHandle)
 	if err != nil {
-		return &hiveserver2pb.TGetResultSetMetadataResp{Status: failed(err, "")}
+		return &hiveserver2pb.TGetResultSetMetadataResp{Status: errorStatus(err, "")}
 	}
 	defer done()
 	o.wait(ctx)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.err != nil && o.schema == nil {
-		return &hiveserver2pb.TGetResultSetMetadataResp{Status: failed(o.err, o.sql)}
+		return &hiveserver2pb.TGetResultSetMetadataResp{Status: errorStatus(o.err, o.sql)}
 	}
 	return &hiveserver2pb.TGetResultSetMetadataResp{Status: success(), Schema: schemaOf(o.schema, o.session.version)}
 }
 
-// logOnly is the fetchType that asks for what the statement says besides its rows.
+// logOnly is the fetchType that requests the log of a statement instead of its rows.
 const logOnly = 1
 
 func (c *client) fetchResults(ctx context.Context, req *hiveserver2pb.TFetchResultsReq) *hiveserver2pb.TFetchResultsResp {
 	o, done, err := c.operation(req.OperationHandle)
 	if err != nil {
-		return &hiveserver2pb.TFetchResultsResp{Status: failed(err, "")}
+		return &hiveserver2pb.TFetchResultsResp{Status: errorStatus(err, "")}
 	}
 	defer done()
 	if req.GetFetchType() == logOnly {
-		return &hiveserver2pb.TFetchResultsResp{Status: success(), HasMoreRows: new(bool), Results: texts(o.fetchLog())}
+		return &hiveserver2pb.TFetchResultsResp{Status: success(), HasMoreRows: new(bool), Results: logRows(o.fetchLog())}
 	}
 	o.wait(ctx)
 	rows, more, err := o.fetch(ctx, max(req.MaxRows, 1), req.Orientation == hiveserver2pb.TFetchOrientation_FETCH_FIRST)
 	if err != nil {
-		return &hiveserver2pb.TFetchResultsResp{Status: failed(err, o.sql)}
+		return &hiveserver2pb.TFetchResultsResp{Status: errorStatus(err, o.sql)}
 	}
 	return &hiveserver2pb.TFetchResultsResp{Status: success(), HasMoreRows: &more, Results: rows}
 }
@@ -160,7 +160,7 @@ func (c *client) fetchResults(ctx context.Context, req *hiveserver2pb.TFetchResu
 func (c *client) cancelOperation(_ context.Context, req *hiveserver2pb.TOperationReq) *hiveserver2pb.TStatusResp {
 	o, done, err := c.operation(req.OperationHandle)
 	if err != nil {
-		return &hiveserver2pb.TStatusResp{Status: failed(err, "")}
+		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}
 	defer done()
 	o.cancel(diag.Errorf(diag.Cancelled, "the client cancelled the statement"))
@@ -170,7 +170,7 @@ func (c *client) cancelOperation(_ context.Context, req *hiveserver2pb.TOperatio
 func (c *client) closeOperation(_ context.Context, req *hiveserver2pb.TOperationReq) *hiveserver2pb.TStatusResp {
 	o, done, err := c.operation(req.OperationHandle)
 	if err != nil {
-		return &hiveserver2pb.TStatusResp{Status: failed(err, "")}
+		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}
 	defer done()
 	o.cancel(errGone)

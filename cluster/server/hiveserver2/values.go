@@ -143,7 +143,7 @@ func column(t arrow.DataType, parts []arrow.Array, zone *time.Location) *hiveser
 			return &hiveserver2pb.TColumn{BinaryVal: &hiveserver2pb.TBinaryColumn{Values: values(parts, (*array.Binary).Value), Nulls: nulls}}
 		}
 	}
-	return &hiveserver2pb.TColumn{StringVal: &hiveserver2pb.TStringColumn{Values: textsOf(parts, zone), Nulls: nulls}}
+	return &hiveserver2pb.TColumn{StringVal: &hiveserver2pb.TStringColumn{Values: stringsOf(parts, zone), Nulls: nulls}}
 }
 
 // widened is a float as the double with the same digits: Hive sends 0.1 so, not 0.10000000149011612.
@@ -156,7 +156,7 @@ func widened(a *array.Float32, i int) float64 {
 	return v
 }
 
-// values are those of all parts; that of a NULL is any.
+// values returns the values of all parts. That of a NULL is arbitrary.
 func values[A arrow.Array, V any](parts []arrow.Array, value func(A, int) V) []V {
 	out := make([]V, 0, length(parts))
 	for _, part := range parts {
@@ -192,9 +192,9 @@ func nullsOf(parts []arrow.Array) []byte {
 	return out
 }
 
-// textsOf are all values as Hive shows them, with U+FFFD in the place of bytes that are not UTF-8: Python's clients fail on these. All share
-// one piece of memory.
-func textsOf(parts []arrow.Array, zone *time.Location) []string {
+// stringsOf returns all values as Hive shows them, with U+FFFD for bytes that are not UTF-8, on which Python's clients fail. The strings share one
+// allocation.
+func stringsOf(parts []arrow.Array, zone *time.Location) []string {
 	var all []byte
 	ends := make([]int, 0, length(parts))
 	for _, part := range parts {
@@ -217,8 +217,8 @@ func textsOf(parts []arrow.Array, zone *time.Location) []string {
 	return out
 }
 
-// texts is a page of one column, which has lines.
-func texts(lines []string) *hiveserver2pb.TRowSet {
+// logRows returns lines as a row set of one column.
+func logRows(lines []string) *hiveserver2pb.TRowSet {
 	if lines == nil {
 		lines = []string{}
 	}

@@ -54,7 +54,7 @@ func TableType(t *catalog.Table) string {
 	return Table
 }
 
-// WantedType reports whether a client asks for tables of this kind. Some clients use the names of the SQL standard.
+// WantedType reports whether a client requests tables of this kind. Some clients use the names of the SQL standard.
 func WantedType(kinds []string, kind string) bool {
 	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k string) bool {
 		return strings.EqualFold(k, kind) || kind == Table && strings.EqualFold(k, "BASE TABLE")

@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Metrics are the figures of a node.
+// Metrics are the Prometheus metrics of a node.
 type Metrics struct {
 	registry     *prometheus.Registry
 	statements   *prometheus.CounterVec
@@ -47,7 +47,7 @@ type Node struct {
 	Version     string
 }
 
-// NewMetrics returns figures that are all zero.
+// NewMetrics returns metrics that are all zero.
 func NewMetrics() *Metrics {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
@@ -66,7 +66,7 @@ func NewMetrics() *Metrics {
 		bytes:   by("store", "winnow_read_bytes_total", "Bytes that statements have read, as stored, by scheme of the store."),
 		files:   counter("winnow_read_files_total", "Files that statements have read."),
 		rows:    counter("winnow_read_rows_total", "Rows that statements have read."),
-		spilled: counter("winnow_spilled_bytes_total", "Bytes that statements have put on disk for want of memory."),
+		spilled: counter("winnow_spilled_bytes_total", "Bytes that statements have spilled to disk."),
 
 		avoidedFiles: by("reason", "winnow_avoided_files_total", "Files that statements have skipped or got from a cache, by reason."),
 		avoidedBytes: by("reason", "winnow_avoided_bytes_total", "Bytes of those files, as stored, by reason."),

@@ -29,21 +29,21 @@ import (
 )
 
 const (
-	mostText   = 1 << 20          // bytes of a statement
-	pageBytes  = 1 << 20          // of rows in one answer, about
-	patience   = time.Second      // that a request waits for rows
-	abandoned  = 5 * time.Minute  // after which a client that asks no more is taken for gone
-	sweepEvery = 30 * time.Second // for such clients
-	statement  = "/v1/statement"
+	maxStatementBytes = 1 << 20          // the size limit of a statement
+	pageBytes         = 1 << 20          // the approximate size of the rows in one response
+	pollWait          = time.Second      // how long a request waits for rows
+	abandonAfter      = 5 * time.Minute  // a client that is silent for this long counts as gone
+	sweepEvery        = 30 * time.Second // how often the server looks for such clients
+	statement         = "/v1/statement"
 )
 
-// Server is the handler of /v1/statement and /v1/info. Close ends the statements under way.
+// Server is the handler of /v1/statement and /v1/info. Close ends the running statements.
 type Server struct {
 	coord   *coord.Coordinator
 	version string
 	now     func() time.Time
-	// Logins: users have logged in by Basic authentication. Users cannot access statements of others.
-	Logins bool
+	// Authenticated means that the user of Basic authentication has been checked. Users then cannot access the statements of others.
+	Authenticated bool
 
 	mu      sync.Mutex
 	running map[string]*query
@@ -85,7 +85,7 @@ func (s *Server) Close() {
 	s.running = map[string]*query{}
 	s.mu.Unlock()
 	for _, q := range all {
-		q.end(errors.New("the server ends"))
+		q.end(errors.New("the server is shutting down"))
 	}
 }
 
@@ -93,31 +93,31 @@ func (s *Server) sweep() {
 	s.mu.Lock()
 	var gone []*query
 	for id, q := range s.running {
-		if s.now().Sub(q.asked) > abandoned {
+		if s.now().Sub(q.lastRequest) > abandonAfter {
 			gone = append(gone, q)
 			delete(s.running, id)
 		}
 	}
 	s.mu.Unlock()
 	for _, q := range gone {
-		q.end(errors.New("its client no longer asks for rows"))
+		q.end(errors.New("its client no longer requests rows"))
 	}
 }
 
 // query is a running statement. It keeps the last page until the next one is requested: a client that has lost a response requests the page again,
 // and gets the same one.
 type query struct {
-	id      string
-	session session
-	cancel  context.CancelCauseFunc
-	ctx     context.Context
-	asked   time.Time // last; under Server.mu
+	id          string
+	session     session
+	cancel      context.CancelCauseFunc
+	ctx         context.Context
+	lastRequest time.Time // guarded by Server.mu
 
-	mu      sync.Mutex // one request at a time
-	pages   chan page
-	columns []column
-	sent    int // number of the page kept
-	kept    *answer
+	mu           sync.Mutex // one request at a time
+	pages        chan page
+	columns      []column
+	sent         int // the number of the page in lastResponse
+	lastResponse *response
 }
 
 // page is a piece of the rows, or the end.
@@ -126,22 +126,22 @@ type page struct {
 	rows    []byte // JSON lists with commas between
 	done    bool
 	err     error
-	text    string      // in which err has its place
+	text    string      // the text to which the position of err refers
 	headers http.Header // how the session has changed
 	changed int64
 	update  string
 	summary coord.Summary
 }
 
-// answer is the JSON of each response.
-type answer struct {
+// response is the JSON of each response.
+type response struct {
 	ID          string          `json:"id"`
 	InfoURI     string          `json:"infoUri"`
 	NextURI     string          `json:"nextUri,omitempty"`
 	Columns     []column        `json:"columns,omitempty"`
 	Data        json.RawMessage `json:"data,omitempty"`
 	Stats       stats           `json:"stats"`
-	Error       *fault          `json:"error,omitempty"`
+	Error       *queryError     `json:"error,omitempty"`
 	UpdateType  string          `json:"updateType,omitempty"`
 	UpdateCount *int64          `json:"updateCount,omitempty"`
 	Warnings    []warning       `json:"warnings"`
@@ -150,7 +150,7 @@ type answer struct {
 }
 
 // send writes a as a response.
-func (a *answer) send(w http.ResponseWriter) {
+func (a *response) send(w http.ResponseWriter) {
 	maps.Copy(w.Header(), a.headers)
 	write(w, a)
 }
@@ -199,15 +199,15 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	}
 	if !ok {
 		w.Header().Set("WWW-Authenticate", `Basic realm="winnow"`)
-		http.Error(w, "say who asks: "+ses.family+"User", http.StatusUnauthorized)
+		http.Error(w, "the request is refused: it needs the header "+ses.family+"User", http.StatusUnauthorized)
 		return
 	}
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, mostText))
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxStatementBytes))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 		return
 	}
-	q := &query{id: s.coord.Tracker.NewID(), asked: s.now(), session: ses, pages: make(chan page, 2)}
+	q := &query{id: s.coord.Tracker.NewID(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
 	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(context.Background(), r.Header.Get("traceparent")))
 	s.mu.Lock()
 	s.running[q.id] = q
@@ -225,10 +225,10 @@ func (s *Server) find(r *http.Request) *query {
 	if q == nil {
 		return nil
 	}
-	if user, _, _ := r.BasicAuth(); s.Logins && user != q.session.user {
+	if user, _, _ := r.BasicAuth(); s.Authenticated && user != q.session.user {
 		return nil
 	}
-	q.asked = s.now()
+	q.lastRequest = s.now()
 	return q
 }
 
@@ -242,18 +242,18 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
-	case number == q.sent && q.kept != nil: // its answer was lost on the way
-		q.kept.send(w)
+	case number == q.sent && q.lastResponse != nil: // the client has lost the response
+		q.lastResponse.send(w)
 	case number == q.sent+1:
 		s.reply(w, r, q, number)
 	default:
-		http.Error(w, "this page was sent, and so was the page after it", http.StatusGone)
+		http.Error(w, "the page is no longer available: the page after it has been sent", http.StatusGone)
 	}
 }
 
 func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
 	if q := s.find(r); q != nil {
-		// It stays known until sweep: another thread of the client may be about to ask for rows, and learns that it was cancelled.
+		// It stays known until sweep: another thread of the client may be about to request rows, and learns that it was cancelled.
 		q.end(diag.Errorf(diag.Cancelled, "the client cancelled the statement"))
 	}
 	w.WriteHeader(http.StatusNoContent)
@@ -267,14 +267,14 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number 
 		if p = next; !more {
 			p = page{done: true, err: context.Cause(q.ctx)}
 		}
-	case <-time.After(patience):
+	case <-time.After(pollWait):
 	case <-r.Context().Done():
 	}
 	if p.columns != nil {
 		q.columns = p.columns
 	}
-	a := q.answer(r, p, number)
-	q.sent, q.kept = number, a
+	a := q.response(r, p, number)
+	q.sent, q.lastResponse = number, a
 	a.send(w)
 }
 
@@ -319,8 +319,8 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	for _, f := range res.Schema.Fields() {
 		p.columns = append(p.columns, style.column(f))
 	}
-	if show, ok := a.statement.(*ast.Show); ok && !show.Extended && listed[show.Kind] != "" {
-		p.columns[0].Name = listed[show.Kind]
+	if show, ok := a.statement.(*ast.Show); ok && !show.Extended && showColumnNames[show.Kind] != "" {
+		p.columns[0].Name = showColumnNames[show.Kind]
 	}
 	for {
 		rec, err := res.Next(q.ctx)
@@ -354,14 +354,14 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	}
 }
 
-// answer returns p in the form of the protocol. URLs are absolute, because clients accept no others.
-func (q *query) answer(r *http.Request, p page, number int) *answer {
+// response returns p in the form of the protocol. URLs are absolute, because clients accept no others.
+func (q *query) response(r *http.Request, p page, number int) *response {
 	scheme := "http"
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
 		scheme = "https"
 	}
 	base := scheme + "://" + r.Host + strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
-	a := &answer{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []warning{}, headers: p.headers}
+	a := &response{ID: q.id, InfoURI: base + "/#/running/" + q.id, Columns: p.columns, UpdateType: p.update, Warnings: []warning{}, headers: p.headers}
 	if a.Columns == nil {
 		a.Columns = q.columns
 	}
@@ -377,7 +377,7 @@ func (q *query) answer(r *http.Request, p page, number int) *answer {
 	}
 	switch {
 	case p.err != nil:
-		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", faultOf(p.text, p.err), nil, nil
+		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
 		for i, text := range render.Warnings(sum.Stats) { // JDBC keeps one warning for each code

@@ -22,17 +22,17 @@ import (
 // session is the state that a client sends with each statement; the server stores none. Headers are called X-Trino-… for clients of Trino and
 // X-Presto-… for those of Presto. The response uses the same names as the request.
 type session struct {
-	family        string // "X-Trino-" or "X-Presto-"
-	user          string
-	source        string // the client program
-	catalog       string
-	schema        string
-	zone          string
-	parametric    bool // see style
-	inTransaction bool
-	properties    map[string]string
-	prepared      map[string]string
-	idle          []string // the headers that have no effect
+	family         string // "X-Trino-" or "X-Presto-"
+	user           string
+	source         string // the client program
+	catalog        string
+	schema         string
+	zone           string
+	parametric     bool // see style
+	inTransaction  bool
+	properties     map[string]string
+	prepared       map[string]string
+	ignoredHeaders []string // the headers that have no effect
 }
 
 // Session properties are all that a client keeps for a server, so the rest of the state travels as properties with these names.
@@ -70,7 +70,7 @@ func sessionOf(r *http.Request) (s session, ok bool, err error) {
 	}
 	for _, name := range []string{"Role", "Path"} {
 		if get(name) != "" {
-			s.idle = append(s.idle, s.family+name)
+			s.ignoredHeaders = append(s.ignoredHeaders, s.family+name)
 		}
 	}
 	for name, into := range map[string]map[string]string{"Session": s.properties, "Prepared-Statement": s.prepared} {
@@ -140,7 +140,7 @@ func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.C
 	for name, text := range s.prepared {
 		n.Session.SetPrepared(strings.ToLower(unescaped(name)), text)
 	}
-	for _, name := range s.idle {
+	for _, name := range s.ignoredHeaders {
 		n.Session.Warn("the header " + name + " has no effect in winnow")
 	}
 	return n, base

@@ -14,17 +14,17 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// asked is a statement of a client.
-type asked struct {
-	text      string        // in which its errors have their places
+// submitted is a statement of a client.
+type submitted struct {
+	text      string        // the text to which the positions of errors refer
 	statement ast.Statement // for EXECUTE, the statement that it runs; nil if there is none
 }
 
-// start runs sql under the ID id. It returns what was asked for even if there is an error.
-func start(ctx context.Context, conn *coord.Conn, id, sql string) (a asked, res *coord.Result, err error) {
+// start runs sql under the ID id. It returns the statement even if there is an error.
+func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, res *coord.Result, err error) {
 	conn.SetNextID(id)
 	text, st, err := conn.Parse(ctx, sql)
-	if a = (asked{text, st}); err != nil {
+	if a = (submitted{text, st}); err != nil {
 		return a, nil, err
 	}
 	if e, ok := st.(*ast.Execute); ok {
@@ -35,7 +35,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a asked, res 
 			text, st = a.text, a.statement
 		}
 	}
-	if err := lasting(a.statement); err != nil {
+	if err := checkStateless(a.statement); err != nil {
 		return a, nil, conn.Refuse(ctx, a.text, err)
 	}
 	if zone, ok := st.(*ast.SetTimeZone); ok && strings.EqualFold(zone.Zone, settings.Local) { // the client's zone
@@ -51,8 +51,8 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a asked, res 
 	return a, res, err
 }
 
-// lasting returns an error for a statement that makes something which would end with the request, since no header can carry it.
-func lasting(st ast.Statement) error {
+// checkStateless returns an error for a statement that makes something which would end with the request, since no header can carry it.
+func checkStateless(st ast.Statement) error {
 	what, hint := "", ""
 	switch st := st.(type) {
 	case *ast.CreateTable:
@@ -107,11 +107,11 @@ func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, t
 	return conn.Run(ctx, sql, list[0])
 }
 
-// listed is how Trino calls the column of SHOW TABLES and its like: Superset looks for it.
-var listed = map[ast.ShowKind]string{ast.ShowFunctions: "Function", ast.ShowDatabases: "Schema", ast.ShowTables: "Table"}
+// showColumnNames has Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.
+var showColumnNames = map[ast.ShowKind]string{ast.ShowFunctions: "Function", ast.ShowDatabases: "Schema", ast.ShowTables: "Table"}
 
 // updateType returns what the protocol calls a statement without rows: its first words.
-func (a asked) updateType() string {
+func (a submitted) updateType() string {
 	switch st := a.statement.(type) {
 	case nil:
 		return "EMPTY"

@@ -26,7 +26,7 @@ func serve(t *testing.T) string {
 	return server.URL
 }
 
-func call(t *testing.T, method, url, body string, header map[string]string) (answer, http.Header, int) {
+func call(t *testing.T, method, url, body string, header map[string]string) (response, http.Header, int) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
@@ -45,7 +45,7 @@ func call(t *testing.T, method, url, body string, header map[string]string) (ans
 	if err != nil {
 		t.Fatal(err)
 	}
-	var a answer
+	var a response
 	if resp.StatusCode == http.StatusOK {
 		if err := json.Unmarshal(b, &a); err != nil {
 			t.Fatalf("%s: %v", b, err)
@@ -54,8 +54,8 @@ func call(t *testing.T, method, url, body string, header map[string]string) (ans
 	return a, resp.Header, resp.StatusCode
 }
 
-// TestLostAnswer: each page is asked for twice, as by a client whose answer was lost, and no row is lost or doubled.
-func TestLostAnswer(t *testing.T) {
+// TestLostResponse: each page is requested twice, as by a client whose response was lost, and no row is lost or doubled.
+func TestLostResponse(t *testing.T) {
 	url := serve(t)
 	a, _, _ := call(t, "POST", url+statement, "select n, repeat('x', 100) from unnest(sequence(1, 30000)) t (n)", nil)
 	var rows [][]any

@@ -21,7 +21,7 @@ type column struct {
 	Signature signature `json:"typeSignature"`
 }
 
-// signature is a type taken apart, for clients that do not read its name.
+// signature is the structure of a type, for clients that do not read its name.
 type signature struct {
 	RawType   string     `json:"rawType"`
 	Arguments []argument `json:"arguments"`

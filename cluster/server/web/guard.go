@@ -9,12 +9,11 @@ import (
 	"strings"
 )
 
-// Guard refuses requests that another site's page has sent: every site that is open in a browser reaches the browser's own machine and
-// network. Such a request names a foreign origin, or, where the site's name has been pointed to this server, a foreign host. Known are
-// plain addresses, localhost, the machine's name, and names.
+// Guard refuses cross-site requests, because every site that is open in a browser can reach the browser's own machine and network. Such a request
+// has a foreign origin or, after DNS rebinding, a foreign host. The accepted hosts are IP addresses, localhost, the machine's name, and names.
 func Guard(names []string, next http.Handler) http.Handler {
-	if own, err := os.Hostname(); err == nil {
-		names = append(slices.Clone(names), own)
+	if host, err := os.Hostname(); err == nil {
+		names = append(slices.Clone(names), host)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -22,19 +21,19 @@ func Guard(names []string, next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("X-Frame-Options", "DENY")
-		if !known(r.Host, names) {
-			http.Error(w, "this server does not go by the name "+r.Host+"; --http-name adds one", http.StatusForbidden)
+		if !knownHost(r.Host, names) {
+			http.Error(w, "the request is refused: this server does not go by the name "+r.Host+"; --http-name adds one", http.StatusForbidden)
 			return
 		}
-		if !own(r, names) {
-			http.Error(w, "a page of another site may not ask this server; --http-name adds the name of a proxy", http.StatusForbidden)
+		if !sameOrigin(r, names) {
+			http.Error(w, "a request from another site is refused; --http-name adds the name of a proxy", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// GuardPrograms is Guard for what programs ask too: they know the server by any name and tell no origin. Only browsers are looked at.
+// GuardPrograms is Guard for routes that programs use too. It checks only browsers: programs may know the server by any name, and send no origin.
 func GuardPrograms(names []string, next http.Handler) http.Handler {
 	guarded := Guard(names, next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,8 +45,8 @@ func GuardPrograms(names []string, next http.Handler) http.Handler {
 	})
 }
 
-// known reports whether hostport is an address or one of names.
-func known(hostport string, names []string) bool {
+// knownHost reports whether hostport is an address or one of names.
+func knownHost(hostport string, names []string) bool {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {
 		host = h
@@ -57,14 +56,14 @@ func known(hostport string, names []string) bool {
 		slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, host) })
 }
 
-// own reports whether a page of this server has sent r, or no page: programs name no origin. A proxy changes the host, which then is
-// not the origin's; its name is one of names.
-func own(r *http.Request, names []string) bool {
+// sameOrigin reports whether r comes from this server's web UI, or from a program, which sends no origin. Behind a proxy the host differs from the
+// origin, so the proxy's name has to be one of names.
+func sameOrigin(r *http.Request, names []string) bool {
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "same-origin":
 		return true
 	case "cross-site", "same-site":
-		// A link from another site opens the page, and has no other effect.
+		// A link from another site opens the web UI, and has no other effect.
 		return r.Method == http.MethodGet && r.URL.Path == "/" && r.Header.Get("Sec-Fetch-Mode") == "navigate"
 	}
 	text := r.Header.Get("Origin")

@@ -15,40 +15,40 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sight says which rows of a result are needed, and in which order.
-type sight struct {
+// selection says which rows of a result are needed, and in which order.
+type selection struct {
 	find string // rows with this text in a value, in any case; "" is all
-	by   int    // column to sort by; -1: as the rows came
+	by   int    // column to sort by; -1 keeps the original order
 	desc bool
 }
 
-// order is the numbers of the rows of a sight.
+// order has the numbers of the rows of a selection.
 type order struct {
-	sight
-	of   int64 // rows that there were when it was made
+	selection
+	of   int64 // the number of rows of the result when it was made
 	rows []uint32
 }
 
-// keptOrders is the number of orders of a result that stay in memory. mostKeys is the size limit in bytes of the values to sort by.
+// cachedOrders is the number of orders of a result that stay in memory. maxKeyBytes is the size limit in bytes of the values to sort by.
 const (
-	keptOrders = 3
-	mostKeys   = 256 << 20
+	cachedOrders = 3
+	maxKeyBytes  = 256 << 20
 )
 
 // order returns the row numbers for v, or nil if it has all rows in their original order.
-func (r *stored) order(ctx context.Context, v sight) (*order, error) {
+func (r *result) order(ctx context.Context, v selection) (*order, error) {
 	if v.find == "" && v.by < 0 {
 		return nil, nil
 	}
 	r.mu.RLock()
 	for _, o := range r.orders {
-		if o.sight == v && o.of == r.rows {
+		if o.selection == v && o.of == r.rows {
 			r.mu.RUnlock()
 			return o, nil
 		}
 	}
 	r.mu.RUnlock()
-	o := &order{sight: v}
+	o := &order{selection: v}
 	var keys keyList
 	want := lower(nil, []byte(v.find))
 	var buf, low []byte
@@ -71,7 +71,7 @@ func (r *stored) order(ctx context.Context, v sight) (*order, error) {
 			}
 		}
 		o.of = first + rec.NumRows()
-		if len(keys.bytes) > mostKeys {
+		if len(keys.bytes) > maxKeyBytes {
 			return diag.Errorf(diag.Limit, "the values of this column are too long to sort so many rows here").WithHint("write order by in the statement")
 		}
 		return nil
@@ -84,7 +84,7 @@ func (r *stored) order(ctx context.Context, v sight) (*order, error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.orders = append(r.orders, o); len(r.orders) > keptOrders {
+	if r.orders = append(r.orders, o); len(r.orders) > cachedOrders {
 		r.orders = slices.Delete(r.orders, 0, 1)
 	}
 	return o, nil

@@ -11,10 +11,10 @@ import (
 //go:embed page/package-lock.json
 var lock []byte
 
-// Package is one of npm that is in the page.
+// Package is an npm package that is part of the web UI.
 type Package struct{ Name, Version string }
 
-// Packages returns the packages that the page is built from, without those that only build it.
+// Packages returns the packages that the web UI is built from, without the build tools.
 func Packages() ([]Package, error) {
 	var list struct {
 		Packages map[string]struct {
@@ -23,7 +23,7 @@ func Packages() ([]Package, error) {
 		}
 	}
 	if err := json.Unmarshal(lock, &list); err != nil {
-		return nil, fmt.Errorf("packages of the page: %w", err)
+		return nil, fmt.Errorf("packages of the web UI: %w", err)
 	}
 	var out []Package
 	for path, p := range list.Packages {

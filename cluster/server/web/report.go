@@ -25,14 +25,14 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 		own[settings.OnBadFile.Key] = "salvage"
 	}
 	var out struct {
-		Error *fault `json:"error,omitempty"`
+		Error *errorInfo `json:"error,omitempty"`
 	}
 	do := scheduler.DryRun
 	if in.Again {
 		do = scheduler.Rerun
 	}
 	if err := do(r.Context(), s.cfg.Coordinator, conn, in.Run, own); err != nil {
-		out.Error = faultOf(err, "")
+		out.Error = errorInfoOf(err, "")
 	}
-	answer(w, out)
+	writeJSON(w, out)
 }

@@ -17,14 +17,14 @@ import (
 
 // Limits of one response with rows.
 const (
-	mostRows    = 5000
-	mostCells   = 200_000
-	longestCell = 256 // bytes of a value in a cell of the table; the whole one is asked for by itself
+	maxRows      = 5000
+	maxCells     = 200_000
+	maxCellBytes = 256 // bytes of a value in a cell of the table; the whole value is requested separately
 )
 
-// sightOf parses which rows of a result a request needs.
-func sightOf(r *http.Request, rows *stored) (sight, error) {
-	v := sight{find: r.FormValue("find"), by: -1, desc: r.FormValue("desc") != ""}
+// selectionOf parses which rows of a result a request needs.
+func selectionOf(r *http.Request, rows *result) (selection, error) {
+	v := selection{find: r.FormValue("find"), by: -1, desc: r.FormValue("desc") != ""}
 	if r.FormValue("sort") == "" {
 		v.desc = false
 		return v, nil
@@ -48,26 +48,26 @@ func (s *Server) rows(w http.ResponseWriter, r *http.Request) {
 	rows := u.rows
 	u.mu.Unlock()
 	if rows == nil {
-		answer(w, map[string]any{"total": 0, "numbers": []int{}, "rows": []int{}})
+		writeJSON(w, map[string]any{"total": 0, "numbers": []int{}, "rows": []int{}})
 		return
 	}
 	part, err := s.part(r, rows)
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
-	answer(w, part)
+	writeJSON(w, part)
 }
 
 // part has some rows of a result.
 type part struct {
-	Total   int64    `json:"total"`   // rows that are found
+	Total   int64    `json:"total"`   // rows that match the search
 	Numbers []uint32 `json:"numbers"` // of each row in the whole result, from 0
 	Rows    [][]any  `json:"rows"`
 }
 
-func (s *Server) part(r *http.Request, rows *stored) (*part, error) {
-	v, err := sightOf(r, rows)
+func (s *Server) part(r *http.Request, rows *result) (*part, error) {
+	v, err := selectionOf(r, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (s *Server) part(r *http.Request, rows *stored) (*part, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, count := n[0], min(n[1], mostRows, max(1, mostCells/int64(max(1, len(columns)))))
+	from, count := n[0], min(n[1], maxRows, max(1, maxCells/int64(max(1, len(columns)))))
 	o, err := rows.order(r.Context(), v)
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func columnList(text string, n int) ([]int, error) {
 }
 
 // pick calls f with the batch and position of each of the rows, in their order. It reads a batch once for consecutive rows.
-func (r *stored) pick(ctx context.Context, rows []uint32, f func(rec arrow.Record, i int) error) error {
+func (r *result) pick(ctx context.Context, rows []uint32, f func(rec arrow.Record, i int) error) error {
 	var rec arrow.Record
 	var first, end int64 // of rec
 	defer func() {
@@ -161,7 +161,7 @@ func (r *stored) pick(ctx context.Context, rows []uint32, f func(rec arrow.Recor
 }
 
 // cell returns a value as the table shows it.
-func (r *stored) cell(a arrow.Array, i int) any {
+func (r *result) cell(a arrow.Array, i int) any {
 	if vec.IsNull(a, i) {
 		return nil
 	}
@@ -170,16 +170,16 @@ func (r *stored) cell(a arrow.Array, i int) any {
 	if s, ok := a.(*array.String); ok { // a long one is not copied
 		v := s.Value(i)
 		size = len(v)
-		text = []byte(v[:min(size, longestCell+utf8.UTFMax)])
+		text = []byte(v[:min(size, maxCellBytes+utf8.UTFMax)])
 	} else {
 		text = datatype.AppendTextIn(nil, a, i, r.zone)
 		size = len(text)
 	}
-	if size <= longestCell {
+	if size <= maxCellBytes {
 		return string(text)
 	}
-	cut := longestCell
-	for cut > longestCell-utf8.UTFMax && !utf8.RuneStart(text[cut]) {
+	cut := maxCellBytes
+	for cut > maxCellBytes-utf8.UTFMax && !utf8.RuneStart(text[cut]) {
 		cut--
 	}
 	return []any{string(text[:cut]), size}
@@ -196,7 +196,7 @@ func (s *Server) value(w http.ResponseWriter, r *http.Request) {
 		err = diag.Errorf(diag.NotFound, "no such value")
 	}
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
 	err = u.rows.pick(r.Context(), []uint32{uint32(n[0])}, func(rec arrow.Record, i int) error {
@@ -209,6 +209,6 @@ func (s *Server) value(w http.ResponseWriter, r *http.Request) {
 		return nil
 	})
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 	}
 }

@@ -21,22 +21,22 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Limits for results on disk. A result that reaches largest ends there. If all results together exceed mostBytes, the least recently used ones are
+// Limits for results on disk. A result that reaches maxResultBytes ends there. If all results together exceed maxTotalBytes, the least recently used ones are
 // deleted.
 const (
-	largest   = 1 << 30
-	mostBytes = 4 << 30
-	mostRuns  = 200
+	maxResultBytes = 1 << 30
+	maxTotalBytes  = 4 << 30
+	maxRuns        = 200
 )
 
 // request is the body of a request that runs a statement.
 type request struct {
 	Session string         `json:"session"`
-	State   sessions.State `json:"state"` // of the session, as the page knows it
+	State   sessions.State `json:"state"` // of the session, as the browser has stored it
 	SQL     string         `json:"sql"`
 }
 
-// run is a statement that the page has started, and its rows.
+// run is a statement that the web UI has started, and its rows.
 type run struct {
 	id      string
 	user    string
@@ -44,19 +44,19 @@ type run struct {
 	session *session
 	cancel  context.CancelCauseFunc
 	done    chan struct{} // closed when it has ended
-	last    *time.Timer   // drops it when nobody asks for it
+	last    *time.Timer   // drops it when it is no longer requested
 
 	mu      sync.Mutex
 	used    time.Time
 	query   string  // the coordinator's ID of it
-	rows    *stored // nil before there are any columns
+	rows    *result // nil before there are any columns
 	err     error
-	cut     bool // there are more rows than are kept
+	cut     bool // there are more rows than are stored
 	begun   time.Time
 	summary *coord.Summary
 }
 
-// status describes a run to the page.
+// status describes a run to the web UI.
 type status struct {
 	ID      string         `json:"id"`
 	Query   string         `json:"query,omitempty"`
@@ -72,31 +72,31 @@ type status struct {
 	Records int64          `json:"records"`
 	Files   int64          `json:"files"`
 	Changed int64          `json:"changed,omitempty"` // rows written
-	Error   *fault         `json:"error,omitempty"`
+	Error   *errorInfo     `json:"error,omitempty"`
 	Summary string         `json:"summary,omitempty"`
 	Notes   []string       `json:"notes,omitempty"` // warnings
-	Bad     []bad          `json:"bad,omitempty"`
+	Bad     []badValues    `json:"bad,omitempty"`
 	Session sessions.State `json:"session"`
 	history.Avoided
 }
 
-// column is one of a result.
+// column describes a column of a result.
 type column struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Number bool   `json:"number,omitempty"`
 }
 
-// bad is how many values of a column in a file could not be read; without a column, records.
-type bad struct {
+// badValues counts the values of a column in a file that could not be read. Without a column it counts records.
+type badValues struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
 	File   string `json:"file"`
 	Count  int64  `json:"count"`
 }
 
-// quick is how long a response waits for a statement to end. Most statements end before, so the page shows their rows at once.
-const quick = 300 * time.Millisecond
+// startWait is how long a response waits for a statement to end. Most statements end before, so the web UI shows their rows at once.
+const startWait = 300 * time.Millisecond
 
 func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 	var in request
@@ -107,23 +107,23 @@ func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 	now := s.cfg.Machine.Now()
 	user := s.user(r)
 	u := &run{id: rand.Text(), user: user, sql: in.SQL, session: s.session(user, in.Session, in.State), cancel: cancel, done: make(chan struct{}), begun: now, used: now}
-	u.last = time.AfterFunc(idle, func() { s.forget(u) })
+	u.last = time.AfterFunc(idleTimeout, func() { s.forget(u) })
 	s.mu.Lock()
 	s.runs[u.id] = u
 	s.mu.Unlock()
 	go func() {
 		defer close(u.done)
-		u.carryOut(ctx, s)
+		u.execute(ctx, s)
 		cancel(nil)
 		s.trim()
 	}()
-	u.wait(r.Context(), quick)
-	answer(w, u.status(s.cfg.Machine.Now()))
+	u.wait(r.Context(), startWait)
+	writeJSON(w, u.status(s.cfg.Machine.Now()))
 }
 
-// wait returns when the run has ended or after most.
-func (u *run) wait(ctx context.Context, most time.Duration) {
-	t := time.NewTimer(most)
+// wait returns when the run has ended or after timeout.
+func (u *run) wait(ctx context.Context, timeout time.Duration) {
+	t := time.NewTimer(timeout)
 	defer t.Stop()
 	select {
 	case <-u.done:
@@ -132,8 +132,8 @@ func (u *run) wait(ctx context.Context, most time.Duration) {
 	}
 }
 
-// carryOut runs the statement and stores its rows.
-func (u *run) carryOut(ctx context.Context, s *Server) {
+// execute runs the statement and stores its rows.
+func (u *run) execute(ctx context.Context, s *Server) {
 	fail := func(err error) {
 		if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
 			err = cause
@@ -159,7 +159,7 @@ func (u *run) carryOut(ctx context.Context, s *Server) {
 		fail(err)
 		return
 	}
-	rows, err := newStored(s.cfg.Machine, res.Schema, conn.Session.Zone())
+	rows, err := newResult(s.cfg.Machine, res.Schema, conn.Session.Zone())
 	if err != nil {
 		fail(errors.Join(err, res.Close()))
 		return
@@ -167,7 +167,7 @@ func (u *run) carryOut(ctx context.Context, s *Server) {
 	u.mu.Lock()
 	u.query, u.rows = res.ID, rows
 	u.mu.Unlock()
-	err = u.take(ctx, res)
+	err = u.storeRows(ctx, res)
 	if cerr := res.Close(); err == nil {
 		err = cerr
 	}
@@ -180,8 +180,8 @@ func (u *run) carryOut(ctx context.Context, s *Server) {
 	}
 }
 
-// take stores the rows of res until they end or a limit is reached.
-func (u *run) take(ctx context.Context, res *coord.Result) error {
+// storeRows stores the rows of res until they end or a limit is reached.
+func (u *run) storeRows(ctx context.Context, res *coord.Result) error {
 	for {
 		rec, err := res.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -195,7 +195,7 @@ func (u *run) take(ctx context.Context, res *coord.Result) error {
 		if err != nil {
 			return err
 		}
-		if u.rows.bytes() > largest {
+		if u.rows.bytes() > maxResultBytes {
 			u.mu.Lock()
 			u.cut = true
 			u.mu.Unlock()
@@ -214,10 +214,10 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, id string) *run {
 	u := s.runs[id]
 	s.mu.Unlock()
 	if u == nil || u.user != s.user(r) {
-		refuse(w, diag.Errorf(diag.NotFound, "the server does not have this result any more").WithHint("run the statement again"))
+		writeError(w, diag.Errorf(diag.NotFound, "the server does not have this result any more").WithHint("run the statement again"))
 		return nil
 	}
-	u.last.Reset(idle)
+	u.last.Reset(idleTimeout)
 	u.mu.Lock()
 	u.used = s.cfg.Machine.Now()
 	u.mu.Unlock()
@@ -233,7 +233,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	if ms, err := strconv.Atoi(r.FormValue("wait")); err == nil {
 		u.wait(r.Context(), min(time.Duration(ms)*time.Millisecond, 10*time.Second))
 	}
-	answer(w, u.status(s.cfg.Machine.Now()))
+	writeJSON(w, u.status(s.cfg.Machine.Now()))
 }
 
 func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
@@ -247,7 +247,7 @@ func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
 	}
 	u.cancel(diag.Errorf(diag.Cancelled, "cancelled"))
 	u.wait(r.Context(), 5*time.Second)
-	answer(w, u.status(s.cfg.Machine.Now()))
+	writeJSON(w, u.status(s.cfg.Machine.Now()))
 }
 
 func (u *run) status(now time.Time) status {
@@ -282,7 +282,7 @@ func (u *run) status(now time.Time) status {
 		if diag.KindOf(u.err) == diag.Cancelled {
 			st.State = "cancelled"
 		}
-		st.Error = u.fault()
+		st.Error = u.errorInfo()
 	}
 	if u.summary != nil {
 		progress = u.summary.Stats
@@ -291,18 +291,18 @@ func (u *run) status(now time.Time) status {
 	st.Bytes, st.Records, st.Files = progress.BytesRead, progress.RowsRead, progress.Files
 	st.Notes, st.Avoided = progress.Warnings, history.AvoidedOf(progress)
 	for _, b := range progress.Bad {
-		st.Bad = append(st.Bad, bad{b.Table, b.Column, b.File, b.Count})
+		st.Bad = append(st.Bad, badValues{b.Table, b.Column, b.File, b.Count})
 	}
 	return st
 }
 
-// fault returns the error of the run. If variables were substituted, the error has no place, because the place would be in another text than the
-// one on the page.
-func (u *run) fault() *fault {
+// errorInfo returns the error of the run. If variables were substituted, the error has no place, because the place would be in another text than the
+// one in the editor.
+func (u *run) errorInfo() *errorInfo {
 	if text, err := u.session.conn.Session.Substitute(u.sql); err != nil || text != u.sql {
-		return faultOf(u.err, "")
+		return errorInfoOf(u.err, "")
 	}
-	return faultOf(u.err, u.sql)
+	return errorInfoOf(u.err, u.sql)
 }
 
 // forget drops u.
@@ -316,7 +316,7 @@ func (s *Server) forget(u *run) {
 // drop ends the run and deletes its rows.
 func (u *run) drop() {
 	u.last.Stop()
-	u.cancel(diag.Errorf(diag.Cancelled, "cancelled: nobody waits for the answer"))
+	u.cancel(diag.Errorf(diag.Cancelled, "cancelled: nobody waits for the result"))
 	<-u.done
 	u.mu.Lock()
 	rows := u.rows
@@ -349,7 +349,7 @@ func (s *Server) trim() {
 		if u.rows != nil {
 			size += u.rows.bytes()
 		}
-		if i >= mostRuns || size > mostBytes {
+		if i >= maxRuns || size > maxTotalBytes {
 			s.forget(u)
 		}
 	}

@@ -194,8 +194,8 @@ func TestSizesOfBuckets(t *testing.T) {
 	}
 }
 
-// TestSizesKeepRights: who may not see a whole table does not see its size or the names of its partitions.
-func TestSizesKeepRights(t *testing.T) {
+// TestSizesCheckPrivileges: who may not see a whole table does not see its size or the names of its partitions.
+func TestSizesCheckPrivileges(t *testing.T) {
 	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// views are the statements for the parts of the page that show the catalog and the history. Each ? is replaced by the parameter of.
+// views are the statements for the parts of the web UI that show the catalog and the history.
 var views = map[string]string{
 	"functions": "show functions",
 	"queries": "select id, user, client, state, query, started, wall_seconds, rows_returned, rows_read, bytes, files, partitions, " +
@@ -31,13 +31,13 @@ var views = map[string]string{
 		"warnings, run_id from information_schema.scheduled_executions order by planned_time desc limit 5000",
 }
 
-// mostFaults is the most unreadable records of a file that are listed. sampleRows is how many rows of a table are shown.
+// maxBadRecords limits how many unreadable records of a file are listed. sampleRows is how many rows of a table are shown.
 const (
-	mostFaults = 100
-	sampleRows = 10
+	maxBadRecords = 100
+	sampleRows    = 10
 )
 
-// table is rows as the page gets them: every value as its text or null.
+// table has rows as the web UI gets them: every value as its text or null.
 type table struct {
 	Columns []column    `json:"columns"`
 	Rows    [][]*string `json:"rows"`
@@ -50,7 +50,7 @@ func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if name == "catalog" || r.FormValue("table") != "" {
 		if err := s.makeTables(r.Context(), conn); err != nil {
-			refuse(w, err)
+			writeError(w, err)
 			return
 		}
 	}
@@ -60,9 +60,9 @@ func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 	case "catalog":
 		out, err = catalogOf(r.Context(), conn)
 	case "ddl":
-		out, err = ask(r.Context(), conn, "show create table "+ast.HiveName(r.FormValue("database"))+"."+ast.HiveName(r.FormValue("table")))
+		out, err = queryTable(r.Context(), conn, "show create table "+ast.HiveName(r.FormValue("database"))+"."+ast.HiveName(r.FormValue("table")))
 	case "faults":
-		out, err = conn.Browser().Faults(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("file"), mostFaults)
+		out, err = conn.Browser().Faults(r.Context(), r.FormValue("database"), r.FormValue("table"), r.FormValue("file"), maxBadRecords)
 	case "sample":
 		out, err = sample(r.Context(), conn, r.FormValue("database"), r.FormValue("table"))
 	case "running":
@@ -88,17 +88,17 @@ func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 			http.NotFound(w, r)
 			return
 		}
-		out, err = ask(r.Context(), conn, sql)
+		out, err = queryTable(r.Context(), conn, sql)
 	}
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
-	answer(w, out)
+	writeJSON(w, out)
 }
 
-// ask returns the result of a statement with few rows.
-func ask(ctx context.Context, conn *coord.Conn, sql string) (t *table, err error) {
+// queryTable returns the result of a statement with few rows.
+func queryTable(ctx context.Context, conn *coord.Conn, sql string) (t *table, err error) {
 	res, err := conn.Query(ctx, sql)
 	if err != nil {
 		return nil, err
@@ -127,14 +127,14 @@ func ask(ctx context.Context, conn *coord.Conn, sql string) (t *table, err error
 	}
 }
 
-// state returns the data for the frame of the page: the user, and how many statements run, reports have failed and services do not respond.
+// state returns the data for the frame of the web UI: the user, and how many statements run, reports have failed and services do not respond.
 func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any, error) {
 	out := struct {
 		User    string `json:"user"`
 		Zone    string `json:"zone"`
 		Running int    `json:"running"`
 		Failed  int    `json:"failed"` // reports whose last run has failed
-		Cut     int    `json:"cut"`    // nodes and outside services that do not answer
+		Cut     int    `json:"cut"`    // nodes and outside services that do not respond
 	}{User: user, Zone: conn.Session.Zone().String()}
 	statements, err := conn.Statements(ctx)
 	if err != nil {
@@ -146,7 +146,7 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 		"select last_state from information_schema.scheduled_queries where last_state = 'FAILED'": &out.Failed,
 		"select name from sys.breakers where state <> 'closed'":                                   &out.Cut,
 	} {
-		t, err := ask(ctx, conn, sql)
+		t, err := queryTable(ctx, conn, sql)
 		if diag.KindOf(err) == diag.Denied {
 			continue // it is for administrators
 		}
@@ -155,7 +155,7 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 		}
 		*into = len(t.Rows)
 	}
-	for _, n := range s.cfg.Coordinator.Config().Members.Status() { // sys.nodes asks each of them
+	for _, n := range s.cfg.Coordinator.Config().Members.Status() { // sys.nodes would contact each of them
 		if n.Trouble != "" {
 			out.Cut++
 		}
@@ -165,21 +165,21 @@ func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any,
 
 // sample returns some rows of a table, with only the start of long values.
 func sample(ctx context.Context, conn *coord.Conn, database, name string) (*table, error) {
-	t, err := ask(ctx, conn, "select * from "+ast.HiveName(database)+"."+ast.HiveName(name)+" limit "+strconv.Itoa(sampleRows))
+	t, err := queryTable(ctx, conn, "select * from "+ast.HiveName(database)+"."+ast.HiveName(name)+" limit "+strconv.Itoa(sampleRows))
 	if err != nil {
 		return nil, err
 	}
 	for _, row := range t.Rows {
 		for _, cell := range row {
-			if cell != nil && len(*cell) > longestCell {
-				*cell = strings.ToValidUTF8((*cell)[:longestCell], "") + "…"
+			if cell != nil && len(*cell) > maxCellBytes {
+				*cell = strings.ToValidUTF8((*cell)[:maxCellBytes], "") + "…"
 			}
 		}
 	}
 	return t, nil
 }
 
-// known are the tables as the page lists and completes them.
+// knownTable is a table as the web UI lists and completes it.
 type knownTable struct {
 	Database  string      `json:"database"`
 	Name      string      `json:"name"`

@@ -1,6 +1,6 @@
-// Package web serves the page for browsers, on which users run statements and watch them. The coordinator runs the statements. This package stores
-// their rows for a while, and the page fetches only the visible part. The source of the page is in the folder page; page/build.sh builds the files
-// in the folder built.
+// Package web serves the web UI, in which users run statements and watch them. The coordinator runs the statements. This package stores their rows
+// for a while, and the browser fetches only the visible part. The source of the front end is in the folder page; page/build.sh builds the files in
+// the folder built.
 //
 // Read Server first, then run.
 package web
@@ -33,35 +33,35 @@ var built embed.FS
 
 // Config has the parts and options of a Server.
 type Config struct {
-	Coordinator *coord.Coordinator
-	Machine     *sys.Machine // spill files keep the results
-	User        string       // who asks, if nobody logs in
-	Logins      bool         // the user of each request is that of its Basic authentication, which has been checked
-	Hosts       []string     // names of this server besides localhost and plain addresses, for browsers and proxies
-	Tables      []string     // statements that make the temporary tables of each connection
+	Coordinator   *coord.Coordinator
+	Machine       *sys.Machine // spill files keep the results
+	User          string       // the user of all requests, without Authenticated
+	Authenticated bool         // the user of each request is that of its Basic authentication, which has been checked
+	Hosts         []string     // names of this server besides localhost and plain addresses, for browsers and proxies
+	Tables        []string     // statements that make the temporary tables of each connection
 }
 
-// Server serves the page. All paths are relative, so that a proxy can put it below any prefix.
+// Server serves the web UI. All paths are relative, so that a proxy can put it below any prefix.
 type Server struct {
-	cfg    Config
-	assets map[string]*asset
-	packed chan struct{} // closed when the assets are compressed
+	cfg        Config
+	assets     map[string]*asset
+	compressed chan struct{} // closed when the assets are compressed
 
 	mu       sync.Mutex
 	sessions map[string]*session
 	runs     map[string]*run
 }
 
-// asset is a file of the page. Its address has its tag, so that browsers keep it for good and get another one from another version.
+// asset is a static file of the web UI. Its address has its tag, so that browsers can cache it forever and still get a new version.
 type asset struct {
-	kind, tag string
-	text      []byte
-	packed    []byte // compressed; see Server.packed
+	kind, tag  string
+	text       []byte
+	compressed []byte // see Server.compressed
 }
 
 // New returns a server. Close it.
 func New(cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg, assets: map[string]*asset{}, packed: make(chan struct{}), sessions: map[string]*session{}, runs: map[string]*run{}}
+	s := &Server{cfg: cfg, assets: map[string]*asset{}, compressed: make(chan struct{}), sessions: map[string]*session{}, runs: map[string]*run{}}
 	for name, kind := range map[string]string{"app.js": "text/javascript; charset=utf-8", "app.css": "text/css; charset=utf-8",
 		"licenses.txt": "text/plain; charset=utf-8"} {
 		text, err := built.ReadFile("built/" + name)
@@ -71,29 +71,29 @@ func New(cfg Config) (*Server, error) {
 		sum := sha256.Sum256(text)
 		s.assets[name] = &asset{kind: kind, tag: hex.EncodeToString(sum[:8]), text: text}
 	}
-	go s.pack() // the server need not wait for it, nor does the first browser
+	go s.compress() // the server need not wait for it, nor does the first browser
 	return s, nil
 }
 
-// pack compresses the assets.
-func (s *Server) pack() {
-	defer close(s.packed)
+// compress compresses the assets.
+func (s *Server) compress() {
+	defer close(s.compressed)
 	for _, a := range s.assets {
 		var b bytes.Buffer
 		z := gzip.NewWriter(&b)
 		z.Write(a.text) // into memory: neither fails
 		z.Close()
-		a.packed = b.Bytes()
+		a.compressed = b.Bytes()
 	}
 }
 
-// Register adds the routes of the page to mux.
+// Register adds the routes of the web UI to mux.
 func (s *Server) Register(mux *http.ServeMux) {
 	for route, h := range map[string]http.HandlerFunc{
 		"GET /{$}":                        s.index,
 		"GET /ui/{file}":                  s.file,
 		"POST /ui/run":                    s.startRun,
-		"POST /ui/price":                  s.price,
+		"POST /ui/price":                  s.estimateScan,
 		"POST /ui/cancel":                 s.cancel,
 		"GET /ui/result/{id}":             s.status,
 		"GET /ui/result/{id}/rows":        s.rows,
@@ -108,7 +108,7 @@ func (s *Server) Register(mux *http.ServeMux) {
 
 // Close ends the running statements and deletes the results.
 func (s *Server) Close() {
-	<-s.packed
+	<-s.compressed
 	s.mu.Lock()
 	runs, sessions := s.runs, s.sessions
 	s.runs, s.sessions = map[string]*run{}, map[string]*session{}
@@ -122,7 +122,7 @@ func (s *Server) Close() {
 	}
 }
 
-const page = `<!doctype html>
+const indexHTML = `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -136,7 +136,7 @@ const page = `<!doctype html>
 </html>
 `
 
-// index sends the page. The library of the editor creates its style sheet at run time, which only the nonce allows.
+// index sends the HTML page. The library of the editor creates its style sheet at run time, which only the nonce allows.
 func (s *Server) index(w http.ResponseWriter, _ *http.Request) {
 	nonce := rand.Text()
 	h := w.Header()
@@ -144,7 +144,7 @@ func (s *Server) index(w http.ResponseWriter, _ *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-"+nonce+"'; img-src 'self' data: blob:; "+
 		"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
-	fmt.Fprintf(w, page, s.assets["app.css"].tag, s.assets["app.js"].tag, nonce)
+	fmt.Fprintf(w, indexHTML, s.assets["app.css"].tag, s.assets["app.js"].tag, nonce)
 }
 
 func (s *Server) file(w http.ResponseWriter, r *http.Request) {
@@ -161,34 +161,34 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set("Vary", "Accept-Encoding")
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		<-s.packed
+		<-s.compressed
 		h.Set("Content-Encoding", "gzip")
-		w.Write(a.packed)
+		w.Write(a.compressed)
 		return
 	}
 	w.Write(a.text)
 }
 
-// largestBody is the most bytes of a request: a statement is text that a person has written or pasted.
-const largestBody = 16 << 20
+// maxBody is the size limit of a request in bytes: a statement is text that a person has written or pasted.
+const maxBody = 16 << 20
 
 // read decodes the JSON of a request into v. If that fails, it sends the response itself.
 func read(w http.ResponseWriter, r *http.Request, v any) bool {
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, largestBody)).Decode(v)
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(v)
 	if err != nil {
-		refuse(w, diag.Errorf(diag.Protocol, "the request cannot be read: %w", err))
+		writeError(w, diag.Errorf(diag.Protocol, "the request cannot be read: %w", err))
 	}
 	return err == nil
 }
 
-func answer(w http.ResponseWriter, v any) {
+func writeJSON(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	json.NewEncoder(w).Encode(v) // an error is the browser's, which has gone
+	json.NewEncoder(w).Encode(v) // fails only if the browser has gone
 }
 
-// refuse responds with err as JSON.
-func refuse(w http.ResponseWriter, err error) {
+// writeError responds with err as JSON.
+func writeError(w http.ResponseWriter, err error) {
 	code := http.StatusBadRequest
 	switch diag.KindOf(err) {
 	case diag.NotFound:
@@ -198,11 +198,11 @@ func refuse(w http.ResponseWriter, err error) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
-	json.NewEncoder(w).Encode(map[string]*fault{"error": faultOf(err, "")})
+	json.NewEncoder(w).Encode(map[string]*errorInfo{"error": errorInfoOf(err, "")})
 }
 
-// fault is an error as the page shows it.
-type fault struct {
+// errorInfo is an error as the web UI shows it.
+type errorInfo struct {
 	Kind    string `json:"kind"`
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`
@@ -210,13 +210,13 @@ type fault struct {
 	End     int    `json:"end"`
 }
 
-// faultOf describes err, whose span is in sql.
-func faultOf(err error, sql string) *fault {
+// errorInfoOf describes err, whose span is in sql.
+func errorInfoOf(err error, sql string) *errorInfo {
 	var d *diag.Error
 	if !errors.As(err, &d) {
-		return &fault{Kind: string(diag.KindOf(err)), Message: err.Error()}
+		return &errorInfo{Kind: string(diag.KindOf(err)), Message: err.Error()}
 	}
-	f := &fault{Kind: string(d.Kind), Message: d.Msg, Hint: d.Hint}
+	f := &errorInfo{Kind: string(d.Kind), Message: d.Msg, Hint: d.Hint}
 	if d.Span.End > d.Span.Start && d.Span.End <= len(sql) {
 		f.Start, f.End = units(sql[:d.Span.Start]), units(sql[:d.Span.End])
 	}
@@ -234,40 +234,40 @@ func units(text string) (n int) {
 	return n
 }
 
-// session is a tab of the page. Its settings are stored until it has been unused for a long time.
+// session is a tab of the web UI. Its settings are stored until it has been unused for a long time.
 type session struct {
 	failed error // of making its temporary tables
 	conn   *coord.Conn
 	end    *time.Timer
-	turn   chan struct{} // holds a token while a statement runs: a connection carries out one at a time
+	turn   chan struct{} // holds a token while a statement runs: a connection runs one at a time
 }
 
-// idle is how long a session or a result waits for its page.
-const idle = time.Hour
+// idleTimeout is how long an unused session or result is kept.
+const idleTimeout = time.Hour
 
 // user returns the name of the user who has sent r.
 func (s *Server) user(r *http.Request) string {
-	if s.cfg.Logins {
+	if s.cfg.Authenticated {
 		name, _, _ := r.BasicAuth()
 		return name
 	}
 	return s.cfg.User
 }
 
-// session returns the session with this ID. If the server does not have it, it begins it with state, which the page has stored.
+// session returns the session with this ID. If the server does not have it, it begins it with state, which the browser has stored.
 func (s *Server) session(user, id string, state sessions.State) *session {
-	id = user + "\x00" + id // nobody gets at another's
+	id = user + "\x00" + id // so that nobody can use another user's session
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ss := s.sessions[id]; ss != nil {
-		ss.end.Reset(idle)
+		ss.end.Reset(idleTimeout)
 		return ss
 	}
 	ss := &session{conn: s.cfg.Coordinator.Connect(user), turn: make(chan struct{}, 1)}
 	ss.conn.SetClient("page")
 	ss.failed = s.makeTables(context.Background(), ss.conn) // the session outlives the request
 	ss.conn.Session.Resume(state)
-	ss.end = time.AfterFunc(idle, func() {
+	ss.end = time.AfterFunc(idleTimeout, func() {
 		s.mu.Lock()
 		delete(s.sessions, id)
 		s.mu.Unlock()
@@ -294,11 +294,11 @@ func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
 // close ends the connection after its statement.
 func (ss *session) close() {
 	ss.turn <- struct{}{}
-	ss.conn.Close(context.Background()) // nobody is left to tell of an error
+	ss.conn.Close(context.Background()) // there is no client to report an error to
 }
 
-// price returns which files a statement would read, or its error.
-func (s *Server) price(w http.ResponseWriter, r *http.Request) {
+// estimateScan returns a scan estimate: which files a statement would read, or its error.
+func (s *Server) estimateScan(w http.ResponseWriter, r *http.Request) {
 	var in request
 	if !read(w, r, &in) {
 		return
@@ -306,11 +306,11 @@ func (s *Server) price(w http.ResponseWriter, r *http.Request) {
 	conn := s.session(s.user(r), in.Session, in.State).conn
 	reads, err := conn.EstimateScans(r.Context(), in.SQL)
 	if err != nil {
-		answer(w, map[string]any{"error": faultOf(err, in.SQL)})
+		writeJSON(w, map[string]any{"error": errorInfoOf(err, in.SQL)})
 		return
 	}
 	if reads == nil {
 		reads = []scans.Estimate{}
 	}
-	answer(w, map[string]any{"reads": reads})
+	writeJSON(w, map[string]any{"reads": reads})
 }

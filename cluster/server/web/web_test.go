@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// client asks a server of its own.
+// client sends requests to a server of its own.
 type client struct {
 	*testing.T
 	at string
@@ -38,7 +38,7 @@ func newClientWith(t *testing.T, cfg Config, policy *privileges.Policy, change .
 			cfg.Rights = func() *privileges.Policy { return policy }
 		}
 	})...)
-	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Logins: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
+	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Authenticated: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func (c client) post(path string, in, out any) {
 	}
 }
 
-// run carries out sql to its end.
+// run runs sql to its end.
 func (c client) run(sql string) (st status) {
 	c.Helper()
 	c.post("/ui/run", request{Session: "one", SQL: sql}, &st)
@@ -153,7 +153,7 @@ func TestLongValuesAreWhole(t *testing.T) {
 	var p part
 	c.json("/ui/result/"+st.ID+"/rows?count=1", &p)
 	cut := p.Rows[0][0].([]any)
-	if beginning := cut[0].(string); cut[1] != 6e6 || len(beginning) > longestCell || strings.Trim(beginning, "ä") != "" {
+	if beginning := cut[0].(string); cut[1] != 6e6 || len(beginning) > maxCellBytes || strings.Trim(beginning, "ä") != "" {
 		t.Errorf("cut to %q of %v bytes", cut[0], cut[1])
 	}
 	if code, b := c.get("/ui/result/" + st.ID + "/value?row=0&column=0"); code != 200 || string(b) != strings.Repeat("ä", 3_000_000) {
@@ -194,10 +194,10 @@ func TestErrorsHaveTheirPlace(t *testing.T) {
 	if want := len("select '") + 2 + len("', "); st.State != "failed" || st.Error.Start != want || st.Error.End != want+len("nowhere") {
 		t.Errorf("%+v %+v", st, st.Error)
 	}
-	var price struct{ Error *fault }
-	c.post("/ui/price", request{Session: "one", SQL: sql}, &price)
-	if price.Error == nil || *price.Error != *st.Error {
-		t.Errorf("%+v, want %+v", price.Error, st.Error)
+	var estimateScan struct{ Error *errorInfo }
+	c.post("/ui/price", request{Session: "one", SQL: sql}, &estimateScan)
+	if estimateScan.Error == nil || *estimateScan.Error != *st.Error {
+		t.Errorf("%+v, want %+v", estimateScan.Error, st.Error)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestSessionsKeepWhatWasSet(t *testing.T) {
 	if st.Session.Database != "a`b" {
 		t.Fatalf("%+v %+v", st, st.Error)
 	}
-	// A server that was started again does not know the session: the page tells its state.
+	// A server that was started again does not know the session: the browser sends its state.
 	c.post("/ui/run", request{Session: "after a restart", State: st.Session, SQL: "select current_database()"}, &st)
 	var p part
 	c.json("/ui/result/"+st.ID+"/rows?count=1", &p)
@@ -280,7 +280,7 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// TestGuardPrograms: programs know the server by any name, browsers of other sites do not get at what programs ask.
+// TestGuardPrograms: programs know the server by any name, browsers of other sites cannot use their routes.
 func TestGuardPrograms(t *testing.T) {
 	guarded := GuardPrograms([]string{"logs.example"}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	for _, test := range []struct {

@@ -19,17 +19,17 @@ import (
 	"github.com/winnowdb/winnow/proto/flightpb"
 )
 
-// front adds requests to Arrow's Flight SQL server that it does not support: the token handshake, session actions, bulk writes, and a check of the
+// extensions adds requests to Arrow's Flight SQL server that it does not support: the token handshake, session actions, bulk writes, and a check of the
 // Arrow data that clients send.
-type front struct {
+type extensions struct {
 	flight.FlightServer
 	server *server
 }
 
-// Handshake returns a bearer token to users who have logged in. If logins are off, any name gets one. A user with a token keeps it.
-func (f *front) Handshake(stream flight.FlightService_HandshakeServer) error {
+// Handshake returns a bearer token to authenticated users. Without authentication any name gets one. A user with a token keeps it.
+func (f *extensions) Handshake(stream flight.FlightService_HandshakeServer) error {
 	c := stream.Context().Value(callKey{}).(*call)
-	c.told = true
+	c.headersSent = true
 	t := c.session.current()
 	t.id = handle()
 	text := bearer + " " + cmp.Or(c.access, t.text())
@@ -40,7 +40,7 @@ func (f *front) Handshake(stream flight.FlightService_HandshakeServer) error {
 }
 
 // DoAction handles session actions itself and passes on the others.
-func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActionServer) error {
+func (f *extensions) DoAction(cmd *flight.Action, stream flight.FlightService_DoActionServer) error {
 	ss := f.server.session(stream.Context())
 	switch cmd.Type {
 	case "SetSessionOptions":
@@ -52,7 +52,7 @@ func (f *front) DoAction(cmd *flight.Action, stream flight.FlightService_DoActio
 	case "GetSessionOptions":
 		return sendProto(stream, ss.options())
 	case "CloseSession":
-		stream.Context().Value(callKey{}).(*call).told = true
+		stream.Context().Value(callKey{}).(*call).headersSent = true
 		f.server.close(ss)
 		return sendProto(stream, &flightpb.CloseSessionResult{Status: flightpb.CloseSessionResult_CLOSED})
 	case client.ActionSummary:
@@ -90,7 +90,7 @@ func sendProto(stream flight.FlightService_DoActionServer, m proto.Message) erro
 }
 
 // PollFlightInfo responds at once: statements with an effect have ended by then, and queries begin when their rows are fetched.
-func (f *front) PollFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.PollInfo, error) {
+func (f *extensions) PollFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.PollInfo, error) {
 	info, err := f.GetFlightInfo(ctx, desc)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (f *front) PollFlightInfo(ctx context.Context, desc *flight.FlightDescripto
 }
 
 // DoPut accepts only Arrow messages whose lengths fit the received bytes. It runs bulk writes itself.
-func (f *front) DoPut(stream flight.FlightService_DoPutServer) error {
+func (f *extensions) DoPut(stream flight.FlightService_DoPutServer) error {
 	in := &checkedPut{FlightService_DoPutServer: stream}
 	head, err := in.Recv()
 	if err != nil {
@@ -119,14 +119,14 @@ func (f *front) DoPut(stream flight.FlightService_DoPutServer) error {
 }
 
 // DoExchange is not part of Flight SQL.
-func (f *front) DoExchange(flight.FlightService_DoExchangeServer) error {
+func (f *extensions) DoExchange(flight.FlightService_DoExchangeServer) error {
 	return status.Error(codes.Unimplemented, "DoExchange is not part of Flight SQL")
 }
 
 type checkedPut struct {
 	flight.FlightService_DoPutServer
 	check arrowipc.Checker
-	head  *flight.FlightData // that has been received already, nil when it was given out
+	head  *flight.FlightData // the first message, which has been read already; nil once Recv has returned it
 }
 
 // Recv checks each message before Arrow's reader, which trusts lengths, sees it.

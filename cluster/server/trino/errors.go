@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fault is an error in the form of the protocol. Clients choose their exception by the type.
-type fault struct {
+// queryError is an error in the form of the protocol. Clients choose their exception by the type.
+type queryError struct {
 	Message  string         `json:"message"`
 	Code     int            `json:"errorCode"`
 	Name     string         `json:"errorName"`
@@ -22,10 +22,10 @@ type location struct {
 	Column int `json:"columnNumber"`
 }
 
-// faultOf describes err, whose place is in sql.
-func faultOf(sql string, err error) *fault {
+// queryErrorOf describes err, whose place is in sql.
+func queryErrorOf(sql string, err error) *queryError {
 	e := systables.TrinoErrorOf(diag.KindOf(err), err.Error())
-	f := fault{Message: err.Error(), Code: e.Code, Name: e.Name, Type: e.Type}
+	f := queryError{Message: err.Error(), Code: e.Code, Name: e.Name, Type: e.Type}
 	f.Failure = map[string]any{"type": "winnow." + string(diag.KindOf(err)), "message": f.Message, "suppressed": []any{}, "stack": []any{}}
 	var d *diag.Error
 	if errors.As(err, &d) {

@@ -21,26 +21,26 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// stored has the rows of a result in a spill file, as batches of an Arrow stream with their positions. They can be read in any order while more are
+// result has the rows of a result in a spill file, as batches of an Arrow stream with their positions. They can be read in any order while more are
 // added.
-type stored struct {
+type result struct {
 	schema  *arrow.Schema
 	columns []column
 	zone    *time.Location // in which points in time are shown
 	file    sys.File
-	head    []byte // begins the stream: it tells the schema
+	head    []byte // the beginning of the stream, which has the schema
 	w       *ipc.Writer
 
 	mu      sync.RWMutex // held for reading while the file is read
 	closed  bool
 	size    int64 // bytes written
-	batches []place
+	batches []batchPosition
 	rows    int64
 	orders  []*order // found or sorted rows, the latest last
 }
 
-// place is the position of a batch in the file, and its first row.
-type place struct{ at, row int64 }
+// batchPosition is the position of a batch in the file, and its first row.
+type batchPosition struct{ at, row int64 }
 
 // Limits of the rows and bytes of a batch on disk. Each row of a sorted page can be in another batch.
 const (
@@ -48,7 +48,7 @@ const (
 	batchBytes = 1 << 20
 )
 
-func newStored(m *sys.Machine, schema *arrow.Schema, zone *time.Location) (*stored, error) {
+func newResult(m *sys.Machine, schema *arrow.Schema, zone *time.Location) (*result, error) {
 	plain := datatype.PlainSchema(schema)
 	var head bytes.Buffer
 	if err := ipc.NewWriter(&head, ipc.WithSchema(plain)).Close(); err != nil {
@@ -59,16 +59,16 @@ func newStored(m *sys.Machine, schema *arrow.Schema, zone *time.Location) (*stor
 		return nil, op.SpillError(err)
 	}
 	const endMark = 8
-	r := &stored{schema: schema, zone: zone, file: file, head: head.Bytes()[:head.Len()-endMark]}
+	r := &result{schema: schema, zone: zone, file: file, head: head.Bytes()[:head.Len()-endMark]}
 	r.columns = columnsOf(schema)
-	r.w = ipc.NewWriter(sized{r}, ipc.WithSchema(plain))
+	r.w = ipc.NewWriter(countingWriter{r}, ipc.WithSchema(plain))
 	return r, nil
 }
 
-// sized counts the bytes that are written to the file.
-type sized struct{ r *stored }
+// countingWriter counts the bytes that are written to the file.
+type countingWriter struct{ r *result }
 
-func (w sized) Write(b []byte) (int, error) {
+func (w countingWriter) Write(b []byte) (int, error) {
 	n, err := w.r.file.Write(b)
 	w.r.mu.Lock()
 	w.r.size += int64(n)
@@ -77,7 +77,7 @@ func (w sized) Write(b []byte) (int, error) {
 }
 
 // add stores the rows of rec.
-func (r *stored) add(rec arrow.Record) error {
+func (r *result) add(rec arrow.Record) error {
 	n := rec.NumRows()
 	step := min(max(1, n*batchBytes/max(1, vec.Size(rec))), batchRows)
 	for from := int64(0); from < n; from += step {
@@ -91,7 +91,7 @@ func (r *stored) add(rec arrow.Record) error {
 			return op.SpillError(err)
 		}
 		r.mu.Lock()
-		r.batches = append(r.batches, place{begin, r.rows})
+		r.batches = append(r.batches, batchPosition{begin, r.rows})
 		r.rows += min(n, from+step) - from
 		r.mu.Unlock()
 	}
@@ -108,13 +108,13 @@ func relabel(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	return array.NewRecord(schema, cols, rec.NumRows())
 }
 
-func (r *stored) bytes() int64 {
+func (r *result) bytes() int64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.size
 }
 
-func (r *stored) count() int64 {
+func (r *result) count() int64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.rows
@@ -124,7 +124,7 @@ func (r *stored) count() int64 {
 var errGone = diag.Errorf(diag.NotFound, "the server does not have this result any more").WithHint("run the statement again")
 
 // batch reads the i-th batch. The caller releases it.
-func (r *stored) batch(i int) (arrow.Record, error) {
+func (r *result) batch(i int) (arrow.Record, error) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if r.closed {
@@ -147,7 +147,7 @@ func (r *stored) batch(i int) (arrow.Record, error) {
 }
 
 // each calls f with every batch stored so far and the number of its first row.
-func (r *stored) each(ctx context.Context, f func(first int64, rec arrow.Record) error) error {
+func (r *result) each(ctx context.Context, f func(first int64, rec arrow.Record) error) error {
 	r.mu.RLock()
 	places := r.batches
 	r.mu.RUnlock()
@@ -169,20 +169,20 @@ func (r *stored) each(ctx context.Context, f func(first int64, rec arrow.Record)
 }
 
 // close deletes the file.
-func (r *stored) close() {
+func (r *result) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.closed {
 		r.closed = true
-		r.file.Close() // it has no name, and nobody wants its content
+		r.file.Close() // the file has no name, and its content is no longer needed
 	}
 }
 
 // batchOf returns the batch that has row.
-func (r *stored) batchOf(row int64) int {
+func (r *result) batchOf(row int64) int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	i, ok := slices.BinarySearchFunc(r.batches, row, func(p place, row int64) int { return cmp.Compare(p.row, row) })
+	i, ok := slices.BinarySearchFunc(r.batches, row, func(p batchPosition, row int64) int { return cmp.Compare(p.row, row) })
 	if !ok {
 		i--
 	}

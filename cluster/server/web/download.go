@@ -28,16 +28,16 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if u.rows == nil {
-		refuse(w, diag.Errorf(diag.NotFound, "the statement has no rows"))
+		writeError(w, diag.Errorf(diag.NotFound, "the statement has no rows"))
 		return
 	}
-	v, err := sightOf(r, u.rows)
+	v, err := selectionOf(r, u.rows)
 	if err != nil {
-		refuse(w, err)
+		writeError(w, err)
 		return
 	}
 	rows := u.rows.sorted(r.Context(), v)
-	out := &started{ResponseWriter: w}
+	out := &attachment{ResponseWriter: w}
 	opts := render.Options{Cells: render.Cells{Zone: u.rows.zone}, Header: true, Guard: true}
 	switch path.Ext(r.PathValue("name")) {
 	case ".csv":
@@ -54,20 +54,20 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case err != nil && !out.begun:
-		refuse(w, err)
+		writeError(w, err)
 	case err != nil:
 		panic(http.ErrAbortHandler) // so that the browser does not take the part for the whole
 	}
 }
 
-// started records whether a part of the response has been sent.
-type started struct {
+// attachment records whether a part of the response has been sent.
+type attachment struct {
 	http.ResponseWriter
 	kind  string
 	begun bool
 }
 
-func (s *started) Write(b []byte) (int, error) {
+func (s *attachment) Write(b []byte) (int, error) {
 	if !s.begun {
 		s.begun = true
 		s.Header().Set("Content-Type", s.kind)
@@ -77,16 +77,16 @@ func (s *started) Write(b []byte) (int, error) {
 }
 
 // sorted yields the rows of v in their order.
-func (r *stored) sorted(ctx context.Context, v sight) iter.Seq2[arrow.Record, error] {
+func (r *result) sorted(ctx context.Context, v selection) iter.Seq2[arrow.Record, error] {
 	return func(yield func(arrow.Record, error) bool) {
-		errEnough := errors.New("the reader has enough")
+		errStopped := errors.New("the reader has enough")
 		o, err := r.order(ctx, v)
 		switch {
 		case err != nil:
 		case o == nil:
 			err = r.each(ctx, func(_ int64, rec arrow.Record) error {
 				if !yield(rec, nil) {
-					return errEnough
+					return errStopped
 				}
 				return nil
 			})
@@ -95,19 +95,19 @@ func (r *stored) sorted(ctx context.Context, v sight) iter.Seq2[arrow.Record, er
 				row := rec.NewSlice(int64(i), int64(i)+1)
 				defer row.Release()
 				if !yield(row, nil) {
-					return errEnough
+					return errStopped
 				}
 				return nil
 			})
 		}
-		if err != nil && err != errEnough {
+		if err != nil && err != errStopped {
 			yield(nil, err)
 		}
 	}
 }
 
 // workbook writes rows as a spreadsheet, by the handler that appends to them.
-func workbook(ctx context.Context, w io.Writer, m *sys.Machine, r *stored, rows iter.Seq2[arrow.Record, error]) error {
+func workbook(ctx context.Context, w io.Writer, m *sys.Machine, r *result, rows iter.Seq2[arrow.Record, error]) error {
 	fields := make([]arrow.Field, len(r.columns))
 	for i, f := range r.schema.Fields() {
 		fields[i] = arrow.Field{Name: f.Name, Type: sheetType(f.Type), Nullable: true}

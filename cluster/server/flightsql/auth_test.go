@@ -43,7 +43,7 @@ func TestLogins(t *testing.T) {
 	basic := func(name, password string) string {
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))
 	}
-	// ask runs sql with pairs of headers, and returns its answer and the headers that come back.
+	// ask runs sql with pairs of headers, and returns its result and the headers that come back.
 	ask := func(sql string, headers ...string) (string, metadata.MD) {
 		t.Helper()
 		ctx := metadata.AppendToOutgoingContext(context.Background(), headers...)

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// code is how clients tell kinds of errors apart: by an SQLSTATE of the standard or ODBC, and a number, Hive's where it has one.
+// code identifies a kind of error for clients: an SQLSTATE of the standard or of ODBC, and a number, which is Hive's if Hive has one.
 type code struct {
 	state  string
 	number int32
@@ -40,11 +40,11 @@ func success() *hiveserver2pb.TStatus {
 	return &hiveserver2pb.TStatus{StatusCode: hiveserver2pb.TStatusCode_SUCCESS_STATUS}
 }
 
-// noTable is the catalog's error for a table that is not there.
+// noTable is the catalog's error for a missing table.
 var noTable = lazyregexp.New(`^no table "(.*)" in database "(.*)"`)
 
-// failed is err, an error of sql, as clients show it: whole, with the place and the hint. sql may be "".
-func failed(err error, sql string) *hiveserver2pb.TStatus {
+// errorStatus returns the status for err, with its hint and its position in sql. sql may be "".
+func errorStatus(err error, sql string) *hiveserver2pb.TStatus {
 	c := codes[diag.KindOf(err)]
 	c.state, c.number = cmp.Or(c.state, "HY000"), cmp.Or(c.number, 40000)
 	text := err.Error()

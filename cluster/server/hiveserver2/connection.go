@@ -16,15 +16,15 @@ import (
 	"github.com/winnowdb/winnow/proto/thriftsasl"
 )
 
-// What the first byte of a connection tells of it.
+// The first byte of a connection identifies its protocol.
 const (
 	firstTLS    = 0x16
 	firstSASL   = byte(thriftsasl.Start)
 	firstThrift = 0x80 // of a message without SASL
 )
 
-// greet finds out what a client speaks and answers it to its end. It is true if the HTTP server has taken over c.
-func (s *Server) greet(c net.Conn) (taken bool) {
+// serveConn detects the protocol of a connection and serves it to its end. It returns true if the HTTP server has taken over c.
+func (s *Server) serveConn(c net.Conn) (taken bool) {
 	c.SetDeadline(time.Now().Add(loginTimeout))
 	in := bufio.NewReader(c)
 	first, err := in.Peek(1)
@@ -58,7 +58,7 @@ func (s *Server) greet(c net.Conn) (taken bool) {
 	case first[0] >= 'A' && first[0] <= 'Z':
 		c.SetDeadline(time.Time{})
 		select {
-		case s.web.conns <- &peeked{c, in, over}:
+		case s.httpConns.conns <- &peeked{c, in, over}:
 			return true
 		case <-s.stop:
 		}
@@ -73,11 +73,11 @@ func (s *Server) greet(c net.Conn) (taken bool) {
 		return false
 	}
 	c.SetDeadline(time.Time{})
-	who.converse(c, in, framing)
+	who.serveCalls(c, in, framing)
 	return false
 }
 
-// refuse tells a client why its connection ends, if it speaks SASL.
+// refuse sends a SASL client the reason why its connection ends.
 func refuse(w io.Writer, first byte, why string) {
 	if first == firstSASL {
 		thriftsasl.Write(w, thriftsasl.Error, why) // the connection ends anyway
@@ -90,16 +90,16 @@ type framing struct {
 	write func(io.Writer, []byte) error
 }
 
-// converse answers the calls of a connection, one after the other. Its sessions end with it.
-func (c *client) converse(conn net.Conn, in *bufio.Reader, f framing) {
+// serveCalls serves the calls of a connection, one after the other. Its sessions end with it.
+func (c *client) serveCalls(conn net.Conn, in *bufio.Reader, f framing) {
 	ctx, gone := context.WithCancelCause(context.Background())
 	defer gone(errGone)
-	defer c.leave()
+	defer c.closeSessions()
 	for {
 		if _, err := in.Peek(1); err != nil {
 			return
 		}
-		conn.SetReadDeadline(time.Now().Add(c.server.rest))
+		conn.SetReadDeadline(time.Now().Add(c.server.readTimeout))
 		message, err := f.read(in)
 		conn.SetReadDeadline(time.Time{})
 		if err != nil {
@@ -115,8 +115,8 @@ func (c *client) converse(conn net.Conn, in *bufio.Reader, f framing) {
 				gone(errGone)
 			}
 		}()
-		answer, err := c.answer(ctx, message)
-		if err != nil || f.write(conn, answer) != nil {
+		response, err := c.handleMessage(ctx, message)
+		if err != nil || f.write(conn, response) != nil {
 			conn.Close()
 			<-next
 			return
@@ -128,7 +128,7 @@ func (c *client) converse(conn net.Conn, in *bufio.Reader, f framing) {
 	}
 }
 
-// readFrame reads a message behind its length. It takes no more memory than bytes have come.
+// readFrame reads a message with a length prefix. It allocates memory only for the bytes that arrive.
 func readFrame(in *bufio.Reader) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(in, head[:]); err != nil {
@@ -137,9 +137,9 @@ func readFrame(in *bufio.Reader) ([]byte, error) {
 	return readBytes(in, binary.BigEndian.Uint32(head[:]), maxMessage)
 }
 
-func readBytes(in io.Reader, n, most uint32) ([]byte, error) {
-	if n > most {
-		return nil, diag.Errorf(diag.Limit, "a message of %d bytes; at most %d are taken", n, most)
+func readBytes(in io.Reader, n, limit uint32) ([]byte, error) {
+	if n > limit {
+		return nil, diag.Errorf(diag.Limit, "a message of %d bytes is refused: the limit is %d", n, limit)
 	}
 	b, err := io.ReadAll(io.LimitReader(in, int64(n)))
 	if err == nil && len(b) < int(n) {
@@ -155,7 +155,7 @@ func writeFrame(w io.Writer, b []byte) error {
 	return err
 }
 
-// readMessage reads a message that has no length in front: Thrift's own structure tells where it ends.
+// readMessage reads a message without a length prefix. Its end follows from Thrift's own structure.
 func readMessage(in *bufio.Reader) ([]byte, error) {
 	var message bytes.Buffer
 	limited := &io.LimitedReader{R: in, N: maxMessage}
@@ -166,7 +166,7 @@ func readMessage(in *bufio.Reader) ([]byte, error) {
 		err = p.Skip(ctx, thrift.STRUCT)
 	}
 	if err != nil && limited.N == 0 {
-		err = diag.Errorf(diag.Limit, "a message of more than %d bytes", maxMessage)
+		err = diag.Errorf(diag.Limit, "a message of more than %d bytes is refused", maxMessage)
 	}
 	return message.Bytes(), err
 }

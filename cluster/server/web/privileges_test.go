@@ -17,8 +17,8 @@ func (c client) as(user string) client {
 	return c
 }
 
-// TestPartsOfThePageKeepRights: what the page shows besides answers is no way round the rights.
-func TestPartsOfThePageKeepRights(t *testing.T) {
+// TestViewsCheckPrivileges: what the web UI shows besides results does not bypass privileges.
+func TestViewsCheckPrivileges(t *testing.T) {
 	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "sales", "filter": "n < 5"}]}`))
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestPartsOfThePageKeepRights(t *testing.T) {
 		}
 	}
 	for user, want := range map[string]string{"bob": "DENIED", "root": "NOT_FOUND"} {
-		var out struct{ Error *fault }
+		var out struct{ Error *errorInfo }
 		c.as(user).post("/ui/report", map[string]any{"Run": "none", "Again": true}, &out)
 		if out.Error == nil || out.Error.Kind != want {
 			t.Errorf("%s: %+v", user, out.Error)
