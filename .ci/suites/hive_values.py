@@ -1,42 +1,29 @@
-"""Asks winnow what Hive 4.0.1 was asked: expressions, lines of text read by its SerDes, statements to parse.
+#!/usr/bin/env python3
+"""Compares winnow with recorded results of Hive 4.0.1: values of expressions, lines read by SerDes, and which statements parse.
 
 usage: hive_values.py WINNOW [--update]
 
-Answers that differ must be in hive_values.differences, each with its reason; what stands there and does not differ
-any more must go. The numbers of equal answers are held to the ratchet file.
+The recordings are in testdata/hive. Every difference must be listed in hive_values.differences with its reason, and every entry there must still
+differ. The numbers of equal results must not fall below hive_values.ratchet; --update raises them.
 """
+
 import json
 import os
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 
-here = pathlib.Path(__file__).parent
-ratchet = here / "hive_values.ratchet"
-differences = here / "hive_values.differences"
-suite = pathlib.Path(os.environ["WINNOW_EXTERNAL_DATA"], "hive-suite")
+import suite
+
+RATCHET = suite.HERE / "hive_values.ratchet"
+DIFFERENCES = suite.HERE / "hive_values.differences"
+RECORDED = suite.TESTDATA / "hive"
 
 
-class Winnow:
-    """One winnow process in the time zone of the recorded answers."""
-
-    def __init__(self, program: str, warehouse: str):
-        self.process = subprocess.Popen(
-            [program, "sql", "--stdio-json", "--quiet", "--warehouse", warehouse],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
-        )
-        self.ask("set hive.local.time.zone=America/New_York")
-
-    def ask(self, sql: str) -> dict:
-        self.process.stdin.write(json.dumps({"sql": sql}) + "\n")
-        self.process.stdin.flush()
-        return json.loads(self.process.stdout.readline())
-
-    def close(self) -> None:
-        self.process.stdin.close()
-        self.process.wait()
+def execute(winnow: str, folder: str, statements: list[str]) -> list[dict]:
+    """Runs statements in the time zone of the recordings."""
+    return suite.execute(winnow, folder, statements, "--set", "hive.local.time.zone=America/New_York")
 
 
 def plain_decimal(text: str) -> str:
@@ -45,19 +32,17 @@ def plain_decimal(text: str) -> str:
 
 
 # An expression, its value and its type. Quoted text may hold tabs, so may the value.
-recorded = re.compile(r"""((?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[^\t'"])+)\t(.*?)(?:\t([^\t]*))?""")
+EXPRESSION = re.compile(r"""((?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[^\t'"])+)\t(.*?)(?:\t([^\t]*))?""")
 
 
-def expressions(winnow: Winnow, _):
-    for line in (suite / "expressions.tsv").read_text(errors="surrogateescape").splitlines():
-        if line.startswith("#") or not line.strip():
-            continue
-        expression, want, kind = recorded.fullmatch(line).groups(default="")
-        answer = winnow.ask("select " + expression)
-        if "error" in answer:
+def expressions(winnow: str, folder: str):
+    lines = (RECORDED / "expressions.tsv").read_text(errors="surrogateescape").splitlines()
+    cases = [EXPRESSION.fullmatch(line).groups(default="") for line in lines if line.strip() and not line.startswith("#")]
+    for (expression, want, kind), response in zip(cases, execute(winnow, folder, ["select " + case[0] for case in cases]), strict=True):
+        if "error" in response:
             got = "ERR"
         else:
-            cell, got_kind = answer["rows"][0][0], answer["types"][0]
+            cell, got_kind = response["rows"][0][0], response["types"][0]
             got = f"{'NULL' if cell is None else cell}\t{got_kind}"
             if got_kind.startswith("decimal"):
                 got = f"{plain_decimal(got.split(chr(9))[0])}\t{got_kind}"
@@ -87,7 +72,7 @@ def literal(b: bytes) -> str:
 def serde_rows():
     """The recorded rows: (class, columns, types, properties, row, want)."""
     lines = []
-    for line in (suite / "serde-observed.txt").read_bytes().decode("utf-8", "surrogateescape").split("\n"):
+    for line in (RECORDED / "serde.txt").read_bytes().decode("utf-8", "surrogateescape").split("\n"):
         if line.startswith(("@", "#", "  ")):
             lines.append(line)
         elif line:
@@ -102,7 +87,7 @@ def serde_rows():
 
 
 def shown(column: str, kind: str, cell) -> str:
-    """A value as the record has it."""
+    """Formats a value as the recording does."""
     if cell is None:
         return f"{column}=NULL "
     if kind == "binary":
@@ -112,51 +97,49 @@ def shown(column: str, kind: str, cell) -> str:
     return f"{column}={cell} " if "<" in kind else f"{column}=<{cell}> "
 
 
-def serde(winnow: Winnow, folder: str):
-    for n, (name, columns, types, properties, row, want) in enumerate(serde_rows()):
+def serde(winnow: str, folder: str):
+    cases, statements = list(serde_rows()), []
+    for n, (name, columns, types, properties, row, _) in enumerate(cases):
         place = os.path.join(folder, f"serde{n}")
         os.mkdir(place)
         pathlib.Path(place, "rows").write_bytes(raw(row) + b"\n")
-        # columns.comments stands in the record only because Hive's class wants it.
+        # columns.comments is in the recording only because Hive's class requires it.
         pairs = ", ".join(f"'{k}' = {literal(raw(v))}" for k, v in properties if k != "columns.comments")
-        answer = winnow.ask(
+        statements.append(
             f"create external table serde{n} ({', '.join(f'`{c}` {t}' for c, t in zip(columns, types))})"
             f" row format serde '{name}' {f'with serdeproperties ({pairs})' if pairs else ''} location '{place}'"
         )
-        if "error" not in answer:
-            answer = winnow.ask("select " + ", ".join(
-                f"hex(`{c}`)" if t == "binary" else f"`{c}`" for c, t in zip(columns, types)) + f" from serde{n}")
-        if "error" in answer:
+        statements.append("select " + ", ".join(f"hex(`{c}`)" if t == "binary" else f"`{c}`" for c, t in zip(columns, types)) + f" from serde{n}")
+    responses = execute(winnow, folder, statements)
+    for (name, columns, types, properties, row, want), created, response in zip(cases, responses[::2], responses[1::2], strict=True):
+        if "error" in created or "error" in response:
             got = "ERR"
         else:
-            got = "\n".join("".join(map(shown, columns, types, r)) for r in answer["rows"])
+            got = "\n".join("".join(map(shown, columns, types, r)) for r in response["rows"])
         if want == "null row":
             want = "".join(f"{c}=NULL " for c in columns)
         key = " ".join([name.rpartition(".")[2], ":".join(types), *map("=".join, properties), repr(row)[1:-1]])
         yield key, got, "ERR" if want.startswith("ERR") else want
 
 
-def statements(winnow: Winnow, _):
-    for line in (suite / "parse-observed.txt").read_text().splitlines():
-        if line.startswith("#") or not line.strip():
-            continue
-        want, statement = line[:4].strip(), line[5:].partition("   -- ")[0]
-        answer = winnow.ask("explain ast " + statement)
-        yield statement, "FAIL" if "error" in answer else "OK", want
+def parsing(winnow: str, folder: str):
+    lines = (RECORDED / "statements.txt").read_text().splitlines()
+    cases = [(line[:4].strip(), line[5:].partition("   -- ")[0]) for line in lines if line.strip() and not line.startswith("#")]
+    for (want, statement), response in zip(cases, execute(winnow, folder, ["explain ast " + case[1] for case in cases]), strict=True):
+        yield statement, "FAIL" if "error" in response else "OK", want
 
 
 def main() -> int:
-    program = os.path.abspath(sys.argv[1])
+    winnow = suite.binary(__doc__)
     allowed = {}
-    for line in differences.read_text().splitlines():
+    for line in DIFFERENCES.read_text().splitlines():
         if line and not line.startswith("#"):
             kind, key, reason = line.split("\t")
             allowed[kind, key] = reason
-    known = json.loads(ratchet.read_text()) if ratchet.exists() else {}
+    known = json.loads(RATCHET.read_text())
     equal, failed = {}, False
     with tempfile.TemporaryDirectory() as folder:
-        winnow = Winnow(program, os.path.join(folder, "warehouse"))
-        for kind, cases in ("expression", expressions), ("serde", serde), ("parse", statements):
+        for kind, cases in ("expression", expressions), ("serde", serde), ("parse", parsing):
             equal[kind] = 0
             for key, got, want in cases(winnow, folder):
                 reason = allowed.pop((kind, key), None)
@@ -165,17 +148,16 @@ def main() -> int:
                 if (got == want) == (reason is not None):
                     failed = True
                     print(f"{kind} {key!r}: got {got!r}, Hive {want!r}" + (f", listed: {reason}" if reason else ""))
-        winnow.close()
     for kind, key in allowed:
         failed = True
-        print(f"{kind} {key!r} is listed and not in the record")
+        print(f"{kind} {key!r} is listed and not in the recording")
     print("equal to Hive:", ", ".join(f"{n} {kind}" for kind, n in equal.items()))
     if "--update" in sys.argv:
-        ratchet.write_text(json.dumps({k: max(n, known.get(k, 0)) for k, n in equal.items()}) + "\n")
+        RATCHET.write_text(json.dumps({k: max(n, known.get(k, 0)) for k, n in equal.items()}) + "\n")
     for kind, n in known.items():
         if equal[kind] < n:
             failed = True
-            print(f"{equal[kind]} answers of kind {kind} are equal, the ratchet is at {n}")
+            print(f"{equal[kind]} results of kind {kind} are equal, the ratchet is at {n}")
     return failed
 
 

@@ -1,0 +1,133 @@
+"""Measures the time and memory of processes, and compares two builds of winnow."""
+
+import json
+import os
+import resource
+import signal
+import statistics
+import subprocess
+import tempfile
+import threading
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.request import urlopen
+
+import workload
+
+TIME_LIMIT = "time limit"
+
+
+@dataclass
+class Run:
+    """One measurement. Times are in seconds, and error is empty if the run succeeded."""
+
+    wall: float
+    cpu: float
+    peak_mb: int
+    error: str = ""
+    output: str = ""
+    rows: list | None = None
+
+
+def process(command, stdin="", env=None, cache=None, limit=300):
+    """Runs a command and measures its whole process.
+
+    The cache folder is empty unless one is given. The process is killed after limit seconds of CPU, or after four times as much wall time.
+    """
+    with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile() as i, tempfile.TemporaryFile() as o, tempfile.TemporaryFile() as e:
+        env = {**(os.environ if env is None else env), "TZ": "UTC", "AWS_EC2_METADATA_DISABLED": "true", "XDG_CACHE_HOME": str(cache or scratch)}
+        i.write(stdin.encode())
+        i.seek(0)
+        begin = time.perf_counter()
+        child = subprocess.Popen(command, stdin=i, stdout=o, stderr=e, env=env)
+        resource.prlimit(child.pid, resource.RLIMIT_CPU, (limit, limit))
+        timer = threading.Timer(4 * limit, os.kill, (child.pid, signal.SIGKILL))
+        timer.start()
+        try:
+            _, status, usage = os.wait4(child.pid, 0)
+        finally:
+            timer.cancel()
+        child.returncode = os.waitstatus_to_exitcode(status)
+        run = Run(time.perf_counter() - begin, usage.ru_utime + usage.ru_stime, usage.ru_maxrss // 1024)
+        o.seek(0)
+        e.seek(0)
+        run.output = o.read().decode(errors="replace")
+        if child.returncode == -signal.SIGKILL and (run.cpu > 0.7 * limit or run.wall >= 4 * limit):
+            run.error = TIME_LIMIT
+        elif child.returncode:
+            run.error = " ".join(e.read().decode(errors="replace").split())[-300:] or f"exit status {child.returncode}"
+        return run
+
+
+class Shell:
+    """A running winnow process with its caches off, in which single queries are measured."""
+
+    def __init__(self, binary, warehouse):
+        command = [binary, "sql", "--stdio-json", "--quiet", *workload.NO_CACHES, "--warehouse", warehouse]
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.proc = Path(f"/proc/{self.process.pid}")
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *exception):
+        self.process.__exit__(*exception)
+
+    def cpu(self):
+        """Returns the CPU time of all threads so far. Go's runtime keeps its threads, so no time is lost."""
+        return sum(int(path.read_text().split()[0]) for path in self.proc.glob("task/*/schedstat")) / 1e9
+
+    def query(self, sql):
+        cpu, begin = self.cpu(), time.perf_counter()
+        print(json.dumps({"sql": sql}), file=self.process.stdin, flush=True)
+        line = self.process.stdout.readline()
+        if not line:
+            raise SystemExit(f"winnow exited with status {self.process.wait()} during: {sql}")
+        response = json.loads(line)
+        wall, cpu = time.perf_counter() - begin, self.cpu() - cpu
+        peak_kb = int((self.proc / "status").read_text().partition("VmHWM:")[2].split()[0])
+        return Run(wall, cpu, peak_kb // 1024, response.get("error", ""), rows=response.get("rows"))
+
+
+def s3_requests(url):
+    """Returns the requests that the S3 server has counted since the last call."""
+    with urlopen(url + "/-/counts?reset=1") as response:
+        return json.load(response)
+
+
+def median(runs, field="cpu"):
+    return statistics.median(getattr(run, field) for run in runs)
+
+
+def print_header(*titles):
+    print_row(*titles)
+    print("|---" * len(titles) + "|")
+
+
+def print_row(*cells):
+    print("| " + " | ".join(f"{cell:.2f}" if isinstance(cell, float) else str(cell) for cell in cells) + " |", flush=True)
+
+
+def compare_builds(names, this, other, rounds, mismatch):
+    """Prints the CPU time of two builds for each query, and returns whether all results were right.
+
+    this and other measure a query by its name. mismatch(name, run of this, run of other) describes a wrong result.
+    """
+    print(f"median CPU seconds of {rounds} interleaved rounds; a ratio above 1 means that this build is slower\n")
+    print_header("query", "this build", "other build", "ratio")
+    ratios = {}
+    for name in names:
+        ours, theirs = [], []
+        for n in range(rounds):
+            turns = [(this, ours), (other, theirs)]
+            for measure, runs in reversed(turns) if n % 2 else turns:
+                runs.append(measure(name))
+        wrong = next((run.error for run in ours + theirs if run.error), "") or mismatch(name, ours[-1], theirs[-1])
+        if not wrong:
+            ratios[name] = median(ours) / median(theirs)
+        print_row(name, f"{median(ours):.3f}", f"{median(theirs):.3f}", f"WRONG: {wrong}" if wrong else f"{ratios[name]:.3f}")
+    if ratios:
+        worst = max(ratios, key=ratios.get)
+        print(f"\ngeometric mean of {len(ratios)} queries: {statistics.geometric_mean(ratios.values()):.3f}; worst: {ratios[worst]:.3f} ({worst})")
+    return len(ratios) == len(names)
