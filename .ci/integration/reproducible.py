@@ -11,7 +11,8 @@ import tempfile
 from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
-FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags=-s -w -X main.version=1 -X main.commit=0"]
+INFO = "github.com/winnowdb/winnow/proto/buildinfo"
+FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", f"-ldflags=-s -w -X {INFO}.Version=1 -X {INFO}.Commit=0"]
 
 
 def build(folder: Path, cache: Path | None) -> Path:

@@ -35,6 +35,14 @@ func paramRow(args []any) (arrow.Record, error) {
 	return array.NewRecord(arrow.NewSchema(fields, nil), columns, 1), nil
 }
 
+// checkCount returns an error unless params has a value for each of want parameters.
+func checkCount(want int, params arrow.Record) error {
+	if int64(want) != params.NumCols() {
+		return diag.Errorf(diag.Type, "the statement has %d parameters, but %d values are given", want, params.NumCols())
+	}
+	return nil
+}
+
 // paramArray returns an array with one value.
 func paramArray(value driver.Value) (arrow.Array, error) {
 	switch v := value.(type) {

@@ -10,7 +10,6 @@ import (
 	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Embedded is the Client of a coordinator in this process.
@@ -28,8 +27,8 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 	}
 	var values []expr.Expr
 	if params != nil {
-		if want := coord.CountParams(st); int64(want) != params.NumCols() {
-			return nil, diag.Errorf(diag.Type, "the statement has %d parameters, but %d values were sent", want, params.NumCols())
+		if err := checkCount(coord.CountParams(st), params); err != nil {
+			return nil, err
 		}
 		if params, err = stdarrow.Import(params); err != nil {
 			return nil, err

@@ -59,7 +59,7 @@ func (c *Remote) action(ctx context.Context, kind string, body []byte) ([]byte, 
 
 // fromStatus converts a gRPC error to a *diag.Error.
 func fromStatus(err error) error {
-	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+	if _, ours := errors.AsType[*diag.Error](err); ours || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
 	if own := wire.FromStatus(err); own != nil {
@@ -114,6 +114,9 @@ func (c *Remote) execute(ctx context.Context, sql string, params arrow.Record) (
 		defer cancel()
 		prepared.Close(ctx) // if this fails, the server forgets the statement with the session
 	}()
+	if err := checkCount(prepared.ParameterSchema().NumFields(), params); err != nil {
+		return nil, err
+	}
 	prepared.SetParameters(params)
 	return prepared.Execute(ctx)
 }
@@ -147,6 +150,7 @@ type remoteRows struct {
 	endpoints []*flight.FlightEndpoint // the parts of the result that are not fetched yet
 	reader    *flight.Reader
 	schema    *arrow.Schema
+	complete  bool // all rows were read
 }
 
 // fetch starts to read the next part of the result.
@@ -173,6 +177,7 @@ func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
 			return nil, fromStatus(err)
 		}
 		if len(r.endpoints) == 0 {
+			r.complete = true
 			return nil, io.EOF
 		}
 		if err := r.fetch(); err != nil {
@@ -185,8 +190,11 @@ func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
 // Progress returns nothing: the server does not report it.
 func (r *remoteRows) Progress() dispatch.Progress { return dispatch.Progress{Stats: &winnowpb.Stats{}} }
 
-// Summary requests the statistics of the statement from the server.
+// Summary requests the statistics of the statement from the server, which has them once it has sent all rows.
 func (r *remoteRows) Summary() coord.Summary {
+	if !r.complete {
+		return coord.Summary{Stats: &winnowpb.Stats{}}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
 	defer cancel()
 	var sum coord.Summary

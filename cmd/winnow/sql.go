@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cluster/client"
-	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/engine"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
@@ -109,37 +110,40 @@ func (f *sqlFlags) run(cmd *cobra.Command) (err error) {
 		}
 		defer func() { err = errors.Join(err, stop()) }()
 	}
-	cl, err := f.client(ctx)
+	db, conn, err := f.connect(ctx)
 	if err != nil {
 		return err
 	}
-	err = f.serve(ctx, cl)
+	err = f.serve(ctx, conn.Client())
 	if f.pageFile != "" {
-		err = errors.Join(err, writeProfile(ctx, cl, f.pageFile))
+		err = errors.Join(err, writeProfile(ctx, conn.Client(), f.pageFile))
 	}
-	if cerr := cl.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return cmp.Or(err, db.Close())
 }
 
-func (f *sqlFlags) client(ctx context.Context) (client.Client, error) {
+// connect opens a session on the server, or in an engine in this process.
+func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error) {
 	if f.server != "" {
 		return f.dial(ctx)
 	}
-	e, err := f.engine.Open(version, instance.Cluster{})
+	cfg, err := f.engine.Resolve()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	db, err := engine.Open(cfg)
+	if err != nil {
+		return nil, nil, err
 	}
 	if err := f.engine.BoundHeap(true); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if text := f.engine.TooMuch(); text != "" {
 		fmt.Fprintln(os.Stderr, "warning:", text)
 	}
-	e.ReadPipes(stdinData(f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-")))
-	f.set = e.Set
-	return client.Embedded{Conn: e.Connect()}, nil
+	db.Instance().ReadPipes(stdinData(f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-")))
+	f.set = db.Instance().Set
+	conn, err := db.Conn(ctx)
+	return db, conn, err
 }
 
 // stdinData returns the function that gives standard input to a statement that reads its rows from it.
@@ -156,39 +160,35 @@ func stdinData(hasStatements bool) func() (io.Reader, error) {
 	}
 }
 
-// dial logs in to the server. It only asks for a password if the server needs one.
-func (f *sqlFlags) dial(ctx context.Context) (client.Client, error) {
-	as := client.Server{User: f.user}
-	var err error
-	if as.Password, err = givenPassword(f.password); err != nil {
-		return nil, err
-	}
+// dial opens a session on the server. It only asks for a password if the server needs one.
+func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err error) {
 	address, secure := strings.CutPrefix(f.server, "grpc+tls://")
+	server := engine.Server{Address: strings.TrimPrefix(address, "grpc://"), User: f.user}
+	if server.Password, err = givenPassword(f.password); err != nil {
+		return nil, nil, err
+	}
 	if secure {
-		if as.TLS, err = auth.ClientTLS(f.ca, f.cert, f.key); err != nil {
-			return nil, err
+		if server.TLS, err = auth.ClientTLS(f.ca, f.cert, f.key); err != nil {
+			return nil, nil, err
 		}
 	}
-	as.Address = strings.TrimPrefix(address, "grpc://")
-	if as.User != "" && as.Password == "" && shell.IsTerminal(os.Stdin) {
-		// Whether the server wants a password is asked namelessly: a wrong login takes its time.
-		cl, err := client.Dial(ctx, client.Server{Address: as.Address, TLS: as.TLS})
-		if diag.KindOf(err) == diag.Auth {
-			as.Password, err = askPassword("password of " + as.User + ": ")
+	if server.User != "" && server.Password == "" && shell.IsTerminal(os.Stdin) {
+		// The probe has no user name, because the server delays its response to a wrong password.
+		probe := engine.OpenServer(engine.Server{Address: server.Address, TLS: server.TLS})
+		if _, err = probe.Conn(ctx); diag.KindOf(err) == diag.Auth {
+			server.Password, err = askPassword("password of " + server.User + ": ")
 		}
-		if err != nil {
-			return nil, err
-		}
-		if cl != nil {
-			cl.Close() // it has asked nothing
+		if err = cmp.Or(err, probe.Close()); err != nil {
+			return nil, nil, err
 		}
 	}
-	cl, err := client.Dial(ctx, as)
+	db := engine.OpenServer(server)
+	conn, err := db.Conn(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	cl.AllowReconnect()
-	return cl, nil
+	conn.Client().(*client.Remote).AllowReconnect() // a shell outlives a restart of the server
+	return db, conn, nil
 }
 
 func (f *sqlFlags) serve(ctx context.Context, cl client.Client) error {

@@ -8,13 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/winnowdb/winnow/cmd/internal/bom"
+	"github.com/winnowdb/winnow/proto/buildinfo"
 )
 
-// version and commit are set by the linker for packages.
-var (
-	version = "0.1.0-dev"
-	commit  = ""
-)
+var version, commit = buildinfo.Version, buildinfo.Commit
 
 func versionCommand() *cobra.Command {
 	var materials bool

@@ -53,6 +53,16 @@ func Type(t arrow.DataType) arrow.DataType {
 	return t
 }
 
+// BareTypeName returns the name of an SQL type without its sizes and element types. Clients show these separately.
+func BareTypeName(name string) string {
+	if outer, _, nested := strings.Cut(name, "<"); nested {
+		return outer
+	}
+	name, sizes, _ := strings.Cut(name, "(")
+	_, zone, _ := strings.Cut(sizes, ")")
+	return name + zone
+}
+
 // Schema returns s with standard types. The metadata of each field has its SQL type.
 func Schema(s *arrow.Schema) *arrow.Schema { return retype(s, Type) }
 

@@ -50,7 +50,7 @@ func serveFor(t *testing.T, users *auth.Users) (string, *coord.Coordinator) {
 	return l.Addr().String(), c
 }
 
-// client is Arrow's own client of a new server.
+// connect returns Arrow's own client of a new server.
 func connect(t *testing.T) (*flightsql.Client, *coord.Coordinator) {
 	t.Helper()
 	address, coordinator := serve(t)

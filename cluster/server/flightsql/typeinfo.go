@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/stdarrow"
 )
 
 // GetFlightInfoXdbcTypeInfo announces the types.
@@ -46,7 +47,7 @@ func (s *server) DoGetXdbcTypeInfo(_ context.Context, cmd flightsql.GetXdbcTypeI
 		case datatype.IsText(t.Type):
 			quote = "'"
 		}
-		name := metadata.BareName(t.Type)
+		name := stdarrow.BareTypeName(datatype.Name(t.Type))
 		metadata.AddRow(b, name, int32(t.Code), size, quote, quote, t.Params, int32(pb.Nullable_NULLABILITY_NULLABLE), datatype.IsText(t.Type), int32(searchable),
 			signed, false, signed, name, least, scale, int32(code), subcode, radix, nil)
 	}

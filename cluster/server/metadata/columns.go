@@ -21,7 +21,7 @@ func Schema(s *arrow.Schema) *arrow.Schema {
 
 // Column returns the metadata that JDBC and ODBC expect for a column of type t. more are pairs of further keys and values.
 func Column(t arrow.DataType, more ...string) arrow.Metadata {
-	pairs := append([]string{stdarrow.TypeKey, datatype.Name(t), flightsql.TypeNameKey, BareName(t), flightsql.IsAutoIncrementKey, "0",
+	pairs := append([]string{stdarrow.TypeKey, datatype.Name(t), flightsql.TypeNameKey, stdarrow.BareTypeName(datatype.Name(t)), flightsql.IsAutoIncrementKey, "0",
 		flightsql.IsReadOnlyKey, "0", flightsql.IsSearchableKey, "1"}, more...)
 	if datatype.IsText(t) {
 		pairs = append(pairs, flightsql.IsCaseSensitiveKey, "1")

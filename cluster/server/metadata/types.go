@@ -1,8 +1,6 @@
 package metadata
 
 import (
-	"strings"
-
 	"github.com/apache/arrow/go/v15/arrow"
 	pb "github.com/apache/arrow/go/v15/arrow/flight/gen/flight"
 
@@ -64,15 +62,4 @@ func Digits(t arrow.DataType) (size, scale int, ok bool) {
 		}
 	}
 	return 0, 0, false
-}
-
-// BareName returns the name of t without its sizes. Tools show them separately.
-func BareName(t arrow.DataType) string {
-	if datatype.IsNested(t) {
-		name, _, _ := strings.Cut(datatype.Name(t), "<")
-		return name
-	}
-	name, sizes, _ := strings.Cut(datatype.Name(t), "(")
-	_, zone, _ := strings.Cut(sizes, ")")
-	return name + zone
 }

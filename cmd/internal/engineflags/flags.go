@@ -49,7 +49,7 @@ func (f *Flags) Register(fs *pflag.FlagSet) {
 // WithDefaults returns the configuration with the defaults that depend on the environment: the nearest warehouse, and the time zone of TZ.
 func (f *Flags) WithDefaults() instance.Config {
 	c := f.Config
-	c.Warehouse, c.TimeZone, c.Slots = f.findWarehouse(), cmp.Or(c.TimeZone, os.Getenv("TZ")), max(1, c.Slots)
+	c.Warehouse, c.TimeZone, c.Slots = cmp.Or(f.findWarehouse(), "."), cmp.Or(c.TimeZone, os.Getenv("TZ")), max(1, c.Slots)
 	return c
 }
 
