@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -72,12 +71,9 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	if err != nil {
 		return nil, err
 	}
-	var pattern *regexp.Regexp
-	if first := strings.IndexAny(dir, `*?[{\`); first >= 0 {
-		if pattern, err = pathPattern(strings.TrimSuffix(dir, "/")); err != nil {
-			return nil, diag.At(st.Span(), diag.Syntax, "pattern %q: %w", st.Path, err)
-		}
-		dir = dir[:strings.LastIndexByte(dir[:first], '/')+1]
+	dir, matches, err := connectors.HadoopGlob(dir)
+	if err != nil {
+		return nil, diag.At(st.Span(), diag.Syntax, "pattern %q: %w", st.Path, err)
 	}
 	counts, err := s.counting(ctx, dir)
 	if err != nil {
@@ -98,16 +94,16 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		switch {
 		case connectors.Hidden(path.Base(o.Path)) && rest != "":
 		case !counts[o.Path] && !visibility.Hidden(rest): // a pattern may name a hidden folder
-		case pattern == nil && !strings.Contains(rest, "/"), pattern != nil && pattern.MatchString(o.Path):
+		case matches == nil && !strings.Contains(rest, "/"), matches != nil && matches(o.Path):
 			files = append(files, o)
-		case pattern != nil && pattern.MatchString(path.Dir(o.Path)):
+		case matches != nil && matches(path.Dir(o.Path)):
 			below = append(below, o)
 		}
 	}
 	if len(files) == 0 {
 		files = below
 	}
-	if len(files) == 0 && pattern == nil {
+	if len(files) == 0 && matches == nil {
 		if files, err = s.loadedAs(ctx, dir); err != nil {
 			return nil, err
 		}
@@ -141,51 +137,6 @@ func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object
 		_, name, _ = strings.Cut(name, "-")
 		return name != path.Base(p)
 	}), err
-}
-
-// pathPattern compiles a pattern in Hadoop's notation: * and ? match within a name; [a-c], [^a] and {one,other} are allowed; \ escapes the next
-// character.
-func pathPattern(p string) (*regexp.Regexp, error) {
-	var b strings.Builder
-	b.WriteString("^")
-	braces, class := 0, false
-	for i := 0; i < len(p); i++ {
-		c := p[i]
-		switch {
-		case c == '\\' && i+1 < len(p):
-			i++
-			b.WriteString(regexp.QuoteMeta(p[i : i+1]))
-		case class:
-			if class = c != ']'; c == '[' {
-				b.WriteByte('\\')
-			}
-			b.WriteByte(c)
-		case c == '[':
-			class = true
-			b.WriteByte('[')
-			if i+1 < len(p) && p[i+1] == '!' {
-				i++
-				b.WriteByte('^')
-			}
-		case c == '*':
-			b.WriteString("[^/]*")
-		case c == '?':
-			b.WriteString("[^/]")
-		case c == '{':
-			braces++
-			b.WriteString("(?:")
-		case c == '}' && braces > 0:
-			braces--
-			b.WriteByte(')')
-		case c == ',' && braces > 0:
-			b.WriteByte('|')
-		case c >= 0x80:
-			b.WriteByte(c)
-		default:
-			b.WriteString(regexp.QuoteMeta(p[i : i+1]))
-		}
-	}
-	return regexp.Compile(b.String() + "$")
 }
 
 // loadRows runs LOAD DATA into a partitioned table if some partition columns have no value. As in Hive, the files have these columns after the
