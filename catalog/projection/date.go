@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -26,41 +27,19 @@ const letters = "yMdHmsS"
 // ParseLayout parses a pattern. ok is false if it has a letter that is not supported.
 func ParseLayout(pattern string) (Layout, bool) {
 	var out Layout
-	text := func(s string) {
-		if n := len(out); n > 0 && out[n-1].letter == 0 {
-			out[n-1].text += s
-		} else {
-			out = append(out, part{text: s})
-		}
-	}
-	for i := 0; i < len(pattern); {
-		c := pattern[i]
-		switch {
-		case c == '\'':
-			end := strings.IndexByte(pattern[i+1:], '\'')
-			if end < 0 {
-				return nil, false
-			}
-			if end == 0 {
-				text("'")
-			} else {
-				text(pattern[i+1 : i+1+end])
-			}
-			i += end + 2
-			continue
-		case c|0x20 < 'a' || c|0x20 > 'z':
-			text(string([]byte{c}))
-			i++
-			continue
-		case c == 'u' || c == 'Y': // a year too; Y is the year of the week, but people mean the year
+	for _, t := range javatime.Tokens(pattern) {
+		c, last := t.Letter, len(out)-1
+		if c == 'u' || c == 'Y' { // a year too; Y is the year of the week, but people mean the year
 			c = 'y'
 		}
-		n := len(pattern[i:]) - len(strings.TrimLeft(pattern[i:], pattern[i:i+1]))
-		if strings.IndexByte(letters, c) < 0 || c == 'M' && n > 4 {
+		switch {
+		case t.Unclosed, c != 0 && strings.IndexByte(letters, c) < 0, c == 'M' && t.Count > 4:
 			return nil, false
+		case c == 0 && last >= 0 && out[last].letter == 0:
+			out[last].text += t.Text
+		default:
+			out = append(out, part{letter: c, width: t.Count, text: t.Text})
 		}
-		out = append(out, part{letter: c, width: n})
-		i += n
 	}
 	return out, len(out) > 0
 }

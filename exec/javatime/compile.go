@@ -3,7 +3,6 @@ package javatime
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 )
 
 // New compiles a pattern of DateTimeFormatter. The error names the invalid letter.
@@ -35,70 +34,32 @@ type compiler struct {
 }
 
 func (c *compiler) pattern(p string) error {
-	for i := 0; i < len(p); {
-		b := p[i]
+	for _, t := range tokens(p, true) {
 		switch {
-		case isLetter(b):
-			n := 1
-			for i+n < len(p) && p[i+n] == b {
-				n++
-			}
-			if err := c.letters(b, n); err != nil {
+		case t.Letter != 0:
+			if err := c.letters(t.Letter, t.Count); err != nil {
 				return err
 			}
-			i += n
-		case b == '\'':
-			text, n, err := quoted(p[i:])
-			if err != nil {
-				return err
-			}
-			c.add(item{kind: literal, text: text})
-			i += n
-		case b == '[':
+		case t.Unclosed:
+			return errUnclosed
+		case t.Quoted || !strings.ContainsAny(t.Text, "[]{}#"):
+			c.add(item{kind: literal, text: t.Text})
+		case t.Text == "[":
 			c.open = append(c.open, len(c.items))
 			c.add(item{kind: optional})
-			i++
-		case b == ']':
+		case t.Text == "]":
 			if len(c.open) == 0 {
 				return fmt.Errorf("pattern has ] without [")
 			}
 			c.close()
-			i++
-		case b == '{' || b == '}' || b == '#':
-			return fmt.Errorf("pattern has the reserved character %q", b)
 		default:
-			_, n := utf8.DecodeRuneInString(p[i:])
-			c.add(item{kind: literal, text: p[i : i+n]})
-			i += n
+			return fmt.Errorf("pattern has the reserved character %q", t.Text[0])
 		}
 	}
 	for len(c.open) > 1 {
 		c.close()
 	}
 	return nil
-}
-
-func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' }
-
-// quoted returns the text of the literal that p begins with, and its length with the quotes.
-func quoted(p string) (text string, n int, err error) {
-	var b strings.Builder
-	for i := 1; i < len(p); i++ {
-		if p[i] != '\'' {
-			b.WriteByte(p[i])
-			continue
-		}
-		if i+1 < len(p) && p[i+1] == '\'' {
-			b.WriteByte('\'')
-			i++
-			continue
-		}
-		if i == 1 {
-			return "'", 2, nil
-		}
-		return b.String(), i + 1, nil
-	}
-	return "", 0, fmt.Errorf("pattern has a quote without end")
 }
 
 func (c *compiler) close() {

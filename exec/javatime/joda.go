@@ -1,9 +1,7 @@
 package javatime
 
 import (
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -25,26 +23,13 @@ var jodaNames = map[byte]field{'G': era, 'a': ampm, 'E': dayOfWeek, 'M': month}
 // to DateTimeFormatter. Numbers need no leading zeros, and missing fields are those of 1970-01-01 00:00.
 func NewJoda(pattern string) (*Format, error) {
 	c := compiler{last: -1}
-	for i := 0; i < len(pattern); {
-		rest := pattern[i:]
-		_, n := utf8.DecodeRuneInString(rest)
-		switch b := rest[0]; {
-		case isLetter(b):
-			n = run(rest)
-			if err := c.jodaLetters(b, n, beginsWithNumber(rest[n:])); err != nil {
-				return nil, err
-			}
-		case b == '\'':
-			text, length, err := quoted(rest)
-			if err != nil { // a quote without end quotes the rest
-				text, length = rest[1:], len(rest)
-			}
-			c.add(item{kind: literal, text: text})
-			n = length
-		default:
-			c.add(item{kind: literal, text: rest[:n]})
+	parts := Tokens(pattern)
+	for i, t := range parts {
+		if t.Letter == 0 {
+			c.add(item{kind: literal, text: t.Text})
+		} else if err := c.jodaLetters(t.Letter, t.Count, i+1 < len(parts) && isJodaNumber(parts[i+1])); err != nil {
+			return nil, err
 		}
-		i += n
 	}
 	return &Format{items: c.items, zoned: needsZone(c.items), easy: jodaYear}, nil
 }
@@ -52,17 +37,11 @@ func NewJoda(pattern string) (*Format, error) {
 // jodaYear is the year of a text without one, for Joda-Time and the patterns of MySQL, which Trino reads with it.
 const jodaYear = 1970
 
-// run returns how many times the first byte of s is repeated.
-func run(s string) int { return len(s) - len(strings.TrimLeft(s, s[:1])) }
-
-// beginsWithNumber reports whether a pattern begins with the letters of a number.
-func beginsWithNumber(pattern string) bool {
-	if pattern == "" {
-		return false
-	}
-	_, number := jodaNumbers[pattern[0]]
-	_, year := jodaYears[pattern[0]]
-	return year || pattern[0] == 'S' || number && (pattern[0] != 'M' || run(pattern) < 3)
+// isJodaNumber reports whether t has the letters of a number.
+func isJodaNumber(t Token) bool {
+	_, number := jodaNumbers[t.Letter]
+	_, year := jodaYears[t.Letter]
+	return year || t.Letter == 'S' || number && (t.Letter != 'M' || t.Count < 3)
 }
 
 // jodaLetters adds n times the letter b. packed: a number follows without a gap, so this one may not take more digits than it has letters.

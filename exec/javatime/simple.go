@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 )
@@ -20,31 +19,18 @@ var simpleFields = map[byte]field{
 // text after the end of the pattern is ignored.
 func NewSimple(pattern string) (*Format, error) {
 	f := &Format{simple: true}
-	for i := 0; i < len(pattern); {
-		b := pattern[i]
+	for _, t := range Tokens(pattern) {
 		switch {
-		case isLetter(b):
-			n := 1
-			for i+n < len(pattern) && pattern[i+n] == b {
-				n++
-			}
-			it, err := simpleItem(b, n)
+		case t.Letter != 0:
+			it, err := simpleItem(t.Letter, t.Count)
 			if err != nil {
 				return nil, err
 			}
 			f.items = append(f.items, it)
-			i += n
-		case b == '\'':
-			text, n, err := quoted(pattern[i:])
-			if err != nil {
-				return nil, err
-			}
-			f.items = append(f.items, item{kind: literal, text: text})
-			i += n
+		case t.Unclosed:
+			return nil, errUnclosed
 		default:
-			_, n := utf8.DecodeRuneInString(pattern[i:])
-			f.items = append(f.items, item{kind: literal, text: pattern[i : i+n]})
-			i += n
+			f.items = append(f.items, item{kind: literal, text: t.Text})
 		}
 	}
 	f.zoned = needsZone(f.items)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/colbuf"
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/javatime"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -77,29 +78,12 @@ func NewTimePattern(text string) (TimePattern, error) {
 		return TimePattern{count: name}, nil
 	}
 	var p TimePattern
-	for i := 0; i < len(text); {
-		c := text[i]
-		if c == '\'' {
-			lit, n := quotedText(text[i:])
-			p.parts = append(p.parts, timePart{text: lit})
-			i += n
-			continue
-		}
-		n := 1
-		if (c|0x20) < 'a' || (c|0x20) > 'z' {
-			p.parts = append(p.parts, timePart{text: text[i : i+1]})
-			i++
-			continue
-		}
-		for i+n < len(text) && text[i+n] == c {
-			n++
-		}
-		if strings.IndexByte("yuMdHhkKmsSaZzXxE", c) < 0 {
-			return p, diag.Errorf(diag.Config, "property %q: %q is not a letter of time patterns in %q", property.TimestampFormats.Key, string(c), text).
+	for _, t := range javatime.Tokens(text) {
+		if t.Letter != 0 && strings.IndexByte("yuMdHhkKmsSaZzXxE", t.Letter) < 0 {
+			return p, diag.Errorf(diag.Config, "property %q: %q is not a letter of time patterns in %q", property.TimestampFormats.Key, string(t.Letter), text).
 				WithHint("put text between single quotes")
 		}
-		p.parts = append(p.parts, timePart{letter: c, width: n})
-		i += n
+		p.parts = append(p.parts, timePart{letter: t.Letter, width: t.Count, text: t.Text})
 	}
 	for i := range len(p.parts) - 1 {
 		p.parts[i].fixed = p.parts[i+1].letter != 0 && numeric(p.parts[i+1])
@@ -109,28 +93,6 @@ func NewTimePattern(text string) (TimePattern, error) {
 
 func numeric(p timePart) bool {
 	return strings.IndexByte("yudHhkKmsS", p.letter) >= 0 || (p.letter == 'M' && p.width < 3)
-}
-
-// quotedText parses text between single quotes, in which two quotes mean one. It returns the text and its length in the pattern.
-func quotedText(s string) (string, int) {
-	if strings.HasPrefix(s, "''") {
-		return "'", 2
-	}
-	var b strings.Builder
-	i := 1
-	for i < len(s) {
-		if s[i] == '\'' {
-			if i+1 < len(s) && s[i+1] == '\'' {
-				i++
-			} else {
-				i++
-				break
-			}
-		}
-		b.WriteByte(s[i])
-		i++
-	}
-	return b.String(), i
 }
 
 // timeFields holds the fields of a time while it is parsed.

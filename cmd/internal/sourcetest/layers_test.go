@@ -26,7 +26,7 @@ var banned = []struct {
 	{"cluster/worker", "catalog", nil},
 	{"exec", "connectors", []string{"connectors", "connectors/sheet", "connectors/stores/diskcache", "connectors/sys"}},
 	{"planner", "connectors", nil},
-	{"catalog", "exec", []string{"exec/datatype"}},
+	{"catalog", "exec", []string{"exec/datatype", "exec/javatime"}},
 	// Operators build on what they have in common; sorting is the one family that others use.
 	{"exec/hashtable", "exec/op", nil},
 	{"exec/op", "exec/op", []string{"exec/op", "exec/op/sorting"}},
@@ -42,6 +42,9 @@ func breaks(from, to string) string {
 			}
 		}
 		return -1
+	}
+	if within(from, "connectors") && to == "exec/datatype" { // the names of types
+		return ""
 	}
 	if rank(to) > rank(from) {
 		return "imports a layer above it"
