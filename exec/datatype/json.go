@@ -3,7 +3,6 @@ package datatype
 import (
 	"encoding/base64"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -21,33 +20,18 @@ type JSONStyle struct {
 // Append appends value i of a. Keys of maps are strings, and a union is an object whose key is the tag. Binary is written in base64. Other values
 // that JSON does not have, such as times, NaN and infinities, are strings with their text. Bytes of a text that are not UTF-8 become U+FFFD.
 func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
-	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
-		return append(dst, "null"...)
-	}
+	return AppendNested(dst, a, i, s)
+}
+
+// Structs implements NestedStyle.
+func (JSONStyle) Structs() StructForm { return StructAsObject }
+
+// AppendScalar implements NestedStyle.
+func (s JSONStyle) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	bare := false
 	switch v := a.(type) {
-	case *array.Map:
-		dst = append(dst, '{')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = s.Append(append(s.appendString(dst, v.Keys(), int(j)), ':'), v.Items(), int(j))
-		}
-		return append(dst, '}')
-	case *array.List:
-		dst = append(dst, '[')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = s.Append(dst, v.ListValues(), int(j))
-		}
-		return append(dst, ']')
-	case *array.Struct:
-		return append(s.appendFields(append(dst, '{'), v, i), '}')
+	case *array.String:
+		return AppendJSONString(dst, Padded(v, i))
 	case *array.Boolean, *array.Int8, *array.Int16, *array.Int32, *array.Int64:
 		bare = true
 	case *array.Float32:
@@ -60,34 +44,22 @@ func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
 	if bare {
 		return s.appendText(dst, a, i)
 	}
-	return s.appendString(dst, a, i)
+	return s.appendQuoted(dst, a, i)
 }
 
-// appendFields appends the members of the object for a struct or a union.
-func (s JSONStyle) appendFields(dst []byte, v *array.Struct, i int) []byte {
-	if _, ok := UnionMembers(v.DataType()); ok {
-		tag := v.Field(0).(*array.Int8).Value(i)
-		dst = append(strconv.AppendInt(append(dst, '"'), int64(tag), 10), '"', ':')
-		return s.Append(dst, v.Field(1+int(tag)), i)
-	}
-	t := v.DataType().(*arrow.StructType)
-	for f := range v.NumField() {
-		if f > 0 {
-			dst = append(dst, ',')
-		}
-		dst = s.Append(append(AppendJSONString(dst, t.Field(f).Name), ':'), v.Field(f), i)
-	}
-	return dst
-}
-
-// appendString appends the text of a value as a string.
-func (s JSONStyle) appendString(dst []byte, a arrow.Array, i int) []byte {
+// AppendKey implements NestedStyle: a key is a string with the text of the value.
+func (s JSONStyle) AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	switch v := a.(type) {
 	case *array.String:
 		return AppendJSONString(dst, Padded(v, i))
-	case *array.List, *array.Map, *array.Struct: // the key of a map
+	case *array.List, *array.Map, *array.Struct:
 		return AppendJSONString(dst, string(s.Append(nil, a, i)))
 	}
+	return s.appendQuoted(dst, a, i)
+}
+
+// appendQuoted is appendText in quotes.
+func (s JSONStyle) appendQuoted(dst []byte, a arrow.Array, i int) []byte {
 	return append(s.appendText(append(dst, '"'), a, i), '"')
 }
 

@@ -26,7 +26,7 @@ func AppendTextIn(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	}
 	switch v := a.(type) {
 	case *array.List, *array.Map, *array.Struct:
-		return appendNested(dst, a, i, zone)
+		return AppendNested(dst, a, i, hiveStyle{zone})
 	case *array.String:
 		return append(dst, Padded(v, i)...)
 	}
@@ -132,50 +132,20 @@ func appendScalar(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	return append(dst, a.ValueStr(i)...)
 }
 
-// appendNested appends value i inside a nested value, as Hive's SerDeUtils does: numbers, also as
-// keys of maps, intervals and bytes are not quoted.
-func appendNested(dst []byte, a arrow.Array, i int, zone *time.Location) []byte {
-	if _, void := a.(*array.Null); void || a.IsNull(i) {
-		return append(dst, "null"...)
-	}
+// hiveStyle writes nested values as Hive's SerDeUtils does: numbers, also as keys of maps, intervals and bytes are not quoted.
+type hiveStyle struct{ zone *time.Location }
+
+// Structs implements NestedStyle.
+func (hiveStyle) Structs() StructForm { return StructAsUnescapedObject }
+
+// AppendKey implements NestedStyle.
+func (s hiveStyle) AppendKey(dst []byte, a arrow.Array, i int) []byte {
+	return AppendNested(dst, a, i, s)
+}
+
+// AppendScalar implements NestedStyle.
+func (s hiveStyle) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	switch v := a.(type) {
-	case *array.Map:
-		dst = append(dst, '{')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = append(appendNested(dst, v.Keys(), int(j), zone), ':')
-			dst = appendNested(dst, v.Items(), int(j), zone)
-		}
-		return append(dst, '}')
-	case *array.List:
-		dst = append(dst, '[')
-		from, to := v.ValueOffsets(i)
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = appendNested(dst, v.ListValues(), int(j), zone)
-		}
-		return append(dst, ']')
-	case *array.Struct:
-		dst = append(dst, '{')
-		if _, ok := UnionMembers(v.DataType()); ok {
-			tag := v.Field(0).(*array.Int8).Value(i)
-			dst = append(strconv.AppendInt(dst, int64(tag), 10), ':')
-			return append(appendNested(dst, v.Field(1+int(tag)), i, zone), '}')
-		}
-		t := v.DataType().(*arrow.StructType)
-		for f := range v.NumField() {
-			if f > 0 {
-				dst = append(dst, ',')
-			}
-			dst = append(append(dst, '"'), t.Field(f).Name...)
-			dst = appendNested(append(dst, '"', ':'), v.Field(f), i, zone)
-		}
-		return append(dst, '}')
 	case *array.String:
 		return AppendQuoted(dst, Padded(v, i))
 	case *array.Decimal128:
@@ -188,12 +158,12 @@ func appendNested(dst []byte, a arrow.Array, i int, zone *time.Location) []byte 
 	case *array.Date32:
 	case *array.Binary:
 		if Equal(v.DataType(), Binary) {
-			return appendScalar(dst, a, i, zone)
+			return appendScalar(dst, a, i, s.zone)
 		}
 	default:
-		return appendScalar(dst, a, i, zone)
+		return appendScalar(dst, a, i, s.zone)
 	}
-	return append(appendScalar(append(dst, '"'), a, i, zone), '"')
+	return append(appendScalar(append(dst, '"'), a, i, s.zone), '"')
 }
 
 // hasEscape reports whether one of eight bytes is a quote, a backslash or a control character.

@@ -99,22 +99,21 @@ func (s style) signature(t arrow.DataType) signature {
 	return out
 }
 
-// appendValue appends value i of a as the protocol's JSON. Each front end has a conversion of its own, since each protocol has its own types: only the
-// text of single values is the same, and that is datatype.AppendTextIn in all of them.
+// appendValue appends value i of a as the protocol's JSON.
 func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
-	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
-		return append(dst, "null"...)
-	}
-	list := func(values arrow.Array, from, to int64) []byte {
-		dst = append(dst, '[')
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = s.appendValue(dst, values, int(j))
-		}
-		return append(dst, ']')
-	}
+	return datatype.AppendNested(dst, a, i, s)
+}
+
+// Structs implements datatype.NestedStyle.
+func (style) Structs() datatype.StructForm { return datatype.StructAsArray }
+
+// AppendKey implements datatype.NestedStyle.
+func (style) AppendKey(dst []byte, a arrow.Array, i int) []byte {
+	return datatype.AppendJSONString(dst, datatype.Text(a, i))
+}
+
+// AppendScalar implements datatype.NestedStyle.
+func (s style) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	if _, declared := datatype.Digits(a.DataType()); declared {
 		text := datatype.Text(a, i)
 		if !s.parametric {
@@ -122,32 +121,7 @@ func (s style) appendValue(dst []byte, a arrow.Array, i int) []byte {
 		}
 		return datatype.AppendJSONString(dst, text)
 	}
-	switch a := a.(type) {
-	case *array.Map:
-		from, to := a.ValueOffsets(i)
-		dst = append(dst, '{')
-		for j := from; j < to; j++ {
-			if j > from {
-				dst = append(dst, ',')
-			}
-			dst = datatype.AppendJSONString(dst, datatype.Text(a.Keys(), int(j)))
-			dst = append(dst, ':')
-			dst = s.appendValue(dst, a.Items(), int(j))
-		}
-		return append(dst, '}')
-	case *array.List:
-		from, to := a.ValueOffsets(i)
-		return list(a.ListValues(), from, to)
-	case *array.Struct:
-		dst = append(dst, '[')
-		for j := range a.NumField() {
-			if j > 0 {
-				dst = append(dst, ',')
-			}
-			dst = s.appendValue(dst, a.Field(j), i)
-		}
-		return append(dst, ']')
-	case *array.Binary:
+	if a, ok := a.(*array.Binary); ok {
 		if datatype.Equal(a.DataType(), datatype.TimestampTZ) {
 			return datatype.AppendJSONString(dst, datatype.Text(a, i))
 		}
