@@ -3,7 +3,6 @@ package ddl
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -16,6 +15,12 @@ func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }
 
 // leftOut ends a definition that does not show all.
 const leftOut = "-- " + redact.Mark + " stands for what is not shown: write the value itself to run this"
+
+// The layouts of Hive's SHOW CREATE TABLE, which has a space after some opening parentheses.
+var (
+	showLayout       = ast.Layout{Open: "(\n", Indent: "  ", Separator: ", \n", Close: ")", Equals: "="}
+	spacedShowLayout = ast.Layout{Open: "( \n", Indent: "  ", Separator: ", \n", Close: ")", Equals: "="}
+)
 
 // CreateStatement returns the CREATE statement of t, formatted as Hive does, without its secrets.
 func CreateStatement(t *catalog.Table) string {
@@ -47,13 +52,11 @@ func Definition(t *catalog.Table) string {
 	default:
 		b.WriteString("CREATE TABLE ")
 	}
-	b.WriteString(name + "(\n" + columnDefs(t.Columns) + ")")
+	b.WriteString(name + showLayout.List(ColumnDefinitions(t.Columns)))
 	if t.Comment != "" {
 		b.WriteString("\nCOMMENT " + ast.Quote(t.Comment))
 	}
-	if t.IsPartitioned() {
-		b.WriteString("\nPARTITIONED BY ( \n" + columnDefs(t.Partition) + ")")
-	}
+	b.WriteString(spacedShowLayout.Clause("\nPARTITIONED BY", ColumnDefinitions(t.Partition)))
 	if t.Bucketing.Buckets > 0 {
 		columns := make([]string, len(t.Bucketing.Columns))
 		for i, c := range t.Bucketing.Columns {
@@ -73,9 +76,7 @@ func Definition(t *catalog.Table) string {
 	} else {
 		b.WriteString("\nROW FORMAT SERDE \n  " + ast.Quote(t.Format.SerDe))
 	}
-	if len(t.Format.Props) > 0 {
-		b.WriteString("\nWITH SERDEPROPERTIES ( \n" + propDefs(t.Format.Props) + ")")
-	}
+	b.WriteString(spacedShowLayout.Properties("\nWITH SERDEPROPERTIES", t.Format.Props))
 	if t.Handler == "" {
 		b.WriteString("\nSTORED AS INPUTFORMAT \n  " + ast.Quote(t.Format.InputFormat))
 		b.WriteString("\nOUTPUTFORMAT \n  " + ast.Quote(t.Format.OutputFormat))
@@ -85,9 +86,7 @@ func Definition(t *catalog.Table) string {
 	}
 	props := maps.Clone(t.Props)
 	maps.DeleteFunc(props, func(k, _ string) bool { return strings.EqualFold(k, "EXTERNAL") })
-	if len(props) > 0 {
-		b.WriteString("\nTBLPROPERTIES (\n" + propDefs(props) + ")")
-	}
+	b.WriteString(showLayout.Properties("\nTBLPROPERTIES", props))
 	return b.String()
 }
 
@@ -99,23 +98,13 @@ func columnNames(cols []catalog.Column) string {
 	return " (" + strings.Join(names, ", ") + ")"
 }
 
-func columnDefs(cols []catalog.Column) string {
-	lines := make([]string, len(cols))
+// ColumnDefinitions returns the columns as a statement in Hive's dialect declares them.
+func ColumnDefinitions(cols []catalog.Column) []string {
+	out := make([]string, len(cols))
 	for i, c := range cols {
-		lines[i] = "  `" + strings.ReplaceAll(c.Name, "`", "``") + "` " + datatype.Name(c.Type)
-		if c.Comment != "" {
-			lines[i] += " COMMENT " + ast.Quote(c.Comment)
-		}
+		out[i] = showLayout.Column(c.Name, datatype.Name(c.Type), c.Comment)
 	}
-	return strings.Join(lines, ", \n")
-}
-
-func propDefs(props map[string]string) string {
-	var lines []string
-	for _, k := range slices.Sorted(maps.Keys(props)) {
-		lines = append(lines, "  "+ast.Quote(k)+"="+ast.Quote(props[k]))
-	}
-	return strings.Join(lines, ", \n")
+	return out
 }
 
 func (e *Env) showCreateDatabase(st *ast.Show) (*Rows, error) {
@@ -132,7 +121,7 @@ func (e *Env) showCreateDatabase(st *ast.Show) (*Rows, error) {
 	r.add("LOCATION")
 	r.add("  " + ast.Quote(db.Location))
 	if len(db.Props) > 0 {
-		whole := "WITH DBPROPERTIES (\n" + propDefs(db.Props) + ")"
+		whole := showLayout.Properties("WITH DBPROPERTIES", db.Props)
 		shown := redact.SQL(whole)
 		r.add(shown)
 		if shown != whole {

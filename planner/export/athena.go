@@ -8,7 +8,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -74,7 +73,7 @@ func (x *table) takeAll(keys []string) []string {
 	var out []string
 	for _, key := range slices.Sorted(maps.Keys(x.props)) {
 		if slices.Contains(keys, key) {
-			out = append(out, ast.Quote(cmp.Or(hiveKeys[key], key))+" = "+ast.Quote(x.take(key, "")))
+			out = append(out, tableLayout.Property(cmp.Or(hiveKeys[key], key), x.take(key, "")))
 		}
 	}
 	return out

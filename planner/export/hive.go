@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
 )
+
+// tableLayout is that of the tables for other engines.
+var tableLayout = ast.Layout{Open: "(\n", Indent: "  ", Separator: ",\n", Close: "\n)", Equals: " = "}
 
 // hive writes an external table for Hive 4.
 func hive(x *table) (string, error) {
@@ -48,32 +50,19 @@ func (x *table) hiveClass() (class string, known []string) {
 // hiveTable writes an external table in Hive's language, which Spark and Athena take too, and the statements that add its partitions. props are those
 // of the SerDe, ofTable those of the table, and place writes a location.
 func (x *table) hiveTable(class string, props, ofTable []string, place func(string) string) string {
-	column := func(c catalog.Column) string {
-		text := ast.HiveName(c.Name) + " " + datatype.Name(c.Type)
-		if c.Comment != "" {
-			text += " COMMENT " + ast.Quote(c.Comment)
-		}
-		return text
-	}
 	name := ast.HiveName(x.Database) + "." + ast.HiveName(x.Name)
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE DATABASE IF NOT EXISTS %s;\n", ast.HiveName(x.Database))
-	fmt.Fprintf(&b, "CREATE EXTERNAL TABLE %s (\n  %s\n)", name, x.columnsOf(x.Columns, column))
-	if x.IsPartitioned() {
-		fmt.Fprintf(&b, "\nPARTITIONED BY (\n  %s\n)", x.columnsOf(x.Partition, column))
-	}
+	fmt.Fprintf(&b, "CREATE EXTERNAL TABLE %s %s", name, tableLayout.List(ddl.ColumnDefinitions(x.Columns)))
+	b.WriteString(tableLayout.Clause("\nPARTITIONED BY", ddl.ColumnDefinitions(x.Partition)))
 	fmt.Fprintf(&b, "\nROW FORMAT SERDE %s", ast.Quote(class))
-	if len(props) > 0 {
-		fmt.Fprintf(&b, "\nWITH SERDEPROPERTIES (\n  %s\n)", strings.Join(props, ",\n  "))
-	}
+	b.WriteString(tableLayout.Clause("\nWITH SERDEPROPERTIES", props))
 	stored := "TEXTFILE"
 	if x.format == "parquet" {
 		stored = "INPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat' OUTPUTFORMAT 'org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat'"
 	}
 	fmt.Fprintf(&b, "\nSTORED AS %s\nLOCATION %s", stored, ast.Quote(place(x.Location)))
-	if len(ofTable) > 0 {
-		fmt.Fprintf(&b, "\nTBLPROPERTIES (\n  %s\n)", strings.Join(ofTable, ",\n  "))
-	}
+	b.WriteString(tableLayout.Clause("\nTBLPROPERTIES", ofTable))
 	if x.IsPartitioned() && !x.projected {
 		fmt.Fprintf(&b, ";\nMSCK REPAIR TABLE %s", name)
 		for _, p := range x.elsewhere {

@@ -82,17 +82,16 @@ func trino(x *table) (string, error) {
 	if len(x.elsewhere) > 0 {
 		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
 	}
-	column := func(c catalog.Column) string {
+	layout := tableLayout
+	layout.Standard = true
+	var columns []string
+	for _, c := range x.AllColumns() {
 		if slices.ContainsFunc(texts, func(text catalog.Column) bool { return text.Name == c.Name }) {
 			c.Type = datatype.String
 		}
-		text := ast.StandardName(c.Name) + " " + datatype.TrinoName(c.Type, false)
-		if c.Comment != "" {
-			text += " COMMENT " + ast.StandardText(c.Comment)
-		}
-		return text
+		columns = append(columns, layout.Column(c.Name, datatype.TrinoName(c.Type, false), c.Comment))
 	}
-	out := fmt.Sprintf("CREATE TABLE %s.%s (\n  %s\n) WITH (\n  %s\n)", ast.StandardName(x.Database), ast.StandardName(x.Name), x.columnsOf(x.AllColumns(), column), strings.Join(with, ",\n  "))
+	out := fmt.Sprintf("CREATE TABLE %s.%s %s WITH %s", layout.Name(x.Database), layout.Name(x.Name), layout.List(columns), layout.List(with))
 	if x.IsPartitioned() {
 		out += fmt.Sprintf(";\nCALL system.sync_partition_metadata(%s, %s, 'FULL')", ast.StandardText(x.Database), ast.StandardText(x.Name))
 	}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/ddl"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -147,9 +147,9 @@ func (d *dump) inWarehouse(location string) bool {
 }
 
 func (d *dump) createDatabase(db *catalog.Database) {
-	name, props := ast.HiveName(db.Name), properties("DBPROPERTIES", db.Props, ast.Quote)
+	name, props := ast.HiveName(db.Name), dumpLayout.Properties("DBPROPERTIES", db.Props)
 	if db.Name != catalog.DefaultDatabase {
-		d.add("CREATE DATABASE IF NOT EXISTS %s%s", name, comment(db.Comment, ast.Quote))
+		d.add("CREATE DATABASE IF NOT EXISTS %s%s", name, dumpLayout.Comment(db.Comment))
 	}
 	if props != "" {
 		d.add("ALTER DATABASE %s SET %s", name, props)
@@ -165,31 +165,11 @@ func (d *dump) locate(databases []*catalog.Database) {
 	}
 }
 
-func comment(text string, quote func(string) string) string {
-	if text == "" {
-		return ""
-	}
-	return " COMMENT " + quote(text)
-}
-
-// properties returns a list of properties with its keyword before it, or "" if there are none.
-func properties(keyword string, props map[string]string, quote func(string) string) string {
-	if len(props) == 0 {
-		return ""
-	}
-	var list []string
-	for _, key := range sortedKeys(props) {
-		list = append(list, quote(key)+"="+quote(props[key]))
-	}
-	return keyword + " (" + strings.Join(list, ", ") + ")"
-}
+// dumpLayout is that of the statements for winnow itself.
+var dumpLayout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: "="}
 
 func typedColumns(columns []catalog.Column) string {
-	list := make([]string, len(columns))
-	for i, c := range columns {
-		list[i] = ast.HiveName(c.Name) + " " + datatype.Name(c.Type) + comment(c.Comment, ast.Quote)
-	}
-	return "(" + strings.Join(list, ", ") + ")"
+	return dumpLayout.List(ddl.ColumnDefinitions(columns))
 }
 
 func qualified(database, name string) string {
@@ -229,17 +209,17 @@ func sourceOf(body string) (language, returns, code string) {
 // view adds a view in its own dialect, and in the database that the names in its query refer to.
 func (d *dump) view(v *catalog.Table) {
 	d.use(d.existing(cmp.Or(strings.ToLower(v.View.Database), v.Database)), v.View.Dialect)
-	name, quote := d.quotes()
+	l := d.layout()
 	columns := make([]string, len(v.Columns))
 	for i, c := range v.Columns {
-		columns[i] = name(c.Name) + comment(c.Comment, quote)
+		columns[i] = l.Name(c.Name) + l.Comment(c.Comment)
 	}
 	security := ""
 	if v.View.Invoker {
 		security = " SECURITY INVOKER"
 	}
-	d.add("CREATE VIEW %s.%s (%s)%s%s%s AS %s", name(v.Database), name(v.Name), strings.Join(columns, ", "), comment(v.Comment, quote), security,
-		properties(" TBLPROPERTIES", v.Props, quote), v.View.Text)
+	d.add("CREATE VIEW %s.%s %s%s%s%s AS %s", l.Name(v.Database), l.Name(v.Name), l.List(columns), l.Comment(v.Comment), security,
+		l.Properties(" TBLPROPERTIES", v.Props), v.View.Text)
 }
 
 // existing returns database, or the default one if it has been dropped: no valid query has names that refer to it then.
@@ -250,12 +230,11 @@ func (d *dump) existing(database string) string {
 	return database
 }
 
-// quotes returns how names and texts are written in a statement with a query, in the current dialect.
-func (d *dump) quotes() (name, text func(string) string) {
-	if d.dialect == dialect.Hive.Name {
-		return ast.HiveName, ast.Quote
-	}
-	return ast.StandardName, ast.StandardText
+// layout returns the layout of a statement with a query, whose quotes are those of the current dialect.
+func (d *dump) layout() ast.Layout {
+	l := dumpLayout
+	l.Standard = d.dialect != dialect.Hive.Name
+	return l
 }
 
 // readBy returns the full names of the tables and views in the query of a view.
@@ -325,7 +304,7 @@ func (d *dump) schedule(q *schedule.Query) {
 	if q.Disabled {
 		options += " DISABLED"
 	}
-	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, properties(" PROPERTIES", props, ast.Quote), q.Statement)
+	d.add("CREATE SCHEDULED QUERY %s CRON %s%s%s AS %s", ast.HiveName(q.Name), ast.Quote(q.When), options, dumpLayout.Properties(" PROPERTIES", props), q.Statement)
 	for _, key := range keys {
 		d.add("RESET %s", key)
 	}

@@ -80,7 +80,7 @@ func (d *dump) partitions(t *catalog.Table, parts []catalog.PartitionSpec, newFo
 		if columns := typedColumns(def.Columns); columns != typedColumns(t.Columns) {
 			d.add("%s %s REPLACE COLUMNS %s", alter, spec, columns)
 		}
-		d.add("%s %s SET SERDE %s%s", alter, spec, ast.Quote(f.SerDe), properties(" WITH SERDEPROPERTIES", f.Props, ast.Quote))
+		d.add("%s %s SET SERDE %s%s", alter, spec, ast.Quote(f.SerDe), dumpLayout.Properties(" WITH SERDEPROPERTIES", f.Props))
 	}
 	return nil
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
+// layout is that of the statement. Its columns are written one by one, because each can have a note.
+var layout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
+
 // DDL returns the CREATE TABLE statement of g. With notes, comments say how certain each column is, and which lines do not fit.
 func (g *Guess) DDL(name, location string, notes bool) string {
 	var b strings.Builder
@@ -42,7 +45,7 @@ func (g *Guess) columns(b *strings.Builder, columns []Column, notes bool) {
 	width := 0
 	lines := make([]string, len(columns))
 	for i, c := range columns {
-		lines[i] = "  " + ast.HiveName(c.Name) + " " + c.Type
+		lines[i] = "  " + layout.Column(c.Name, c.Type, "")
 		if i < len(columns)-1 {
 			lines[i] += ","
 		}
@@ -142,7 +145,7 @@ func (g *Guess) format(props []Prop) string {
 func propList(props []Prop) string {
 	parts := make([]string, len(props))
 	for i, p := range props {
-		parts[i] = ast.Quote(p.Key) + " = " + ast.Quote(p.Value)
+		parts[i] = layout.Property(p.Key, p.Value)
 	}
-	return "(" + strings.Join(parts, ", ") + ")"
+	return layout.List(parts)
 }
