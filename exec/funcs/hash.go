@@ -40,15 +40,6 @@ func bindHash(name string, f hashFunc) func([]Arg) (Bound, error) {
 	}
 }
 
-// HashBucket returns the bucket, from 0 to n-1, of row i by Hive's old hash of the columns. TABLESAMPLE (BUCKET …) uses it.
-func HashBucket(cols []arrow.Array, i, n int) int {
-	h := int32(0)
-	for _, a := range cols {
-		h = h*31 + orZero(hashValue, a, i)
-	}
-	return int(h&math.MaxInt32) % n
-}
-
 // orZero is f, but returns 0 for NULL.
 func orZero(f hashFunc, a arrow.Array, i int) int32 {
 	if vec.IsNull(a, i) {
