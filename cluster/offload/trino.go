@@ -4,14 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors/remote"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/deparse"
 	"github.com/winnowdb/winnow/planner/export"
+	"github.com/winnowdb/winnow/planner/parse"
 )
 
 // Trino returns e, a Trino or PrestoSQL with tables of Hive's connector, as an engine to offload queries to.
@@ -65,7 +66,7 @@ var timePrecision = regexp.MustCompile(`timestamp\(\d+\)`)
 
 // readTrino reads CREATE TABLE name (columns) WITH (properties).
 func readTrino(text string) (*Definition, error) {
-	w, err := words(text)
+	w, err := parse.Tokens(dialect.Athena, text)
 	if err != nil {
 		return nil, err
 	}
@@ -77,17 +78,17 @@ func readTrino(text string) (*Definition, error) {
 	d := &Definition{Format: map[string]string{}}
 	for _, c := range columns {
 		for i, w := range c {
-			if i > 1 && strings.EqualFold(w.text, "comment") {
+			if i > 1 && strings.EqualFold(w.Text, "comment") {
 				c = c[:i]
 				break
 			}
 		}
 		line := ""
 		for i, w := range c {
-			if i == 1 || i > 1 && !strings.Contains("(),", w.text) && !strings.HasSuffix(line, "(") {
+			if i == 1 || i > 1 && !strings.Contains("(),", w.Text) && !strings.HasSuffix(line, "(") {
 				line += " "
 			}
-			line += strings.ToLower(w.text)
+			line += strings.ToLower(w.Text)
 		}
 		line = timePrecision.ReplaceAllString(line, "timestamp")
 		d.Columns = append(d.Columns, line)
@@ -101,9 +102,9 @@ func readTrino(text string) (*Definition, error) {
 		}
 		value := ""
 		for _, w := range p[2:] {
-			value += w.text
+			value += w.Text
 		}
-		name := strings.ToLower(p[0].text)
+		name := strings.ToLower(p[0].Text)
 		if _, decides := trinoDefaults[name]; decides {
 			d.Format[name] = value
 		} else if name == "external_location" {
@@ -118,82 +119,14 @@ func readTrino(text string) (*Definition, error) {
 	return d, nil
 }
 
-// word is a name, a text or a sign of a statement.
-type word struct {
-	text    string // without quotes
-	literal bool   // it stood in quotes
-}
-
-// words cuts a statement of standard SQL into words.
-func words(text string) (out []word, err error) {
-	for i := 0; i < len(text); {
-		c := text[i]
-		switch {
-		case c <= ' ':
-			i++
-		case c == '\'' || c == '"':
-			value, end := quoted(text, i)
-			if end < 0 {
-				return nil, errors.New("a quote is not closed")
-			}
-			if n := len(out) - 2; c == '\'' && n >= 0 && out[n].text == "U" && out[n+1].text == "&" {
-				value, out = unescape(value), out[:n]
-			}
-			out, i = append(out, word{value, true}), end
-		case strings.IndexByte("(),=[]&;.", c) >= 0:
-			out, i = append(out, word{text: string(c)}), i+1
-		default:
-			end := i
-			for end < len(text) && text[end] > ' ' && strings.IndexByte(`(),=[]&;.'"`, text[end]) < 0 {
-				end++
-			}
-			out, i = append(out, word{text: text[i:end]}), end
-		}
-	}
-	return out, nil
-}
-
-// quoted returns the text in the quotes that begin at i, and where it ends; -1 if it does not.
-func quoted(text string, i int) (string, int) {
-	var b strings.Builder
-	for j := i + 1; j < len(text); j++ {
-		if text[j] != text[i] {
-			b.WriteByte(text[j])
-			continue
-		}
-		if j+1 == len(text) || text[j+1] != text[i] {
-			return b.String(), j + 1
-		}
-		b.WriteByte(text[i])
-		j++
-	}
-	return "", -1
-}
-
-// unescape reads the escapes of U&'\0009'.
-func unescape(text string) string {
-	var b strings.Builder
-	for i := 0; i < len(text); i++ {
-		if text[i] == '\\' && i+4 < len(text) {
-			if n, err := strconv.ParseUint(text[i+1:i+5], 16, 32); err == nil {
-				b.WriteRune(rune(n))
-				i += 4
-				continue
-			}
-		}
-		b.WriteByte(text[i])
-	}
-	return b.String()
-}
-
 // group returns the parts of the first list in parentheses, which commas separate, and what follows the list.
-func group(w []word) (parts [][]word, rest []word) {
+func group(w []parse.Token) (parts [][]parse.Token, rest []parse.Token) {
 	depth, from := 0, 0
 	for i, x := range w {
-		if x.literal {
+		if x.Quoted {
 			continue
 		}
-		switch x.text {
+		switch x.Text {
 		case "(", "[":
 			if depth++; depth == 1 {
 				from = i + 1

@@ -119,6 +119,11 @@ func (p *parser) hexString(n int) ast.Expr {
 	return &ast.Literal{Pos: p.from(start), Kind: ast.LitString, Text: string(b)}
 }
 
+// beginsUnicodeText reports whether three tokens are U&'…', without spaces between them.
+func beginsUnicodeText(u, and, text token) bool {
+	return u.is("u") && and.is("&") && and.start == u.end && text.kind == kString && text.start == and.end
+}
+
 // unicodeText parses U&'caf\00e9' [UESCAPE '#']. The escape comes before four hexadecimal digits, before + and six digits, or twice for itself.
 func (p *parser) unicodeText() ast.Expr {
 	start := p.here()
@@ -128,12 +133,23 @@ func (p *parser) unicodeText() ast.Expr {
 		p.next()
 		escape = p.next().text
 	}
+	text, ok := unescapeUnicode(t.text, escape)
+	if !ok {
+		p.failAt(t.span(), diag.Syntax, "%s is not followed by the number of a character", escape).
+			WithHint("write %[1]s00e9 or %[1]s+01f600, and %[1]s%[1]s for the escape itself", escape)
+		return nil
+	}
+	return &ast.Literal{Pos: p.from(start), Kind: ast.LitString, Text: text}
+}
+
+// unescapeUnicode decodes the inside of U&'…'. ok is false if an escape is invalid.
+func unescapeUnicode(s, escape string) (text string, ok bool) {
 	var b strings.Builder
-	for s := t.text; ; {
+	for {
 		before, rest, found := strings.Cut(s, escape)
 		b.WriteString(before)
 		if !found {
-			return &ast.Literal{Pos: p.from(start), Kind: ast.LitString, Text: b.String()}
+			return b.String(), true
 		}
 		if s, found = strings.CutPrefix(rest, escape); found {
 			b.WriteString(escape)
@@ -145,9 +161,7 @@ func (p *parser) unicodeText() ast.Expr {
 		}
 		code, err := strconv.ParseUint(s[:min(digits, len(s))], 16, 32)
 		if err != nil || len(s) < digits || !utf8.ValidRune(rune(code)) {
-			p.failAt(t.span(), diag.Syntax, "%s is not followed by the number of a character", escape).
-				WithHint("write %[1]s00e9 or %[1]s+01f600, and %[1]s%[1]s for the escape itself", escape)
-			return nil
+			return "", false
 		}
 		b.WriteRune(rune(code))
 		s = s[digits:]

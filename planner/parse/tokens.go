@@ -1,0 +1,37 @@
+package parse
+
+import (
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Token is a word, a number, a symbol, a string or a quoted name.
+type Token struct {
+	Text   string // as it was written, but a string is decoded, and a quoted name is decoded and in lower case
+	Quoted bool   // it is a string or a quoted name
+}
+
+// Tokens returns the tokens of sql without its comments. It is for statements of other engines, which Parse may refuse.
+func Tokens(d dialect.Dialect, sql string) ([]Token, error) {
+	all, err := lex(d, sql, false)
+	if err != nil {
+		return nil, err
+	}
+	var out []Token
+	for i := 0; all[i].kind != kEOF; i++ {
+		switch t := all[i]; {
+		case d.Literals && beginsUnicodeText(t, all[i+1], all[min(i+2, len(all)-1)]):
+			i += 2
+			text, ok := unescapeUnicode(all[i].text, `\`)
+			if !ok {
+				return nil, diag.At(all[i].span(), diag.Syntax, `\ is not followed by the number of a character`)
+			}
+			out = append(out, Token{text, true})
+		case t.kind == kString || t.kind == kQuoted:
+			out = append(out, Token{t.text, true})
+		default:
+			out = append(out, Token{Text: sql[t.start:t.end]})
+		}
+	}
+	return out, nil
+}
