@@ -112,12 +112,8 @@ func hiveType(t string) string {
 			return t
 		}
 		return "string"
-	case "varbinary":
-		return "binary"
-	case "real":
-		return "float"
-	case "integer":
-		return "int"
+	case "varbinary", "real", "integer":
+		return datatype.Keyword(name)
 	}
 	if strings.HasPrefix(name, "timestamp") {
 		if strings.HasSuffix(strings.ToLower(t), "with time zone") {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -87,54 +88,22 @@ func splitTypes(text string) []string {
 
 // Type returns the plain Arrow type that holds Hive's type name in a spreadsheet.
 func Type(name string) (arrow.DataType, error) {
-	name = strings.ToLower(strings.TrimSpace(name))
-	base, args, _ := strings.Cut(name, "(")
-	switch strings.TrimSpace(base) {
-	case "string", "varchar", "char":
-		return arrow.BinaryTypes.String, nil
-	case "boolean":
-		return arrow.FixedWidthTypes.Boolean, nil
-	case "tinyint":
-		return arrow.PrimitiveTypes.Int8, nil
-	case "smallint":
-		return arrow.PrimitiveTypes.Int16, nil
-	case "int", "integer":
-		return arrow.PrimitiveTypes.Int32, nil
-	case "bigint":
-		return arrow.PrimitiveTypes.Int64, nil
-	case "float":
-		return arrow.PrimitiveTypes.Float32, nil
-	case "double", "double precision":
-		return arrow.PrimitiveTypes.Float64, nil
-	case "date":
-		return arrow.FixedWidthTypes.Date32, nil
-	case "timestamp":
-		return &arrow.TimestampType{Unit: arrow.Microsecond}, nil
-	case "binary":
-		return arrow.BinaryTypes.Binary, nil
-	case "decimal", "numeric":
-		return decimalType(strings.TrimSuffix(args, ")"))
+	t, err := datatype.Parse(name)
+	if err != nil {
+		return nil, err
 	}
-	return nil, diag.Errorf(diag.Type, "a spreadsheet cannot hold type %q", name).WithHint("cast it to string")
-}
-
-// decimalType reads "p,s"; Hive's plain decimal is decimal(10,0).
-func decimalType(args string) (arrow.DataType, error) {
-	t := &arrow.Decimal128Type{Precision: 10}
-	if args == "" {
+	switch t.(type) {
+	case *arrow.StringType, *datatype.Varchar, *datatype.Char:
+		return arrow.BinaryTypes.String, nil
+	case *datatype.TimestampType:
+		return &arrow.TimestampType{Unit: arrow.Microsecond}, nil
+	case *arrow.BooleanType, *arrow.Date32Type, *arrow.BinaryType:
 		return t, nil
 	}
-	p, s, _ := strings.Cut(args, ",")
-	precision, err := strconv.Atoi(strings.TrimSpace(p))
-	scale := 0
-	if err == nil && s != "" {
-		scale, err = strconv.Atoi(strings.TrimSpace(s))
+	if datatype.IsNumeric(t) {
+		return t, nil
 	}
-	if err != nil || precision < 1 || precision > 38 || scale < 0 || scale > precision {
-		return nil, diag.Errorf(diag.Type, "decimal(%s) is not a type", args)
-	}
-	t.Precision, t.Scale = int32(precision), int32(scale)
-	return t, nil
+	return nil, diag.Errorf(diag.Type, "a spreadsheet cannot hold type %q", datatype.Name(t)).WithHint("cast it to string")
 }
 
 // Schema returns the Arrow schema of columns.

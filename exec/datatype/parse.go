@@ -9,14 +9,6 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-var simple = map[string]arrow.DataType{
-	"void": Void, "boolean": Bool, "tinyint": TinyInt, "smallint": SmallInt, "int": Int, "integer": Int, "bigint": BigInt,
-	"float": Float, "real": Float, "double": Double, "double precision": Double, "string": String, "binary": Binary, "date": Date, "json": JSON, "ipaddress": IPAddress,
-	"timestamp": Timestamp, "timestamp with local time zone": TimestampLTZ, "timestamplocaltz": TimestampLTZ,
-	"timestamp" + withZone: TimestampTZ, "time": Time, "time" + withZone: TimeTZ,
-	"interval_year_month": YearMonth, "interval_day_time": DayTime, "decimal": Decimal(10, 0), "numeric": Decimal(10, 0), "dec": Decimal(10, 0),
-}
-
 // MaxDepth is how deep types may nest.
 const MaxDepth = 64
 
@@ -97,7 +89,7 @@ func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 		return nil, diag.Errorf(diag.Limit, "types nest deeper than %d", MaxDepth)
 	}
 	name := strings.Join(strings.Fields(strings.ToLower(p.until("<>(),:"))), " ")
-	switch name {
+	switch hiveName(byName, name) {
 	case "array":
 		return p.array(depth)
 	case "map":
@@ -106,17 +98,19 @@ func (p *typeParser) parse(depth int) (arrow.DataType, error) {
 		return p.structType(depth)
 	case unionMark:
 		return p.union(depth)
-	case "decimal", "numeric", "dec", "varchar", "char", "character varying", "character", "timestamp", "time":
+	case "decimal", "varchar", "char", "timestamp", "time":
 		if p.accept('(') {
 			return p.params(name)
 		}
 	}
-	if t, ok := simple[name]; ok {
-		return t, nil
+	if t := byName[name]; t != nil && t.typ != nil {
+		return t.typ, nil
 	}
-	names := []string{"array", "map", "struct", unionMark, "varchar", "char"}
-	for n := range simple {
-		names = append(names, n)
+	var names []string
+	for n, t := range byName {
+		if t.typ != nil || n == t.hive {
+			names = append(names, n)
+		}
 	}
 	err := diag.Errorf(diag.Type, "no type %q", name)
 	err.Hint = diag.DidYouMean(name, names)
@@ -216,8 +210,8 @@ func (p *typeParser) params(name string) (arrow.DataType, error) {
 
 // Params returns the type called name with parameters n: decimal(p[,s]), varchar(n), char(n), or a timestamp or time with its digits of a second.
 func Params(name string, n []int) (arrow.DataType, error) {
-	switch name {
-	case "decimal", "numeric", "dec":
+	switch hiveName(byName, name) {
+	case "decimal":
 		if len(n) == 1 {
 			n = []int{n[0], 0}
 		}
@@ -225,12 +219,12 @@ func Params(name string, n []int) (arrow.DataType, error) {
 			return nil, diag.Errorf(diag.Type, "decimal takes a precision of 1 to %d and a scale of 0 to the precision", MaxPrecision)
 		}
 		return Decimal(n[0], n[1]), nil
-	case "varchar", "character varying":
+	case "varchar":
 		if len(n) != 1 || n[0] < 1 || n[0] > 65535 {
 			return nil, diag.Errorf(diag.Type, "varchar takes one length of 1 to 65535")
 		}
 		return &Varchar{N: n[0]}, nil
-	case "char", "character":
+	case "char":
 		if len(n) != 1 || n[0] < 1 || n[0] > 255 {
 			return nil, diag.Errorf(diag.Type, "char takes one length of 1 to 255")
 		}
@@ -239,7 +233,7 @@ func Params(name string, n []int) (arrow.DataType, error) {
 		if len(n) != 1 || n[0] < 0 || n[0] > MaxDigits {
 			return nil, diag.Errorf(diag.Type, "%s takes 0 to %d digits of a second", name, MaxDigits)
 		}
-		return WithDigits(simple[name], n[0]), nil
+		return WithDigits(byName[name].typ, n[0]), nil
 	}
 	return nil, diag.Errorf(diag.Type, "type %q takes no parameters", name)
 }

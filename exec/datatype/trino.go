@@ -9,41 +9,47 @@ import (
 // TrinoName returns the name of t in Trino and Athena: row(a integer, b varchar). sent: the name is for clients, which get intervals and untyped
 // NULLs as text.
 func TrinoName(t arrow.DataType, sent bool) string {
+	scalar := func(t arrow.DataType) string {
+		name := Name(t)
+		if sent && (name == "void" || strings.HasPrefix(name, "interval")) {
+			name = "string"
+		}
+		if known := byName[name]; known != nil && known.trino != "" {
+			return known.trino
+		}
+		return name
+	}
+	return TrinoNameFunc(t, scalar, func(field string) string { return field })
+}
+
+// TrinoNameFunc is TrinoName with the caller's names for the types that are not nested, and for the fields of rows. It returns "" if scalar does
+// for any part of t.
+func TrinoNameFunc(t arrow.DataType, scalar func(arrow.DataType) string, field func(name string) string) string {
+	var parts []string
+	complete := true
+	add := func(prefix string, part arrow.DataType) {
+		name := TrinoNameFunc(part, scalar, field)
+		parts, complete = append(parts, prefix+name), complete && name != ""
+	}
+	var kind string
 	switch t := t.(type) {
 	case *arrow.ListType:
-		return "array(" + TrinoName(t.Elem(), sent) + ")"
+		kind = "array"
+		add("", t.Elem())
 	case *arrow.MapType:
-		return "map(" + TrinoName(t.KeyType(), sent) + ", " + TrinoName(t.ItemType(), sent) + ")"
+		kind = "map"
+		add("", t.KeyType())
+		add("", t.ItemType())
 	case *arrow.StructType:
-		fields := make([]string, t.NumFields())
-		for i, f := range t.Fields() {
-			fields[i] = f.Name + " " + TrinoName(f.Type, sent)
+		kind = "row"
+		for _, f := range t.Fields() {
+			add(field(f.Name)+" ", f.Type)
 		}
-		return "row(" + strings.Join(fields, ", ") + ")"
-	}
-	_, declared := Digits(t)
-	switch name := Name(t); {
-	case declared:
-		return name
-	case name == "int":
-		return "integer"
-	case name == "float":
-		return "real"
-	case name == "string", sent && (name == "void" || strings.HasPrefix(name, "interval")):
-		return "varchar"
-	case name == "void":
-		return "unknown"
-	case name == "binary":
-		return "varbinary"
-	case name == "timestamp":
-		return "timestamp(3)"
-	case IsZoned(t):
-		return "timestamp(3) with time zone"
-	case name == "interval_year_month":
-		return "interval year to month"
-	case name == "interval_day_time":
-		return "interval day to second"
 	default:
-		return name
+		return scalar(t)
 	}
+	if !complete {
+		return ""
+	}
+	return kind + "(" + strings.Join(parts, ", ") + ")"
 }

@@ -85,24 +85,12 @@ func trinoIdentifier(name string) string {
 
 func trinoType(t arrow.DataType) string { return trinoTypeBy(t, trinoSimpleType) }
 
-// trinoTypeBy returns the name of t, in which simple names the types that are not nested.
+// trinoTypeBy returns the name of t, in which simple names the types that are not nested, or "" if Trino has no such type.
 func trinoTypeBy(t arrow.DataType, simple func(arrow.DataType) string) string {
-	switch t := t.(type) {
-	case *arrow.ListType:
-		return within("array(%s)", trinoTypeBy(t.Elem(), simple))
-	case *arrow.MapType:
-		return within("map(%s, %s)", trinoTypeBy(t.KeyType(), simple), trinoTypeBy(t.ItemType(), simple))
-	case *arrow.StructType:
-		fields := make([]string, t.NumFields())
-		for i, f := range t.Fields() {
-			if fields[i] = trinoTypeBy(f.Type, simple); fields[i] == "" || datatype.HasUnion(t) {
-				return ""
-			}
-			fields[i] = trinoIdentifier(f.Name) + " " + fields[i]
-		}
-		return "row(" + strings.Join(fields, ", ") + ")"
+	if datatype.HasUnion(t) {
+		return ""
 	}
-	return simple(t)
+	return datatype.TrinoNameFunc(t, simple, trinoIdentifier)
 }
 
 // trinoSimpleType returns the type that holds all values of t, which is not nested.

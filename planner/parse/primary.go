@@ -1,9 +1,12 @@
 package parse
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -68,7 +71,7 @@ func (p *parser) word() ast.Expr {
 			return p.interval()
 		}
 	case "u":
-		if p.d.Literals && n.is("&") && n.start == t.end && p.ahead(2).kind == kString && p.ahead(2).start == n.end {
+		if p.d.Literals && beginsUnicodeText(t, n, p.ahead(2)) {
 			return p.unicodeText()
 		}
 	case "case":
@@ -132,18 +135,17 @@ func (p *parser) typedLiteral(t token) ast.Expr {
 	return &ast.Literal{Pos: p.from(t.start), Kind: k, Text: s}
 }
 
-// castTypes are the types whose literals Trino writes as a name and a text, by winnow's names.
-var castTypes = map[string]string{
-	"tinyint": "tinyint", "smallint": "smallint", "int": "int", "integer": "int", "bigint": "bigint", "real": "float", "double": "double",
-	"boolean": "boolean", "varchar": "string", "decimal": "decimal", "ipaddress": "ipaddress", "ipprefix": "string", "uuid": "string",
-	"char": "char", "varbinary": "binary",
-}
+// literalTypes are the types whose literals Trino writes as the name of the type and a string.
+var literalTypes = strings.Fields("tinyint smallint int integer bigint real double boolean varchar decimal ipaddress ipprefix uuid char varbinary")
 
 // castLiteral reads BIGINT '7' and its like, or returns nil. DECIMAL '1.50' has as many digits as are written.
 func (p *parser) castLiteral(t token) ast.Expr {
-	typ := &ast.Type{Pos: ast.Pos(t.span()), Name: castTypes[t.text]}
-	if typ.Name == "" {
+	if !slices.Contains(literalTypes, t.text) {
 		return nil
+	}
+	typ := &ast.Type{Pos: ast.Pos(t.span()), Name: cmp.Or(datatype.Keyword(t.text), datatype.AthenaKeyword(t.text))}
+	if typ.Name == "varchar" { // it has no length
+		typ.Name = "string"
 	}
 	p.next()
 	text := &ast.Literal{Pos: ast.Pos(p.peek().span()), Kind: ast.LitString, Text: p.joined()}

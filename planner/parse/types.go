@@ -3,30 +3,14 @@ package parse
 import (
 	"strconv"
 
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// typeNames has the words that begin a type, with the name of the type in the tree.
-var typeNames = map[string]string{
-	"tinyint": "tinyint", "smallint": "smallint", "int": "int", "integer": "int", "bigint": "bigint", "long": "bigint",
-	"float": "float", "real": "float", "double": "double", "decimal": "decimal", "dec": "decimal", "numeric": "decimal",
-	"boolean": "boolean", "string": "string", "varchar": "varchar", "char": "char", "binary": "binary", "date": "date", "time": "time",
-	"timestamp": "timestamp", "timestamplocaltz": "timestamp with local time zone", "datetime": "timestamp", "void": "void",
-	"array": "array", "map": "map", "struct": "struct", "uniontype": "uniontype",
-	"row":                 "struct",
-	"interval_year_month": "interval_year_month", "interval_day_time": "interval_day_time",
-	"text": "string", "bool": "boolean", "blob": "binary", "varbinary": "binary", // as tools name them that make tables
-	"int2": "smallint", "int4": "int", "int8": "bigint", "float4": "float", "float8": "double", // PostgreSQL's and DuckDB's
-	"timestamptz": "timestamp with local time zone",
-}
-
-// queryTypes are those that only queries of Athena's dialect have.
-var queryTypes = map[string]string{"json": "json", "ipaddress": "ipaddress", "ipprefix": "string", "uuid": "string"}
-
 // isType reports whether a type may begin with t.
 func isType(t token) bool {
-	return t.kind == kWord && (typeNames[t.text] != "" || t.text == "interval")
+	return t.kind == kWord && (datatype.Keyword(t.text) != "" || t.text == "interval")
 }
 
 // typ reads a type.
@@ -40,9 +24,9 @@ func (p *parser) typ() *ast.Type {
 		return p.intervalType(start)
 	}
 	word := p.peek()
-	t := &ast.Type{Name: typeNames[word.text]}
+	t := &ast.Type{Name: datatype.Keyword(word.text)}
 	if p.d.Literals && t.Name == "" {
-		t.Name = queryTypes[word.text]
+		t.Name = datatype.AthenaKeyword(word.text)
 	}
 	if word.kind != kWord || t.Name == "" {
 		p.unknownType(word)
@@ -115,10 +99,6 @@ func (p *parser) unknownType(t token) {
 		p.unexpected("a type")
 		return
 	}
-	names := make([]string, 0, len(typeNames))
-	for n := range typeNames {
-		names = append(names, n)
-	}
 	e := p.failAt(t.span(), diag.Type, "expected a type, found %s", p.found(t))
 	switch t.text {
 	case "clob", "nvarchar", "uuid", "json":
@@ -128,7 +108,7 @@ func (p *parser) unknownType(t token) {
 	case "serial", "unsigned":
 		e.Hint = elsewhere + "bigint"
 	default:
-		e.Hint = diag.DidYouMean(t.text, names)
+		e.Hint = diag.DidYouMean(t.text, datatype.Keywords())
 	}
 }
 
@@ -146,7 +126,7 @@ func (p *parser) typeParam() int {
 func (p *parser) structField() ast.StructField {
 	start := p.here()
 	f := ast.StructField{Name: p.afterDot()}
-	if !p.accept(":") && !isType(p.peek()) && queryTypes[p.peek().text] == "" { // Trino has no colon
+	if !p.accept(":") && !isType(p.peek()) && datatype.AthenaKeyword(p.peek().text) == "" { // Trino has no colon
 		p.expect(":")
 	}
 	f.Type = p.typ()
