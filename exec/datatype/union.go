@@ -21,12 +21,17 @@ func Union(members ...arrow.DataType) arrow.DataType {
 }
 
 // UnionMembers returns the fields of the members of t; false if it is not a uniontype.
-func UnionMembers(t arrow.DataType) ([]arrow.Field, bool) {
+func UnionMembers(t arrow.DataType) (members []arrow.Field, ok bool) {
 	s, ok := t.(*arrow.StructType)
-	if !ok || s.NumFields() == 0 || s.Field(0).Metadata.FindKey(unionMark) < 0 {
+	if !ok || !isUnion(s) {
 		return nil, false
 	}
 	return s.Fields()[1:], true
+}
+
+// isUnion reports whether t stores a union. Unlike UnionMembers, it allocates nothing.
+func isUnion(t *arrow.StructType) bool {
+	return t.NumFields() > 0 && t.Field(0).Metadata.FindKey(unionMark) >= 0
 }
 
 // HasUnion reports whether t is a uniontype or has one inside. Such values cannot be compared or written.
