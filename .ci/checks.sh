@@ -8,6 +8,7 @@ bin=build:winnow
 torture=build:winnow-torture
 hosts="$bin program:ip"
 java="$bin program:javac program:mvn"
+offload="$java bench:generator bench:tpc"
 browser="$bin program:chromium"
 
 stage style
@@ -35,7 +36,7 @@ check web_ui "$browser" 'integration web_ui' 'the web UI in Chromium'
 check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge values, restarts and a proxy'
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
-check sessions "$bin" 'suite sessions' 'the cases of statements that go test does not run'
+check sessions "$bin clients:base program:openssl" 'suite sessions' 'the cases of statements that go test does not run'
 check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'
 check torture_replaced $torture 'torture replaced-objects 50' 'an object that is replaced during a read is never mixed'
 check torture_messages $torture 'torture malformed-messages 20000' 'a server survives random bytes on its ports'
@@ -62,24 +63,24 @@ check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet f
 
 stage heavy
 check race program:gcc race 'go test with the race detector'
-check offload_hive "$java server:hive_server clients:base" 'offload hive hive_server' 'queries offloaded to Hive have the same results'
-check offload_trino "$java server:presto" 'offload trino presto' 'queries offloaded to Trino have the same results, also with faults'
-check offload_spark "$java clients:spark jars:hive-json" 'offload spark hive_clients' 'queries and tables in Spark have the same results'
+check offload_hive "$offload server:hive_server clients:base" 'offload hive hive_server' 'queries offloaded to Hive have the same results'
+check offload_trino "$offload server:presto" 'offload trino presto' 'queries offloaded to Trino have the same results, also with faults'
+check offload_spark "$offload clients:spark jars:hive-json" 'offload spark hive_clients' 'queries and tables in Spark have the same results'
 check metastore "$java jars:metastore jars:metastore3 clients:spark" 'integration metastore' 'Hive metastores 4, 3 and 2, with an outage'
 check metastore_engines "$java server:hive_server server:presto clients:spark jars:hive3-client" 'integration metastore_engines 4' 'tables shared with Presto, Spark and Hive'
 check kerberos "$java $hosts program:kadmin.local jars:hdfs jars:metastore" 'integration kerberos' 'HDFS and a metastore with Kerberos'
 check fuzz '' '.ci/fuzz 3s' 'every fuzz target, briefly'
 check hive_suite "$bin" 'suite hive_suite' "Hive's own query tests (external data)"
 check random_tests '' random_tests 'the random Go tests, with more cases'
-check real_servers "$java server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
+check real_servers "$java bench:generator server:s3 jars:hdfs jars:flight-jdbc clients:base program:soffice" \
   'python3 .ci/bench/small.py "$winnow" "$scratch"; .ci/integration/real_servers.sh "$winnow" "$scratch"' "the benchmark's queries, then real S3, HDFS and Flight SQL clients"
 check hive_clients "$java server:hive_clients" 'integration hive_clients' 'beeline, hive-jdbc, PyHive and impyla'
 check torture_schedulers $torture 'torture killed-schedulers 12' 'scheduled reports write their rows once despite kills'
 check torture_writes $torture 'torture killed-writes 60' 'killed writers tear and lose nothing'
 check torture_history $torture 'torture history 200' 'random changes to tables, compared with a model'
 check torture_caches $torture 'torture caches 10000' 'random queries with and without caches'
-check inference "$bin" 'suite inference' "schema inference on other people's files (external data)"
-check tpc "$bin" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
+check inference "$bin" 'suite inference' "schema inference (partly external data)"
+check tpc "$bin bench:tpc" 'python3 .ci/bench/tpc_check.py "$winnow" "$scratch"' 'the results of TPC-H and TPC-DS'
 check dbt "$bin venv:dbt" 'integration dbt_project "$(venv dbt)/dbt"' 'a dbt project with the Trino adapter'
 check adbc_validation "$bin" 'integration adbc_validation' "Arrow's ADBC validation suite"
 check sqlfuzz "$bin venv:peers" 'use_venv peers; integration sqlfuzz --seconds 60' 'random queries, compared with DuckDB and with their variants'

@@ -11,9 +11,6 @@ import sys
 
 import workload
 
-# The integration tests use these names and prepare.
-SETS, ASK_AGAIN, WORK_OUT, question = workload.LOG_SETS, workload.NO_CACHES, workload.NO_RESULT_CACHE, workload.query
-
 
 def prepare(winnow: str, work: str, size: str, form: str, sets: str) -> tuple[str, str]:
     """Creates the log data and a warehouse with its tables in work, once, and returns both folders."""
@@ -29,7 +26,7 @@ def main() -> int:
         sys.exit(__doc__)
     winnow, passed, failed = os.path.abspath(sys.argv[1]), 0, 0
     for form in ("plain", "gz"):
-        _, warehouse = prepare(winnow, sys.argv[2], "small", form, SETS)
+        _, warehouse = prepare(winnow, sys.argv[2], "small", form, workload.LOG_SETS)
         for name in workload.LOG_QUERIES:
             wrong = workload.mismatch(workload.execute(winnow, warehouse, [workload.query(name)])[0], name, "small")
             print(f"{form:5} {name} {wrong or 'ok'}")

@@ -19,11 +19,6 @@ QUERIES = {"h": 22, "ds": 99}
 TOLERANCE = 1e-4  # Hive rounds averages and quotients of decimals to a fixed scale.
 
 
-def peer(_work):
-    """Returns the interpreter that can run tpc.py. The integration tests call it."""
-    return workload.python("tpc")
-
-
 def start_node(stack, winnow, scratch, name, flags):
     """Starts a node that is stopped with the stack, and returns its addresses."""
     ready, log = Path(scratch, name + ".json"), Path(scratch, name + ".log")

@@ -30,7 +30,7 @@ ROOT = Path(__file__).resolve().parents[2]
 HOSTS = {"db1": "10.79.0.1", "db2": "10.79.0.2", "db3": "10.79.0.3"}
 PASSWORD = "the reader's"
 SERVER = re.compile(r"^winnow (serve|ui)\b(?!.*--print-config)")
-# Commands that this script does not run, by how they begin, and the check of .ci/run that does. A measurement has none: it takes an hour.
+# Commands that this script does not run, by how they begin, and the check that does. The benchmark has none, because it takes an hour.
 ELSEWHERE = {
     "go run ./cmd/winnow demo": "readme",
     "go test ./...": "readme",
@@ -39,10 +39,7 @@ ELSEWHERE = {
     "curl http": "python_clients",
     "kinit ": "kerberos",
     "winnow serve --kerberos-keytab": "kerberos",
-    ".ci/bench": "",
-    ".ci/tests/cache_speed.py": "",
-    "BENCH/wide/": "",
-    "WINNOW_SHARED=FOLDER .ci/tests/s3_speed.py": "",
+    ".ci/bench/run": "",
 }
 # The reader's tables, which pages ask without making them.
 TABLES = """

@@ -20,7 +20,7 @@ from pathlib import Path
 
 from offload_expressions import Row, same
 from support import engines
-from support.bench import FOLDER, small, tpc_check
+from support.bench import small, workload
 
 
 def estimates(here: engines.Winnow, rows: list[Row]) -> list[str]:
@@ -82,12 +82,9 @@ def main() -> int:
     args = parser.parse_args()
     os.makedirs(args.work, exist_ok=True)
     with locked(args.work):
-        python = tpc_check.peer(args.work)
-        data = os.path.join(args.work, "tpch-0.01")
-        if not os.path.exists(os.path.join(data, "ddl.sql")):
-            subprocess.run([python, str(FOLDER / "tpc.py"), "make", "--suite", "h", "--sf", "0.01", "--out", data], check=True)
-        _, of_logs = small.prepare(args.winnow, args.work, "small", "plain", small.SETS)
-        logs = [(name, small.question(name)) for name in (f"q{n:02}" for n in range(1, 17))]
+        data = workload.tpc_data(os.path.join(args.work, "tpch-0.01"), "h", "0.01")
+        _, of_logs = small.prepare(args.winnow, args.work, "small", "plain", workload.LOG_SETS)
+        logs = [(name, workload.query(name)) for name in workload.LOG_QUERIES]
         warehouse = os.path.join(args.work, "warehouse-tpch")
         if not os.path.exists(warehouse):
             maker = engines.Winnow(args.winnow, warehouse)
@@ -95,8 +92,7 @@ def main() -> int:
                 if statement.strip():
                     maker.rows(statement)
             maker.close()
-    queries = [(name, small.question(name)) for name in ("h01", "h03", "h06", "h09", "h18")]
-    queries += [(f"TPC-H {path.stem}", path.read_text().strip().rstrip(";")) for path in sorted(Path(data, "queries").glob("*.sql"))]
+    queries = [(f"TPC-H {path.stem}", path.read_text().strip().rstrip(";")) for path in sorted(Path(data, "queries").glob("*.sql"))]
     with engines.start(args.engine) as engine:
         right = [ask(args.winnow, engine, of_logs, logs), ask(args.winnow, engine, warehouse, queries)]
     return 0 if all(right) else 1

@@ -13,7 +13,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from support.bench import small
+from support.bench import small, workload
 from support.serving import Server
 
 QUERIES = ",".join(f"q{n:02d}" for n in range(1, 17))
@@ -68,7 +68,7 @@ def main() -> int:
     parser.add_argument("--queries", default=QUERIES)
     args = parser.parse_args()
     winnow, work = os.path.abspath(args.winnow), Path(args.work).resolve()
-    _, warehouse = small.prepare(winnow, str(work), "small", "plain", small.SETS)
+    _, warehouse = small.prepare(winnow, str(work), "small", "plain", workload.LOG_SETS)
     secrets = work / "secrets"
     if not secrets.exists():
         secrets.mkdir()
@@ -89,7 +89,7 @@ def main() -> int:
         sums = dict.fromkeys(sides, 0.0)
         print("| query | " + " | ".join(sides) + " | secured over plain | plain again over plain |\n|---|" + "---|" * (len(sides) + 2))
         for query in args.queries.split(","):
-            sql = small.question(query)
+            sql = workload.query(query)
             runs: dict[str, list[float]] = {name: [] for name in sides}
             answers = {side.ask(sql)[1] for side in sides.values()}  # warm
             if len(answers) != 1:

@@ -24,7 +24,7 @@ import sys
 import tempfile
 import time
 
-from support.bench import small
+from support.bench import workload
 
 NUM, STR, DATE, TIME, BOOL = "num", "str", "date", "time", "bool"
 COLUMNS = [("i", "int", NUM), ("j", "int", NUM), ("l", "bigint", NUM), ("x", "double", NUM), ("m", "decimal(8,2)", NUM),
@@ -37,7 +37,7 @@ class Engine:
     """A winnow process in machine mode."""
 
     def __init__(self, winnow, warehouse, *flags):
-        self.command = [winnow, "sql", "--stdio-json", "--quiet", *small.WORK_OUT, "--warehouse", warehouse, *flags]
+        self.command = [winnow, "sql", "--stdio-json", "--quiet", *workload.NO_RESULT_CACHE, "--warehouse", warehouse, *flags]
         self.start()
 
     def start(self):

@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 from support import nodes
-from support.bench import small
+from support.bench import workload
 
 COLUMNS = """ts timestamp, request_id string, ip string, user_id bigint, method string, url string, status int, bytes bigint,
 latency_ms double, referrer string, user_agent string, dims map<string,string>"""
@@ -28,7 +28,7 @@ QUERIES = [
 
 def engine(winnow: str, place: list[str], statements: list[str]) -> list[list[list[str]]]:
     lines = "".join(json.dumps({"sql": s}) + "\n" for s in statements)
-    run = subprocess.run([winnow, "sql", "--stdio-json", *small.ASK_AGAIN, *place], input=lines, stdout=subprocess.PIPE, text=True, check=True)
+    run = subprocess.run([winnow, "sql", "--stdio-json", *workload.NO_CACHES, *place], input=lines, stdout=subprocess.PIPE, text=True, check=True)
     answers = [json.loads(line) for line in run.stdout.splitlines()]
     for sql, a in zip(statements, answers):
         if "error" in a:

@@ -64,6 +64,13 @@ need_program() {
   command -v "$1"
 }
 
+need_bench() {
+  case $1 in
+    generator) PYTHONPATH=.ci/bench python3 -c 'import workload; workload.go_program("generator")' ;;
+    tpc) PYTHONPATH=.ci/bench python3 -c 'import workload; workload.python("tpc")' ;;
+  esac
+}
+
 need_server() { ".ci/servers/$1.sh" install; }
 need_jars() { .ci/servers/jars.sh "$1"; }
 need_clients() { .ci/servers/py.sh install "$1"; }

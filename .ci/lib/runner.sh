@@ -57,6 +57,7 @@ begin_run() {
   local caches=${XDG_CACHE_HOME:-$HOME/.cache}
   GOCACHE=$(go env GOCACHE)
   export GOCACHE PIP_CACHE_DIR=${PIP_CACHE_DIR:-$caches/pip} STATICCHECK_CACHE=${STATICCHECK_CACHE:-$caches/staticcheck}
+  export WINNOW_BENCH_CACHE=${WINNOW_BENCH_CACHE:-$caches/winnow-bench}
   unset WINNOW_CACHE WINNOW_CACHE_DIR WINNOW_CACHE_BYTES WINNOW_REAL_NAME
 }
 
@@ -107,8 +108,8 @@ prepare_needs() {
   while read -r need; do
     case $need in
       '') ;;
-      build:* | tool:* | server:s3) go+=("$need") ;;
-      venv:*) python+=("$need") ;;
+      build:* | tool:* | server:s3 | bench:generator) go+=("$need") ;;
+      venv:* | bench:tpc) python+=("$need") ;;
       program:*) system+=("$need") ;;
       *) servers+=("$need") ;;
     esac

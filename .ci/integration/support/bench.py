@@ -4,7 +4,6 @@ import importlib
 import sys
 from pathlib import Path
 
-FOLDER = Path(__file__).resolve().parents[2] / "bench"
-sys.path.append(str(FOLDER))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "bench"))
 small = importlib.import_module("small")
-tpc_check = importlib.import_module("tpc_check")
+workload = importlib.import_module("workload")
