@@ -118,16 +118,14 @@ func (f *serveFlags) check(s *configfile.Settings) error {
 	}
 	f.cfg.Engine = f.engine.WithDefaults()
 	f.cfg.Engine.Slots = f.engine.Slots // as given, so that a negative number is refused
-	var unread error
 	if ldap := &f.cfg.Security.LDAP; len(ldap.Servers) > 0 && ldap.Account != "" {
-		ldap.Password, unread = engineflags.Password("--ldap-password-file", f.ldapPasswordFile, "WINNOW_LDAP_PASSWORD")
-	}
-	f.cfg.Check(func(flag string, err error) {
-		if flag == "ldap-url" && unread != nil {
-			err = unread // the reason why the password is missing
+		var err error
+		if ldap.Password, err = engineflags.Password("--ldap-password-file", f.ldapPasswordFile, "WINNOW_LDAP_PASSWORD"); err != nil {
+			s.Refuse("ldap-url", err)
+			ldap.Account = "" // so that Check does not report the missing password again
 		}
-		s.Refuse(flag, err)
-	})
+	}
+	f.cfg.Check(s.Refuse)
 	if err := s.Err(); err != nil {
 		return &usageError{err}
 	}

@@ -182,18 +182,18 @@ func TestLDAPSearch(t *testing.T) {
 	}
 }
 
-func TestDirectoryCheck(t *testing.T) {
+func TestLDAPCheck(t *testing.T) {
 	right := LDAPConfig{Servers: []string{"ldaps://dc1.corp.example"}, Base: "dc=corp", UserFilter: DefaultUserFilter, GroupFilter: DefaultGroupFilter}
 	for what, change := range map[string]func(*LDAPConfig){
-		"":                              func(*LDAPConfig) {},
-		"--ldap-url":                    func(d *LDAPConfig) { d.Servers = []string{"dc1.corp.example"} },
-		"where are the users":           func(d *LDAPConfig) { d.Base = "" },
-		"no distinguished name":         func(d *LDAPConfig) { d.UserDN = "{user}" },
-		"--ldap-user-filter":            func(d *LDAPConfig) { d.UserFilter = "uid={user}" },
-		"--ldap-group-filter":           func(d *LDAPConfig) { d.GroupFilter = "(member={dn}" },
-		"--ldap-account":                func(d *LDAPConfig) { d.Account = "cn=reader" },
-		"--ldap-ca":                     func(d *LDAPConfig) { d.CA = "none.pem" },
-		"is no distinguished name with": func(d *LDAPConfig) { d.UserDN = "uid=user,dc=corp" },
+		"":                                 func(*LDAPConfig) {},
+		"--ldap-url":                       func(d *LDAPConfig) { d.Servers = []string{"dc1.corp.example"} },
+		"where are the users":              func(d *LDAPConfig) { d.Base = "" },
+		"not a distinguished name":         func(d *LDAPConfig) { d.UserDN = "{user}" },
+		"--ldap-user-filter":               func(d *LDAPConfig) { d.UserFilter = "uid={user}" },
+		"--ldap-group-filter":              func(d *LDAPConfig) { d.GroupFilter = "(member={dn}" },
+		"--ldap-account":                   func(d *LDAPConfig) { d.Account = "cn=reader" },
+		"--ldap-ca":                        func(d *LDAPConfig) { d.CA = "none.pem" },
+		"is not a distinguished name with": func(d *LDAPConfig) { d.UserDN = "uid=user,dc=corp" },
 	} {
 		d := LDAPConfig{Servers: right.Servers, Base: right.Base, UserFilter: right.UserFilter, GroupFilter: right.GroupFilter}
 		change(&d)
