@@ -10,7 +10,7 @@ import (
 // Run identifies an INSERT that can be repeated: after a lost response, or because the process was killed. A Handler adds the rows of a Run to a
 // target only once, however often any process calls Append with it. The zero value is an INSERT that is not repeated.
 //
-// A scheduler calls coord.Conn.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If it is
+// A scheduler calls sessions.Session.BeginRun before the first statement of a run, and marks the run as done when its statements have succeeded. If it is
 // killed in between, the statements run again, and those whose rows have arrived add nothing.
 type Run struct {
 	// ID is the same for all attempts. Scheduled runs have a series and a number that grows in it, such as "k7qz-58"; other

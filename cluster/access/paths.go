@@ -110,7 +110,7 @@ func (c *Checker) checkPaths(ctx context.Context, st ast.Statement) error {
 		return nil
 	}
 	if !fixed {
-		return denied(st, "a path that is not a plain text is refused, since it cannot be checked").WithHint("write the path itself")
+		return denied(st, "a path that is not a string literal is refused, since it cannot be checked").WithHint("write the path itself")
 	}
 	for _, p := range all {
 		if err := c.checkNamedPath(ctx, r, p); err != nil {
@@ -184,7 +184,7 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	if r == nil || r.Admin() {
 		return nil
 	}
-	partlyHidden := denied(p.at, "a table lies there that you may not see all of")
+	partlyHidden := denied(p.at, "the path is refused, because it holds a table that you may not see all of")
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {
 		return partlyHidden
 	}
@@ -209,7 +209,7 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 		if err != nil {
 			return err
 		}
-		return denied(p.at, "%s has no right to remove rows of %s, which lies there", r.User(), owners[protected].Table.FullName())
+		return denied(p.at, "%s has no right to remove rows of %s, which is stored there", r.User(), owners[protected].Table.FullName())
 	}
 	return nil
 }

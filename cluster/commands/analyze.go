@@ -22,7 +22,7 @@ import (
 const rawColumn = "$raw"
 
 // Analyze runs ANALYZE TABLE. Only FOR COLUMNS has work to do. Scripts for Hive run it on tables of every kind and do not depend on its effect,
-// so what keeps it from building statistics is a warning.
+// so a failure to build statistics is only a warning.
 func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, err error) {
 	env, err := s.Env(ctx)
 	if err != nil {

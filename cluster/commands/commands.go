@@ -1,5 +1,5 @@
 // Package commands runs the statements that change the catalog or write files: DDL, INSERT, DELETE, LOAD DATA, exports, ANALYZE and GRANT.
-// Each is one transaction. The coordinator checks privileges first, and runs the plans.
+// A change is one transaction. The coordinator checks privileges first, and runs the plans.
 //
 // Read Statement first, then transaction.
 package commands

@@ -82,7 +82,7 @@ func (s *statement) explainRoute(ctx context.Context, st *ast.Explain, n logical
 	return append([]string{"runs in " + r.Engine.Name() + ": " + r.Why}, splitLines(s.Tracked.Secrets().SQL(r.SQL))...), nil, nil
 }
 
-// profile runs p and returns a page of what it did.
+// profile runs p and returns its profile as an HTML page.
 func (s *statement) profile(ctx context.Context, st *ast.Explain, p *planner.Planned) (string, error) {
 	sum, err := s.measure(ctx, p)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // admit makes all checks that need no data, and then waits for a slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
-		return diag.Errorf(diag.Denied, "TRANSFORM runs commands and is off").WithHint("start winnow with --allow-transform")
+		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running commands is turned off").WithHint("start winnow with --allow-transform")
 	}
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
@@ -103,7 +103,7 @@ func (s *Statement) warnTwice(scan *logical.Scan) {
 func (s *Statement) warnStale(t *catalog.Table) {
 	if s.executor.metastore != nil && t.Catalog != "" {
 		if age := s.executor.metastore.Old(t); age > 0 {
-			s.Warn(fmt.Sprintf("the metastore does not answer: %s is read as it was %s ago", t.FullName(), age.Round(time.Second)))
+			s.Warn(fmt.Sprintf("the metastore does not respond: %s is read as it was %s ago", t.FullName(), age.Round(time.Second)))
 		}
 	}
 }

@@ -66,7 +66,7 @@ type CachedCatalog interface {
 	Refresh(t *catalog.Table)
 }
 
-// broadcastPart: a table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
+// A table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
 // New returns an executor for the warehouse that has this trash. metastore may be nil.

@@ -85,7 +85,7 @@ func arrayOfRows(schema *arrow.Schema, columns [][]arrow.Array, rows int) (*expr
 	return expr.NewLiteral(a, list, diag.Span{})
 }
 
-// firstParts runs the parts of a plan whose values the optimiser asks for.
+// firstParts runs the parts of a plan whose values the optimiser needs.
 type firstParts struct {
 	s      *Statement
 	plans  []logical.Node  // of the parts whose values are in the plan
@@ -93,7 +93,7 @@ type firstParts struct {
 	failed error           // of the first part that has failed
 }
 
-// row implements optimize.Env.Row. A part that stays in the plan runs again there, so its counts and warnings are dropped.
+// row implements optimize.Env.Row. A part that stays in the plan runs again there, so its metrics and warnings are dropped.
 func (f *firstParts) row(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error) {
 	part := *f.s
 	part.isPart, part.continues, part.Warnings, part.Stats = true, true, nil, &winnowpb.Stats{}

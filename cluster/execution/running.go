@@ -49,7 +49,7 @@ func (r *runningRows) run(ctx context.Context) {
 		r.query.Store(r.s.newQuery(r.plan, listing.Once(ctx, r.s.executor.Set), nil))
 		err = r.query.Load().Run(ctx, emit)
 	}
-	if r.s.remote != nil { // what another engine has read counts for the next query: its error says nothing of this one
+	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
 	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends at once
@@ -59,7 +59,7 @@ func (r *runningRows) run(ctx context.Context) {
 	r.ended <- r.s.executor.Engines.WithOffloadHint(err)
 }
 
-// send hands a batch to the reader of the rows.
+// send passes a batch to the reader of the rows.
 func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 	r.begun = true
 	n := rec.NumRows()

@@ -30,9 +30,9 @@ type PartitionSize struct {
 // maxListedPartitions is the most partitions that are listed. They are the last ones, which for logs are the latest.
 const maxListedPartitions = 24 * 92
 
-// PartitionSizes describes the files in the last partitions of a table, up to most; 0: as many as it can.
+// PartitionSizes describes the files in the last partitions of a table, up to limit; 0: as many as it can.
 // The result is empty for views and for tables with a handler.
-func (b Browser) PartitionSizes(ctx context.Context, database, table string, most int64) ([]PartitionSize, error) {
+func (b Browser) PartitionSizes(ctx context.Context, database, table string, limit int64) ([]PartitionSize, error) {
 	snap, t, err := b.withFiles(ctx, database, table)
 	out := []PartitionSize{}
 	if err != nil || t == nil {
@@ -41,15 +41,15 @@ func (b Browser) PartitionSizes(ctx context.Context, database, table string, mos
 	set := listing.Once(ctx, b.Set)
 	src := &winnowpb.ScanSource{Table: t.FullName(), Partitions: []*winnowpb.PartitionDir{{Location: t.Location}}, Recursive: true}
 	if t.IsPartitioned() {
-		if most <= 0 || most > maxListedPartitions {
-			most = maxListedPartitions
+		if limit <= 0 || limit > maxListedPartitions {
+			limit = maxListedPartitions
 		}
-		rec, err := b.partitions(ctx, set, t, &folderWalk{t: t, most: int(most)/24 + 1, latest: true})
+		rec, err := b.partitions(ctx, set, t, &folderWalk{t: t, limit: int(limit)/24 + 1, latest: true})
 		if err != nil {
 			return nil, err
 		}
 		defer rec.Release()
-		last := rec.NewSlice(max(0, rec.NumRows()-most), rec.NumRows())
+		last := rec.NewSlice(max(0, rec.NumRows()-limit), rec.NumRows())
 		defer last.Release()
 		src.Partitions, src.Recursive = nil, false
 		for _, p := range catalog.Specs(t, last) {
@@ -83,7 +83,7 @@ type Folder struct {
 	Bytes *int64 `json:"bytes,omitempty"` // nil: not known
 }
 
-// Limits of a SizeEstimate, which is made for each table in sight: a bucket of any size answers it with a few dozen requests.
+// Limits of a SizeEstimate, which is made for each table that the web UI shows. It takes a few dozen requests in a bucket of any size.
 const (
 	maxUnsampled     = 64    // partitions that are all listed
 	samplePartitions = 16    // partitions that are listed if there are more
@@ -137,7 +137,7 @@ func (b Browser) estimate(ctx context.Context, snap *catalog.Snapshot, t *catalo
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	set := listing.Once(ctx, b.Set)
-	w := &folderWalk{t: t, within: catalog.ParsePartitionName(folder), most: maxWalked, scale: 1}
+	w := &folderWalk{t: t, within: catalog.ParsePartitionName(folder), limit: maxWalked, scale: 1}
 	out := &SizeEstimate{Folders: []Folder{}}
 	var starts []int // the first partition of each folder
 	src := &winnowpb.ScanSource{Table: t.FullName(), Partitions: []*winnowpb.PartitionDir{{Location: t.Location}}, Recursive: true, Links: t.Format.Links()}
@@ -203,9 +203,9 @@ func (b Browser) estimate(ctx context.Context, snap *catalog.Snapshot, t *catalo
 type folderWalk struct {
 	t      *catalog.Table
 	within []catalog.Value
-	most   int     // folders of each level that are listed, but of the last one
+	limit  int     // folders of each level that are listed, but of the last one
 	latest bool    // the last ones are, else some that stand for all
-	scale  float64 // how many partitions one stands for
+	scale  float64 // how many partitions each listed one represents
 	next   *SizeEstimate
 }
 
@@ -228,18 +228,18 @@ func (w *folderWalk) prune(ctx context.Context, keys arrow.Record) ([]bool, erro
 			w.next.Folders = append(w.next.Folders, Folder{Name: w.t.FolderName(keys, i, level-1)})
 		}
 	}
-	if level == len(w.t.Partition) || len(rows) <= w.most {
+	if level == len(w.t.Partition) || len(rows) <= w.limit {
 		return keep, nil
 	}
 	clear(keep)
 	if w.latest {
-		for _, i := range rows[len(rows)-w.most:] {
+		for _, i := range rows[len(rows)-w.limit:] {
 			keep[i] = true
 		}
 		return keep, nil
 	}
-	w.scale *= float64(len(rows)) / float64(w.most)
-	for _, i := range spread(len(rows), w.most) {
+	w.scale *= float64(len(rows)) / float64(w.limit)
+	for _, i := range spread(len(rows), w.limit) {
 		keep[rows[i]] = true
 	}
 	return keep, nil

@@ -77,7 +77,9 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 }
 
 // skipped returns what the scan of src would skip of the files in f.
-func (l *Lister) skipped(ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found) (skipping.Skipped, error) {
+func (l *Lister) skipped(
+	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found,
+) (skipping.Skipped, error) {
 	n := dispatch.ScanNode(stage, src)
 	scan, err := skipping.New(ctx, skip, stage, src, n)
 	if err != nil || !scan.Decides() {

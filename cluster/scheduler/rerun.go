@@ -81,7 +81,7 @@ func connectFor(c *coord.Coordinator, q *schedule.Query, overrides map[string]st
 func requireAdmin(ctx context.Context, conn *coord.Conn) error {
 	admin, err := conn.Admin(ctx)
 	if err == nil && !admin {
-		return diag.Errorf(diag.Denied, "scheduled queries are for administrators")
+		return diag.Errorf(diag.Denied, "only administrators may run a scheduled query again")
 	}
 	return err
 }

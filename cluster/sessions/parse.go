@@ -86,7 +86,7 @@ func (s *Session) Substitute(sql string) (string, error) {
 func (s *Session) mayReadProcess(space string) error {
 	admin, err := s.cfg.Admin(context.Background())
 	if err == nil && !admin {
-		err = diag.Errorf(diag.Denied, "${%s:…} reads the server's process: only administrators may", space)
+		err = diag.Errorf(diag.Denied, "${%s:…} is refused: only administrators may read variables of the server's process", space)
 	}
 	return err
 }

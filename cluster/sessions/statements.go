@@ -98,7 +98,7 @@ func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	defer s.mu.Unlock()
 	switch open := s.inTransaction; {
 	case st.Verb == ast.Start && open:
-		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "a transaction is open already").WithHint("end it with COMMIT or ROLLBACK")
+		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "a transaction cannot be started, because one is open already").WithHint("end it with COMMIT or ROLLBACK")
 	case st.Verb == ast.Rollback && !open:
 		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "no transaction is open, and what statements have written is committed")
 	case st.Verb == ast.Commit && !open && !st.IfOpen:

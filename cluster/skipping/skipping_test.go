@@ -263,7 +263,7 @@ func TestAnalyzeWarnsIfNothingIsKept(t *testing.T) {
 	})
 	r.logs()
 	_, sum := r.run(r.cached, "analyze table t compute statistics for columns n")
-	if got := strings.Join(sum.Stats.Warnings, "\n"); !strings.Contains(got, "6 files of default.t were not kept") {
+	if got := strings.Join(sum.Stats.Warnings, "\n"); !strings.Contains(got, "6 files of default.t were not stored") {
 		t.Errorf("got the warnings %q", got)
 	}
 }

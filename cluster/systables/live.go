@@ -84,8 +84,8 @@ func (r Reader) nodesTable(ctx context.Context) *logical.Values {
 			}
 		}
 	}
-	t := newTyped("name", "", "role", "", "state", "", "slots", int64(0), "tasks", int64(0), "memory_bytes", int64(0), "memory_used_bytes", int64(0), "rpc", "", "flight", "", "version", "",
-		"started", time.Time{}, "trouble", "")
+	t := newTyped("name", "", "role", "", "state", "", "slots", int64(0), "tasks", int64(0), "memory_bytes", int64(0), "memory_used_bytes", int64(0),
+		"rpc", "", "flight", "", "version", "", "started", time.Time{}, "trouble", "")
 	nodes := r.Members.Status()
 	used := r.memoryUsed(ctx, nodes)
 	for i, n := range nodes {

@@ -57,7 +57,7 @@ type Reader struct {
 	Memory    *op.Budget // of the queries in this process; nil: no limit
 }
 
-// Table returns the rows of a table that winnow makes itself; nil if there is no such table. env is the environment of the binder that asks.
+// Table returns the rows of a table that winnow makes itself; nil if there is no such table. env is the environment of the calling binder.
 func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
 	snap, who := env.Snapshot, env.Rights
 	if err := checkVisible(who, snap, db, table); err != nil {
@@ -108,8 +108,11 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 			return diag.Errorf(diag.Denied, "%s may not see all of %s", r.User(), t.FullName())
 		}
 	}
-	if slices.Contains([]string{"sys.tasks", "sys.breakers", "system.runtime.tasks", "information_schema.scheduled_queries", "information_schema.scheduled_executions"}, database+"."+table) {
-		return diag.Errorf(diag.Denied, "%s.%s is for administrators", database, table)
+	forAdmins := []string{
+		"sys.tasks", "sys.breakers", "system.runtime.tasks", "information_schema.scheduled_queries", "information_schema.scheduled_executions",
+	}
+	if slices.Contains(forAdmins, database+"."+table) {
+		return diag.Errorf(diag.Denied, "only administrators may read %s.%s", database, table)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/profile"
 )
 
-// The most bytes of a statement, its plan and its error in the history.
+// The maximum lengths in bytes of a statement, its plan and its error in the history.
 const (
 	longestSQL   = 64 << 10
 	longestPlan  = 256 << 10

@@ -29,7 +29,7 @@ func (s *Statement) SecretsWith(p *planner.Planned) redact.Known {
 	return k
 }
 
-// Redact returns err with a text that has no secrets. It stays the error that it was for errors.Is, errors.As and diag.KindOf.
+// Redact returns err with a message that has no secrets. It stays the same error for errors.Is, errors.As and diag.KindOf.
 func (s *Statement) Redact(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return err

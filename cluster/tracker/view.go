@@ -73,7 +73,7 @@ func (v View) Find(id string) (*history.Statement, error) {
 	if i := slices.IndexFunc(past, func(q *history.Statement) bool { return q.ID == id && v.Sees(q.User) }); i >= 0 {
 		return v.visible(past[i]), nil
 	}
-	return nil, diag.Errorf(diag.NotFound, "no query %q runs or is in the history", id)
+	return nil, diag.Errorf(diag.NotFound, "no query %q is running or in the history", id)
 }
 
 // visible returns what the user may know of q. With hidden statistics it has no metrics, no plan and no error.
