@@ -2,7 +2,9 @@ package coord
 
 import (
 	"context"
+	"errors"
 
+	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/cluster/systables"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -16,7 +18,11 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	if err != nil {
 		return nil, err
 	}
-	return n.estimateScans(ctx, st, nil, nil)
+	estimates, err := n.estimateScans(ctx, st, nil, nil)
+	if errors.Is(err, execution.ErrMustRun) {
+		return nil, nil
+	}
+	return estimates, err
 }
 
 // estimateScans is EstimateScans of a parsed statement. ifHidden is the error for one that reads a table which the user sees only in part; it may be nil.

@@ -3,6 +3,7 @@ package coord
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -26,8 +27,8 @@ type Prepared struct {
 	Acts bool
 }
 
-// Prepare checks sql without running it. The schema of the rows can depend on the types of values, the values of its ? marks. SHOW and DESCRIBE are
-// run to find out their schema.
+// Prepare checks sql without running it. The schema of the rows can depend on the types of values, the values of its ? marks. SHOW, DESCRIBE and
+// queries that cannot be bound without rows are started to find out their schema.
 func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Prepared, error) {
 	text, st, err := n.Parse(ctx, sql)
 	if err != nil || st == nil {
@@ -82,24 +83,24 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 		q, ok := st.(*ast.Query)
 		if !ok {
-			_, err := commands.Targets(env, st)
-			return err
+			if _, err := commands.Targets(env, st); !errors.Is(err, execution.ErrMustRun) {
+				return err
+			}
+			return nil // the rest is checked when it runs
 		}
 		env.Shown = true
 		plan, err := bind.Query(env, q)
 		for ; err != nil; plan, err = bind.Query(env, q) {
+			if errors.Is(err, execution.ErrMustRun) {
+				return p.takeSchema(n.Run(ctx, text, st, values...))
+			}
 			if err := s.Guesses.Correct(ctx, err); err != nil {
 				return err
 			}
 		}
 		p.Schema, p.Acts = execution.Schema(plan), false
 	case *ast.Show, *ast.Describe:
-		res, err := n.Query(ctx, text)
-		if err != nil {
-			return err
-		}
-		p.Schema, p.Acts = res.Schema, false
-		return res.Close()
+		return p.takeSchema(n.Query(ctx, text))
 	case *ast.Explain:
 		if p.Schema, p.Acts = execution.LinesSchema("explain"), false; st.Mode == ast.ExplainIO {
 			p.Schema = execution.LinesSchema(costColumn)
@@ -118,6 +119,15 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 	}
 	return nil
+}
+
+// takeSchema sets the schema of p from a statement that was started only for that, and closes its result.
+func (p *Prepared) takeSchema(res *Result, err error) error {
+	if err != nil {
+		return err
+	}
+	p.Schema, p.Acts = res.Schema, false
+	return res.Close()
 }
 
 // executePrepared runs EXECUTE, whose text is text.

@@ -2,6 +2,7 @@ package coord
 
 import (
 	"context"
+	"errors"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/execution"
@@ -67,5 +68,8 @@ func (s *statement) InSession(ctx context.Context, state sessions.State, f func(
 	}
 	err = f(conn.Session, env)
 	s.Warnings = append(s.Warnings, inner.Warnings...)
+	if errors.Is(err, execution.ErrMustRun) {
+		return nil // the rest is checked when it runs
+	}
 	return err
 }

@@ -25,8 +25,14 @@ import (
 // maxRowsFirst is the largest number of rows of a part of a query that runs before the rest is planned. These rows become part of the plan.
 const maxRowsFirst = 1_000_000
 
+// ErrMustRun is the cause of the binder's error if a statement that is only bound or planned needs rows for that, as WITH RECURSIVE and PIVOT do.
+var ErrMustRun = errors.New("the query cannot be planned in advance, because parts of it have to run first")
+
 // rowsFirst runs n and returns its rows as one value, an array of structs.
 func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Literal, error) {
+	if s.Tracked == nil {
+		return nil, diag.Errorf(diag.Unsupported, "%w", ErrMustRun)
+	}
 	continues := s.continues
 	s.continues = true
 	defer func() { s.continues = continues }()
