@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/proto/diag/redact"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
@@ -120,7 +121,7 @@ func (c *client) getTables(_ context.Context, req *hiveserver2pb.TGetTablesReq) 
 		func(ctx context.Context, ss *session, b *array.RecordBuilder) error {
 			return ss.eachTable(ctx, req.SchemaName, req.TableName, func(t *catalog.Table) {
 				if kind := metadata.TableType(t); metadata.WantedType(req.TableTypes, kind) {
-					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), kind, t.Comment, nil, nil, nil, nil, nil)
+					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), kind, redact.Text(t.Comment), nil, nil, nil, nil, nil)
 				}
 			})
 		})
@@ -179,7 +180,7 @@ func (c *client) getColumns(_ context.Context, req *hiveserver2pb.TPatternReq) *
 					}
 					size, scale, radix := sizes(column.Type)
 					metadata.AddRow(b, "", t.Database, strings.ToLower(t.Name), column.Name, jdbcType(column.Type), strings.ToUpper(datatype.Name(column.Type)), size, nil, scale, radix,
-						int32(1), column.Comment, nil, nil, nil, nil, int32(i+1), "YES", nil, nil, nil, nil, "NO")
+						int32(1), redact.Text(column.Comment), nil, nil, nil, nil, int32(i+1), "YES", nil, nil, nil, nil, "NO")
 				}
 			})
 		})

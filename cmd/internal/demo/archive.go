@@ -1,7 +1,4 @@
-// Package demodata writes the made-up logs that winnow demo asks about.
-//
-// Read WriteArchive first.
-package demodata
+package demo
 
 import (
 	"bufio"
@@ -20,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// archiveVersion is the version of the files that WriteArchive writes. If a folder has another version, a new folder is made beside it.
+// archiveVersion is the version of the files that writeArchive writes. If a folder has another version, a new folder is made beside it.
 const archiveVersion = "1"
 
 // The size of the archive.
@@ -41,8 +38,8 @@ var (
 	demoAgents    = []string{"Mozilla/5.0 (X11; Linux)", "Mozilla/5.0 (Windows NT 6.1)", "curl/7.21", "Googlebot/2.1"}
 )
 
-// WriteArchive writes the demo's files under dir unless they exist. It reports whether it wrote them. Their bytes depend only on archiveVersion.
-func WriteArchive(ctx context.Context, dir string) (bool, error) {
+// writeArchive writes the demo's files under dir unless they exist. It reports whether it wrote them. Their bytes depend only on archiveVersion.
+func writeArchive(ctx context.Context, dir string) (bool, error) {
 	mark := filepath.Join(dir, ".archive-"+archiveVersion)
 	if _, err := os.Stat(mark); err == nil {
 		return false, nil

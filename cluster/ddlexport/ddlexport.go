@@ -1,0 +1,171 @@
+// Package ddlexport collects what planner/export needs from a running engine, to write the definitions of tables for another engine or of a whole
+// warehouse for a new one.
+//
+// Read Tables and Warehouse first.
+package ddlexport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/export"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// named returns the catalog, and the tables that names stand for.
+func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog.Snapshot, tables []*catalog.Table, err error) {
+	if snap, err = conn.Snapshot(ctx); err != nil {
+		return nil, nil, err
+	}
+	if err := snap.List(); err != nil {
+		return nil, nil, err
+	}
+	for _, name := range names {
+		name = strings.ToLower(name)
+		if db := snap.Databases[name]; db != nil {
+			tables = slices.AppendSeq(tables, db.Tables.All())
+			continue
+		}
+		database, table, dotted := strings.Cut(name, ".")
+		if !dotted {
+			database, table = catalog.DefaultDatabase, name
+		}
+		t := snap.Table(database, table)
+		if t == nil {
+			return nil, nil, snap.NoTable(database, table)
+		}
+		tables = append(tables, t)
+	}
+	if len(names) > 0 && len(tables) == 0 {
+		return nil, nil, diag.Errorf(diag.NotFound, "%s has no tables", strings.Join(names, ", "))
+	}
+	return snap, tables, nil
+}
+
+// Tables writes the definitions of the named tables and databases for the engine target. A table with an error is left out, and the others are written.
+func Tables(ctx context.Context, conn *coord.Conn, target string, names []string, out io.Writer) error {
+	_, tables, err := named(ctx, conn, names)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, t := range tables {
+		text := ""
+		parts, err := partitionsOf(ctx, conn, t)
+		if err == nil {
+			text, err = export.Table(t, parts, target)
+		}
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		if _, err := io.WriteString(out, text); err != nil {
+			return err
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func partitionsOf(ctx context.Context, conn *coord.Conn, t *catalog.Table) ([]catalog.PartitionSpec, error) {
+	if !t.IsPartitioned() {
+		return nil, nil
+	}
+	rec, _, err := conn.Source().Partitions(ctx, t, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer rec.Release()
+	return catalog.Specs(t, rec), nil
+}
+
+// dumpAttempts is how often a dump begins again because a table was altered meanwhile.
+const dumpAttempts = 10
+
+// Warehouse returns the script that creates the named tables and databases in another warehouse, or everything if there are no names.
+func Warehouse(ctx context.Context, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) (export.Script, error) {
+	script, err := export.Script{}, catalog.ErrStale
+	for i := 0; i < dumpAttempts && errors.Is(err, catalog.ErrStale); i++ {
+		script, err = scriptOf(ctx, e, conn, names, secrets)
+	}
+	if errors.Is(err, catalog.ErrStale) {
+		return export.Script{}, diag.Errorf(diag.Changed, "tables were altered during each of %d attempts", dumpAttempts).WithHint("run it again, or on a restored backup")
+	}
+	return script, err
+}
+
+func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names []string, secrets bool) (export.Script, error) {
+	snap, only, err := named(ctx, conn, names)
+	if err != nil {
+		return export.Script{}, err
+	}
+	conn.Session.Option(settings.Dialect.Key, dialect.Hive.Name)
+	w := export.Warehouse{
+		Folder: filepath.ToSlash(e.Warehouse), Snapshot: snap, Secrets: secrets,
+		Partitions: func(t *catalog.Table) ([]catalog.PartitionSpec, error) { return partitionsOf(ctx, conn, t) },
+		Check:      func(v *catalog.Table) error { return checkView(ctx, conn, snap, v) },
+	}
+	err = e.Reports.Schedules.Schedules(ctx, func(s schedule.State) (err error) {
+		w.Schedules, err = s.Queries()
+		return err
+	})
+	if err != nil {
+		return export.Script{}, err
+	}
+	return export.Dump(w, only)
+}
+
+// checkView returns an error if the query of v is not valid, or would have other columns in a new view. The latter can happen to a view that was
+// stored without the TrinoForms of its dialect.
+func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v *catalog.Table) error {
+	stored, err := conn.Prepare(ctx, "select * from "+ast.HiveName(v.Database)+"."+ast.HiveName(v.Name))
+	if d, _ := dialect.Named(v.View.Dialect); err != nil || d.TrinoForms == v.View.TrinoForms {
+		return err
+	}
+	database := cmp.Or(strings.ToLower(v.View.Database), v.Database)
+	if snap.Database(database) == nil {
+		database = catalog.DefaultDatabase
+	}
+	_, use, err := conn.Parse(ctx, "use "+ast.HiveName(database))
+	if err != nil {
+		return err
+	}
+	if err := conn.Do(ctx, use); err != nil {
+		return err
+	}
+	undo, err := conn.Session.Overlay(map[string]string{settings.Dialect.Key: v.View.Dialect})
+	if err != nil {
+		return err
+	}
+	defer undo()
+	anew, err := conn.Prepare(ctx, v.View.Text)
+	if err == nil && slices.EqualFunc(stored.Schema.Fields(), anew.Schema.Fields(), func(a, b arrow.Field) bool { return formOf(a.Type) == formOf(b.Type) }) {
+		return nil
+	}
+	return diag.Errorf(diag.Unsupported, "an earlier version has stored its query, which would mean something else in a new view").
+		WithHint("write it again with CREATE OR REPLACE VIEW, and look at rows in VALUES and UNNEST, and at intervals without the word INTERVAL")
+}
+
+// formOf returns what TrinoForms can change of a type: its nesting, and where it has intervals. The rest may have changed with the tables of a view.
+func formOf(t arrow.DataType) string {
+	return datatype.Name(datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
+		if strings.HasPrefix(datatype.Name(leaf), "interval") {
+			return leaf
+		}
+		return datatype.String
+	}))
+}
