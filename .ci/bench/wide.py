@@ -143,8 +143,18 @@ def compare(args, tables, queries):
 
 
 def read_queries():
+    """Returns our own queries, and those adapted from ClickBench if the external data has them."""
+    queries = parse_queries(workload.HERE / "queries/wide.sql")
+    root = os.environ.get("WINNOW_EXTERNAL_DATA")
+    if root and (adapted := Path(root, "bench/wide/open.sql")).exists():
+        return {name: query for name, query in parse_queries(adapted).items() if name.startswith("click_")} | queries
+    print("left out: the queries adapted from ClickBench, $WINNOW_EXTERNAL_DATA/bench/wide/open.sql", file=sys.stderr)
+    return queries
+
+
+def parse_queries(path):
     queries = {}
-    for block in re.split(r"(?m)^-- query ", (workload.HERE / "queries/wide.sql").read_text())[1:]:
+    for block in re.split(r"(?m)^-- query ", path.read_text())[1:]:
         head, body = block.split("\n", 1)
         name, *options = head.split()
         parts = re.split(r"(?m)^-- (duckdb|chdb|polars|check)\s*$", body)
