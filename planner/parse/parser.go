@@ -111,7 +111,10 @@ func (p *parser) next() token {
 	return t
 }
 
-// at reports whether the next tokens are these keywords and symbols.
+// at reports whether the next tokens are these keywords and symbols. It and accept are not inlined: their many copies would be a third of the
+// machine code of this package.
+//
+//go:noinline
 func (p *parser) at(words ...string) bool {
 	for n, w := range words {
 		if !p.ahead(n).is(w) {
@@ -122,6 +125,8 @@ func (p *parser) at(words ...string) bool {
 }
 
 // accept consumes the next tokens if they are these keywords and symbols.
+//
+//go:noinline
 func (p *parser) accept(words ...string) bool {
 	if !p.at(words...) {
 		return false

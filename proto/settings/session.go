@@ -26,11 +26,11 @@ const (
 
 // The settings of S3. Read them with OfBucket or ReadOfBucket.
 var (
-	Encryption = Enum("fs.s3a.encryption.algorithm", "", []string{EncryptKMS, EncryptKMSTwice, EncryptS3},
-		"how S3 encrypts the objects that are written; default: as the bucket says").Or("fs.s3a.server-side-encryption-algorithm")
+	Encryption = WithOlderKey(Enum("fs.s3a.encryption.algorithm", "", []string{EncryptKMS, EncryptKMSTwice, EncryptS3},
+		"how S3 encrypts the objects that are written; default: as the bucket says"), "fs.s3a.server-side-encryption-algorithm")
 	EncryptionContext = Pairs("fs.s3a.encryption.context", "project=logs,team=web", "what KMS is told about each object that is written")
-	EncryptionKey     = Text("fs.s3a.encryption.key", "", "alias/logs",
-		"ID, ARN or alias of the key of KMS for objects that are written; default: the key that AWS manages").Or("fs.s3a.server-side-encryption.key")
+	EncryptionKey     = WithOlderKey(Text("fs.s3a.encryption.key", "", "alias/logs",
+		"ID, ARN or alias of the key of KMS for objects that are written; default: the key that AWS manages"), "fs.s3a.server-side-encryption.key")
 	Archived = Enum("fs.s3a.glacier.read.restored.objects", ReadAll, []string{ReadAll, SkipArchived, ReadRestored},
 		"which S3 objects are read if some are archived; unless it is set, tables of Glue leave them out")
 	PathStyle = Bool("fs.s3a.path.style.access", "",
@@ -67,10 +67,10 @@ var (
 	StrictTimestamps    = Bool("hive.strict.timestamp.conversion", "true", "refuse casts between numbers and timestamps")
 	QuotedIdentifiers   = Enum("hive.support.quoted.identifiers", "column", []string{"column", "standard", "none"},
 		"standard: names may be in double quotes; none: backquotes contain patterns of column names")
-	Recursive = Bool("mapreduce.input.fileinputformat.input.dir.recursive", "false",
-		"read the folders below a table's folder").Or("mapred.input.dir.recursive")
-	OutputCodec = Codec("mapreduce.output.fileoutputformat.compress.codec", "org.apache.hadoop.io.compress.DefaultCodec",
-		"org.apache.hadoop.io.compress.GzipCodec", "how files are compressed with hive.exec.compress.output").Or("mapred.output.compression.codec")
+	Recursive = WithOlderKey(Bool("mapreduce.input.fileinputformat.input.dir.recursive", "false",
+		"read the folders below a table's folder"), "mapred.input.dir.recursive")
+	OutputCodec = WithOlderKey(Codec("mapreduce.output.fileoutputformat.compress.codec", "org.apache.hadoop.io.compress.DefaultCodec",
+		"org.apache.hadoop.io.compress.GzipCodec", "how files are compressed with hive.exec.compress.output"), "mapred.output.compression.codec")
 	RecordDelimiter = Text("textinputformat.record.delimiter", "", "#", "the text at which records end, in tables without this property")
 )
 

@@ -29,6 +29,9 @@ type Declaration struct {
 }
 
 // Setting is a declaration whose values are read as T. Values are kept as the text that was given, in a map by key.
+//
+// The compiler generates each method of a generic type again in every package that uses the type, and most packages read settings. So operations
+// that few callers need are functions.
 type Setting[T any] struct {
 	*Declaration
 	parse func(text string) (T, bool)
@@ -128,8 +131,8 @@ func (s Setting[T]) Read(values map[string]string) (T, error) {
 	return s.Get(values), nil
 }
 
-// Or returns s with an older key.
-func (s Setting[T]) Or(older string) Setting[T] {
+// WithOlderKey returns s with a second key of the same meaning.
+func WithOlderKey[T any](s Setting[T], older string) Setting[T] {
 	d := *s.Declaration
 	d.Older, s.Declaration = older, &d
 	return s
@@ -137,14 +140,18 @@ func (s Setting[T]) Or(older string) Setting[T] {
 
 // For returns s with a name in the place of the * of its key.
 func (s Setting[T]) For(name string) Setting[T] {
-	d := *s.Declaration
-	d.Key, s.Declaration = strings.Replace(d.Key, "*", strings.ToLower(name), 1), &d
-	return s
+	return Setting[T]{named(s.Declaration, name), s.parse}
+}
+
+func named(pattern *Declaration, name string) *Declaration {
+	d := *pattern
+	d.Key = strings.Replace(d.Key, "*", strings.ToLower(name), 1)
+	return &d
 }
 
 // Checked returns a text that the format or the projection of a table checks when the table is defined, because this takes a parser of theirs
 // or the rest of the table. wanted says what they allow, and wrong is a value that they refuse.
-func (s Setting[T]) Checked(wanted, wrong string) Setting[T] {
+func Checked[T any](s Setting[T], wanted, wrong string) Setting[T] {
 	d := *s.Declaration
 	d.Wanted, d.Wrong, s.Declaration = wanted, wrong, &d
 	return s
@@ -240,14 +247,14 @@ const (
 )
 
 // OfBucket returns a setting of S3 as it holds for one bucket.
-func (s Setting[T]) OfBucket(name string) Setting[T] {
-	s = s.Or(s.Key)
+func OfBucket[T any](s Setting[T], name string) Setting[T] {
+	s = WithOlderKey(s, s.Key)
 	s.Key = bucketKey(name, s.Key)
 	return s
 }
 
 // ReadOfBucket is Read of a setting of S3 that may have an older key, as it holds for one bucket. own: the value is set for that bucket only.
-func (s Setting[T]) ReadOfBucket(name string, values map[string]string) (v T, own bool, err error) {
+func ReadOfBucket[T any](s Setting[T], name string, values map[string]string) (v T, own bool, err error) {
 	for _, key := range s.Keys() {
 		if text, _ := find(values, bucketKey(name, key)); text != "" {
 			v, err = s.Read(map[string]string{s.Key: text})

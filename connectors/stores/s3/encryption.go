@@ -35,9 +35,9 @@ type encryption struct {
 // encryptionOf returns the encryption that the session of ctx has set for the bucket.
 func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 	values := settings.FromContext(ctx)
-	algorithm, ownAlgorithm, badAlgorithm := settings.Encryption.ReadOfBucket(b.name, values)
-	key, ownKey, badKey := settings.EncryptionKey.ReadOfBucket(b.name, values)
-	pairs, ownPairs, badPairs := settings.EncryptionContext.ReadOfBucket(b.name, values)
+	algorithm, ownAlgorithm, badAlgorithm := settings.ReadOfBucket(settings.Encryption, b.name, values)
+	key, ownKey, badKey := settings.ReadOfBucket(settings.EncryptionKey, b.name, values)
+	pairs, ownPairs, badPairs := settings.ReadOfBucket(settings.EncryptionContext, b.name, values)
 	if err := cmp.Or(badAlgorithm, badKey, badPairs); err != nil {
 		return encryption{}, err
 	}
@@ -86,8 +86,8 @@ func (s *Store) EncryptLike(ctx context.Context, path string) (context.Context, 
 	maps.Copy(values, settings.FromContext(ctx))
 	for algorithm, method := range methods {
 		if method == out.ServerSideEncryption {
-			values[settings.Encryption.OfBucket(b.name).Key] = algorithm
-			values[settings.EncryptionKey.OfBucket(b.name).Key] = aws.ToString(out.SSEKMSKeyId)
+			values[settings.OfBucket(settings.Encryption, b.name).Key] = algorithm
+			values[settings.OfBucket(settings.EncryptionKey, b.name).Key] = aws.ToString(out.SSEKMSKeyId)
 		}
 	}
 	return settings.NewContext(ctx, values), nil

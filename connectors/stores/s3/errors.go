@@ -23,7 +23,7 @@ func (b *bucket) explain(err error, path string) error {
 // archived, and the archive tiers of Intelligent-Tiering do not show.
 func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObjectState, path string) error {
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
-	set := settings.Archived.OfBucket(b.name).Get(settings.FromContext(ctx))
+	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))
 	if state.StorageClass == types.StorageClassIntelligentTiering || set != settings.ReadAll {
 		return err.WithHint("restore it, or leave it out by a condition on its partition or on $path: listings do not show the archive tiers of Intelligent-Tiering")
 	}

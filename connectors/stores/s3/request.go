@@ -16,13 +16,13 @@ const payerHeader = "X-Amz-Request-Payer"
 
 // pays reports whether the session of ctx pays for requests to the bucket.
 func (b *bucket) pays(ctx context.Context) bool {
-	return settings.RequesterPays.OfBucket(b.name).Get(settings.FromContext(ctx))
+	return settings.OfBucket(settings.RequesterPays, b.name).Get(settings.FromContext(ctx))
 }
 
 // pathStyle reports whether the bucket is named in the path of its URLs: the session, the server's refusals and the
 // configuration say so, in this order.
 func (b *bucket) pathStyle(ctx context.Context) bool {
-	if style, ok := settings.PathStyle.OfBucket(b.name).Lookup(settings.FromContext(ctx)); ok {
+	if style, ok := settings.OfBucket(settings.PathStyle, b.name).Lookup(settings.FromContext(ctx)); ok {
 		return style
 	}
 	b.mu.Lock()

@@ -89,16 +89,16 @@ var (
 	Template           = settings.Text("storage.location.template", "", "/logs/${dt}", "the location of each projected partition")
 	ProjectionType     = settings.Enum("projection.*.type", "", []string{"enum", "integer", "date", "injected"}, "how the values of the partition column * are made")
 	ProjectionValues   = settings.Text("projection.*.values", "", "a,b", "the values of an enum, separated by commas")
-	ProjectionRange    = settings.Text("projection.*.range", "", "1,3", "the first and the last number or date").Checked("FROM,TO", "1")
+	ProjectionRange    = settings.Checked(settings.Text("projection.*.range", "", "1,3", "the first and the last number or date"), "FROM,TO", "1")
 	ProjectionFormat   = settings.Text("projection.*.format", "", "yyyy/MM/dd", "the pattern of dates")
 	ProjectionInterval = settings.Int("projection.*.interval", 1, 1, 1_000_000, "the step between two numbers or dates")
-	ProjectionUnit     = settings.Text("projection.*.interval.unit", "", "MONTHS", "the unit of that step").Checked("a unit such as DAYS or HOURS", "ages")
+	ProjectionUnit     = settings.Checked(settings.Text("projection.*.interval.unit", "", "MONTHS", "the unit of that step"), "a unit such as DAYS or HOURS", "ages")
 	ProjectionDigits   = settings.Int("projection.*.digits", 1, 1, 100, "how many digits numbers have, with zeros in front")
 
-	TimeColumn  = settings.Text("winnow.time.column", "", "ts", "the column, or column.field, whose times the folders stand for").Checked("a column", "nowhere")
+	TimeColumn  = settings.Checked(settings.Text("winnow.time.column", "", "ts", "the column, or column.field, whose times the folders stand for"), "a column", "nowhere")
 	TimePattern = settings.Text("winnow.time.pattern", "", "yyyy-dd-MM", "how partition values write the time")
-	TimeZone    = settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the zone of the folders").
-			Checked("a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
+	TimeZone    = settings.Checked(settings.Text("winnow.time.zone", "UTC", "Asia/Tokyo", "the zone of the folders"),
+		"a time zone such as Europe/Berlin or +01:00", "Mars/Olympus")
 	TimeSlack   = settings.Duration("winnow.time.slack", "1h", "how far the time of a row may lie outside its folder")
 	TimeExample = settings.Text("winnow.time.example", "", "1700000000000", "a value of the column, which shows the unit of numbers or the layout of texts")
 
@@ -127,7 +127,7 @@ var (
 	Strict           = settings.Bool("strict", "false", "end a query at the first value or record that cannot be read")
 	BadRows          = settings.Enum("bad.rows", "null", []string{"null", "error"}, "a record without the table's format is a row of NULLs, or ends the query")
 	NullFormat       = settings.Text("serialization.null.format", `\N`, "-", "the text of NULL")
-	DecimalSeparator = settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number").Checked("a point or a comma", "x")
+	DecimalSeparator = settings.Checked(settings.Text("decimal.separator", ".", ",", "what stands before the fraction of a number"), "a point or a comma", "x")
 	TimestampFormats = settings.Text("timestamp.formats", "", "dd.MM.yyyy", "further patterns of timestamps, separated by commas")
 	ColumnFormats    = settings.Text("timestamp.formats.*", "", "dd.MM.yyyy", "the patterns of the column *, in the place of timestamp.formats")
 	Currency         = settings.Text("winnow.currency.*", "", "$", "with winnow.exact: the currency that numbers of the column * can have")
@@ -137,11 +137,11 @@ var (
 		"what is decided for each file, separated by commas; with header, columns are matched by name")
 	Header              = settings.Int("skip.header.line.count", 0, 0, maxSkip, "how many lines are left out at the start of each file")
 	Footer              = settings.Int("skip.footer.line.count", 0, 0, maxSkip, "how many lines are left out at the end of each file")
-	RecordStart         = settings.Text("record.start", "", "^a", "the pattern of the lines that begin a record").Checked("a regular expression", "(")
+	RecordStart         = settings.Checked(settings.Text("record.start", "", "^a", "the pattern of the lines that begin a record"), "a regular expression", "(")
 	CommentPrefix       = settings.Text("comment.prefix", "", "#", "lines that begin with this text are left out")
 	SkipBlank           = settings.Bool("skip.blank.lines", "false", "empty lines are left out")
 	MaxLine             = settings.Int("max_line_bytes", 16<<20, 0, 1<<30, "how long a record may be")
-	Encoding            = settings.Text("serialization.encoding", "", "ISO-8859-1", "the charset of the files, if not UTF-8").Checked("the name of a charset", "runes")
+	Encoding            = settings.Checked(settings.Text("serialization.encoding", "", "ISO-8859-1", "the charset of the files, if not UTF-8"), "the name of a charset", "runes")
 	LineDelimiter       = settings.Text("line.delim", "", "#", "LINES TERMINATED BY")
 	RecordDelimiter     = settings.Text(settings.RecordDelimiter.Key, "", "#", "the text at which records end")
 	SerializationFormat = settings.Text("serialization.format", "", ",", "the field delimiter of old tables")
@@ -150,7 +150,7 @@ var (
 // The properties of single SerDes.
 var (
 	FieldDelimiter    = settings.Text("field.delim", "", ",", "FIELDS TERMINATED BY")
-	ItemDelimiter     = settings.Text("collection.delim", "", ",", "COLLECTION ITEMS TERMINATED BY").Or("colelction.delim") // as Hive before 3 spelled it
+	ItemDelimiter     = settings.WithOlderKey(settings.Text("collection.delim", "", ",", "COLLECTION ITEMS TERMINATED BY"), "colelction.delim") // as Hive before 3 spelled it
 	MapKeyDelimiter   = settings.Text("mapkey.delim", "", ",", "MAP KEYS TERMINATED BY")
 	Escape            = settings.Text("escape.delim", "", "^", "ESCAPED BY")
 	TakesRest         = settings.Bool("serialization.last.column.takes.rest", "false", "the last column has the rest of the record")
@@ -158,16 +158,16 @@ var (
 	ExtendNestingMore = settings.Bool("hive.serialization.extend.additional.nesting.levels", "false", "still more of them")
 	ExtendedBooleans  = settings.Bool("extended_booleans", "false", "read T, F, 1 and 0 as booleans")
 
-	SeparatorChar = settings.Text("separatorchar", ",", "|", "CSV: the character between fields").Checked("an ASCII character", "é")
-	QuoteChar     = settings.Text("quotechar", `"`, "|", "CSV: the character around fields").Checked("an ASCII character", "é")
-	EscapeChar    = settings.Text("escapechar", `\`, "^", "CSV: the escape character").Checked("an ASCII character", "é")
+	SeparatorChar = settings.Checked(settings.Text("separatorchar", ",", "|", "CSV: the character between fields"), "an ASCII character", "é")
+	QuoteChar     = settings.Checked(settings.Text("quotechar", `"`, "|", "CSV: the character around fields"), "an ASCII character", "é")
+	EscapeChar    = settings.Checked(settings.Text("escapechar", `\`, "^", "CSV: the escape character"), "an ASCII character", "é")
 	Multiline     = settings.Bool("multiline", "false", "CSV: fields in quotes may have line ends")
 	Padded        = settings.Bool("winnow.padded", "false", "CSV with winnow.exact: blanks around fields are dropped, and a run of blanks is one separator")
 	Typed         = settings.Enum("typed", "false", []string{"false", "true", "athena", "spark"},
 		"CSV: columns have their declared types, also by the rules of Athena or Spark")
 	NullForInvalid = settings.Bool("use.null.for.invalid.data", "false", "CSV: as typed=athena")
 
-	Regex        = settings.Text("input.regex", "", "(.).*", "RegexSerDe: the pattern, with a group for each column").Checked("a regular expression", "(")
+	Regex        = settings.Checked(settings.Text("input.regex", "", "(.).*", "RegexSerDe: the pattern, with a group for each column"), "a regular expression", "(")
 	RegexAnyCase = settings.Bool("input.regex.case.insensitive", "false", "RegexSerDe: the pattern ignores the case of letters")
 	RegexGroups  = settings.Enum("input.regex.groups", "", []string{"any"}, "RegexSerDe: the pattern may have fewer or more groups than the table has columns")
 	RegexFurther = settings.Enum("input.regex.further", "", []string{FurtherFields, FurtherPairs},
@@ -183,7 +183,7 @@ var (
 	JSONStrings = settings.Names("json.only.strings", "", "n", nil, "JSON: the string columns and fields, such as a,b.c, in which numbers, booleans, objects and arrays are bad values")
 	JSONRest    = settings.Text("json.rest.column", "", "s", "JSON: the column for the keys that have no column, and for records that are not objects")
 
-	Grok         = settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern").Checked("a pattern of Grok", "%{NOTHING:s}")
+	Grok         = settings.Checked(settings.Text("input.format", "", "%{WORD:s}.*", "Grok: the pattern"), "a pattern of Grok", "%{NOTHING:s}")
 	GrokPatterns = settings.Text("input.grokcustompatterns", "", "MINE .", "Grok: further named patterns, one in each line")
 	XPath        = settings.Text("column.xpath.*", "", "/r/other/text()", "XML: the path of the column *")
 	XMLStart     = settings.Text("xmlinput.start", "", "<other", "XML: the tag that begins a record")
@@ -192,8 +192,8 @@ var (
 
 // The properties of Parquet files.
 var (
-	ParquetCompression = settings.Text("parquet.compression", "", "gzip", "how INSERT compresses the pages; default: as compression says, or snappy").
-				Checked("snappy, gzip, zstd, brotli or none", "squeeze")
+	ParquetCompression = settings.Checked(settings.Text("parquet.compression", "", "gzip", "how INSERT compresses the pages; default: as compression says, or snappy"),
+		"snappy, gzip, zstd, brotli or none", "squeeze")
 	ParquetTimestamp  = settings.Enum("parquet.timestamp", "micros", []string{"micros", "nanos", "int96"}, "how INSERT writes timestamps")
 	ParquetByPosition = settings.Bool("parquet.column.index.access", "false", "match columns with those of the files by position, and not by name")
 )
@@ -210,10 +210,10 @@ var (
 	CSVDelimiter = settings.Text("csv.delimiter", "", "|", "csv: the character between fields; default: that of the file, or a comma")
 	CSVMark      = settings.Bool("csv.bom", "false", "csv: a new file begins with a byte order mark, by which Excel knows UTF-8")
 
-	SpreadsheetID   = settings.Text("gsheet.spreadsheet.id", "", "other", "Google Sheets: the long name in the spreadsheet's URL").Or("gdata.spreadsheet.id")
-	SpreadsheetName = settings.Text("gsheet.spreadsheet.name", "", "Other", "Google Sheets: its title, looked up in Google Drive").Or("gdata.spreadsheet.name")
-	Worksheet       = settings.Text("gsheet.worksheet", "", "Other", "Google Sheets: the tab; default: the first").Or("gdata.worksheet.name")
-	SheetHeaders    = settings.Text("gsheet.columns.mapping", "", "Other", "Google Sheets: as columns.mapping").Or("gdata.columns.mapping")
+	SpreadsheetID   = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.id", "", "other", "Google Sheets: the long name in the spreadsheet's URL"), "gdata.spreadsheet.id")
+	SpreadsheetName = settings.WithOlderKey(settings.Text("gsheet.spreadsheet.name", "", "Other", "Google Sheets: its title, looked up in Google Drive"), "gdata.spreadsheet.name")
+	Worksheet       = settings.WithOlderKey(settings.Text("gsheet.worksheet", "", "Other", "Google Sheets: the tab; default: the first"), "gdata.worksheet.name")
+	SheetHeaders    = settings.WithOlderKey(settings.Text("gsheet.columns.mapping", "", "Other", "Google Sheets: as columns.mapping"), "gdata.columns.mapping")
 	Credentials     = settings.Text("gsheet.credentials", "", "/etc/winnow/account.json",
 		"Google Sheets: the file of a service account; default: GOOGLE_APPLICATION_CREDENTIALS")
 )
