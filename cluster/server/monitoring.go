@@ -23,7 +23,7 @@ func (n *Node) startMonitoring() error {
 		return nil
 	}
 	var err error
-	if n.traces, err = monitor.NewTraces(context.Background(), n.addresses.Name, n.cfg.Version); err != nil {
+	if n.traces, err = monitor.NewTraces(context.Background(), n.addresses.Name, n.cfg.Version, n.log); err != nil {
 		return err
 	}
 	if n.cfg.HistoryDays == 0 {

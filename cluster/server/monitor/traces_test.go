@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"testing"
 	"time"
@@ -43,11 +44,11 @@ func TestTraces(t *testing.T) {
 	defer server.Stop()
 
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "")
-	if none, err := NewTraces(t.Context(), "n", "v"); none != nil || err != nil {
+	if none, err := NewTraces(t.Context(), "n", "v", slog.Default()); none != nil || err != nil {
 		t.Errorf("traces without a place to go: %v, %v", none, err)
 	}
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://"+l.Addr().String())
-	traces, err := NewTraces(t.Context(), "n", "v")
+	traces, err := NewTraces(t.Context(), "n", "v", slog.Default())
 	if err != nil {
 		t.Fatal(err)
 	}
