@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -257,6 +258,6 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 	if err != nil {
 		return files, err
 	}
-	slices.SortFunc(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
+	sortby.Func(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
 	return files, tooMany(files, node.MaxPartitions)
 }

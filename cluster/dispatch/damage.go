@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // After a damaged file a query has no result any more. It continues for a while, so that one run names all damaged files and not only the first.
@@ -65,7 +66,7 @@ func (d *damage) err() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	found := slices.Clone(d.found)
-	slices.SortFunc(found, func(a, b damaged) int { return strings.Compare(a.text, b.text) })
+	sortby.Func(found, func(a, b damaged) int { return strings.Compare(a.text, b.text) })
 	found = slices.CompactFunc(found, func(a, b damaged) bool { return a.text == b.text })
 	var msg string
 	switch n := len(found); {

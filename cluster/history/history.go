@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // States of a statement or a task.
@@ -208,7 +209,7 @@ func (l *Log) files() ([]fs.FileInfo, error) {
 			out = append(out, st)
 		}
 	}
-	slices.SortFunc(out, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
+	sortby.Func(out, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
 	return out, nil
 }
 
@@ -257,7 +258,7 @@ func (l *Log) All() ([]*Statement, error) {
 			return nil, fmt.Errorf("history of statements: %w", err)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
+	sortby.StableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
 	return out[:min(len(out), maxListed)], nil
 }
 

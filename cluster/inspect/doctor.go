@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/infer"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Finding is a problem of a table, with the statement that solves it, or "".
@@ -95,7 +96,7 @@ func (d *doctor) partitions(ctx context.Context, files []File) error {
 			days = append(days, day)
 		}
 	}
-	slices.SortFunc(days, time.Time.Compare)
+	sortby.Func(days, time.Time.Compare)
 	days = slices.Compact(days)
 	var gaps []string
 	for i := 1; i < len(days); i++ {

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Roles of a node.
@@ -194,7 +195,7 @@ func (g *Gossip) Nodes() []Node {
 			out = append(out, m.Node)
 		}
 	}
-	slices.SortFunc(out, func(a, b Node) int {
+	sortby.Func(out, func(a, b Node) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), compareBool(a.Draining, b.Draining), cmp.Compare(b.Born, a.Born))
 	})
 	return slices.CompactFunc(out, func(a, b Node) bool { return a.Name == b.Name })

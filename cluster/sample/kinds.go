@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // This file sorts files into kinds, each of which can be one table. Files with like names are a group; a few of each group are looked at, and groups
@@ -162,7 +163,8 @@ func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, us
 // kindOf returns files as one kind, which looks like the largest of them that shows a format.
 func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind {
 	k, shown := &kind{files: slices.Clip(files)}, ""
-	bySize := slices.SortedStableFunc(slices.Values(files), func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
+	bySize := slices.Clone(files)
+	sortby.StableFunc(bySize, func(a, b connectors.Object) int { return cmp.Compare(b.Size, a.Size) })
 	for _, f := range bySize {
 		l := looks[f.Path]
 		switch {
@@ -204,7 +206,7 @@ func (s *sorter) alike(a, b look) bool {
 // extension, if that names a format. Those that cannot be read join the largest kind, whose queries will report them.
 func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	bySize := func(a, b *kind) int { return cmp.Compare(b.size(), a.size()) }
-	slices.SortStableFunc(found, bySize)
+	sortby.StableFunc(found, bySize)
 	for _, vague := range []bool{false, true} {
 		for _, k := range found {
 			if k.vague() != vague || k.class == noData {
@@ -230,7 +232,7 @@ func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	for _, k := range kinds {
 		slices.SortFunc(k.files, func(a, b connectors.Object) int { return strings.Compare(a.Path, b.Path) })
 	}
-	slices.SortStableFunc(kinds, bySize)
+	sortby.StableFunc(kinds, bySize)
 	return kinds
 }
 

@@ -8,7 +8,6 @@ package skipping
 import (
 	"cmp"
 	"context"
-	"slices"
 	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -21,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -84,7 +84,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	for i, cond := range conds {
 		s.addFilter(i, cond, statistics)
 	}
-	slices.SortStableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
+	sortby.StableFunc(s.filters, func(a, b filter) int { return int(a.needs) - int(b.needs) })
 	if cfg.Analyze && statistics {
 		s.wantAll()
 	} else if statistics && len(conds) == 0 {

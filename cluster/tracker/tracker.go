@@ -6,7 +6,6 @@ package tracker
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Options has the limits of a tracker, and says where it records statements.
@@ -87,7 +87,7 @@ func (t *Tracker) Running() []*Statement {
 			out = append(out, s)
 		}
 	}
-	slices.SortFunc(out, func(a, b *Statement) int { return a.Started.Compare(b.Started) })
+	sortby.Func(out, func(a, b *Statement) int { return a.Started.Compare(b.Started) })
 	return out
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Entry is a dropped table, or replaced files, that no statement reads any more.
@@ -81,7 +82,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 			free = append(free, e)
 		}
 	}
-	slices.SortStableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
+	sortby.StableFunc(free, func(a, b Entry) int { return a.When.Compare(b.When) })
 	return free, nil
 }
 

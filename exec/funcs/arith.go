@@ -34,6 +34,9 @@ type realNumber interface {
 }
 
 // bindArith binds a binary operator of numbers.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
 func bindArith(op string) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		if (op == "+" || op == "-") && len(args) == 1 {

@@ -21,6 +21,10 @@ var athenaOperators = []Scalar{
 	{Name: "log10", Bind: strictBind(datatype.Double, mapFixed(datatype.Double, math.Log10), numeric)},
 }
 
+// bindAthenaArith binds an arithmetic operator of Athena's dialect.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
 func bindAthenaArith(op string) bindFunc {
 	return func(args []Arg) (Bound, error) {
 		if err := wantArgs(op, args, 2, 2); err != nil {

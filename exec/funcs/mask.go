@@ -41,6 +41,10 @@ type masker struct {
 	n                          int
 }
 
+// bindMask binds a function of the family mask.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
 func bindMask(name string, counted bool, shown maskRange) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		most := 9

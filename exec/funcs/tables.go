@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // family is a group of functions that the manual describes together.
@@ -156,6 +158,6 @@ var docs = sync.OnceValue(func() []Doc {
 			list = append(list, Doc{f.Name, f.Aliases, "table", family.title, f.Doc})
 		}
 	}
-	slices.SortFunc(list, func(a, b Doc) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+	sortby.Func(list, func(a, b Doc) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
 	return list
 })

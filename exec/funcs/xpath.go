@@ -55,6 +55,10 @@ func (x *xmlRows) eval(i int) any {
 	return x.expr.Evaluate(xmlquery.CreateXPathNavigator(x.root))
 }
 
+// bindXPath binds an XPath function whose values have type t.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
 func bindXPath(name string, t arrow.DataType, k func(expr *xpath.Expr) Kernel) func([]Arg) (Bound, error) {
 	return func(args []Arg) (Bound, error) {
 		casts, err := takes(name, args, []param{anyText, anyText})

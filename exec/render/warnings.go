@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -86,7 +87,7 @@ func notices(stats *winnowpb.Stats) []notice {
 		}
 		return 0
 	}
-	slices.SortStableFunc(out, func(a, b notice) int { return cmp.Compare(rank(a), rank(b)) })
+	sortby.StableFunc(out, func(a, b notice) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
 }
 

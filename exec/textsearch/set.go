@@ -8,6 +8,8 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Limits of a Set. They bound the work at one position, so a search takes linear time.
@@ -60,7 +62,8 @@ type Set struct {
 // NewSet returns a set of 1 to MaxLiterals literals of 1 to MaxLength bytes.
 func NewSet(literals []Literal) *Set {
 	// Neighbours in this order are similar, so a bucket of them lets fewer positions pass.
-	literals = slices.SortedFunc(slices.Values(literals), func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
+	literals = slices.Clone(literals)
+	sortby.Func(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
 	s := &Set{}
 	reach := maxReach
 	for _, l := range literals {

@@ -120,6 +120,11 @@ func (p *printer) when(ok bool, s string) {
 	}
 }
 
+// WriteString hides the method of the builder, which would be inlined in two hundred places.
+//
+//go:noinline
+func (p *printer) WriteString(s string) { p.Builder.WriteString(s) }
+
 func (p *printer) str(s string) { p.WriteString(Quote(s)) }
 
 // optStr writes word and s, unless s is empty.

@@ -363,6 +363,9 @@ func (p *exprContext) mark(n logical.Node, on []expr.Expr, at diag.Span) (expr.E
 }
 
 // valuesOf returns the decorrelate.OuterValues of the rows of *n. If it is called, these rows are read twice, and *n is replaced.
+// It is not inlined, because each caller would get a copy of the closure.
+//
+//go:noinline
 func (b *binder) valuesOf(n *logical.Node) decorrelate.OuterValues {
 	return func(columns []logical.Field) (logical.Node, bool) {
 		rows := *n

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // ctas sets the columns of t to those of the query. PARTITIONED BY names the last of them.
@@ -41,7 +42,7 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	if len(t.Partition) != len(st.PartitionedBy) {
 		return diag.At(st.PartitionedBy[0].Span(), diag.Unknown, "a partition column is not among the query's columns")
 	}
-	slices.SortStableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
+	sortby.StableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
 	return nil
 }
 

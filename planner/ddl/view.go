@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // storable returns the type of a column that has the values of an expression of type t. NULL becomes string, as in Hive.
@@ -80,7 +81,9 @@ func (e *Env) viewQuery(q *ast.Query, text string, end int) (logical.Node, catal
 	begin := end - len(text)
 	expanded := text
 	last := func(a, b diag.Span) int { return b.Start - a.Start }
-	for _, at := range slices.SortedFunc(maps.Keys(stars), last) {
+	places := slices.Collect(maps.Keys(stars))
+	sortby.Func(places, last)
+	for _, at := range places {
 		expanded = expanded[:at.Start-begin] + stars[at] + expanded[at.End-begin:]
 	}
 	def := catalog.ViewDef{Original: text, Text: expanded, Database: e.Bind.Session.Database, Dialect: written(e.Bind.Session.Settings)}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Sample has parts of one file's text.
@@ -142,7 +143,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 		}
 		groups[k] = append(groups[k], s)
 	}
-	slices.SortStableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
+	sortby.StableFunc(kinds, func(a, b string) int { return len(groups[b]) - len(groups[a]) })
 	if alike = groups[kinds[0]]; len(kinds) > 1 {
 		note = fmt.Sprintf("unsure: %d of %d files that were looked at differ: %s is %s",
 			len(samples)-len(alike), len(samples), groups[kinds[1]][0].Path, what[kinds[1]])

@@ -4,8 +4,9 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 //go:embed page/package-lock.json
@@ -31,6 +32,6 @@ func Packages() ([]Package, error) {
 			out = append(out, Package{name, p.Version})
 		}
 	}
-	slices.SortFunc(out, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
+	sortby.Func(out, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -343,7 +343,7 @@ func (s *Server) trim() {
 		defer u.mu.Unlock()
 		return u.used
 	}
-	slices.SortFunc(ended, func(a, b *run) int { return when(b).Compare(when(a)) })
+	sortby.Func(ended, func(a, b *run) int { return when(b).Compare(when(a)) })
 	var size int64
 	for i, u := range ended {
 		if u.rows != nil {

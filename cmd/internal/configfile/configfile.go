@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Settings are the flags of a command with the source of each value: the command line, else the environment (WINNOW_ and the flag's name), else the
@@ -43,7 +44,7 @@ func (s *Settings) Err() error {
 	if len(s.problems) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(s.problems, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
+	sortby.StableFunc(s.problems, func(a, b problem) int { return cmp.Compare(a.line, b.line) })
 	var errs []error
 	for _, m := range s.problems {
 		errs = append(errs, errors.New(m.text))

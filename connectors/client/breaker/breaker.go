@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/failsafe-go/failsafe-go/circuitbreaker"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // After this many calls in a row that failed despite retries, a service gets no calls for the pause. Then one call is allowed. If it succeeds, all
@@ -62,7 +62,7 @@ func (s *Services) All() []*Service {
 	for _, x := range s.list {
 		out = append(out, x)
 	}
-	slices.SortFunc(out, func(a, b *Service) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
+	sortby.Func(out, func(a, b *Service) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name)) })
 	return out
 }
 

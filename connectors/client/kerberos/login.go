@@ -15,6 +15,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // ticket returns a ticket-granting ticket that is valid now. One that nears its end is replaced; if that fails, it is used up to its end.
@@ -189,7 +190,7 @@ func (l *Login) logIn(conf conf) (*tgt, error) {
 			types = append(types, e.Key.KeyType)
 		}
 	}
-	slices.SortFunc(types, func(a, b int32) int { return int(b - a) })
+	sortby.Func(types, func(a, b int32) int { return int(b - a) })
 	conf.LibDefaults.DefaultTktEnctypeIDs = types
 	c := client.NewWithKeytab(user, realm, keys, conf.Config, client.DisablePAFXFAST(true)) // Active Directory does not know FAST
 	var got messages.ASRep

@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // The number formats of the cells that we write.
@@ -140,7 +141,7 @@ type edit struct {
 
 // apply applies the edits, which do not overlap.
 func apply(data []byte, edits []edit) []byte {
-	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	sortby.StableFunc(edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 	var out []byte
 	last := int64(0)
 	for _, e := range edits {

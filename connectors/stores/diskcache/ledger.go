@@ -8,8 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 const (
@@ -192,7 +193,7 @@ func (l *ledger) reserve(n int64) error {
 		if err != nil {
 			return err
 		}
-		slices.SortFunc(entries, func(a, b stored) int { return cmp.Compare(a.used, b.used) })
+		sortby.Func(entries, func(a, b stored) int { return cmp.Compare(a.used, b.used) })
 		for _, e := range entries {
 			if l.size+n <= limit/10*9 {
 				break

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"os"
 	"slices"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Usage is what the cache holds for a table.
@@ -58,7 +60,9 @@ func (c *Cache) Usage() ([]Usage, error) {
 		}
 		byTable[u.Table] = *u
 	}
-	return slices.SortedFunc(maps.Values(byTable), func(a, b Usage) int { return cmp.Compare(a.Table, b.Table) }), err
+	all := slices.Collect(maps.Values(byTable))
+	sortby.Func(all, func(a, b Usage) int { return cmp.Compare(a.Table, b.Table) })
+	return all, err
 }
 
 // Clear deletes the entries of some tables, or all entries if it is given none. It returns the bytes that it has freed. Queries that run at the

@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/settings/property"
+	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -75,7 +76,7 @@ func (s *scan) reportFile(f *openFile) {
 		warn("the header of %s has %s: fields are taken by their place, so declare the columns in the file's order", path, found.Misplaced)
 	} else if !found.Odd {
 		f.bad = slices.DeleteFunc(f.bad, func(b textvalue.Unread) bool { return len(b.Texts) == 0 })
-		slices.SortFunc(f.bad, func(a, b textvalue.Unread) int {
+		sortby.Func(f.bad, func(a, b textvalue.Unread) int {
 			return slices.Index(s.columns.names, a.Column) - slices.Index(s.columns.names, b.Column)
 		})
 		st.Warnings = append(st.Warnings, s.table.Advise(path, f.bad)...)
