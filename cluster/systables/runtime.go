@@ -48,7 +48,8 @@ func (r Reader) end(state string, started time.Time, wall time.Duration) time.Ti
 }
 
 func (r Reader) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
-	all, err := r.Tracker.View(who).All()
+	// The user's view can lack the text of an error, from which its code is derived. No column has the text itself.
+	all, err := r.Tracker.View(nil).All()
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +57,9 @@ func (r Reader) runtimeQueries(who *privileges.Set) (*logical.Values, error) {
 		"analysis_time_ms", int64(0), "planning_time_ms", int64(0), "created", time.Time{}, "started", time.Time{}, "last_heartbeat", time.Time{},
 		"end", time.Time{}, "error_type", "", "error_code", "")
 	for _, q := range all {
+		if !r.Tracker.View(who).Sees(q.User) {
+			continue
+		}
 		state, failure := strings.ToUpper(q.State), TrinoError{}
 		if q.State == history.Failed || q.State == history.Cancelled {
 			state, failure = "FAILED", TrinoErrorOf(q.Kind, q.Error)
