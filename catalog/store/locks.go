@@ -56,6 +56,17 @@ func (l *locks) open() error {
 	return nil
 }
 
+// close closes the lock file, which releases all locks.
+func (l *locks) close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f := l.file
+	if l.file = nil; f == nil {
+		return nil
+	}
+	return f.Close()
+}
+
 // share takes a shared lock of a byte. ok is false if another process has it exclusively.
 func (l *locks) share(at int64) (ok bool, err error) {
 	l.mu.Lock()

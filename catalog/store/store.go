@@ -80,6 +80,9 @@ func storedAt(path, warehouse string, m *sys.Machine) *Store {
 	}
 }
 
+// Close releases the lock file. No statement may be using the catalog.
+func (s *Store) Close() error { return s.locks.close() }
+
 // Warehouse returns the folder, absolute.
 func (s *Store) Warehouse() string { return s.warehouse }
 

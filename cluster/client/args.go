@@ -23,12 +23,12 @@ func paramRow(args []any) (arrow.Record, error) {
 	fields, columns := make([]arrow.Field, len(args)), make([]arrow.Array, len(args))
 	for i, arg := range args {
 		value, err := driver.DefaultParameterConverter.ConvertValue(arg)
-		if err == nil {
-			columns[i], err = paramArray(value)
-		}
 		if err != nil {
 			return nil, diag.Errorf(diag.Type, "argument %d cannot be bound: %w", i+1, err).
 				WithHint("pass nil, a bool, a number, a string, a []byte, a time.Time or a driver.Valuer")
+		}
+		if columns[i], err = paramArray(value); err != nil {
+			return nil, diag.Errorf(diag.Type, "argument %d cannot be bound: %w", i+1, err)
 		}
 		fields[i] = arrow.Field{Name: strconv.Itoa(i + 1), Type: columns[i].DataType(), Nullable: true}
 	}

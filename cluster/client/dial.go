@@ -46,7 +46,7 @@ const (
 func Dial(ctx context.Context, s Server) (*Remote, error) {
 	host, port, err := member.SplitAddress(s.Address, DefaultAddress)
 	if err != nil {
-		return nil, fmt.Errorf("--server: %w", err)
+		return nil, fmt.Errorf("the address of the server: %w", err)
 	}
 	address := net.JoinHostPort(host, port)
 	transport := insecure.NewCredentials()
@@ -85,11 +85,10 @@ func dialError(address string, err error) error {
 	case st == nil: // winnow's own error, or the user has cancelled
 		return err
 	case st.Code() == codes.Unauthenticated:
-		return diag.Errorf(diag.Auth, "%s: %s", address, st.Message()).
-			WithHint("--user names the user; the password is asked for at a terminal, or taken from --password-file or WINNOW_PASSWORD, where a token needs no user")
+		return diag.Errorf(diag.Auth, "%s: %s", address, st.Message())
 	}
 	return diag.Errorf(diag.Unavailable, "no winnow server answers at %s: %s", address, st.Message()).
-		WithHint("--server takes the Flight SQL address that winnow serve prints")
+		WithHint("use the Flight SQL address that winnow serve prints")
 }
 
 // AllowReconnect lets c connect again after it has lost its connection. Later statements then run in a new session. By default they fail, because

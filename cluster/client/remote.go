@@ -69,6 +69,8 @@ func fromStatus(err error) error {
 	switch st.Code() {
 	case codes.Unavailable:
 		return diag.Errorf(diag.Unavailable, "the server does not answer: %w", err)
+	case codes.ResourceExhausted:
+		return diag.Errorf(diag.Limit, "the server refused the request: %s", st.Message())
 	case codes.Canceled:
 		return context.Canceled
 	case codes.DeadlineExceeded:
@@ -86,6 +88,10 @@ func (c *Remote) Query(ctx context.Context, sql string, args ...any) (Rows, erro
 	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, RawHeader, "1"))
 	r := &remoteRows{client: c, ctx: ctx, cancel: cancel}
 	info, err := c.execute(ctx, sql, params)
+	if err == nil && info.TotalRecords >= 0 { // the statement has ended, and has no result
+		r.schema = arrow.NewSchema(nil, nil)
+		return r, nil
+	}
 	if err == nil {
 		r.endpoints = info.Endpoint
 		err = r.fetch()
@@ -148,7 +154,7 @@ type remoteRows struct {
 	ctx       context.Context
 	cancel    context.CancelFunc
 	endpoints []*flight.FlightEndpoint // the parts of the result that are not fetched yet
-	reader    *flight.Reader
+	reader    *flight.Reader           // nil: the statement has no result
 	schema    *arrow.Schema
 	complete  bool // all rows were read
 }
@@ -172,19 +178,22 @@ func (r *remoteRows) fetch() error {
 func (r *remoteRows) Schema() *arrow.Schema { return r.schema }
 
 func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
-	for !r.reader.Next() {
+	for r.reader != nil {
+		if r.reader.Next() {
+			return dispatch.Relabel(r.reader.Record(), r.schema), nil
+		}
 		if err := r.reader.Err(); err != nil && !errors.Is(err, io.EOF) {
 			return nil, fromStatus(err)
 		}
 		if len(r.endpoints) == 0 {
-			r.complete = true
-			return nil, io.EOF
+			break
 		}
 		if err := r.fetch(); err != nil {
 			return nil, fromStatus(err)
 		}
 	}
-	return dispatch.Relabel(r.reader.Record(), r.schema), nil
+	r.complete = true
+	return nil, io.EOF
 }
 
 // Progress returns nothing: the server does not report it.
@@ -213,6 +222,8 @@ func (r *remoteRows) Summary() coord.Summary {
 
 func (r *remoteRows) Close() error {
 	r.cancel()
-	r.reader.Release()
+	if r.reader != nil {
+		r.reader.Release()
+	}
 	return nil
 }

@@ -51,9 +51,18 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 	return p, err
 }
 
+// PrepareUnplanned is Prepare for a caller that only needs the number of parameters. It only parses sql, so the statement counts as one that acts.
+func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, error) {
+	_, st, err := n.Parse(ctx, sql)
+	if err != nil {
+		return Prepared{}, err
+	}
+	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, CountParams(st)), Acts: true}, nil
+}
+
 // CountParams returns the number of values that st needs for its ? marks. Those in the statement of a PREPARE get theirs from EXECUTE.
 func CountParams(st ast.Statement) int {
-	if _, ok := st.(*ast.Prepare); ok {
+	if _, ok := st.(*ast.Prepare); ok || st == nil {
 		return 0
 	}
 	params := 0
@@ -64,6 +73,18 @@ func CountParams(st ast.Statement) int {
 		return true
 	})
 	return params
+}
+
+// refuseStoredParams returns an error if st would store a ? in a definition. The ? would take its value from the statements that use the definition.
+func refuseStoredParams(st ast.Statement) error {
+	switch st.(type) {
+	case *ast.CreateView, *ast.AlterViewAs, *ast.CreateMacro, *ast.CreateFunction:
+		if CountParams(st) > 0 {
+			return diag.At(st.Span(), diag.Unsupported, "a view, macro or function cannot have a ? parameter, because its text is stored").
+				WithHint("write the value as a literal")
+		}
+	}
+	return nil
 }
 
 // describe fills p.

@@ -42,6 +42,9 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	if err := s.conn.Session.CheckTransaction(st); err != nil {
 		return nil, err
 	}
+	if err := refuseStoredParams(st); err != nil {
+		return nil, err
+	}
 	if sessions.Handles(st) {
 		return s.changeSession(ctx, st)
 	}

@@ -27,7 +27,8 @@ type (
 	CacheConfig = instance.CacheConfig
 	// Remote is an engine to which queries can be offloaded, such as Config.Trino.
 	Remote = instance.Remote
-	// Server says where a winnow server is and how to authenticate to it.
+	// Server says where a winnow server is and how to authenticate to it. Its fields are Address (HOST or HOST:PORT), User, Password (a token if there
+	// is no User) and TLS (a *tls.Config; nil: no encryption).
 	Server = client.Server
 )
 
@@ -128,6 +129,9 @@ func (db *DB) Close() error {
 	var errs []error
 	for c := range conns {
 		errs = append(errs, c.Close())
+	}
+	if db.instance != nil {
+		errs = append(errs, db.instance.Catalog.Close())
 	}
 	if db.temporary != "" {
 		errs = append(errs, os.RemoveAll(db.temporary))

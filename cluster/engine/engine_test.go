@@ -96,6 +96,9 @@ func TestStatements(t *testing.T) {
 		{"select ?", []any{1, 2}, "TYPE: the statement has 1 parameters, but 2"},
 		{"select 1", []any{1}, "TYPE: the statement has 0 parameters, but 1"},
 		{"select ?", []any{[]int{1}}, "TYPE: argument 1 cannot be bound"},
+		{"select lag(n, ?, 5) over (order by n) a from t", []any{1}, `{"a":5}`},
+		{"create view v as select ? a", []any{1}, "UNSUPPORTED: a view, macro or function cannot"},
+		{"select -0.05BD = ? a, 0L = ? b, 100L > ? c, 1L = ? d", []any{"-0.050", "000", "099.9", "1e0"}, `{"a":true,"b":true,"c":true,"d":true}`},
 		{"select 1; select 2", nil, "SYNTAX"},
 		{"use default", nil, "UNSUPPORTED: this statement is refused"},
 		{"set winnow.dialect=athena", nil, "UNSUPPORTED: this statement is refused"},
@@ -118,6 +121,21 @@ func TestSummary(t *testing.T) {
 		sum, err := db.Exec(t.Context(), "create table u as select * from t")
 		if err != nil || sum.RowsWritten != 4 || !strings.Contains(strings.Join(sum.Warnings, "\n"), "status") {
 			t.Errorf("%+v, %v", sum, err)
+		}
+	})
+}
+
+// TestCancelAfterWrite checks that a write that is committed is not reported as cancelled.
+func TestCancelAfterWrite(t *testing.T) {
+	bothWays(t, func(t *testing.T, db *engine.DB) {
+		ctx, cancel := context.WithCancel(t.Context())
+		rows, err := db.Query(ctx, "create table t as select 1 n")
+		cancel()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if rows.Next() || rows.Err() != nil || rows.Summary().RowsWritten != 1 {
+			t.Errorf("%v, %+v", rows.Err(), rows.Summary())
 		}
 	})
 }

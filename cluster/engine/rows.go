@@ -54,7 +54,7 @@ func (r *Rows) Next() bool {
 		return false
 	}
 	err := r.ctx.Err()
-	if err == nil {
+	if err == nil || r.schema.NumFields() == 0 { // a statement without a result has taken effect by now
 		r.native, err = r.source.Next(r.ctx)
 	}
 	switch {

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -91,7 +92,7 @@ func Fault(err error) *winnowpb.Fault {
 	}
 	msg := d.Msg
 	if err != error(d) {
-		msg = err.Error()
+		msg = strings.Replace(err.Error(), d.Error(), d.Msg, 1) // the kind and the hint have fields of their own
 	}
 	f := &winnowpb.Fault{
 		Kind: string(d.Kind), Message: msg, Hint: d.Hint, SpanStart: int64(d.Span.Start), SpanEnd: int64(d.Span.End),

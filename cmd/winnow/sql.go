@@ -184,6 +184,9 @@ func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err 
 	}
 	db := engine.OpenServer(server)
 	conn, err := db.Conn(ctx)
+	if refused, ok := errors.AsType[*diag.Error](err); ok && refused.Kind == diag.Auth {
+		refused.Hint = "--user names the user; the password is asked for at a terminal, or taken from --password-file or WINNOW_PASSWORD, where a token needs no user"
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
@@ -243,20 +241,6 @@ func fieldsOf(x expr.Expr, names []ast.Ident) (expr.Expr, error) {
 	return x, nil
 }
 
-func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
-	if e.Index >= len(p.b.env.Params) {
-		return nil, diag.At(e.Span(), diag.Type, "no value for parameter %d; %d are given", e.Index+1, len(p.b.env.Params))
-	}
-	if x := p.b.env.Params[e.Index]; x != nil {
-		return x, nil
-	}
-	unknown := expr.Null(datatype.Void)
-	if want := p.b.env.WantParam; want != nil {
-		unknown.OnCast = func(t arrow.DataType) { want(e.Index, t) }
-	}
-	return unknown, nil
-}
-
 func (p *exprContext) unary(e *ast.Unary) (expr.Expr, error) {
 	switch {
 	case e.Op == ast.OpNot:
@@ -303,6 +287,11 @@ func (p *exprContext) binary(e *ast.Binary) (expr.Expr, error) {
 func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, error) {
 	m := build(at)
 	var e expr.Expr
+	switch op {
+	case ast.OpDistinct, ast.OpSame, ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe:
+		pair := b.exactParams([]expr.Expr{x, y})
+		x, y = pair[0], pair[1]
+	}
 	switch op {
 	case ast.OpConcat:
 		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && c.At.Start == at.Start {

@@ -80,9 +80,9 @@ func TestValues(t *testing.T) {
 		{"''", "STRING string "},
 		{"cast('ü' as varchar(3))", "VARCHAR string ü"},
 		{"unhex('00FF')", "BINARY []uint8 [0 255]"},
-		{"date '0001-01-01'", "DATE time.Time 0001-01-01 00:00:00 +0000 UTC"},
+		{"date '2026-01-02'", "DATE time.Time 2026-01-02 00:00:00 +0100 CET"},
 		{"timestamp '2026-07-01 12:00:00.123456789'", "TIMESTAMP time.Time 2026-07-01 12:00:00.123456789 +0200 CEST"},
-		{"timestamp '2026-03-29 02:30:00'", "TIMESTAMP time.Time 2026-03-29 02:30:00 +0200 CEST"}, // the clock skips it
+		{"timestamp '2026-03-29 02:30:00'", "TIMESTAMP time.Time 2026-03-29 02:30:00 +0100 CET"}, // the clock skips it
 		{"map(1, array('a', null))", `MAP string {"1":["a",null]}`},
 		{"interval '1' day", "INTERVAL_DAY_TIME string 1 00:00:00.000000000"},
 	}
@@ -99,6 +99,27 @@ func TestValues(t *testing.T) {
 			}
 			if got := fmt.Sprintf("%s %T %v", types[0].DatabaseTypeName(), v, v); got != c.want || v != nil && fmt.Sprintf("%T", v) != types[0].ScanType().String() {
 				t.Errorf("%s: got %s, to be scanned as %s; want %s", c.expression, got, types[0].ScanType(), c.want)
+			}
+		}
+	})
+}
+
+// TestRoundTrip passes scanned values back as arguments, which must find their own row and no other.
+func TestRoundTrip(t *testing.T) {
+	bothWays(t, "?time-zone=America/Sao_Paulo", func(t *testing.T, db *sql.DB) {
+		// On 2018-11-04 the clocks of São Paulo skipped midnight.
+		exec(t, db, `create view v as select 1 id, cast('9007199254740992' as decimal(38,0)) m, 9007199254740992 n, date '2018-11-03' d
+			union all select 2, cast('9007199254740993' as decimal(38,0)), 9007199254740993, date '2018-11-04'`)
+		for id := 1; id <= 2; id++ {
+			var m, d any
+			if err := db.QueryRow("select m, d from v where id = ?", id).Scan(&m, &d); err != nil {
+				t.Fatal(err)
+			}
+			var sums string
+			err := db.QueryRow(`select array(sum(if(m = ?, id, 0)), sum(if(m in (?, 0), id, 0)), sum(if(n between ? and ?, id, 0)), sum(if(d = cast(? as date), id, 0)),
+				sum(if(d = ?, id, 0))) from v`, m, m, m, m, d, d).Scan(&sums)
+			if want := fmt.Sprintf("[%d,%[1]d,%[1]d,%[1]d,%[1]d]", id); err != nil || sums != want {
+				t.Errorf("%v, %v: got %s, %v; want %s", m, d, sums, err, want)
 			}
 		}
 	})
@@ -173,6 +194,9 @@ func TestRefusedNames(t *testing.T) {
 		"?database=none":                    "none",
 		"grpc://127.0.0.1:1?memory=1GiB":    "for an engine in this process",
 		"grpc://ann:se/cret@127.0.0.1:1":    "percent-encoded",
+		"grpc:/ann:secret@127.0.0.1:1":      "write a folder",
+		"127.0.0.1:1":                       "write a folder",
+		":memory:":                          "write a folder",
 		"grpc://ann:1?cret@127.0.0.1:1":     "percent-encoded",
 		"postgres://ann:secret@127.0.0.1:1": "write a folder",
 		"grpc://ann:secret@127.0.0.1:1":     "UNAVAILABLE",

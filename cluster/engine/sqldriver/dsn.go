@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,7 +42,8 @@ func openDSN(dsn string) (*connector, error) {
 func parseDSN(dsn string) (source, error) {
 	var s source
 	place, query, _ := strings.Cut(dsn, "?")
-	if scheme, _, isURL := strings.Cut(place, "://"); !isURL || scheme == "file" {
+	// A colon before the first slash is a scheme or a port. Taking a mistyped address for a folder would open an empty warehouse.
+	if first, _, _ := strings.Cut(place, "/"); !strings.Contains(first, ":") || first == "file:" || filepath.VolumeName(place) != "" {
 		s.config.Warehouse = place
 	} else if err := s.setServer(place, query); err != nil {
 		return s, err

@@ -59,15 +59,15 @@ func (r *rows) Next(dest []driver.Value) error {
 	return nil
 }
 
-// loadZone gets the session's time zone if the result has timestamps. With a server that costs a request.
+// loadZone gets the session's time zone if the result has dates or timestamps. With a server that costs a request.
 func (r *rows) loadZone() (err error) {
 	for i := 0; r.zone == nil && i < r.result.Schema().NumFields(); i++ {
-		if !strings.Contains(r.typeName(i), "timestamp") {
+		if name := r.typeName(i); name != "date" && !strings.Contains(name, "timestamp") {
 			continue
 		}
 		name := r.session.Client().State().Zone
 		if r.zone, err = timezone.Load(name); err != nil || name == "" {
-			return fmt.Errorf("winnow: cannot return timestamps, because the time zone of the session (%q) is unknown", name)
+			return fmt.Errorf("winnow: cannot return dates or timestamps, because the time zone of the session (%q) is unknown", name)
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func value(a arrow.Array, i int, zone *time.Location) driver.Value {
 	case *arrow.BinaryType:
 		return append([]byte{}, a.(*array.Binary).Value(i)...)
 	case *arrow.Date32Type:
-		return time.Unix(int64(a.(*array.Date32).Value(i))*24*60*60, 0).UTC()
+		return localTime(time.Unix(int64(a.(*array.Date32).Value(i))*24*60*60, 0).UTC(), zone)
 	case *datatype.TimestampType:
 		return localTime(instant(a, i).UTC(), zone)
 	case *datatype.TimestampLTZType:
@@ -131,14 +131,14 @@ func value(a arrow.Array, i int, zone *time.Location) driver.Value {
 	return string(datatype.AppendCastText(nil, a, i, zone))
 }
 
-// localTime returns the time at which the clock of zone shows what t shows. A time that this clock skips keeps its digits and gets a fixed offset.
+// localTime returns the time at which the clock of zone shows what t shows. A time that this clock skips keeps its digits, with the earlier offset.
 func localTime(t time.Time, zone *time.Location) time.Time {
 	in := func(zone *time.Location) time.Time {
 		return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), zone)
 	}
 	local := in(zone)
-	if name, offset := local.Zone(); local.Unix()+int64(offset) != t.Unix() {
-		return in(time.FixedZone(name, offset))
+	if _, offset := local.Zone(); local.Unix()+int64(offset) != t.Unix() {
+		return in(time.FixedZone(local.Add(-24 * time.Hour).Zone()))
 	}
 	return local
 }

@@ -50,7 +50,13 @@ func (ss *session) prepare(ctx context.Context, st statement, params arrow.Recor
 		}
 	}
 	p := &prepared{statement: st, params: params}
-	if p.described, err = ss.conn.Prepare(ctx, st.SQL, values...); err != nil {
+	if params == nil && wantsRaw(ctx) {
+		// winnow's own client needs no schema before it binds values, and some statements cannot be planned without them, such as lag(x, ?).
+		p.described, err = ss.conn.PrepareUnplanned(ctx, st.SQL)
+	} else {
+		p.described, err = ss.conn.Prepare(ctx, st.SQL, values...)
+	}
+	if err != nil {
 		return nil, statusError(err, st.SQL)
 	}
 	ss.mu.Lock()
