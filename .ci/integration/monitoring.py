@@ -24,7 +24,8 @@ from support.serving import free_port, wait_until
 HERE = Path(__file__).resolve().parents[2] / "docs" / "monitoring"
 MOST_SHARE = 1.0  # per cent
 ENOUGH_MS = 10_000, 60_000  # of the processor's time: a profile has a sample each 10 ms, and one of a hundred is a per cent
-OURS = r"coord\.\(\*Coordinator\)\.record$|history\.\(\*Log\)|internal/monitor\."
+# The functions whose CPU time counts as monitoring.
+OURS = r"tracker\.\(\*Tracker\)\.record\b", r"history\.\(\*Log\)", r"server/monitor\."
 failures: list[str] = []
 
 
@@ -154,6 +155,9 @@ def prometheus(node: Node, folder: Path) -> None:
 
 def cost(node: Node, folder: Path, statements: int) -> None:
     """The part of the processor's time that history and metrics take, by a profile of many different queries."""
+    binary = Path(node.winnow).read_bytes()
+    unknown = [pattern for pattern in OURS if not re.search(pattern.encode(), binary)]
+    holds("the binary has the functions that are measured", not unknown, unknown)
     total = ours = 0.0
     rounds = 0
     while total < ENOUGH_MS[0] or 100 * ours / total > MOST_SHARE and total < ENOUGH_MS[1]:
@@ -168,7 +172,7 @@ def cost(node: Node, folder: Path, statements: int) -> None:
             for trace in top.split("-----------+")[1:]:
                 if took := re.search(r"^\s*([\d.]+)ms ", trace, re.MULTILINE):
                     total += float(took[1])
-                    ours += float(took[1]) if re.search(OURS, trace, re.MULTILINE) else 0
+                    ours += float(took[1]) if re.search("|".join(OURS), trace) else 0
         if asked.returncode:
             sys.exit(f"the queries: exit {asked.returncode}")
     share = 100 * ours / total
