@@ -80,7 +80,9 @@ func Errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Msg: err.Error(), Err: errors.Unwrap(err)}
 }
 
-// At returns an Error of kind k at span s.
+// At returns an Error of kind k at span s. It and WithHint are not inlined, because they have hundreds of callers and need not be fast.
+//
+//go:noinline
 func At(s Span, k Kind, format string, args ...any) *Error {
 	e := Errorf(k, format, args...)
 	e.Span = s
@@ -88,6 +90,8 @@ func At(s Span, k Kind, format string, args ...any) *Error {
 }
 
 // WithHint sets the hint and returns e.
+//
+//go:noinline
 func (e *Error) WithHint(format string, args ...any) *Error {
 	e.Hint = fmt.Sprintf(format, args...)
 	return e

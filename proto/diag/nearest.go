@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // Nearest returns up to three of names that are close to name by edit distance, nearest first.
@@ -21,7 +23,7 @@ func Nearest(name string, names []string) []string {
 			found = append(found, near{n, d})
 		}
 	}
-	slices.SortFunc(found, func(a, b near) int {
+	sortby.Func(found, func(a, b near) int {
 		return cmp.Or(cmp.Compare(a.d, b.d), strings.Compare(a.name, b.name))
 	})
 	var out []string

@@ -6,11 +6,9 @@ package monitor
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
@@ -101,12 +99,6 @@ func (m *Metrics) countAvoided(all history.Avoided) {
 		m.avoidedFiles.WithLabelValues(u.Reason).Add(float64(u.Files))
 		m.avoidedBytes.WithLabelValues(u.Reason).Add(float64(u.Bytes))
 	}
-}
-
-// Handler serves the metrics, including the present values of n.
-func (m *Metrics) Handler(n Node) http.Handler {
-	m.registry.MustRegister(n)
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
 }
 
 func gauge(name, help string, labels ...string) *prometheus.Desc {

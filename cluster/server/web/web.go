@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -43,9 +44,8 @@ type Config struct {
 
 // Server serves the web UI. All paths are relative, so that a proxy can put it below any prefix.
 type Server struct {
-	cfg        Config
-	assets     map[string]*asset
-	compressed chan struct{} // closed when the assets are compressed
+	cfg    Config
+	assets map[string]*asset
 
 	mu       sync.Mutex
 	sessions map[string]*session
@@ -55,36 +55,31 @@ type Server struct {
 // asset is a static file of the web UI. Its address has its tag, so that browsers can cache it forever and still get a new version.
 type asset struct {
 	kind, tag  string
-	text       []byte
-	compressed []byte // see Server.compressed
+	compressed []byte
 }
 
 // New returns a server. Close it.
 func New(cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg, assets: map[string]*asset{}, compressed: make(chan struct{}), sessions: map[string]*session{}, runs: map[string]*run{}}
+	s := &Server{cfg: cfg, assets: map[string]*asset{}, sessions: map[string]*session{}, runs: map[string]*run{}}
 	for name, kind := range map[string]string{"app.js": "text/javascript; charset=utf-8", "app.css": "text/css; charset=utf-8",
 		"licenses.txt": "text/plain; charset=utf-8"} {
-		text, err := built.ReadFile("built/" + name)
+		a, err := readAsset(name, kind)
 		if err != nil {
 			return nil, err
 		}
-		sum := sha256.Sum256(text)
-		s.assets[name] = &asset{kind: kind, tag: hex.EncodeToString(sum[:8]), text: text}
+		s.assets[name] = a
 	}
-	go s.compress() // the server need not wait for it, nor does the first browser
 	return s, nil
 }
 
-// compress compresses the assets.
-func (s *Server) compress() {
-	defer close(s.compressed)
-	for _, a := range s.assets {
-		var b bytes.Buffer
-		z := gzip.NewWriter(&b)
-		z.Write(a.text) // into memory: neither fails
-		z.Close()
-		a.compressed = b.Bytes()
+// readAsset reads an embedded file. The files are stored compressed, as browsers fetch them.
+func readAsset(name, kind string) (*asset, error) {
+	compressed, err := built.ReadFile("built/" + name + ".gz")
+	if err != nil {
+		return nil, err
 	}
+	sum := sha256.Sum256(compressed)
+	return &asset{kind: kind, tag: hex.EncodeToString(sum[:8]), compressed: compressed}, nil
 }
 
 // Register adds the routes of the web UI to mux.
@@ -108,7 +103,6 @@ func (s *Server) Register(mux *http.ServeMux) {
 
 // Close ends the running statements and deletes the results.
 func (s *Server) Close() {
-	<-s.compressed
 	s.mu.Lock()
 	runs, sessions := s.runs, s.sessions
 	s.runs, s.sessions = map[string]*run{}, map[string]*session{}
@@ -161,12 +155,16 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set("Vary", "Accept-Encoding")
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		<-s.compressed
 		h.Set("Content-Encoding", "gzip")
 		w.Write(a.compressed)
 		return
 	}
-	w.Write(a.text)
+	z, err := gzip.NewReader(bytes.NewReader(a.compressed))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	io.Copy(w, z)
 }
 
 // maxBody is the size limit of a request in bytes: a statement is text that a person has written or pasted.

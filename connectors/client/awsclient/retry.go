@@ -11,9 +11,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go"
-	"github.com/failsafe-go/failsafe-go"
-	"github.com/failsafe-go/failsafe-go/retrypolicy"
 
+	"github.com/winnowdb/winnow/connectors/client/backoff"
 	"github.com/winnowdb/winnow/connectors/sys"
 )
 
@@ -61,53 +60,42 @@ const (
 // Retrier is the one retry loop: no other layer below it tries again.
 type Retrier struct {
 	total, refused time.Duration
-	executor       failsafe.Executor[any]
+	loop           backoff.Loop
 }
 
 // NewRetrier returns a Retrier that tries one request again for total. A refused connection or an unknown name is tried again only for refused: the
 // user has probably mistyped it.
 func NewRetrier(total, refused time.Duration, m *sys.Machine) *Retrier {
-	policy := retrypolicy.NewBuilder[any]().
-		HandleIf(func(_ any, err error) bool {
-			var f *Failure
-			return errors.As(err, &f) && f.Class != Final && !f.Stop
-		}).
-		WithMaxRetries(-1).
-		WithDelayFunc(func(exec failsafe.ExecutionAttempt[any]) time.Duration {
-			var f *Failure
-			first := firstDelay
-			if errors.As(exec.LastError(), &f) {
-				switch {
-				case f.Class == Moved, f.Class == Renewed:
-					return 0
-				case f.After > 0:
-					return f.After
-				case f.Class == Throttled:
-					first = slowDelay
-				}
+	retryable := func(err error) bool {
+		var f *Failure
+		return errors.As(err, &f) && f.Class != Final && !f.Stop
+	}
+	delay := func(err error, attempts int) time.Duration {
+		var f *Failure
+		first := firstDelay
+		if errors.As(err, &f) {
+			switch {
+			case f.Class == Moved, f.Class == Renewed:
+				return 0
+			case f.After > 0:
+				return f.After
+			case f.Class == Throttled:
+				first = slowDelay
 			}
-			return backoff(first, exec.Attempts(), m.Rand())
-		}).
-		ReturnLastFailure().
-		Build()
-	return &Retrier{total: total, refused: refused, executor: failsafe.With[any](policy)}
+		}
+		return backoff.Delay(first, maxDelay, attempts, m.Rand())
+	}
+	return &Retrier{total: total, refused: refused, loop: backoff.New(retryable, delay)}
 }
 
 // Run calls attempt until it succeeds or returns anything but a *Failure that is worth another attempt.
-func (r *Retrier) Run(ctx context.Context, attempt func(failsafe.Execution[any]) error) error {
-	return r.executor.WithContext(ctx).RunWithExecution(attempt)
+func (r *Retrier) Run(ctx context.Context, attempt func(backoff.Progress) error) error {
+	return r.loop(ctx, attempt)
 }
 
 // Enough reports whether f, the failure of an attempt, is the last one because of the time that has passed.
-func (r *Retrier) Enough(exec failsafe.Execution[any], f *Failure) bool {
+func (r *Retrier) Enough(exec backoff.Progress, f *Failure) bool {
 	return exec.ElapsedTime() > r.total || f.Class == Refused && exec.ElapsedTime() > r.refused
-}
-
-// backoff returns the time before attempt n+1. It starts at first, doubles up to a limit, and is a random part between half of that and all of it,
-// so that callers who failed together do not retry together.
-func backoff(first time.Duration, n int, dice uint64) time.Duration {
-	d := min(maxDelay, first<<min(n-1, 10))
-	return d/2 + time.Duration(dice%uint64(d/2+1))
 }
 
 // Unanswered returns err if the server has not responded at all. A refusal, or a request to slow down, is a response.

@@ -19,8 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
-	"github.com/failsafe-go/failsafe-go"
 
+	"github.com/winnowdb/winnow/connectors/client/backoff"
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -128,7 +128,7 @@ func (s *Service) Call(ctx context.Context, operation, subject string, again boo
 		return err
 	}
 	lost, renewed := false, false
-	err = s.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+	err = s.retry.Run(ctx, func(exec backoff.Progress) error {
 		creds, err := s.creds.Retrieve(ctx)
 		if err != nil {
 			return err
@@ -166,7 +166,7 @@ func (s *Service) Call(ctx context.Context, operation, subject string, again boo
 // that succeed although the service has put off items. batch returns how many those are.
 func (s *Service) Insist(ctx context.Context, subject string, batch func() (left int, err error)) error {
 	var failed error
-	err := s.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+	err := s.retry.Run(ctx, func(exec backoff.Progress) error {
 		left := 0
 		if left, failed = batch(); failed != nil || left == 0 {
 			return nil

@@ -12,9 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/failsafe-go/failsafe-go"
-	"github.com/failsafe-go/failsafe-go/retrypolicy"
-
+	"github.com/winnowdb/winnow/connectors/client/backoff"
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/client/egress"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -39,7 +37,7 @@ type client struct {
 	http          *http.Client
 	sheets, drive string // base URLs
 	quotaProject  string
-	executor      failsafe.Executor[any]
+	loop          backoff.Loop
 	retryFor      time.Duration
 	watched       *breaker.Service
 }
@@ -73,7 +71,7 @@ func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 		defer cancel()
 		return h.machine.Dial(ctx, network, addr)
 	}
-	c := &client{machine: h.machine, sheets: sheetsURL, drive: driveURL, retryFor: h.cfg.RetryFor, executor: newExecutor(h.machine)}
+	c := &client{machine: h.machine, sheets: sheetsURL, drive: driveURL, retryFor: h.cfg.RetryFor, loop: newLoop(h.machine)}
 	if endpoint != "" {
 		c.sheets = strings.TrimSuffix(endpoint, "/")
 		c.drive = c.sheets
@@ -121,23 +119,17 @@ func (f *failure) reason() string {
 	return "broken"
 }
 
-func newExecutor(m *sys.Machine) failsafe.Executor[any] {
-	return failsafe.With[any](retrypolicy.NewBuilder[any]().
-		HandleIf(func(_ any, err error) bool {
-			var f *failure
-			return errors.As(err, &f) && !f.stop
-		}).
-		WithMaxRetries(-1).
-		WithDelayFunc(func(exec failsafe.ExecutionAttempt[any]) time.Duration {
-			var f *failure
-			if errors.As(exec.LastError(), &f) && f.after > 0 {
-				return f.after
-			}
-			d := min(maxDelay, firstDelay<<min(exec.Attempts()-1, 10))
-			return d/2 + time.Duration(m.Rand()%uint64(d/2+1))
-		}).
-		ReturnLastFailure().
-		Build())
+func newLoop(m *sys.Machine) backoff.Loop {
+	return backoff.New(func(err error) bool {
+		var f *failure
+		return errors.As(err, &f) && !f.stop
+	}, func(err error, attempts int) time.Duration {
+		var f *failure
+		if errors.As(err, &f) && f.after > 0 {
+			return f.after
+		}
+		return backoff.Delay(firstDelay, maxDelay, attempts, m.Rand())
+	})
 }
 
 // do repeats call until it gets a response or time is up. A call that changes something must find out itself whether an attempt without a response
@@ -146,7 +138,7 @@ func (c *client) do(ctx context.Context, what string, call func(ctx context.Cont
 	if err := c.watched.Enter(); err != nil {
 		return err
 	}
-	err := c.executor.WithContext(ctx).RunWithExecution(func(exec failsafe.Execution[any]) error {
+	err := c.loop(ctx, func(exec backoff.Progress) error {
 		err := c.machine.Fault("gsheets.call")
 		if err != nil {
 			err = &failure{err: err}

@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"github.com/colinmarc/hdfs/v2"
-	"github.com/failsafe-go/failsafe-go"
-	"github.com/failsafe-go/failsafe-go/retrypolicy"
 
+	"github.com/winnowdb/winnow/connectors/client/backoff"
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/stores/prefetch"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -35,7 +34,7 @@ type cluster struct {
 	addresses []string
 	options   hdfs.ClientOptions
 	security  *security // nil: the cluster takes any name
-	executor  failsafe.Executor[any]
+	loop      backoff.Loop
 	retryFor  time.Duration
 	limit     *prefetch.Limit // of files that are read ahead
 
@@ -74,19 +73,12 @@ func newCluster(s *Store, at site, addresses []string, dial func(context.Context
 		return conn, err
 	}
 	c.options.NamenodeDialFunc, c.options.DatanodeDialFunc = dial, dial
-	policy := retrypolicy.NewBuilder[any]().
-		HandleIf(func(_ any, err error) bool {
-			var l *lost
-			return errors.As(err, &l) && !l.stop
-		}).
-		WithMaxRetries(-1).
-		WithDelayFunc(func(exec failsafe.ExecutionAttempt[any]) time.Duration {
-			d := min(maxDelay, firstDelay<<min(exec.Attempts()-1, 10))
-			return d/2 + time.Duration(s.machine.Rand()%uint64(d/2+1))
-		}).
-		ReturnLastFailure().
-		Build()
-	c.executor = failsafe.With[any](policy)
+	c.loop = backoff.New(func(err error) bool {
+		var l *lost
+		return errors.As(err, &l) && !l.stop
+	}, func(_ error, attempts int) time.Duration {
+		return backoff.Delay(firstDelay, maxDelay, attempts, s.machine.Rand())
+	})
 	return c
 }
 
@@ -105,7 +97,7 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	if err := c.service.Enter(); err != nil {
 		return err
 	}
-	err := c.executor.WithContext(ctx).RunWithExecution(func(exec failsafe.Execution[any]) error {
+	err := c.loop(ctx, func(exec backoff.Progress) error {
 		err := c.once(ctx, call)
 		if err == nil || ctx.Err() != nil || isAnswer(err) {
 			c.service.Tried(exec.Attempts(), "")

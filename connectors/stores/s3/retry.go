@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/failsafe-go/failsafe-go"
 
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
+	"github.com/winnowdb/winnow/connectors/client/backoff"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
@@ -42,7 +42,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 			b.limit.Leave(well)
 		}
 	}()
-	err := b.retry.Run(ctx, func(exec failsafe.Execution[any]) error {
+	err := b.retry.Run(ctx, func(exec backoff.Progress) error {
 		creds, err := b.conn.authorize(ctx)
 		if err != nil {
 			return err

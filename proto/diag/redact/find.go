@@ -2,8 +2,9 @@ package redact
 
 import (
 	"cmp"
-	"slices"
 	"strings"
+
+	"github.com/winnowdb/winnow/proto/sortby"
 )
 
 // span is a secret in a text, from its first byte to the one after its last.
@@ -37,7 +38,7 @@ func findAt(text string, sql bool, depth int) []span {
 	if hinted(text) {
 		f.names(!sql)
 	}
-	slices.SortFunc(f.found, func(a, b span) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to)) })
+	sortby.Func(f.found, func(a, b span) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(b.to, a.to)) })
 	out := f.found[:0]
 	for _, s := range f.found {
 		if n := len(out); n > 0 && s.from <= out[n-1].to {

@@ -31,11 +31,14 @@ for p in node_modules/{preact,codemirror,crelt,style-mod,w3c-keyname,@codemirror
   cat "$p"/LICENSE*
   echo
 done >"$out/licenses.txt"
-size=$(cat "$out"/app.* | gzip -9 | wc -c)
+gzip -fn9 "$out"/{app.js,app.css,licenses.txt}
+size=$(cat "$out"/app.* | wc -c)
 echo "$size bytes compressed, at most $most"
 [ "$size" -le "$most" ]
 if [ "${1:-}" = check ]; then
-  if ! diff -rq "$out" "$here/../built" || ! diff -rq "$plan" "$here/../../../../cluster/profile/built"; then
+  cp -r "$here/../built" committed
+  gzip -d "$out"/*.gz committed/*.gz # versions of gzip may differ in their bytes
+  if ! diff -rq "$out" committed || ! diff -rq "$plan" "$here/../../../../cluster/profile/built"; then
     echo "the built page is not that of its source: run page/build.sh"
     exit 1
   fi
