@@ -49,7 +49,7 @@ begin_run() {
   if [ -z "${WINNOW_EXTERNAL_DATA:-}" ] && [ -d ../shared ]; then export WINNOW_EXTERNAL_DATA=$PWD/../shared; fi
 
   # With one set of flags, everything that compiles shares Go's build cache, also between clones. .ci/package has the same set.
-  export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false -gcflags=all=-dwarf=false -vet=off'
+  export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false -gcflags=all=-dwarf=false -vet=off -tags=grpcnotrace'
   # No JVM runs long enough to repay the optimizing compiler or a concurrent garbage collector.
   export JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC"
 

@@ -1,38 +1,48 @@
 // Package backoff repeats failed requests with growing delays. Each connector decides which errors are retried, and for how long.
 //
-// No generic type of failsafe-go appears in its API, because the compiler would generate that library again in every package that imports this one.
-//
 // Read New first.
 package backoff
 
 import (
 	"context"
 	"time"
-
-	"github.com/failsafe-go/failsafe-go"
-	"github.com/failsafe-go/failsafe-go/retrypolicy"
 )
 
 // Progress is how far a Loop has come.
-type Progress interface {
-	Attempts() int              // including the current one
-	ElapsedTime() time.Duration // since the first attempt began
+type Progress struct {
+	attempts int
+	started  time.Time
 }
 
-// Loop calls attempt until it succeeds, returns an error that is not retried, or ctx ends.
+// Attempts returns the number of attempts, including the current one.
+func (p Progress) Attempts() int { return p.attempts }
+
+// ElapsedTime returns the time since the first attempt began.
+func (p Progress) ElapsedTime() time.Duration { return time.Since(p.started) }
+
+// Loop calls attempt until it succeeds, returns an error that is not retried, or ctx ends. In the last case it returns the error of ctx.
 type Loop func(ctx context.Context, attempt func(Progress) error) error
 
 // New returns a Loop that retries the errors that retryable accepts, without a limit. delay returns the pause after a number of failed attempts, of
 // which the last returned err.
 func New(retryable func(err error) bool, delay func(err error, attempts int) time.Duration) Loop {
-	executor := failsafe.With[any](retrypolicy.NewBuilder[any]().
-		HandleIf(func(_ any, err error) bool { return retryable(err) }).
-		WithMaxRetries(-1).
-		WithDelayFunc(func(exec failsafe.ExecutionAttempt[any]) time.Duration { return delay(exec.LastError(), exec.Attempts()) }).
-		ReturnLastFailure().
-		Build())
 	return func(ctx context.Context, attempt func(Progress) error) error {
-		return executor.WithContext(ctx).RunWithExecution(func(exec failsafe.Execution[any]) error { return attempt(exec) })
+		for p := (Progress{attempts: 1, started: time.Now()}); ; p.attempts++ {
+			err := attempt(p)
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			if err == nil || !retryable(err) {
+				return err
+			}
+			select {
+			case <-time.After(delay(err, p.attempts)):
+			case <-ctx.Done():
+			}
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+		}
 	}
 }
 

@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/failsafe-go/failsafe-go/circuitbreaker"
-
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/sortby"
 )
@@ -24,6 +22,13 @@ import (
 const (
 	failuresToOpen = 5
 	pause          = 30 * time.Second
+)
+
+// The states of a service.
+const (
+	closed   = "closed"    // calls go through
+	open     = "open"      // calls are refused
+	halfOpen = "half-open" // one trial call is running, and others are refused
 )
 
 // Services are the services that this process has called.
@@ -46,10 +51,7 @@ func (s *Services) Of(kind, name string) *Service {
 	defer s.mu.Unlock()
 	key := [2]string{kind, name}
 	if s.list[key] == nil {
-		s.list[key] = &Service{
-			Kind: kind, Name: name, now: s.now, errors: map[string]int64{},
-			breaker: circuitbreaker.NewBuilder[any]().WithFailureThreshold(failuresToOpen).WithDelay(s.pause).WithSuccessThreshold(1).Build(),
-		}
+		s.list[key] = &Service{Kind: kind, Name: name, now: s.now, pause: s.pause, state: closed, errors: map[string]int64{}}
 	}
 	return s.list[key]
 }
@@ -70,33 +72,48 @@ func (s *Services) All() []*Service {
 type Service struct {
 	Kind, Name string
 	now        func() time.Time
-	breaker    circuitbreaker.CircuitBreaker[any]
+	pause      time.Duration
 	requests   atomic.Int64
 	retries    atomic.Int64
 
-	mu     sync.Mutex
-	errors map[string]int64 // of attempts, by reason
-	last   error            // of the last call that failed with all its tries
-	failed time.Time
+	mu       sync.Mutex
+	state    string
+	failures int              // calls that have failed in a row
+	until    time.Time        // the end of the pause, while the state is open
+	errors   map[string]int64 // of attempts, by reason
+	last     error            // of the last call that failed with all its tries
+	failed   time.Time
 }
 
 // Enter begins a call, which can have several attempts. An error, of kind Unavailable, refuses the call. Otherwise Leave must end it.
 func (s *Service) Enter() error {
-	if s.breaker.TryAcquirePermit() {
-		return nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	switch {
+	case s.state == closed:
+		return nil
+	case s.state == open && s.remainingPause() == 0:
+		s.state = halfOpen
+		return nil
+	}
 	next := "a test call has ended"
-	if s.breaker.IsOpen() {
-		next = s.now().Add(s.breaker.RemainingDelay()).UTC().Format("15:04:05 MST")
+	if s.state == open {
+		next = s.now().Add(s.remainingPause()).UTC().Format("15:04:05 MST")
 	}
 	return diag.Errorf(diag.Unavailable, "%s gets no calls until %s, because %d calls in a row failed: %w", s.title(), next, failuresToOpen, s.last).
 		WithHint("select * from sys.breakers shows the state of each service")
 }
 
 // Open reports whether the service gets no calls now. Callers then stop retrying.
-func (s *Service) Open() bool { return s.breaker.IsOpen() }
+func (s *Service) Open() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state == open
+}
+
+func (s *Service) startPause() { s.state, s.until = open, time.Now().Add(s.pause) }
+
+func (s *Service) remainingPause() time.Duration { return max(0, time.Until(s.until)) }
 
 func (s *Service) title() string {
 	if s.Name == "" {
@@ -108,20 +125,23 @@ func (s *Service) title() string {
 // Leave ends a call. err is nil if there was a response, even a refusal, else the reason why there was none. A call that was cancelled says nothing
 // about the service.
 func (s *Service) Leave(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	switch {
 	case errors.Is(err, context.Canceled):
-		if s.breaker.IsHalfOpen() {
-			s.breaker.Open() // the next call is the one that tries
+		if s.state == halfOpen {
+			s.startPause() // a later call is the trial
 		}
-		return
 	case err == nil:
-		s.breaker.RecordSuccess()
-		return
+		if s.state != open { // a call that began before the pause does not end it
+			s.state, s.failures = closed, 0
+		}
+	default:
+		s.last, s.failed = err, s.now()
+		if s.failures++; s.state == halfOpen || s.state == closed && s.failures >= failuresToOpen {
+			s.startPause()
+		}
 	}
-	s.mu.Lock()
-	s.last, s.failed = err, s.now()
-	s.mu.Unlock()
-	s.breaker.RecordFailure()
 }
 
 // Tried counts an attempt: the first one of a call is 1. reason is why it failed, in a word, or "".
@@ -151,15 +171,15 @@ type Status struct {
 func (s *Service) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st := Status{State: s.breaker.State().String(), Requests: s.requests.Load(), Retries: s.retries.Load(), Errors: map[string]int64{}, Failed: s.failed}
+	st := Status{State: s.state, Requests: s.requests.Load(), Retries: s.retries.Load(), Errors: map[string]int64{}, Failed: s.failed}
 	for reason, n := range s.errors {
 		st.Errors[reason] = n
 	}
 	if s.last != nil {
 		st.Reason = s.last.Error()
 	}
-	if s.breaker.IsOpen() {
-		st.Next = s.now().Add(s.breaker.RemainingDelay())
+	if s.state == open {
+		st.Next = s.now().Add(s.remainingPause())
 	}
 	return st
 }

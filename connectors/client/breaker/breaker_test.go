@@ -1,6 +1,7 @@
 package breaker
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -41,5 +42,29 @@ func TestBreaker(t *testing.T) {
 	bad.Leave(nil)
 	if err := bad.Enter(); err != nil {
 		t.Error("still refused after a call went well:", err)
+	}
+}
+
+// TestTransitions plays calls that succeed (+), fail (-) or are cancelled (c), the end of a pause (p) and the start of a call (e).
+func TestTransitions(t *testing.T) {
+	for calls, want := range map[string]string{
+		"----+----": closed, "--c---": open, "-----+": open, "-----pe": halfOpen, "-----pe-": open, "-----pec": open, "-----pe+----": closed,
+	} {
+		s := New(time.Now).Of("s3", "b")
+		for _, c := range calls {
+			switch c {
+			case 'p':
+				s.until = time.Now()
+			case 'e':
+				if err := s.Enter(); err != nil {
+					t.Errorf("%s: %v", calls, err)
+				}
+			default:
+				s.Leave(map[rune]error{'-': errors.New("no response"), 'c': context.Canceled}[c])
+			}
+		}
+		if got := s.Status().State; got != want || (s.Enter() == nil) != (want == closed) {
+			t.Errorf("%s: the state is %s, want %s", calls, got, want)
+		}
 	}
 }
