@@ -87,8 +87,8 @@ func only(t *testing.T, s *Store, path string) connectors.Object {
 	return connectors.Object{}
 }
 
-// breaker is a machine whose connections can be broken.
-type breaker struct {
+// cutter is a machine whose connections can be cut.
+type cutter struct {
 	mu    sync.Mutex
 	conns []net.Conn
 	after atomic.Int64 // bytes that each connection still reads before it breaks; 0 is no limit
@@ -96,7 +96,7 @@ type breaker struct {
 
 type brittle struct {
 	net.Conn
-	b    *breaker
+	b    *cutter
 	read int64
 }
 
@@ -109,7 +109,7 @@ func (c *brittle) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *breaker) machine() *sys.Machine {
+func (b *cutter) machine() *sys.Machine {
 	m := sys.Host("")
 	dial := m.Dial
 	m.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -126,7 +126,7 @@ func (b *breaker) machine() *sys.Machine {
 }
 
 // cut breaks all connections.
-func (b *breaker) cut() {
+func (b *cutter) cut() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range b.conns {
@@ -138,7 +138,7 @@ func (b *breaker) cut() {
 // TestRealBroken breaks every connection, to the name node and the data nodes, again and again
 // while a file of several blocks is read and folders are listed.
 func TestRealBroken(t *testing.T) {
-	b := &breaker{}
+	b := &cutter{}
 	s := New(Config{}, b.machine())
 	root := realRoot(t, s)
 	data := noise(9<<20 + 17)
