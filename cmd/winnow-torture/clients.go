@@ -22,10 +22,10 @@ import (
 
 // The limits that slowClients checks.
 const (
-	keptPerClient = 16 << 20        // bytes
-	slowWithin    = 5 * time.Second // a client is seen to be slow
-	goneWithin    = 5 * time.Second // a lost client's statement is gone
-	busy          = 2               // times as long on a machine that does other work beside
+	maxBytesPerClient = 16 << 20        // bytes
+	slowWithin        = 5 * time.Second // a client is seen to be slow
+	goneWithin        = 5 * time.Second // a lost client's statement is gone
+	busy              = 2               // times as long on a machine that does other work beside
 )
 
 // manyRows is the query of the slow clients. It returns far more rows than the connection and the statement can buffer.
@@ -95,12 +95,12 @@ func (st *stage) serveSlow(first, seeds uint64) error {
 	}
 	for begun := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		kept := (liveHeap() - before) / max(1, reading)
-		if kept <= keptPerClient {
+		if kept <= maxBytesPerClient {
 			break
 		}
 		if time.Since(begun) > busy*slowWithin {
 			st.r.Failed++
-			st.r.say("%d MiB are kept for each client", kept>>20)
+			st.r.say("%d MiB are held for each client", kept>>20)
 			break
 		}
 	}

@@ -183,7 +183,7 @@ func brokenS3Reads(out *fence, dir string, first, seeds uint64) (r result) {
 		i, workers := rnd.IntN(len(knownQueries)), pick(rnd, 0, 3)
 		ask := func(dice *rand.Rand, defended bool) (*script, []string, error) {
 			s := &script{srv: srv, rnd: dice}
-			got, err := askBucket(out, filepath.Join(dir, "world"), bucket{srv, defended, s.before, workers}, ddl("s3://b"), knownQueries[i].sql)
+			got, err := queryBucket(out, filepath.Join(dir, "world"), bucket{srv, defended, s.before, workers}, ddl("s3://b"), knownQueries[i].sql)
 			return s, got, err
 		}
 		begun := time.Now()
@@ -273,8 +273,8 @@ type bucket struct {
 	workers  int
 }
 
-// askBucket runs one query in a new world with the tables of ddl.
-func askBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, error) {
+// queryBucket runs one query in a new world with the tables of ddl.
+func queryBucket(out *fence, dir string, b bucket, ddl, sql string) ([]string, error) {
 	b.srv.Before(nil)
 	w, err := newWorld(out, dir, settings{workers: b.workers, splitSize: 1 << 10, stores: storesOf(out, b.srv, b.defended)})
 	if err != nil {

@@ -131,7 +131,7 @@ func replacedObjects(out *fence, dir string, first, seeds uint64) (r result) {
 			}
 			o.states = []versions{o.now}
 			begun := time.Now()
-			got, err := askBucket(out, filepath.Join(dir, fmt.Sprint(seed, defended)), bucket{srv, defended, o.before, rnd.IntN(2) * 2}, versionsDDL, q.sql)
+			got, err := queryBucket(out, filepath.Join(dir, fmt.Sprint(seed, defended)), bucket{srv, defended, o.before, rnd.IntN(2) * 2}, versionsDDL, q.sql)
 			one := slices.ContainsFunc(o.states, func(vs versions) bool {
 				want := q.want(vs)
 				slices.Sort(want)

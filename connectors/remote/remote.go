@@ -1,5 +1,5 @@
 // Package remote has what winnow asks of other SQL engines: Trino, Spark, Hive and Athena run a question there, and its rows come back as text.
-// Package handover gives the values winnow's types, by the same rules for all engines.
+// Package offload gives the values winnow's types, by the same rules for all engines.
 //
 // Read Engine first.
 package remote

@@ -50,7 +50,7 @@ func (i IssuerConfig) secure(what, address string) error {
 		return diag.Errorf(diag.Config, "%s: %w", what, err)
 	case !isURL(address):
 		return diag.Errorf(diag.Config, "%s %s is refused: it is not an address at which keys can be looked up", what, address).WithHint("--jwt-keys takes their file or address")
-	case at.Scheme == "http" && !egress.IsHere(at):
+	case at.Scheme == "http" && !egress.IsLoopback(at):
 		return diag.Errorf(diag.Config, "%s %s is refused: unencrypted keys can be replaced on the way", what, address).WithHint("write https://")
 	}
 	return nil

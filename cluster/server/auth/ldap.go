@@ -241,7 +241,7 @@ func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 		return conn, nil
 	}
 	conn.Close()
-	clear := egress.IsHere(at) || slices.Contains(d.Clear, at.Hostname())
+	clear := egress.IsLoopback(at) || slices.Contains(d.Clear, at.Hostname())
 	if !clear || !ldap.IsErrorAnyOf(err, ldap.LDAPResultProtocolError, ldap.LDAPResultUnavailable, ldap.LDAPResultUnwillingToPerform) {
 		return nil, diag.Errorf(diag.Config, "StartTLS: %w", err)
 	}

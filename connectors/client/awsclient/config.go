@@ -1,5 +1,5 @@
-// Package awsclient has what the clients of Amazon's services share: their configuration and credentials, how failed requests are tried again, and
-// what users read about them. The services are S3, Glue and Athena, and servers that speak as they do.
+// Package awsclient has the code that the clients of AWS services share: configuration, credentials, retries and error messages. The services are S3,
+// Glue and Athena, and servers that are compatible with them.
 //
 // Read Load first, then Service, which makes the calls of all services but S3.
 package awsclient
@@ -27,17 +27,17 @@ const (
 	metadataTimeout = 2 * time.Second
 )
 
-// Config says how to reach a service. The zero value uses the environment and the shared files of the AWS tools.
+// Config says how to reach a service. The zero value uses the environment and the shared configuration files of the AWS tools.
 type Config struct {
-	Region  string        // "" is the environment's
+	Region  string        // "" uses the region of the environment
 	Profile string        // of the shared files; "" is AWS_PROFILE, then "default"
-	Stall   time.Duration // an answer that does not begin for so long is broken
+	Stall   time.Duration // how long to wait for a response to begin
 
-	RetryFor time.Duration // how long a Service tries one call again; 0: a minute
+	RetryFor time.Duration // how long a Service retries one call; 0 means a minute
 }
 
-// Load returns the configuration for the SDK's clients, which do not retry then, and what sends their requests. Its provider of
-// credentials is a *Credentials. It sends nothing.
+// Load returns a configuration for the SDK's clients, with their own retries turned off, and the transport that sends their requests. The credentials
+// provider of the configuration is a *Credentials. Load sends no request.
 func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -48,12 +48,12 @@ func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 		t.DialContext = dial
 		t.TLSHandshakeTimeout = 10 * time.Second
 		t.ResponseHeaderTimeout = cfg.Stall
-		// As many as there can be requests at once.
+		// The pool has room for the largest number of concurrent requests.
 		t.MaxIdleConnsPerHost = 512
 		t.MaxIdleConns = 1024
 		// An object with Content-Encoding gzip is read as the bytes that are stored.
 		t.DisableCompression = true
-		// Several HTTP/1.1 connections carry more than one of HTTP/2.
+		// Several HTTP/1.1 connections have more throughput than one HTTP/2 connection.
 		t.ForceAttemptHTTP2 = false
 	})
 	out, err := config.LoadDefaultConfig(context.Background(),
@@ -80,6 +80,6 @@ func Load(cfg Config, m *sys.Machine) (aws.Config, http.RoundTripper, error) {
 	}}
 	out.Credentials = &Credentials{source: out.Credentials, profile: cfg.Profile, now: m.Now}
 	out.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
-	out.Logger = logging.Nop{} // it would warn on stderr of each connection that a retry heals
+	out.Logger = logging.Nop{} // the SDK would warn on stderr about every broken connection, even if a retry succeeds
 	return out, transport, nil
 }

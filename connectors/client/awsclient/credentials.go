@@ -13,32 +13,32 @@ import (
 )
 
 const (
-	// renewAhead is how long before their end temporary credentials are renewed.
+	// renewAhead is how long before they expire temporary credentials are renewed.
 	renewAhead = 5 * time.Minute
-	// lastMoments is the time before their end in which requests wait for the new ones. Before it, they go on with the old ones.
-	lastMoments = time.Minute
-	// renewPause is the least time between two renewals that no server has asked for.
+	// blockAhead is how long before the expiry requests begin to wait for new credentials. Until then, they use the old ones.
+	blockAhead = time.Minute
+	// renewPause is the shortest time between two renewals, unless a server has rejected the credentials.
 	renewPause = time.Second
 	// renewTimeout is a little more than the minute that the SDK gives a credential_process, which may have to ask the user.
 	renewTimeout = 70 * time.Second
 )
 
-// Credentials provides the credentials of a configuration, and renews temporary ones before they end.
+// Credentials provides the credentials of a configuration, and renews temporary ones before they expire.
 //
-// The SDK's own ExpiryWindow will not do: it asks the source for each request while that has none that outlive the window, and it fails requests
-// if the source is away although the old ones still hold.
+// The SDK's own ExpiryWindow is not suitable. It calls the source for every request as long as the source has no credentials that outlive the window.
+// It also fails requests when the source is unreachable, even if the old credentials are still valid.
 type Credentials struct {
 	source  aws.CredentialsProvider
-	profile string // that of Config
+	profile string // Config.Profile
 	now     func() time.Time
 
 	mu      sync.Mutex
 	have    aws.Credentials
-	renewAt time.Time // of those that can expire
-	running *renewal  // nil: the source is not being asked
+	renewAt time.Time // for credentials that can expire
+	running *renewal  // nil if no renewal is in progress
 }
 
-// renewal is one question to the source. Its answer is valid once done is closed.
+// renewal is one call of the source. Its result is valid once done is closed.
 type renewal struct {
 	done  chan struct{}
 	creds aws.Credentials
@@ -55,14 +55,14 @@ func (c *Credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	}
 	r := c.begin()
 	c.mu.Unlock()
-	if have.HasKeys() && have.Expires.Sub(now) > lastMoments {
+	if have.HasKeys() && have.Expires.Sub(now) > blockAhead {
 		return have, nil
 	}
 	return r.wait(ctx)
 }
 
-// Renew reports whether a request that was signed with used and has failed with err is worth another attempt: the server says that the credentials
-// have ended, and there are others now.
+// Renew reports whether a request that was signed with used and failed with err should be retried. That is the case if the server says that the
+// credentials have expired, and there are new ones now.
 func (c *Credentials) Renew(ctx context.Context, used aws.Credentials, err error) bool {
 	if !expired(Code(err)) {
 		return false
@@ -78,7 +78,7 @@ func (c *Credentials) Renew(ctx context.Context, used aws.Credentials, err error
 	return err == nil && !sameKeys(fresh, used)
 }
 
-// expired reports whether the code of an error says that temporary credentials have ended.
+// expired reports whether an error code says that temporary credentials have expired.
 func expired(code string) bool {
 	return code == "ExpiredToken" || code == "ExpiredTokenException" || code == "TokenRefreshRequired"
 }
@@ -91,7 +91,7 @@ func sameKeys(a, b aws.Credentials) bool {
 func (c *Credentials) begin() *renewal {
 	if c.running == nil {
 		c.running = &renewal{done: make(chan struct{})}
-		go c.ask(c.running) // it ends within renewTimeout
+		go c.fetch(c.running) // it ends within renewTimeout
 	}
 	return c.running
 }
@@ -105,9 +105,9 @@ func (r *renewal) wait(ctx context.Context) (aws.Credentials, error) {
 	}
 }
 
-// ask asks the source. If that fails, the old credentials stay while they hold. Those of the machine's role stay longer, because Amazon extends them
-// while the metadata service is away.
-func (c *Credentials) ask(r *renewal) {
+// fetch gets credentials from the source. If that fails, the old credentials are used until they expire. Those of an instance role are used even
+// longer, because Amazon extends them while the metadata service is unreachable.
+func (c *Credentials) fetch(r *renewal) {
 	defer close(r.done)
 	ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
 	defer cancel()

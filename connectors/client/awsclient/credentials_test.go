@@ -49,7 +49,7 @@ func TestRenewal(t *testing.T) {
 			<-running.done
 		}
 		if got.AccessKeyID != step.key || asked != step.asked || (diag.KindOf(err) == diag.Auth) != (step.key == "") {
-			t.Errorf("%s: key %q after %d questions, %v", step.name, got.AccessKeyID, asked, err)
+			t.Errorf("%s: key %q after %d calls, %v", step.name, got.AccessKeyID, asked, err)
 		}
 	}
 	used, ended := c.have, &smithy.GenericAPIError{Code: "ExpiredTokenException"}
@@ -57,7 +57,7 @@ func TestRenewal(t *testing.T) {
 		t.Error("renewed after another error")
 	}
 	if first, second := c.Renew(t.Context(), used, ended), c.Renew(t.Context(), used, ended); !first || !second || asked != 6 {
-		t.Errorf("two requests with ended credentials: %v, %v after %d questions", first, second, asked)
+		t.Errorf("two requests with expired credentials: %v, %v after %d calls", first, second, asked)
 	}
 }
 

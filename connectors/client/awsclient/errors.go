@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Explain turns err, the last error of a request, into an error for users. subject is what the request was about, and server who was asked.
+// Explain turns err, the last error of a request, into an error for users. subject is what the request was about, and server is where it was sent.
 func Explain(err error, subject, server string) error {
 	var d *diag.Error
 	if errors.As(err, &d) {
@@ -84,19 +84,19 @@ func Reason(err error) error {
 		if api.ErrorMessage() != "" && api.ErrorMessage() != text {
 			text += ": " + api.ErrorMessage()
 		}
-		return told{err, text}
+		return reworded{err, text}
 	}
 	return shortened{err}
 }
 
-// told is an error with another text.
-type told struct {
+// reworded is an error with another message.
+type reworded struct {
 	error
 	text string
 }
 
-func (e told) Error() string { return e.text }
-func (e told) Unwrap() error { return e.error }
+func (e reworded) Error() string { return e.text }
+func (e reworded) Unwrap() error { return e.error }
 
 // shortened is an error of the SDK without the names of the SDK's layers before its reason.
 type shortened struct{ error }

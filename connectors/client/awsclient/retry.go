@@ -20,15 +20,15 @@ import (
 type Class int
 
 const (
-	Final     Class = iota // the server has decided: say so to the user
-	Throttled              // "slow down"
-	Broken                 // lost, cut, stalled, an internal error, or not what was asked for
-	Refused                // nobody there
+	Final     Class = iota // the server has rejected the request; report that to the user
+	Throttled              // the server asks the client to slow down
+	Broken                 // the response was lost, truncated, stalled or unexpected, or was an internal error
+	Refused                // no connection could be made
 	Moved                  // the bucket is in another region
-	Renewed                // the credentials had ended, and there are new ones
+	Renewed                // the credentials had expired, and there are new ones
 )
 
-// String returns the class as figures name it.
+// String returns the name of the class in metrics.
 func (c Class) String() string {
 	return [...]string{"rejected", "throttled", "broken", "refused", "moved", "renewed"}[c]
 }
@@ -37,14 +37,14 @@ func (c Class) String() string {
 type Failure struct {
 	Class Class
 	After time.Duration // of the Retry-After header, or 0
-	Stop  bool          // tried for long enough
+	Stop  bool          // the time for retries is used up
 	Err   error
 }
 
 func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
-// How Tencent's and Alibaba's servers refuse a bucket's name in the path.
+// The error codes with which Tencent's and Alibaba's servers refuse a bucket name in the path.
 const (
 	HostWanted   = "PathStyleDomainForbidden"
 	DomainWanted = "SecondLevelDomainForbidden"
@@ -52,19 +52,19 @@ const (
 
 const (
 	firstDelay = 50 * time.Millisecond
-	slowDelay  = 250 * time.Millisecond // the first after "slow down"
+	slowDelay  = 250 * time.Millisecond // the first delay after throttling
 	maxDelay   = 5 * time.Second
-	maxAfter   = 30 * time.Second // no Retry-After above this is obeyed
+	maxAfter   = 30 * time.Second // the longest Retry-After that is obeyed
 )
 
-// Retrier is the one retry loop: no other layer below it tries again.
+// Retrier is the only retry loop. No layer below it retries.
 type Retrier struct {
 	total, refused time.Duration
 	loop           backoff.Loop
 }
 
-// NewRetrier returns a Retrier that tries one request again for total. A refused connection or an unknown name is tried again only for refused: the
-// user has probably mistyped it.
+// NewRetrier returns a Retrier that retries one request for the duration total. A refused connection or an unknown host is retried only for the
+// duration refused, because the user has probably mistyped the address.
 func NewRetrier(total, refused time.Duration, m *sys.Machine) *Retrier {
 	retryable := func(err error) bool {
 		var f *Failure
@@ -93,7 +93,7 @@ func (r *Retrier) Run(ctx context.Context, attempt func(backoff.Progress) error)
 	return r.loop(ctx, attempt)
 }
 
-// Enough reports whether f, the failure of an attempt, is the last one because of the time that has passed.
+// Enough reports whether the time for retries is used up after the failure f.
 func (r *Retrier) Enough(exec backoff.Progress, f *Failure) bool {
 	return exec.ElapsedTime() > r.total || f.Class == Refused && exec.ElapsedTime() > r.refused
 }
@@ -145,7 +145,7 @@ func isTransport(err error) bool {
 	return errors.As(err, &op) || errors.As(err, &send) && send.ConnectionError()
 }
 
-// ClassOf returns the class of an answer by its status, which may be 0, and the code of its error document.
+// ClassOf classifies a response by its status, which may be 0, and the code of its error document.
 func ClassOf(status int, code string) Class {
 	switch code {
 	case "ServiceUnavailable", "TooManyRequests", "KMS.ThrottlingException":
@@ -169,7 +169,7 @@ func ClassOf(status int, code string) Class {
 	return Final
 }
 
-// retryAfter reads the header's seconds; its other form, a date, is not used by stores.
+// retryAfter parses a Retry-After header in seconds. Stores do not use its other form, a date.
 func retryAfter(header string) time.Duration {
 	seconds, err := strconv.ParseFloat(header, 64)
 	if err != nil || !(seconds > 0) {

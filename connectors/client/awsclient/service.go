@@ -28,12 +28,12 @@ import (
 
 const (
 	defaultRetryFor = time.Minute
-	// refusedFor is how long a refused connection is.
+	// refusedFor is how long a refused connection is retried.
 	refusedFor = time.Second
 	// callTime is how long one attempt may take.
 	callTime = time.Minute
-	// longestAnswer is in bytes. Glue's and Athena's pages have a few megabytes.
-	longestAnswer = 256 << 20
+	// maxResponseBytes limits the size of a response. The pages of Glue and Athena have a few megabytes.
+	maxResponseBytes = 256 << 20
 )
 
 // API describes a service with Amazon's JSON protocol.
@@ -52,10 +52,10 @@ type Service struct {
 	signer    *v4.Signer
 	machine   *sys.Machine
 	retry     *Retrier
-	figures   *breaker.Service
+	metrics   *breaker.Service
 }
 
-// NewService returns a client with the configuration of the environment and of the shared files, as far as cfg has none. It sends nothing.
+// NewService returns a client. Values that cfg leaves empty come from the environment and the shared configuration files. It sends no request.
 func NewService(api API, cfg Config, m *sys.Machine) (*Service, error) {
 	loaded, transport, err := Load(cfg, m)
 	if err != nil {
@@ -70,11 +70,11 @@ func NewService(api API, cfg Config, m *sys.Machine) (*Service, error) {
 	}
 	return &Service{
 		api: api, endpoint: endpoint, region: loaded.Region, creds: loaded.Credentials.(*Credentials), transport: transport, signer: v4.NewSigner(),
-		machine: m, retry: NewRetrier(cmp.Or(cfg.RetryFor, defaultRetryFor), refusedFor, m), figures: m.Outside.Of(strings.ToLower(api.Name), endpoint),
+		machine: m, retry: NewRetrier(cmp.Or(cfg.RetryFor, defaultRetryFor), refusedFor, m), metrics: m.Outside.Of(strings.ToLower(api.Name), endpoint),
 	}, nil
 }
 
-// endpointOf returns the URL that is configured for the API, else Amazon's own. Its host is like that of STS, which is in each region.
+// endpointOf returns the URL that is configured for the API, or else Amazon's own. That is derived from the URL of STS, which exists in every region.
 func endpointOf(api API, cfg aws.Config) (string, error) {
 	ctx := context.Background()
 	ignored := false
@@ -115,16 +115,16 @@ func (s *Service) Region() string { return s.region }
 // server names the service for users.
 func (s *Service) server() string { return "AWS " + s.api.Name + " at " + s.endpoint }
 
-// Call calls an operation with in as its input until it succeeds, the server refuses, or the time is up. It stores the answer in out, which may be
-// nil. Errors are for users: subject says what the call is about. Code returns the server's code of an error.
+// Call calls an operation with the input in until it succeeds, the server refuses, or the time is up. It stores the response in out, which may be
+// nil. Errors are worded for users, and subject says what the call is about. Code returns the server's code of an error.
 //
-// A call with again set may be carried out twice, so it is repeated when its answer was lost. Others are repeated only if the server has not begun.
-func (s *Service) Call(ctx context.Context, operation, subject string, again bool, in, out any) error {
+// If idempotent is set, the call is also retried when its response was lost. Otherwise it is retried only if the server has not begun to execute it.
+func (s *Service) Call(ctx context.Context, operation, subject string, idempotent bool, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	if err := s.figures.Enter(); err != nil {
+	if err := s.metrics.Enter(); err != nil {
 		return err
 	}
 	lost, renewed := false, false
@@ -138,32 +138,32 @@ func (s *Service) Call(ctx context.Context, operation, subject string, again boo
 			return context.Cause(ctx)
 		}
 		if f == nil {
-			s.figures.Tried(exec.Attempts(), "")
+			s.metrics.Tried(exec.Attempts(), "")
 			return nil
 		}
-		s.figures.Tried(exec.Attempts(), f.Class.String())
+		s.metrics.Tried(exec.Attempts(), f.Class.String())
 		if !renewed && s.creds.Renew(ctx, creds, f.Err) {
 			f.Class, renewed = Renewed, true
 			return f
 		}
-		lost = f.Class == Broken && !again
-		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || s.figures.Open()
+		lost = f.Class == Broken && !idempotent
+		f.Stop = lost || f.Class == Moved || s.retry.Enough(exec, f) || s.metrics.Open()
 		return f
 	})
 	if ctx.Err() != nil {
-		s.figures.Leave(context.Canceled)
+		s.metrics.Leave(context.Canceled)
 		return context.Cause(ctx)
 	}
-	s.figures.Leave(Unanswered(err))
+	s.metrics.Leave(Unanswered(err))
 	if lost {
 		return diag.Errorf(diag.Unavailable, "%s: %s did not answer: %w", subject, s.server(), Reason(err)).
-			WithHint("it may or may not have made the change: look before you run the statement again")
+			WithHint("it may or may not have made the change: check before you run the statement again")
 	}
 	return Explain(err, subject, s.server())
 }
 
-// Insist calls batch until nothing is left of it, with the pauses and for as long as a call is repeated that the service throttles. It is for calls
-// that succeed although the service has put off items. batch returns how many those are.
+// Insist calls batch until no items are left, with the same backoff and time limit as for a throttled call. It is for calls that succeed although the
+// service has left items unprocessed. batch returns the number of those items.
 func (s *Service) Insist(ctx context.Context, subject string, batch func() (left int, err error)) error {
 	var failed error
 	err := s.retry.Run(ctx, func(exec backoff.Progress) error {
@@ -171,7 +171,7 @@ func (s *Service) Insist(ctx context.Context, subject string, batch func() (left
 		if left, failed = batch(); failed != nil || left == 0 {
 			return nil
 		}
-		f := &Failure{Class: Throttled, Err: fmt.Errorf("it puts off %d of them again and again", left)}
+		f := &Failure{Class: Throttled, Err: fmt.Errorf("it keeps leaving %d items unprocessed", left)}
 		f.Stop = s.retry.Enough(exec, f)
 		return f
 	})
@@ -203,24 +203,24 @@ func (s *Service) send(ctx context.Context, creds aws.Credentials, operation str
 		return &smithyhttp.RequestSendError{Err: err}
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, longestAnswer+1))
+	response, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", io.ErrUnexpectedEOF, err)
-	case len(answer) > longestAnswer:
-		return diag.Errorf(diag.Protocol, "%s has answered with more than %d bytes", s.server(), longestAnswer)
+	case len(response) > maxResponseBytes:
+		return diag.Errorf(diag.Protocol, "%s has answered with more than %d bytes", s.server(), maxResponseBytes)
 	case resp.StatusCode != http.StatusOK:
-		return refusal(resp, answer)
+		return refusal(resp, response)
 	case out == nil:
 		return nil
 	}
-	if err := json.Unmarshal(answer, out); err != nil {
+	if err := json.Unmarshal(response, out); err != nil {
 		return diag.Errorf(diag.Protocol, "%s does not answer as %s does: %w", s.endpoint, s.api.Name, err).WithHint("check the endpoint")
 	}
 	return nil
 }
 
-// refusal returns the error in an answer.
+// refusal returns the error in a response.
 func refusal(resp *http.Response, body []byte) error {
 	var document struct {
 		Type    string `json:"__type"`

@@ -1,5 +1,5 @@
-// Package breaker monitors the services that winnow calls. It counts the requests to each service, and refuses calls to a service for a while if it
-// has failed repeatedly. It sends no requests and does not retry; connectors do that.
+// Package breaker has a circuit breaker and request metrics for each external service that winnow calls. It refuses calls to a service for a while if
+// the service has failed repeatedly. It sends no requests and does not retry; connectors do that.
 //
 // Read Service first.
 package breaker
@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// After this many calls in a row that failed despite retries, a service gets no calls for the pause. Then one call is allowed. If it succeeds, all
-// are.
+// The breaker of a service opens for the pause after this many calls in a row have failed despite retries. Then one test call is allowed. If it
+// succeeds, the breaker closes.
 const (
 	failuresToOpen = 5
 	pause          = 30 * time.Second
@@ -68,7 +68,7 @@ func (s *Services) All() []*Service {
 	return out
 }
 
-// Service is one outside service: a bucket, an HDFS cluster, Google Sheets, a mail server.
+// Service is one external service, such as a bucket, an HDFS cluster, Google Sheets or a mail server.
 type Service struct {
 	Kind, Name string
 	now        func() time.Time
@@ -80,12 +80,13 @@ type Service struct {
 	state    string
 	failures int              // calls that have failed in a row
 	until    time.Time        // the end of the pause, while the state is open
-	errors   map[string]int64 // of attempts, by reason
-	last     error            // of the last call that failed with all its tries
+	errors   map[string]int64 // failed attempts, by reason
+	last     error            // of the last call that failed despite retries
 	failed   time.Time
 }
 
-// Enter begins a call, which can have several attempts. An error, of kind Unavailable, refuses the call. Otherwise Leave must end it.
+// Enter begins a call, which can have several attempts. If the breaker is open, it returns an error of kind Unavailable. Otherwise the caller must
+// end the call with Leave.
 func (s *Service) Enter() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +105,7 @@ func (s *Service) Enter() error {
 		WithHint("select * from sys.breakers shows the state of each service")
 }
 
-// Open reports whether the service gets no calls now. Callers then stop retrying.
+// Open reports whether the breaker is open. Callers then stop retrying.
 func (s *Service) Open() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,7 +145,7 @@ func (s *Service) Leave(err error) {
 	}
 }
 
-// Tried counts an attempt: the first one of a call is 1. reason is why it failed, in a word, or "".
+// Tried counts an attempt. The first attempt of a call has the number 1. reason says in one word why it failed, or is "".
 func (s *Service) Tried(attempt int, reason string) {
 	s.requests.Add(1)
 	if attempt > 1 {
@@ -159,12 +160,12 @@ func (s *Service) Tried(attempt int, reason string) {
 
 // Status describes the state of a service.
 type Status struct {
-	State             string // closed: calls go through; open: they are refused; half-open: one tries
+	State             string // closed (calls go through), open (calls are refused) or half-open (one test call)
 	Requests, Retries int64
 	Errors            map[string]int64
-	Failed            time.Time // when a call failed last with all its tries; zero: none has
-	Reason            string    // of that
-	Next              time.Time // of the next try if calls are refused
+	Failed            time.Time // when a call last failed despite retries; zero if none has
+	Reason            string    // why it failed
+	Next              time.Time // when the next test call is allowed, if the breaker is open
 }
 
 // Status returns the present state.

@@ -1,6 +1,6 @@
-// Package egress decides which machines statements may make a server talk to: a receiver of messages or the host of a location that
-// a user writes could else be the server itself, its cloud's service of keys, or a machine that only it can reach. The address that is
-// dialled is judged, not the name, so that no spelling and no name server leads round it.
+// Package egress decides which hosts a statement may make the server connect to. Without it, a webhook or a location that a user writes could lead to
+// the server itself, to its cloud's metadata service, or to a host that only the server can reach. The check applies to the address that is dialled
+// and not to the name, so neither another spelling nor a DNS record gets around it.
 //
 // Read Guard first.
 package egress
@@ -26,7 +26,7 @@ type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 // Lookup returns the addresses of a host.
 type Lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
-// Guard refuses connections to addresses that are not public, but for those that are allowed. A nil Guard refuses none.
+// Guard refuses connections to addresses that are not public, unless they are explicitly allowed. A nil Guard refuses nothing.
 type Guard struct {
 	lookup  Lookup
 	allowed []rule
@@ -34,14 +34,14 @@ type Guard struct {
 
 // rule allows a host or a range of addresses, on one port or, with port 0, on all.
 type rule struct {
-	host     string // in lower case; one that begins with a dot stands for all below it
-	prefix   netip.Prefix
-	port     uint16
-	addressy bool // prefix is set
+	host    string // in lower case; with a leading dot, it matches all subdomains
+	prefix  netip.Prefix
+	port    uint16
+	isRange bool // prefix is set, and not host
 }
 
-// New returns a Guard that allows the given hosts, addresses and ranges, each with or without a port: nn1, .corp.example, 10.0.0.7:9000,
-// 10.1.0.0/16, [fd00::1]:80. lookup nil is the system's.
+// New returns a Guard that allows the given hosts, addresses and ranges, each with or without a port: nn1, .corp.example, 10.0.0.7:9000, 10.1.0.0/16,
+// [fd00::1]:80. If lookup is nil, the system's resolver is used.
 func New(allow []string, lookup Lookup) (*Guard, error) {
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupNetIP
@@ -63,7 +63,7 @@ func parseRule(text string) (r rule, err error) {
 		return r, diag.Errorf(diag.Config, "%q is not a host, address or range", text).WithHint("write a host such as nn1.example.org, 10.0.0.7:9000 or 10.1.0.0/16")
 	}
 	if r.prefix, err = netip.ParsePrefix(text); err == nil {
-		r.addressy = true
+		r.isRange = true
 		return r, nil
 	}
 	host := text
@@ -77,31 +77,31 @@ func parseRule(text string) (r rule, err error) {
 	host = strings.Trim(host, "[]")
 	if at, err := netip.ParseAddr(host); err == nil {
 		at = at.Unmap().WithZone("")
-		r.prefix, r.addressy = netip.PrefixFrom(at, at.BitLen()), true
+		r.prefix, r.isRange = netip.PrefixFrom(at, at.BitLen()), true
 		return r, nil
 	}
-	if r.host = plain(host); r.host == "" || strings.ContainsAny(r.host, "/:@ *") {
+	if r.host = normalizeHost(host); r.host == "" || strings.ContainsAny(r.host, "/:@ *") {
 		return bad()
 	}
 	return r, nil
 }
 
-// plain is a host without what does not tell it from others.
-func plain(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
+// normalizeHost returns host in lower case and without a final dot.
+func normalizeHost(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
 func (r rule) matches(host string, at netip.AddrPort) bool {
 	switch {
 	case r.port != 0 && r.port != at.Port():
 		return false
-	case r.addressy:
+	case r.isRange:
 		return r.prefix.Contains(at.Addr().Unmap().WithZone(""))
 	case r.host[0] == '.':
-		return strings.HasSuffix(plain(host), r.host)
+		return strings.HasSuffix(normalizeHost(host), r.host)
 	}
-	return plain(host) == r.host
+	return normalizeHost(host) == r.host
 }
 
-// Judge returns an error of kind DENIED unless a connection to host, which leads to at, may be made.
+// Judge returns an error of kind DENIED unless a connection to host, which resolves to at, is allowed.
 func (g *Guard) Judge(host string, at netip.AddrPort) error {
 	if g == nil || slices.ContainsFunc(g.allowed, func(r rule) bool { return r.matches(host, at) }) {
 		return nil
@@ -114,22 +114,22 @@ func (g *Guard) Judge(host string, at netip.AddrPort) error {
 		WithHint("an administrator of the server can allow it with --allow-endpoint %s", host)
 }
 
-// ranges are addresses that are not public and that the methods of netip.Addr do not know.
+// ranges are the non-public addresses that the methods of netip.Addr do not know.
 var ranges = []struct {
 	prefix netip.Prefix
 	what   string
 }{
 	{netip.MustParsePrefix("0.0.0.0/8"), "the machine's own"},
-	{netip.MustParsePrefix("100.64.0.0/10"), "a private"}, // of providers, and some clouds' services
+	{netip.MustParsePrefix("100.64.0.0/10"), "a private"}, // carrier-grade NAT, and the services of some clouds
 	{netip.MustParsePrefix("192.0.0.0/24"), "a reserved"},
-	{netip.MustParsePrefix("198.18.0.0/15"), "a private"}, // of measuring labs
+	{netip.MustParsePrefix("198.18.0.0/15"), "a private"}, // for benchmarks
 	{netip.MustParsePrefix("240.0.0.0/4"), "a reserved"},
 	{netip.MustParsePrefix("fec0::/10"), "a private"},
 	{netip.MustParsePrefix("100::/64"), "a reserved"},
 	{netip.MustParsePrefix("64:ff9b:1::/48"), "a private"},
 }
 
-// carriers are ranges of IPv6 whose addresses have one of IPv4 in them, from a byte on.
+// carriers are the IPv6 ranges whose addresses embed an IPv4 address, with its offset in bytes.
 var carriers = []struct {
 	prefix netip.Prefix
 	at     int
@@ -140,7 +140,7 @@ var carriers = []struct {
 	{netip.MustParsePrefix("2002::/16"), 2},
 }
 
-// kind says in words what sort of address a is if it is not public, or "".
+// kind describes the kind of a non-public address, for messages. It returns "" for a public address.
 func kind(a netip.Addr) string {
 	a = a.Unmap().WithZone("")
 	switch {
@@ -169,7 +169,7 @@ func kind(a netip.Addr) string {
 	return ""
 }
 
-// Dial returns a Dial that looks a name up, and connects by next to the first of its addresses that may be dialled: next gets no names.
+// Dial returns a Dial that resolves the host and uses next to connect to the first allowed address that accepts. next never gets a host name.
 func (g *Guard) Dial(next Dial) Dial {
 	if g == nil {
 		return next
@@ -199,7 +199,7 @@ func (g *Guard) Dial(next Dial) Dial {
 	}
 }
 
-// resolve returns the host of an address and where it leads.
+// resolve returns the host of an address and the IP addresses that it resolves to.
 func (g *Guard) resolve(ctx context.Context, network, address string) (string, []netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil {
@@ -215,7 +215,7 @@ func (g *Guard) resolve(ctx context.Context, network, address string) (string, [
 	if numeric(host) {
 		return "", nil, diag.Errorf(diag.Denied, "%q is not a host", host).WithHint("write an address as 192.0.2.1 or [2001:db8::1]")
 	}
-	if name := plain(host); name == "localhost" || strings.HasSuffix(name, ".localhost") { // no name server is asked for these
+	if name := normalizeHost(host); name == "localhost" || strings.HasSuffix(name, ".localhost") { // these are not looked up in DNS
 		return host, []netip.AddrPort{
 			netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port)), netip.AddrPortFrom(netip.IPv6Loopback(), uint16(port)),
 		}, nil
@@ -238,21 +238,22 @@ func (g *Guard) resolve(ctx context.Context, network, address string) (string, [
 	return host, out, nil
 }
 
-// numeric reports whether the last part of a host is a number: some systems take 0x7f.1 and 2130706433 for addresses.
+// numeric reports whether the last part of a host is a number. Some systems accept 0x7f.1 and 2130706433 as addresses.
 func numeric(host string) bool {
-	host = plain(host)
+	host = normalizeHost(host)
 	last := host[strings.LastIndexByte(host, '.')+1:]
 	_, err := strconv.ParseUint(last, 0, 64)
 	return err == nil || last != "" && strings.Trim(last, "0123456789") == "" || strings.HasPrefix(last, "0x")
 }
 
-// Check refuses a URL that names a closed address itself, or localhost. It asks nobody: what a name leads to is judged when it is dialled.
+// Check refuses a URL whose host is localhost or a literal address that is not allowed. It makes no DNS lookup, because names are checked when they
+// are dialled.
 func (g *Guard) Check(u *url.URL) error {
 	if g == nil {
 		return nil
 	}
-	unasked := func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("not asked") }
-	host, found, err := (&Guard{lookup: unasked}).resolve(context.Background(), "tcp", hostPort(u))
+	noLookup := func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("not asked") }
+	host, found, err := (&Guard{lookup: noLookup}).resolve(context.Background(), "tcp", hostPort(u))
 	if found == nil && diag.KindOf(err) != diag.Denied {
 		return nil
 	}
@@ -264,7 +265,7 @@ func (g *Guard) Check(u *url.URL) error {
 	return err
 }
 
-// hostPort is where a URL of HTTP, or that of a proxy, leads.
+// hostPort returns the host and port of an HTTP or proxy URL.
 func hostPort(u *url.URL) string {
 	port := u.Port()
 	if port == "" {
@@ -273,13 +274,13 @@ func hostPort(u *url.URL) string {
 	return net.JoinHostPort(u.Hostname(), port)
 }
 
-// IsHere reports whether a URL names this machine itself: localhost or a loopback address.
-func IsHere(u *url.URL) bool {
+// IsLoopback reports whether a URL names this machine itself: localhost or a loopback address.
+func IsLoopback(u *url.URL) bool {
 	ip := net.ParseIP(u.Hostname())
 	return ip != nil && ip.IsLoopback() || u.Hostname() == "localhost"
 }
 
-// judgeAll refuses a URL if any of the addresses is closed to which its host leads. One that cannot be looked up is none.
+// judgeAll refuses a URL if its host resolves to any address that is not allowed. It accepts a host that cannot be resolved.
 func (g *Guard) judgeAll(ctx context.Context, u *url.URL) error {
 	host, found, err := g.resolve(ctx, "tcp", hostPort(u))
 	if diag.KindOf(err) == diag.Denied {
@@ -293,8 +294,8 @@ func (g *Guard) judgeAll(ctx context.Context, u *url.URL) error {
 	return nil
 }
 
-// Proxy is http.ProxyFromEnvironment for requests of users. A proxy reaches what this machine does, so the host is judged before it is asked;
-// one that only the proxy can look up is its business.
+// Proxy is http.ProxyFromEnvironment for requests that users cause. A proxy can reach the same hosts as this machine, so the host is checked before
+// the proxy gets the request. A host that only the proxy can resolve is left to the proxy.
 func (g *Guard) Proxy(r *http.Request) (*url.URL, error) {
 	proxy, err := http.ProxyFromEnvironment(r)
 	if proxy == nil || err != nil || g == nil {
@@ -303,7 +304,7 @@ func (g *Guard) Proxy(r *http.Request) (*url.URL, error) {
 	return proxy, g.judgeAll(r.Context(), r.URL)
 }
 
-// Proxies returns the proxies that the environment names, as New takes them.
+// Proxies returns the proxies that the environment names, in the form that New takes.
 func Proxies() []string {
 	var out []string
 	for _, name := range []string{"HTTP_PROXY", "http_proxy", "HTTPS_PROXY", "https_proxy"} {

@@ -33,7 +33,7 @@ var names = map[string][]string{
 
 func lookup(_ context.Context, _, host string) ([]netip.Addr, error) {
 	var out []netip.Addr
-	for _, a := range names[plain(host)] {
+	for _, a := range names[normalizeHost(host)] {
 		out = append(out, netip.MustParseAddr(a))
 	}
 	if out == nil {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	defaultConf  = "/etc/krb5.conf"
-	mostIncludes = 10 // how deeply files of a configuration can include each other
+	defaultConf     = "/etc/krb5.conf"
+	maxIncludeDepth = 10 // how deeply files of a configuration can include each other
 )
 
 // conf is a krb5.conf.
@@ -54,12 +54,12 @@ func readConf() (conf, error) {
 	return conf{Config: parsed, file: named, tickets: s.value("libdefaults", "default_ccache_name")}, nil
 }
 
-// sections has the lines of a krb5.conf by section. The library knows neither includes nor a section that comes twice.
+// sections has the lines of a krb5.conf by section. It is needed because the library supports neither includes nor repeated sections.
 type sections map[string][]string
 
 // read adds the lines of a file and of those that it includes.
 func (s sections) read(file string, depth int) error {
-	if depth > mostIncludes {
+	if depth > maxIncludeDepth {
 		return errors.New(file + ": files include each other too deeply")
 	}
 	b, err := os.ReadFile(file)
@@ -77,7 +77,7 @@ func (s sections) read(file string, depth int) error {
 			section, _, _ = strings.Cut(line[1:], "]")
 		case word == "include":
 			if err := s.read(rest, depth+1); err != nil {
-				return errors.New("include: " + err.Error()) // not as if the including file were missing
+				return errors.New("include: " + err.Error()) // not wrapped, or the including file would seem to be missing
 			}
 		case word == "includedir":
 			if err := s.readDir(rest, depth+1); err != nil {
@@ -90,7 +90,7 @@ func (s sections) read(file string, depth int) error {
 	return nil
 }
 
-// readDir adds the files of a folder whose names MIT's library takes: of letters, digits, - and _, or with the ending .conf.
+// readDir adds the files of a folder that MIT's library would read: those whose names consist of letters, digits, - and _, or end in .conf.
 func (s sections) readDir(dir string, depth int) error {
 	files, err := os.ReadDir(dir)
 	if err != nil {
@@ -110,8 +110,8 @@ func (s sections) readDir(dir string, depth int) error {
 	return nil
 }
 
-// text returns what the library reads of a configuration. It takes the last of several values, Kerberos the first, and it looks for KDCs by DNS only
-// if it is told to.
+// text returns the configuration in a form for the library. The values are reversed, because the library takes the last of several and Kerberos takes
+// the first. DNS lookup of KDCs is turned on, because the library has it off by default.
 func (s sections) text() string {
 	var b strings.Builder
 	b.WriteString("[libdefaults]\ndns_lookup_kdc = true\n")
@@ -150,7 +150,7 @@ func (s sections) value(section, key string) string {
 	return ""
 }
 
-// ticketFile returns the file in which kinit keeps the tickets of this user.
+// ticketFile returns the path of this user's credential cache.
 func (c conf) ticketFile() (string, error) {
 	uid := strconv.Itoa(os.Getuid())
 	named := os.Getenv("KRB5CCNAME")
@@ -178,7 +178,7 @@ func (c conf) ticketFile() (string, error) {
 		}
 		return filepath.Join(file, strings.TrimSpace(string(b))), nil
 	}
-	return "", diag.Errorf(diag.Auth, "Kerberos: the tickets are kept in %s, which only the programs of Kerberos can read", named).
+	return "", diag.Errorf(diag.Auth, "Kerberos: the tickets are stored in %s, which only the programs of Kerberos can read", named).
 		WithHint("keep them in a file: export KRB5CCNAME=FILE:/tmp/krb5cc_%s; kinit", uid)
 }
 

@@ -16,8 +16,8 @@ var (
 // isUnknownService reports whether err, a result of explain, says that the KDC does not know the service.
 func isUnknownService(err error) bool { return errors.Is(err, errUnknownService) }
 
-// explain turns an error of the library, which has but a text, into one for users. service is what a ticket was asked for; "" if user logs in.
-// kdcs are those of the realm that the configuration names.
+// explain turns an error of the library, which has only a message, into an error for users. service is the service for which a ticket was requested,
+// or "" for the user's login. kdcs are the KDCs that the configuration names for the realm.
 func explain(err error, user, service string, kdcs []string) error {
 	_, realm, _ := strings.Cut(user, "@")
 	text := err.Error()
@@ -44,11 +44,11 @@ func explain(err error, user, service string, kdcs []string) error {
 	case is("KDC_ERR_ETYPE_NOSUPP"):
 		return diag.Errorf(diag.Auth, "Kerberos: the KDC and this client have no type of encryption in common: %s", last(text)).WithHint(again)
 	case is("KRB_AP_ERR_TKT_EXPIRED"):
-		return diag.Errorf(diag.Auth, "Kerberos: the ticket of %s has ended", user).WithHint("run kinit")
+		return diag.Errorf(diag.Auth, "Kerberos: the ticket of %s has expired", user).WithHint("run kinit")
 	case is("KDC_ERR_CLIENT_REVOKED", "KDC_ERR_NAME_EXP", "KDC_ERR_KEY_EXPIRED"):
-		return diag.Errorf(diag.Auth, "Kerberos: %s may not log in: %s", user, last(text)).WithHint("ask who keeps the realm")
+		return diag.Errorf(diag.Auth, "Kerberos: %s may not log in: %s", user, last(text)).WithHint("ask the administrator of the realm")
 	case is("no KDCs defined", "no KDC SRV records", "lookup _kerberos"):
-		return diag.Errorf(diag.Config, "Kerberos: nothing says where the KDC of the realm %s is", realm).WithHint("name it in krb5.conf, under [realms]")
+		return diag.Errorf(diag.Config, "Kerberos: cannot find the KDC of the realm %s", realm).WithHint("name it in krb5.conf, under [realms]")
 	case errors.Is(err, errSilent), is("communicat", "error sending", "Networking_Error"):
 		return diag.Errorf(diag.Unavailable, "Kerberos: no KDC of the realm %s answers: %s", realm, cmp.Or(strings.Join(kdcs, ", "), last(text))).
 			WithHint("krb5.conf says where they are, under [realms]")
@@ -56,7 +56,7 @@ func explain(err error, user, service string, kdcs []string) error {
 	return diag.Errorf(diag.Auth, "Kerberos: %s: %s", user, last(text))
 }
 
-// last returns the innermost message of a text of the library, which has the outermost first.
+// last returns the innermost cause in an error message of the library, which lists the outermost first.
 func last(text string) string {
 	if i := strings.LastIndex(text, " < "); i >= 0 {
 		text = text[i+3:]

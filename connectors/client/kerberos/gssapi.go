@@ -16,28 +16,28 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The protections of messages after a login, of which a server offers some and the client chooses one (RFC 4752, 3.1).
+// The security layers of SASL. The server offers some, and the client chooses one (RFC 4752, 3.1).
 const (
 	unprotected byte = 1 << iota
 	signed
 	sealed
 )
 
-// maxMessage is the largest message that this client takes, in the three bytes that state it.
+// maxMessage is the size of the largest message that this client accepts. The protocol has three bytes for it.
 const maxMessage = 1<<24 - 1
 
 var errDamaged = errors.New("a message of the server is not what it has signed or encrypted")
 
-// GSSAPI is a login to a service by SASL's mechanism of that name, and the protection of the messages after it. One goroutine may use Wrap, and one
-// Unwrap.
+// GSSAPI authenticates to a service with the SASL mechanism of that name, and then protects the messages. One goroutine may use Wrap while another
+// uses Unwrap.
 type GSSAPI struct {
 	first []byte // the message that begins the login
 	key   types.EncryptionKey
 	etype etype.EType
 	layer byte
 
-	sent     uint64 // the numbers of messages go up from 0
-	received uint64 // number of the next message; the first one says where the server begins
+	sent     uint64 // the sequence number of the next message, from 0
+	received uint64 // the next expected sequence number; the server's first message sets it
 	greeted  bool
 }
 
@@ -72,7 +72,7 @@ func (g *GSSAPI) Step(challenge []byte) (response []byte, done bool, err error) 
 	if challenge == nil {
 		return g.first, false, nil
 	}
-	if len(challenge) == 0 { // the server has taken the ticket
+	if len(challenge) == 0 { // the server has accepted the ticket
 		return []byte{}, false, nil
 	}
 	offer, err := g.Unwrap(challenge)
@@ -84,14 +84,14 @@ func (g *GSSAPI) Step(challenge []byte) (response []byte, done bool, err error) 
 		layer >>= 1
 	}
 	if layer == 0 {
-		return nil, false, diag.Errorf(diag.Protocol, "it offers no protection that is known here")
+		return nil, false, diag.Errorf(diag.Protocol, "the server offers no security layer that winnow supports")
 	}
-	answer := binary.BigEndian.AppendUint32(nil, maxMessage)
+	reply := binary.BigEndian.AppendUint32(nil, maxMessage)
 	if layer == unprotected {
-		answer = make([]byte, 4)
+		reply = make([]byte, 4)
 	}
-	answer[0] = layer
-	response, err = g.Wrap(answer)
+	reply[0] = layer
+	response, err = g.Wrap(reply)
 	g.layer = layer
 	return response, true, err
 }

@@ -1,5 +1,5 @@
-// Package kerberos logs in to a Kerberos realm, with the tickets of kinit or with a keytab, and gets tickets for the services of a Hadoop cluster. It
-// does not speak with those services.
+// Package kerberos authenticates to a Kerberos realm, with the tickets of kinit or with a keytab, and gets tickets for the services of a Hadoop
+// cluster. It does not connect to those services.
 //
 // Read Login first.
 package kerberos
@@ -22,7 +22,7 @@ const exchangeTime = 15 * time.Second
 
 // Config says who logs in. The zero value is the user who has called kinit.
 type Config struct {
-	Principal string // such as etl@EXAMPLE.COM; "" is the only one of Keytab. _HOST in it is any host
+	Principal string // such as etl@EXAMPLE.COM; "" is the only principal in Keytab; _HOST matches any host
 	Keytab    string // a file with keys of Principal; "" for the tickets of kinit
 }
 
@@ -36,7 +36,7 @@ type Login struct {
 	wake *time.Timer
 }
 
-// tgt is a ticket-granting ticket: what a login results in.
+// tgt is a ticket-granting ticket, the result of a login.
 type tgt struct {
 	client string // user@REALM
 	cache  *credentials.CCache
@@ -46,7 +46,7 @@ type tgt struct {
 // New returns a login that does nothing before its first use.
 func New(cfg Config, now func() time.Time) *Login { return &Login{cfg: cfg, now: now} }
 
-// Session gets tickets for services with one ticket of the user. It is not changed when the login renews that.
+// Session gets service tickets with one ticket-granting ticket. It keeps that ticket even if the Login renews it.
 type Session struct {
 	*client.Client
 	User string // such as etl@EXAMPLE.COM
@@ -55,7 +55,7 @@ type Session struct {
 
 // Session returns a new session. An error is a *diag.Error that says what to do.
 func (l *Login) Session() (*Session, error) {
-	// A configuration of its own, because the library changes it while it is in use.
+	// Each session has its own configuration, because the library changes it while it is in use.
 	conf, err := readConf()
 	if err != nil {
 		return nil, err
@@ -71,8 +71,8 @@ func (l *Login) Session() (*Session, error) {
 	return &Session{Client: c, User: t.client, conf: conf.Config}, nil
 }
 
-// Ticket gets a ticket for a service and returns the name by which the library has it. service is as in a configuration of Hadoop, such as
-// nn/_HOST@EXAMPLE.COM. _HOST stands for host, or the name that the network has for it.
+// Ticket gets a ticket for a service and returns the name under which the library caches it. service is written as in a Hadoop configuration, such as
+// nn/_HOST@EXAMPLE.COM. _HOST is replaced by host, or by its name in reverse DNS.
 func (s *Session) Ticket(service, host string) (name string, err error) {
 	name, realm, _ := strings.Cut(service, "@")
 	names := []string{name}
@@ -105,7 +105,7 @@ func (s *Session) Ticket(service, host string) (name string, err error) {
 	return "", first
 }
 
-// hostNames returns the names under which a KDC can know a host: its own, and those that the network has for its address, as Hadoop does it.
+// hostNames returns the names under which a KDC may know a host: the given name, and the reverse DNS names of its addresses. Hadoop does the same.
 func hostNames(host string) []string {
 	var names []string
 	add := func(name string) {
@@ -120,7 +120,7 @@ func hostNames(host string) []string {
 	addresses := []string{host}
 	if net.ParseIP(host) == nil {
 		add(host)
-		addresses, _ = net.LookupHost(host) // whoever connects tells of a host that is not known
+		addresses, _ = net.LookupHost(host) // an unknown host is reported when it is dialled
 	}
 	for _, a := range addresses {
 		found, _ := net.LookupAddr(a) // many addresses have no name
@@ -134,7 +134,7 @@ func hostNames(host string) []string {
 	return names
 }
 
-// exchange lets f speak with a KDC, and does not wait longer than exchangeTime. f then ends by itself.
+// exchange runs f, which calls a KDC, and waits for it for at most exchangeTime. After that, f is left to end by itself.
 func exchange(f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()

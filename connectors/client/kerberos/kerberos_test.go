@@ -124,7 +124,7 @@ func TestNoTicket(t *testing.T) {
 		{"", Config{Keytab: good}, "keys of ann@ONE.TEST, etl/a.one.test@ONE.TEST"},
 		{"", Config{Keytab: good, Principal: "bob"}, "no key for bob@ONE.TEST"},
 		{"", Config{Keytab: good, Principal: "etl/_HOST@ONE.TEST"}, "--kerberos-principal"},
-		{"", Config{Keytab: good, Principal: "ann"}, "where the KDC of the realm ONE.TEST is"},
+		{"", Config{Keytab: good, Principal: "ann"}, "cannot find the KDC of the realm ONE.TEST"},
 	} {
 		t.Setenv("KRB5CCNAME", c.tickets)
 		_, err := New(c.cfg, time.Now).Session()
@@ -169,7 +169,7 @@ func TestExplain(t *testing.T) {
 		"clock skew with KDC too large. Greater than 300 seconds":                                                                       "clocks",
 		"KRB Error: (24) KDC_ERR_PREAUTH_FAILED Pre-authentication information was invalid":                                             "other keys",
 		"[Root cause: Networking_Error] failed to communicate with KDC. Attempts made with UDP (refused)":                               "no KDC of the realm ONE.TEST answers: kdc:88",
-		"no KDCs defined in configuration for realm ONE.TEST":                                                                           "where the KDC",
+		"no KDCs defined in configuration for realm ONE.TEST":                                                                           "cannot find the KDC",
 		"something else": "something else",
 	} {
 		err := explain(errors.New(text), "ann@ONE.TEST", "nn/a", []string{"kdc:88"})

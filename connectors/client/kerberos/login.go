@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// ticket returns a ticket-granting ticket that is valid now. One that nears its end is replaced; if that fails, it is used up to its end.
+// ticket returns a ticket-granting ticket that is valid now. A ticket that will expire soon is replaced. If that fails, it is used until it expires.
 func (l *Login) ticket(conf conf) (*tgt, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,7 +43,7 @@ func (l *Login) ticket(conf conf) (*tgt, error) {
 		return nil, err
 	}
 	if !l.now().Before(fresh.EndTime) {
-		return nil, diag.Errorf(diag.Auth, "Kerberos: the ticket of %s has ended at %s", fresh.client, fresh.EndTime.UTC().Format("2006-01-02 15:04:05 MST")).
+		return nil, diag.Errorf(diag.Auth, "Kerberos: the ticket of %s expired at %s", fresh.client, fresh.EndTime.UTC().Format("2006-01-02 15:04:05 MST")).
 			WithHint("run kinit; a server logs in by itself with --kerberos-keytab")
 	}
 	l.tgt = fresh
@@ -53,12 +53,12 @@ func (l *Login) ticket(conf conf) (*tgt, error) {
 	return fresh, nil
 }
 
-// nearEnd reports whether less than a fifth of the time of t is left.
+// nearEnd reports whether less than a fifth of the lifetime of t is left.
 func (l *Login) nearEnd(t *tgt) bool {
 	return t.EndTime.Sub(l.now()) < t.EndTime.Sub(t.AuthTime)/5
 }
 
-// renewLater renews a ticket of kinit before its end, if the KDC allows that. l.mu is held.
+// renewLater schedules the renewal of a ticket from kinit before it expires, if the KDC allows that. The caller holds l.mu.
 func (l *Login) renewLater() {
 	if l.wake != nil {
 		l.wake.Stop()
@@ -68,7 +68,7 @@ func (l *Login) renewLater() {
 	}
 }
 
-// renew replaces the ticket by one with a later end. After an error it is tried again while the ticket is valid.
+// renew replaces the ticket by one that expires later. After an error it retries as long as the ticket is valid.
 func (l *Login) renew() {
 	l.mu.Lock()
 	old := l.tgt
@@ -77,7 +77,7 @@ func (l *Login) renew() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.tgt != old || !l.now().Before(old.EndTime) {
-		return // kinit was called, or the next session tells of the end
+		return // kinit was called, or the next session will report the expiry
 	}
 	if err == nil {
 		l.tgt = t
@@ -85,7 +85,7 @@ func (l *Login) renew() {
 	l.renewLater()
 }
 
-// renewed returns a ticket like t with a later end.
+// renewed returns a ticket like t that expires later.
 func (t *tgt) renewed() (*tgt, error) {
 	conf, err := readConf()
 	if err != nil {
@@ -111,7 +111,7 @@ func grantor(realm string) types.PrincipalName {
 	return types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: []string{"krbtgt", realm}}
 }
 
-// newTGT returns the ticket of an answer of a KDC, in the form that those of kinit have.
+// newTGT converts the ticket in a KDC's response to the form that tickets from kinit have.
 func newTGT(user *credentials.Credentials, ticket messages.Ticket, more messages.EncKDCRepPart) (*tgt, error) {
 	text, err := ticket.Marshal()
 	if err != nil {
@@ -149,7 +149,7 @@ func readTickets(conf conf) (*tgt, error) {
 	if !ok {
 		return nil, diag.Errorf(diag.Auth, "Kerberos: %s has no ticket of %s for its realm", file, name(user)).WithHint("run kinit")
 	}
-	cache.Credentials = []*credentials.Credential{c} // those for services are asked for anew
+	cache.Credentials = []*credentials.Credential{c} // service tickets are requested again
 	return &tgt{client: name(user), cache: cache, Credential: c}, nil
 }
 
@@ -183,7 +183,7 @@ func (l *Login) logIn(conf conf) (*tgt, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The KDC chooses one of the types of encryption that it is asked for, so they must be those of the keys.
+	// The KDC chooses one of the requested encryption types, so only the types of the keys are requested.
 	var types []int32
 	for _, e := range keys.Entries {
 		if strings.Join(e.Principal.Components, "/") == user && e.Principal.Realm == realm && !slices.Contains(types, e.Key.KeyType) {
@@ -195,13 +195,13 @@ func (l *Login) logIn(conf conf) (*tgt, error) {
 	c := client.NewWithKeytab(user, realm, keys, conf.Config, client.DisablePAFXFAST(true)) // Active Directory does not know FAST
 	var got messages.ASRep
 	err = exchange(func() error {
-		ask, err := messages.NewASReqForTGT(realm, conf.Config, c.Credentials.CName())
+		request, err := messages.NewASReqForTGT(realm, conf.Config, c.Credentials.CName())
 		if err != nil {
 			return err
 		}
-		answer, err := c.ASExchange(realm, ask, 0)
+		reply, err := c.ASExchange(realm, request, 0)
 		if err == nil {
-			got = answer
+			got = reply
 		}
 		return err
 	})

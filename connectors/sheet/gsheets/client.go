@@ -93,7 +93,7 @@ func (h *Handler) connect(ctx context.Context, file string) (*client, error) {
 // loopback reports whether the service at address is on this machine.
 func loopback(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && egress.IsHere(u)
+	return err == nil && egress.IsLoopback(u)
 }
 
 // failure is an error after which a repeated request can succeed.

@@ -15,11 +15,11 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// values is the format of CSV files, by RFC 4180.
-type values struct {
-	delimiter rune // 0: not said, and no file read yet
+// csvFormat is the format of CSV files, by RFC 4180.
+type csvFormat struct {
+	delimiter rune // 0 until a property or a file determines it
 	mark      bool
-	columns   []sheet.Column // of the table, by whose headers the delimiter of a file is found
+	columns   []sheet.Column // the table's columns, whose headers are used to detect the delimiter
 }
 
 func newCSV(props map[string]string) (format, error) {
@@ -27,20 +27,20 @@ func newCSV(props map[string]string) (format, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &values{columns: columns, mark: property.CSVMark.Get(props)}
+	f := &csvFormat{columns: columns, mark: property.CSVMark.Get(props)}
 	text := strings.NewReplacer(`\t`, "\t", "tab", "\t").Replace(props[property.CSVDelimiter.Key])
 	if text != "" {
 		f.delimiter = []rune(text)[0]
 		if len([]rune(text)) > 1 || strings.ContainsAny(text, "\"\r\n") {
-			return nil, diag.Errorf(diag.Config, "%s is one character, not %q", property.CSVDelimiter.Key, text)
+			return nil, diag.Errorf(diag.Config, "%s must be one character, not %q", property.CSVDelimiter.Key, text)
 		}
 	}
 	return f, nil
 }
 
-func (*values) extension() string { return ".csv" }
+func (*csvFormat) extension() string { return ".csv" }
 
-func (f *values) begin(_ string, columns []sheet.Column) string {
+func (f *csvFormat) begin(_ string, columns []sheet.Column) string {
 	cells := make([]sheet.Cell, len(columns))
 	for i, c := range columns {
 		cells[i] = sheet.Cell{Kind: sheet.Text, Text: c.Header}
@@ -52,9 +52,9 @@ func (f *values) begin(_ string, columns []sheet.Column) string {
 	return text
 }
 
-func (*values) end() string { return "" }
+func (*csvFormat) end() string { return "" }
 
-func (f *values) appendRow(dst []byte, cells []sheet.Cell) []byte {
+func (f *csvFormat) appendRow(dst []byte, cells []sheet.Cell) []byte {
 	delimiter := string(f.delimiter)
 	if f.delimiter == 0 {
 		delimiter = ","
@@ -75,7 +75,7 @@ func (f *values) appendRow(dst []byte, cells []sheet.Cell) []byte {
 	return append(dst, "\r\n"...)
 }
 
-// plain returns the text of a cell, of numbers with the digits that they have in the query.
+// plain returns the text of a cell. Numbers keep the digits that they have in the query.
 func plain(c sheet.Cell) string {
 	if c.Kind == sheet.Number && c.Text != "" {
 		return c.Text
@@ -83,7 +83,7 @@ func plain(c sheet.Cell) string {
 	return c.String()
 }
 
-func (f *values) rows(r io.Reader, yield func([]string) bool) error {
+func (f *csvFormat) rows(r io.Reader, yield func([]string) bool) error {
 	in := bufio.NewReaderSize(r, 1<<16)
 	if mark, _ := in.Peek(2); string(mark) == "\xff\xfe" || string(mark) == "\xfe\xff" {
 		return errors.New("it is UTF-16: save it as UTF-8")
@@ -118,8 +118,8 @@ func eachRow(in io.Reader, delimiter rune, yield func([]string) bool) error {
 	}
 }
 
-// delimiterOf returns the delimiter with which the start of a file has the headers of the columns earliest, since values may have any character.
-// If no row has them all, it returns the most frequent one.
+// delimiterOf returns the delimiter with which the headers of the columns appear in the earliest row. Values are no guide, because they may contain
+// any character. If no row has all headers, it returns the most frequent delimiter.
 func delimiterOf(start string, columns []sheet.Column) rune {
 	const candidates = ",;\t|"
 	best, first := ',', math.MaxInt
@@ -144,7 +144,7 @@ func delimiterOf(start string, columns []sheet.Column) rune {
 	return best
 }
 
-func (*values) insertAt(text io.ReaderAt, size int64) (int64, string, error) {
+func (*csvFormat) insertAt(text io.ReaderAt, size int64) (int64, string, error) {
 	last := []byte{'\n'}
 	if size > 0 {
 		if _, err := text.ReadAt(last, size-1); err != nil && err != io.EOF {

@@ -14,8 +14,8 @@ import (
 // page is the format of HTML pages with one table.
 type page struct{}
 
-// look is the style of a new page: readable on a screen, on paper and in a mail.
-const look = `body{font:14px/1.4 system-ui,sans-serif;margin:2em}table{border-collapse:collapse}` +
+// stylesheet makes a new page readable on a screen, on paper and in a mail.
+const stylesheet = `body{font:14px/1.4 system-ui,sans-serif;margin:2em}table{border-collapse:collapse}` +
 	`th,td{padding:.3em .8em;border-bottom:1px solid #ddd;text-align:left;white-space:pre-wrap}th{position:sticky;top:0;background:#fff;border-color:#888}.n{text-align:right}`
 
 func (page) extension() string { return ".html" }
@@ -23,7 +23,7 @@ func (page) extension() string { return ".html" }
 func (page) begin(title string, columns []sheet.Column) string {
 	var b strings.Builder
 	title = html.EscapeString(strings.TrimSuffix(title, ".html"))
-	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html><head><meta charset=\"utf-8\"/><title>%s</title><style>%s</style></head>\n<body><h1>%s</h1>\n<table><thead><tr>", title, look, title)
+	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html><head><meta charset=\"utf-8\"/><title>%s</title><style>%s</style></head>\n<body><h1>%s</h1>\n<table><thead><tr>", title, stylesheet, title)
 	for _, c := range columns {
 		fmt.Fprintf(&b, "<th>%s</th>", html.EscapeString(c.Header))
 	}
@@ -33,7 +33,7 @@ func (page) begin(title string, columns []sheet.Column) string {
 
 func (page) end() string { return tableEnd + "</body></html>\n" }
 
-// tableEnd is where rows are put in.
+// tableEnd is the text before which rows are inserted.
 const tableEnd = "</tbody></table>\n"
 
 func (page) appendRow(dst []byte, cells []sheet.Cell) []byte {
@@ -48,7 +48,7 @@ func (page) appendRow(dst []byte, cells []sheet.Cell) []byte {
 	return append(dst, "</tr>\n"...)
 }
 
-// rows reads the first table, of pages that other programs have made, too.
+// rows reads the first table of a page, which another program may have written.
 func (page) rows(r io.Reader, yield func([]string) bool) error {
 	d := xml.NewDecoder(r)
 	d.Strict, d.AutoClose, d.Entity = false, xml.HTMLAutoClose, xml.HTMLEntity
@@ -116,5 +116,5 @@ func (page) insertAt(text io.ReaderAt, size int64) (int64, string, error) {
 			return size - int64(len(tail)) + int64(i), "", nil
 		}
 	}
-	return 0, "", errors.New("the page has no end of a table")
+	return 0, "", errors.New("cannot add rows: the page has no closing tag of a table")
 }

@@ -24,7 +24,7 @@ type runs struct {
 	Last   string `json:"last"`
 	Before int64  `json:"before"`
 
-	version *connectors.Object // that was read; nil: there was none
+	version *connectors.Object // the version that was read; nil if there was no file
 }
 
 func (t *target) runsFile() string {
@@ -88,7 +88,8 @@ func (t *target) begin(ctx context.Context, run connectors.Run, old *connectors.
 	return func() error { return t.writeRuns(ctx, have) }, false, nil
 }
 
-// forget takes back the record of a run that was overtaken. Otherwise the other writer's change of the size would count for its rows.
+// forget removes the record of a run whose write lost against another writer. Otherwise the other writer's change of the size would be taken as
+// evidence that the run's rows were written.
 func (t *target) forget(ctx context.Context, run connectors.Run) error {
 	have, err := t.readRuns(ctx)
 	if err != nil {

@@ -48,7 +48,7 @@ type Handler struct {
 	machine *sys.Machine
 	format  func(props map[string]string) (format, error)
 
-	mu sync.Mutex // held by writers where the store knows no locks
+	mu sync.Mutex // held by writers if the store has no locks
 }
 
 // CSV returns the Handler of CSV files in the stores of set. m provides spill files.
@@ -67,7 +67,7 @@ type target struct {
 	format  format
 	path    string
 	columns []sheet.Column
-	blank   int64 // rows that were written and are not read
+	blank   int64 // blank rows that were written and will not be read back
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -104,7 +104,7 @@ func (t *target) head(ctx context.Context, o connectors.Object, reading bool) (*
 	return sheet.FindHead(t.columns, rows, t.path, reading)
 }
 
-// headRows returns as many rows of each as can have the header.
+// headRows returns the first rows that each yields, as many as can contain the header.
 func headRows(each func(yield func([]string) bool) error) (rows [][]string, err error) {
 	err = each(func(row []string) bool {
 		rows = append(rows, slices.Clone(row))
@@ -189,7 +189,7 @@ func (h *Handler) writeOnce(ctx context.Context, t *target, run connectors.Run, 
 	if noted && errors.Is(err, connectors.ErrOvertaken) {
 		ctx := context.WithoutCancel(ctx)
 		if stuck := sheet.Rewrite(ctx, h.machine, t.store, t.runsFile(), func() error { return t.forget(ctx, run) }); stuck != nil {
-			// The cause is told and not wrapped: another attempt would take the rows for written.
+			// The cause is not wrapped, because a retry would take the rows for already written.
 			return 0, diag.Errorf(diag.Conflict, "no rows were added to %s, but %s says so: %s", t.path, t.runsFile(), stuck).
 				WithHint("run the statement again under another ID")
 		}

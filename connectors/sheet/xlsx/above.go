@@ -23,7 +23,7 @@ type sharedFormula struct {
 	row, column int
 }
 
-// takeFormat makes the last row of a table the model for new rows. They copy its formats, and those of its formulas that are the same in the row
+// takeFormat makes the last row of a table the template for new rows. They copy its formats, and those of its formulas that are the same in the row
 // before.
 func (p *section) takeFormat(last, before line, rows int, h *head, shared map[string]sharedFormula) {
 	p.aboveRow = last.row
@@ -108,7 +108,7 @@ func (s *styles) styleFor(base int, kind sheet.Kind) int {
 	return base
 }
 
-// references matches the operands of a formula: texts, quoted sheets, structured references, names, and cells. Only cells have the groups 1 to 4.
+// references matches the operands of a formula: strings, quoted sheets, structured references, names, and cells. Only cells have the groups 1 to 4.
 var references = lazyregexp.New(`"[^"]*"|'[^']*'!?|\[[^\]]*\]|(\$?)([A-Za-z]{1,3})(\$?)([0-9]{1,7})\b|[\pL_\\][\pL\pN_.\\]*[(!]?|[0-9.]+(?:[Ee][+-]?[0-9]+)?`)
 
 // shiftFormula returns formula as it reads when it is copied down and to the right.

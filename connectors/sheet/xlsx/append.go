@@ -177,25 +177,25 @@ func (t *target) checkOpen(ctx context.Context) error {
 // section has the rows that an Append adds to one worksheet, and their position.
 type section struct {
 	ref       *sheetRef
-	fresh     bool // the worksheet is new, and all of its text is ours
+	fresh     bool // the worksheet is new, so all of its XML is written here
 	prefix    string
 	positions []int       // of the table's columns in the sheet
 	width     int         // columns of the sheet
 	header    []string    // to be written above the rows; nil if there is one
-	headRow   int         // the last of the header
-	row       int         // the last that holds anything; then the last that is written
-	was       int         // the last before
+	headRow   int         // the last row of the header
+	row       int         // the last row with data; later, the last row written
+	was       int         // the last row with data before the append
 	above     []aboveCell // what new cells take from the row above them, by column
 	aboveRow  int
 	rowFormat string // attributes of new rows
 
 	dimension [2]int64 // of the tag in the worksheet's text; zero if there is none
-	cut, join int64    // what is between is replaced by the new rows
+	cut, join int64    // the new rows replace the XML between these offsets
 	open      bool     // the rows need <sheetData> around them
 	below     *below   // the rows from cut on; nil if there are none
-	from, to  int64    // the new rows in the file of rows
-	drawing   string   // the relationship to a drawing that the worksheet gets
-	widths    []int    // characters of the longest value of each column, of a fresh worksheet
+	from, to  int64    // the offsets of the new rows in the spill file
+	drawing   string   // the relationship ID of the drawing that is added to the worksheet
+	widths    []int    // for a new worksheet, the length of the longest value in each column
 }
 
 // plan determines the position of new rows in a book.
@@ -302,7 +302,7 @@ func (p *section) findEnd(s *scanner, h *head) error {
 		l := line{s.row, s.rowAt, s.attrs, s.cells}
 		note(l)
 		if filled(l.cells, h.Texts, h.computed) {
-			last, before, s.cells = l, last, before.cells // the scanner writes over the oldest
+			last, before, s.cells = l, last, before.cells // the scanner reuses the oldest row's cells
 			rows++
 		}
 	}
@@ -347,13 +347,13 @@ func (b *book) write(w io.Writer, sections []*section, rows io.ReaderAt) error {
 		case i >= 0:
 			err = b.splice(zw, f, left[i], io.NewSectionReader(rows, left[i].from, left[i].to-left[i].from))
 			left = slices.Delete(left, i, i+1)
-		case ok && data == nil: // it was taken out
+		case ok && data == nil: // the part was removed
 		case !ok && !b.isNew && b.isSheet(f.Name):
 			err = b.copySheet(zw, f)
 		case ok:
 			err = writePart(zw, f.Name, bytes.NewReader(data))
 		default:
-			err = zw.Copy(f) // as it is, not even inflated
+			err = zw.Copy(f) // unchanged, without decompressing it
 		}
 		if err != nil {
 			return err
@@ -420,7 +420,7 @@ func (b *book) splice(zw *zip.Writer, f *zip.File, p *section, rows io.Reader) e
 	var parts []io.Reader
 	at := int64(0)
 	if p.dimension[1] > 0 && p.dimension[1] <= p.cut {
-		// Some readers believe it: it must cover the new rows.
+		// Some readers rely on the dimension, so it must cover the new rows.
 		tag := fmt.Sprintf(`<%sdimension ref="A1:%s%d"/>`, p.prefix, appendColumn(nil, max(p.width, 1)-1), max(p.row, 1))
 		if !b.selfClosed(f, p.dimension) {
 			tag = strings.Replace(tag, "/>", ">", 1)

@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// below is the rows of a worksheet below its last one with data: formats and formulas that people have prefilled.
+// below reads the rows of a worksheet below the last one with data. They hold formats and formulas that people have prefilled.
 type below struct {
 	part   io.ReadCloser
 	tape   *tape
@@ -16,7 +16,7 @@ type below struct {
 	cut    int64  // where the rows begin in the worksheet's text
 	ahead  bool   // scan has a row that was not taken yet
 	prefix string // of the names of elements
-	// orphans are the shared formulas whose cell with the text has been replaced, by their numbers. Their other cells get formulas of their own.
+	// orphans are the shared formulas, by index, whose defining cell has been replaced. Their other cells get formulas of their own.
 	orphans map[string]sharedFormula
 }
 
@@ -103,7 +103,7 @@ func (r *below) text(at [2]int64, cells ...cell) []byte {
 	return apply(r.tape.text(at), edits)
 }
 
-// keepBelow writes the rows below the new ones too, if some of their formulas may have lost their text.
+// keepBelow also rewrites the rows below the new ones, if some of their shared formulas may have lost their defining cell.
 func (w *rowWriter) keepBelow() error {
 	r := w.below
 	if r == nil || len(r.orphans) == 0 {
@@ -136,16 +136,16 @@ func (r *below) appendRaw(b []byte, c *cell, row int) []byte {
 
 // tape is a reader that stores the text it has read.
 type tape struct {
-	r    *bufio.Reader
-	at   int64 // offset of kept
-	kept []byte
+	r   *bufio.Reader
+	at  int64 // the offset of buf
+	buf []byte
 }
 
-// ReadByte implements io.ByteReader: a decoder then reads no further than it must.
+// ReadByte implements io.ByteReader, which keeps an XML decoder from reading ahead.
 func (t *tape) ReadByte() (byte, error) {
 	c, err := t.r.ReadByte()
 	if err == nil {
-		t.kept = append(t.kept, c)
+		t.buf = append(t.buf, c)
 	}
 	return c, err
 }
@@ -153,14 +153,14 @@ func (t *tape) ReadByte() (byte, error) {
 // Read implements io.Reader.
 func (t *tape) Read(p []byte) (int, error) {
 	n, err := t.r.Read(p)
-	t.kept = append(t.kept, p[:n]...)
+	t.buf = append(t.buf, p[:n]...)
 	return n, err
 }
 
-func (t *tape) text(at [2]int64) []byte { return t.kept[at[0]-t.at : at[1]-t.at] }
+func (t *tape) text(at [2]int64) []byte { return t.buf[at[0]-t.at : at[1]-t.at] }
 
 // forget drops the text before the offset.
 func (t *tape) forget(before int64) {
-	n := copy(t.kept, t.kept[before-t.at:])
-	t.kept, t.at = t.kept[:n], before
+	n := copy(t.buf, t.buf[before-t.at:])
+	t.buf, t.at = t.buf[:n], before
 }

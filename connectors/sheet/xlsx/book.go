@@ -31,13 +31,13 @@ type book struct {
 	workbook string // the name of its part
 	sheets   []sheetRef
 	date1904 bool
-	isNew    bool // it was made for the first rows
+	isNew    bool // the workbook was created for this append
 
 	styles     *styles // read at the first use
 	stylesPart string  // "" if there is none
 	strings    []string
 	hasStrings bool
-	changed    map[string][]byte // the parts that have another content, or are new; nil is one that is gone
+	changed    map[string][]byte // the changed and new parts; nil marks a removed part
 }
 
 // sheetRef is a worksheet of a book.

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sheet"
 )
 
-// Workbook is a file whose cells are read to infer a table. It shows them as a table with the property xlsx.start reads them.
+// Workbook is a file whose cells are read to infer a table. It returns the same values as a table with the property xlsx.start.
 type Workbook struct{ book *book }
 
 // Open opens the workbook o. The caller closes it.
@@ -40,7 +40,7 @@ func (w *Workbook) Sheets() (visible, hidden []string) {
 	return visible, hidden
 }
 
-// Find returns the name of the worksheet called name in any case of letters, or an error that names the worksheets.
+// Find returns the name of the worksheet that matches name, ignoring case, or an error that lists the worksheets.
 func (w *Workbook) Find(name string) (string, error) {
 	if ref := w.book.sheet(name); ref != nil {
 		return ref.name, nil
@@ -110,7 +110,7 @@ func CellName(column, row int) string { return string(appendColumn(nil, column))
 // display is what a number format says about the meaning of a number, besides that it is a date.
 type display struct {
 	clock  bool // it is a time of day or a duration
-	digits int  // it is a code that is filled up with zeros to this length
+	digits int  // it is a code that is padded with zeros to this length
 }
 
 // shown returns the display of each cell style. The result is not nil.
@@ -136,11 +136,11 @@ func (s *styles) shown() []display {
 const (
 	millisPerDay = 24 * 60 * 60 * 1000
 	maxDays      = 2958466 // the serial day after 9999-12-31
-	maxDigits    = 15      // that a spreadsheet program keeps of a number
+	maxDigits    = 15      // the significant digits of a number in a spreadsheet program
 )
 
-// asShown returns a value with the meaning that a person sees in it. Times and codes become texts, and so do numbers whose digits would get lost.
-// kind, style and v are those of the cell's element.
+// asShown returns a value as a person sees it. Times and codes become strings, and so do numbers that would lose digits. kind, style and v come from
+// the cell's element.
 func (s *scanner) asShown(c sheet.Cell, kind, style, v string) sheet.Cell {
 	text := func(t string) sheet.Cell { return sheet.Cell{Kind: sheet.Text, Text: t} }
 	var d display
@@ -152,10 +152,10 @@ func (s *scanner) asShown(c sheet.Cell, kind, style, v string) sheet.Cell {
 		return text(strings.Replace(strings.TrimSuffix(strings.TrimSpace(v), "Z"), "T", " ", 1))
 	case c.Kind == sheet.Date || c.Kind == sheet.DateTime:
 		n, _ := strconv.ParseFloat(strings.TrimSpace(v), 64) // it has been parsed before
-		if c.Number < 0 || c.Number >= maxDays {             // it is no date, and programs show ###
+		if c.Number < 0 || c.Number >= maxDays {             // not a valid date; programs show ###
 			return sheet.Cell{Kind: sheet.Number, Number: n}
 		}
-		// Programs keep milliseconds. Further digits are errors of rounding.
+		// Programs store milliseconds. Further digits are rounding errors.
 		millis := int64(math.Round(c.Number * millisPerDay))
 		at := time.UnixMilli(time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC).UnixMilli() + millis).UTC()
 		if c.Kind == sheet.Date && millis%millisPerDay == 0 {

@@ -15,7 +15,7 @@ const (
 	drawingNamespace = "http://schemas.openxmlformats.org/drawingml/2006/"
 	drawingType      = "application/vnd.openxmlformats-officedocument.drawing+xml"
 	chartType        = "application/vnd.openxmlformats-officedocument.drawingml.chart+xml"
-	chartColumns     = 10 // of the worksheet, that a chart covers
+	chartColumns     = 10 // the width of a chart, in worksheet columns
 	chartRows        = 20
 	maxSeries        = 8 // more cannot be told apart
 )
@@ -42,7 +42,7 @@ func (t *target) checkChart() error {
 		return nil
 	}
 	if _, values := chartColumnsOf(t.columns); len(t.columns) > 0 && len(values) == 0 {
-		return diag.Errorf(diag.Config, "a chart needs a column of numbers")
+		return diag.Errorf(diag.Config, "cannot add a chart: it needs a column of numbers")
 	}
 	return nil
 }
@@ -167,8 +167,9 @@ func solid(colour string) string {
 
 func fill(i int) string { return `<c:spPr>` + solid(colours[i]) + `</c:spPr>` }
 
-// followsDrawing returns the child of the worksheet that e is or stands for, if the schema has that after the drawing; else nil. e is of the rest
-// of the worksheet after its rows, so those children have no parent, and the worksheet itself is only its end tag.
+// followsDrawing returns e, or the AlternateContent around it, if that is a child of the worksheet that the schema puts after the drawing. Otherwise
+// it returns nil. e comes from the XML after the rows, so the worksheet's children have no parent there, and the worksheet itself is only its end
+// tag.
 func followsDrawing(e *element) *element {
 	if !e.is("legacyDrawing", "legacyDrawingHF", "drawingHF", "picture", "oleObjects", "controls", "webPublishItems", "tableParts", "extLst", "worksheet") {
 		return nil

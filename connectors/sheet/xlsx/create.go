@@ -23,7 +23,7 @@ const (
 	firstSheet    = "xl/worksheets/sheet1.xml"
 )
 
-// emptyBook returns the parts of a book except its worksheet, as few as programs need. Cell style 1 is bold.
+// emptyBook returns the fewest parts that programs need to open a workbook with one empty worksheet. Cell style 1 is bold.
 func emptyBook(sheetName string, macros bool) []struct{ name, text string } {
 	const (
 		head    = xmlHead

@@ -61,7 +61,8 @@ func areaOf(refs string) (a area, ok bool) {
 	return a, true
 }
 
-// grow returns refs with the ranges extended to the new last row that ended at the old one, or that had spare rows for only some of the new ones.
+// grow extends ranges in refs to the new last row. It extends those that ended at the old last row, and those that had spare rows for only some of
+// the new ones.
 func (p *section) grow(refs string) string {
 	return span().ReplaceAllStringFunc(refs, func(ref string) string {
 		a, _ := areaOf(ref)
@@ -73,7 +74,7 @@ func (p *section) grow(refs string) string {
 	})
 }
 
-// growList is grow for a list of ranges with blanks between them, in which the only row of the data is written as a single cell.
+// growList is grow for a list of ranges that are separated by spaces. In such a list, a range over a single data row is written as one cell.
 func (p *section) growList(refs string) string {
 	list := strings.Fields(p.grow(refs))
 	for i, ref := range list {
@@ -205,7 +206,7 @@ func (p *section) covers(a area) bool {
 // oneCell matches a reference to one cell of a worksheet.
 var oneCell = lazyregexp.New(`^([^!]+!)(\$?[A-Z]{1,3}\$?)([0-9]+)$`)
 
-// growCell returns the reference of a chart to the only row of the data as one to all rows: programs write it as a single cell.
+// growCell extends a chart's reference to the only data row so that it covers all rows. Programs write such a reference as a single cell.
 func (p *section) growCell(ref string) string {
 	cell := oneCell().FindStringSubmatch(ref)
 	if cell == nil || !p.isNamedIn(ref) || cell[3] != strconv.Itoa(p.was) || p.was != p.headRow+1 || p.row <= p.was {

@@ -56,10 +56,10 @@ type reader struct {
 	days     []bool       // by the column of the table: its type is a date or a timestamp
 	of       map[int][]int
 	bad      []connectors.Misfit // by the column of the table
-	warnings []string            // about rows that wait
-	totals   map[int]bool        // rows of the worksheet that are no data
+	warnings []string            // about pending rows
+	totals   map[int]bool        // the rows of the worksheet that hold totals
 	start    *start              // nil if the table has a header
-	held     []cell              // the row that has the totals if no other follows
+	held     []cell              // the last row read; it holds the totals if no other row follows
 	record   arrow.Record
 	err      error
 }
@@ -72,7 +72,7 @@ type head struct {
 	computed bool   // the first row below it holds formulas only: such rows count
 }
 
-// line is a row that was read before its turn.
+// line is a row that was read ahead.
 type line struct {
 	row   int
 	at    [2]int64
@@ -387,7 +387,7 @@ func (r *reader) nextRow() ([]cell, error) {
 	}
 }
 
-// append adds a row to the record in the making.
+// append adds a row to the record that is being built.
 func (r *reader) append(cells []cell) {
 	clear(r.row)
 	for _, c := range cells {
@@ -414,10 +414,10 @@ func (r *reader) Record() arrow.Record { return r.record }
 // Err returns why Next has ended, nil at the end of the rows.
 func (r *reader) Err() error { return r.err }
 
-// Retain adds a holder.
+// Retain adds a reference.
 func (r *reader) Retain() { r.refs.Add(1) }
 
-// Release drops a holder; the last one closes the file.
+// Release drops a reference. The last one closes the file.
 func (r *reader) Release() {
 	if r.refs.Add(-1) != 0 {
 		return

@@ -10,18 +10,18 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// fresh returns the XML of worksheets without the results of formulas that new rows can change. Excel computes missing results when it opens the
-// book, while LibreOffice shows every stored result. Results that depend only on their own row stay.
-type fresh struct {
+// resultStripper returns the XML of worksheets without the stored results of formulas that new rows can change. Excel computes missing results when
+// it opens the workbook, while LibreOffice shows every stored result. Results that depend only on their own row stay.
+type resultStripper struct {
 	in     io.Reader
 	err    error
-	buf    []byte // of in, not looked at yet
+	buf    []byte // input that has not been scanned yet
 	out    []byte // to be read
 	shared map[string]bool
 }
 
 func withoutResults(in io.Reader, shared map[string]bool) io.Reader {
-	return &fresh{in: in, shared: shared}
+	return &resultStripper{in: in, shared: shared}
 }
 
 // formulaCell is a cell with a formula and a result: the cell's and the formula's attributes, the formula, the result.
@@ -34,7 +34,7 @@ var (
 )
 
 // Read implements io.Reader.
-func (f *fresh) Read(p []byte) (int, error) {
+func (f *resultStripper) Read(p []byte) (int, error) {
 	for len(f.out) == 0 {
 		if f.err != nil {
 			return 0, f.err
@@ -44,7 +44,7 @@ func (f *fresh) Read(p []byte) (int, error) {
 		n, f.err = f.in.Read(chunk)
 		f.buf = append(f.buf, chunk[:n]...)
 		end := len(f.buf)
-		if f.err == nil { // cells are looked at by whole rows
+		if f.err == nil { // only complete rows are scanned
 			last := rowEnd().FindAllIndex(f.buf, -1)
 			if last == nil {
 				continue
@@ -60,10 +60,10 @@ func (f *fresh) Read(p []byte) (int, error) {
 
 // hasFormulas reports whether the XML of a worksheet has an element <f>.
 func hasFormulas(in io.Reader) (bool, error) {
-	buf, kept := make([]byte, 1<<16), 0
+	buf, carried := make([]byte, 1<<16), 0
 	for {
-		n, err := in.Read(buf[kept:])
-		text := buf[:kept+n]
+		n, err := in.Read(buf[carried:])
+		text := buf[:carried+n]
 		if bytes.Contains(text, []byte("<f>")) || bytes.Contains(text, []byte("<f ")) || bytes.Contains(text, []byte(":f>")) || bytes.Contains(text, []byte(":f ")) {
 			return true, nil
 		}
@@ -73,11 +73,11 @@ func hasFormulas(in io.Reader) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		kept = copy(buf, text[max(0, len(text)-2):]) // an element may begin at the end
+		carried = copy(buf, text[max(0, len(text)-2):]) // an element may begin at the end
 	}
 }
 
-func (f *fresh) strip(rows []byte) []byte {
+func (f *resultStripper) strip(rows []byte) []byte {
 	if !bytes.Contains(rows, []byte("<f")) && !bytes.Contains(rows, []byte(":f")) {
 		return rows
 	}

@@ -25,7 +25,7 @@ type scanner struct {
 	attrs []xml.Attr
 	cells []cell
 
-	// Of the text: byte offsets of tags, each from its first byte to after its last.
+	// Byte offsets of tags in the XML, each from its first byte to after its last.
 	prefix                string // of the names, with its colon
 	dimension             [2]int64
 	dataOpen, dataClose   [2]int64 // of <sheetData>; equal if it is <sheetData/>
@@ -37,7 +37,7 @@ type scanner struct {
 type cell struct {
 	column   int
 	value    sheet.Cell
-	placed   bool   // its element says where it is
+	placed   bool   // its element has a cell reference
 	style    string // the number of its cell style; "" is the first
 	computed bool   // by a formula
 	failure  string // the error that it shows instead of a value

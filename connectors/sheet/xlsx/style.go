@@ -29,7 +29,7 @@ type styles struct {
 	root   [2]int64 // the start tag of the part
 	lists  map[string]*styleList
 
-	codes   map[int]string // number formats of the file's own
+	codes   map[int]string // the file's custom number formats
 	formats []int          // number format of each cell style
 	kinds   []sheet.Kind   // of the numbers of each cell style: Number, Date or DateTime
 	like    map[likeStyle]int
@@ -40,10 +40,10 @@ type styleList struct {
 	open  [2]int64 // the start tag; the end tag begins at end
 	end   int64
 	items []string // their XML; those added are at the end
-	old   int      // how many are the file's own
+	old   int      // how many items the file had
 }
 
-// likeStyle is a style that was asked for: a cell style with another number format, or bold.
+// likeStyle describes a derived style: a cell style with another number format, or in bold.
 type likeStyle struct {
 	base int
 	code string
@@ -139,7 +139,7 @@ type edit struct {
 	text     string
 }
 
-// apply applies the edits, which do not overlap.
+// apply returns data with the edits made. The edits must not overlap.
 func apply(data []byte, edits []edit) []byte {
 	sortby.StableFunc(edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 	var out []byte
@@ -151,7 +151,7 @@ func apply(data []byte, edits []edit) []byte {
 	return append(out, data[last:]...)
 }
 
-// builtIn are those number formats with a fixed number in all programs that winnow writes.
+// builtIn has the number formats that winnow writes and that have a fixed ID in all programs.
 var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2}
 
 // numberFormat returns the number of a format code, which it adds if the file lacks it.
@@ -159,7 +159,7 @@ func (s *styles) numberFormat(code string) int {
 	if id, ok := builtIn[code]; ok {
 		return id
 	}
-	next := 164 // the first number of a file's own
+	next := 164 // the first ID for custom formats
 	for id, c := range s.codes {
 		if c == code {
 			return id

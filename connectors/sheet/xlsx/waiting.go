@@ -20,11 +20,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Rows for a workbook that somebody has open are kept in a folder beside it, ".NAME.xlsx.waiting", with one Arrow IPC file for each INSERT. They
-// are added in order when the workbook is closed: by the INSERT itself if that happens soon, else by a process that still runs, or by the next one
-// that uses the table.
+// Rows for a workbook that somebody has open are stored in a folder beside it, ".NAME.xlsx.waiting", with one Arrow IPC file for each INSERT. They
+// are added in order when the workbook is closed: by the INSERT itself if that happens soon, otherwise by a process that is still running, or by the
+// next one that uses the table.
 const (
-	closePause = 200 * time.Millisecond // between two looks at whether the workbook is closed
+	closePause = 200 * time.Millisecond // between two checks whether the workbook is closed
 	watchPause = 2 * time.Second        // the same, after the INSERT has ended
 	// waitingSeries is the series of runs for INSERTs without a name. It prevents duplicates if a process is killed after it has added their rows
 	// and before it has removed their file.
@@ -166,7 +166,7 @@ func (h *Handler) deliverOnce(ctx context.Context, t *target) error {
 			return err
 		}
 	}
-	if _, unlocked := t.store.(connectors.Swapper); unlocked { // another process may have put rows there meanwhile
+	if _, unlocked := t.store.(connectors.Swapper); unlocked { // another process may have added rows to the folder meanwhile
 		return nil
 	}
 	return remover.Remove(ctx, strings.TrimSuffix(t.waitingDir(), "/"))
@@ -185,7 +185,7 @@ func (h *Handler) deliverNow(ctx context.Context, t *target) error {
 	return h.deliver(ctx, t)
 }
 
-// deliverLater adds the rows that wait when the workbook is closed, and returns the conflict if it is not within openWait.
+// deliverLater adds the waiting rows as soon as the workbook is closed. It returns the conflict if the workbook is still open after openWait.
 func (h *Handler) deliverLater(ctx context.Context, t *target) error {
 	deadline := time.Now().Add(h.openWait)
 	for {
@@ -211,7 +211,7 @@ func (h *Handler) watch(ctx context.Context, t *target) {
 	h.watched[t.path] = true
 	ctx = settings.NewContext(context.Background(), settings.FromContext(ctx))
 	go func() {
-		// The first look waits too: a shell that ends after its INSERT would leave the lock file behind.
+		// The first check is delayed too. Otherwise a shell that exits right after its INSERT could leave the lock file behind.
 		for range time.Tick(watchPause) {
 			if diag.KindOf(h.deliverNow(ctx, t)) != diag.Conflict {
 				break

@@ -41,7 +41,7 @@ const (
 type Handler struct {
 	stores   *connectors.Set
 	machine  *sys.Machine
-	rowLimit int // of a worksheet; tests take less
+	rowLimit int // rows per worksheet; tests use a lower limit
 
 	mu    sync.Mutex
 	locks map[string]*sync.Mutex // of files that are being appended to
@@ -160,7 +160,7 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 	}
 	r, err := h.open(ctx, t)
 	if err != nil {
-		return nil, err // not r: a nil *reader is no nil RecordReader
+		return nil, err // not r, because a nil *reader is not a nil RecordReader
 	}
 	return r, nil
 }

@@ -1,11 +1,11 @@
-// Package diskcache keeps what queries have read and computed on the local disk, for later queries and other processes of this machine: copies of
-// remote objects, statistics of files, outputs of tasks, and decoded columns. It does not know what their bytes mean.
+// Package diskcache stores what queries have read and computed on the local disk, for later queries and other processes on this machine: copies of
+// remote objects, file statistics, task outputs and decoded columns. It does not interpret their bytes.
 //
 // The cache is one folder with a bound on its size, and each entry is a file whose name is a hash of its key. An entry appears by a rename and
 // has checksums, so a partial or damaged one is never used. Nothing is invalidated: if the folder is full, the least recently used entries are
 // deleted. Whatever goes wrong with the folder means a miss, never an error.
 //
-// Read Cache first, then Entry and Writer. The bound is kept by ledger.
+// Read Cache first, then Entry and Writer. The type ledger enforces the size limit.
 package diskcache
 
 import (
@@ -25,7 +25,7 @@ type Kind string
 
 // The kinds of entries.
 const (
-	Objects    Kind = "part" // copies of ranges of remote objects; see Cache.Keep
+	Objects    Kind = "part" // copies of ranges of remote objects; see Cache.Tee
 	Statistics Kind = "statistics"
 	Fragments  Kind = "fragments"
 	Columns    Kind = "columns"
@@ -35,7 +35,7 @@ const (
 type Key struct {
 	Table string   // as it is shown to users
 	Kind  Kind     // not Objects
-	Sum   [32]byte // a digest of all that decides the contents, apart from the files
+	Sum   [32]byte // a digest of everything that determines the contents, apart from the files
 	Pack  uint64   // the group of files
 }
 
@@ -48,7 +48,7 @@ type Member struct {
 const (
 	hashBytes      = 20 // of the name of an entry
 	tableHashBytes = 6  // the first of these, which are the same for all entries of a table
-	// A use is noted only if the last one is older than this.
+	// The time of an entry's last use is updated only if it is older than this.
 	useInterval = 10 * time.Second
 	// The free space of the disk is measured again after this time.
 	limitInterval = 5 * time.Second
@@ -60,12 +60,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Cache is a folder with a bound on its size. Several processes and goroutines may use it at the same time. A nil *Cache has no entries and
 // stores none.
 type Cache struct {
-	dir   string
-	most  int64
-	own   bool // the folder is winnow's own choice; see NewDefault
-	now   func() time.Time
-	free  func(dir string) (int64, error)
-	build [32]byte
+	dir      string
+	maxBytes int64
+	own      bool // the folder is the default one; see NewDefault
+	now      func() time.Time
+	free     func(dir string) (int64, error)
+	build    [32]byte
 
 	trusted    atomic.Bool  // the folder was seen to be private
 	pausedTill atomic.Int64 // nothing is written before this time, in nanoseconds
@@ -73,22 +73,22 @@ type Cache struct {
 	limitTill  atomic.Int64 // limit is valid before this time, in nanoseconds
 	buffers    sync.Pool    // of *[]byte
 
-	mu    sync.Mutex // held with the ledger
+	mu    sync.Mutex // held while the ledger is locked
 	swept time.Time  // when this process last looked for drafts of killed processes
 }
 
-// New returns a cache of at most most bytes in a folder that the user chose, and creates the folder if necessary.
-func New(dir string, most int64, now func() time.Time) (*Cache, error) {
+// New returns a cache of at most maxBytes bytes in a folder that the user chose, and creates the folder if necessary.
+func New(dir string, maxBytes int64, now func() time.Time) (*Cache, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	return &Cache{dir: dir, most: most, now: now, build: buildID()}, nil
+	return &Cache{dir: dir, maxBytes: maxBytes, now: now, build: buildID()}, nil
 }
 
 // NewDefault returns a cache in a folder that the user did not ask for. The folder is created by the first write, and is marked so that backups
 // leave it out. It is not used if it belongs to somebody else or others may write to it. The cache takes at most a tenth of the free disk.
-func NewDefault(dir string, most int64, now func() time.Time) *Cache {
-	return &Cache{dir: dir, most: most, own: true, now: now, free: freeBytes, build: buildID()}
+func NewDefault(dir string, maxBytes int64, now func() time.Time) *Cache {
+	return &Cache{dir: dir, maxBytes: maxBytes, own: true, now: now, free: freeBytes, build: buildID()}
 }
 
 // Dir returns the folder.
@@ -105,7 +105,7 @@ func (c *Cache) Limit() int64 {
 		return 0
 	}
 	if !c.own {
-		return c.most
+		return c.maxBytes
 	}
 	if now := c.now(); now.UnixNano() >= c.limitTill.Load() {
 		c.limit.Store(c.measureLimit())
@@ -118,10 +118,10 @@ func (c *Cache) Limit() int64 {
 func (c *Cache) measureLimit() int64 {
 	for dir := c.dir; ; dir = filepath.Dir(dir) {
 		if free, err := c.free(dir); err == nil {
-			return min(c.most, (free+c.Size())/10)
+			return min(c.maxBytes, (free+c.Size())/10)
 		}
 		if dir == filepath.Dir(dir) {
-			return c.most
+			return c.maxBytes
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (c *Cache) open(name string) (*os.File, os.FileInfo) {
 	return f, info
 }
 
-// used notes the use of an entry in the time of its file. If that fails, the entry is only evicted earlier.
+// used records the use of an entry in the modification time of its file. If that fails, the entry is only evicted earlier.
 func (c *Cache) used(name string, info os.FileInfo) {
 	if now := c.now(); now.Sub(info.ModTime()).Abs() > useInterval {
 		os.Chtimes(c.path(name), now, now)
@@ -170,7 +170,7 @@ func (c *Cache) writable() bool { return c != nil && c.now().UnixNano() >= c.pau
 // pause stops writes for a while after one has failed, so that callers do not prepare entries that cannot be stored.
 func (c *Cache) pause(d time.Duration) { c.pausedTill.Store(c.now().Add(d).UnixNano()) }
 
-// buffer returns an empty buffer with room for at least bufferBytes. It is given back to c.buffers.
+// buffer returns an empty buffer with room for at least bufferBytes. The caller puts it back into c.buffers.
 func (c *Cache) buffer() *[]byte {
 	if b, ok := c.buffers.Get().(*[]byte); ok {
 		*b = (*b)[:0]

@@ -14,7 +14,7 @@ const (
 	// Writes of at least this many bytes are not copied to the buffer if they do not fit into it.
 	directBytes = 32 << 10
 	// A growing draft reserves up to this many bytes more than it needs, so that it seldom locks the ledger.
-	mostAhead = 4 << 20
+	maxReserveAhead = 4 << 20
 	// After a write has failed, none is tried for this time.
 	failurePause = 2 * time.Second
 )
@@ -28,7 +28,7 @@ type draft struct {
 	buf      *[]byte // the bytes after written
 	written  int64
 	reserved int64 // the length of the file
-	ended    bool  // committed or given up
+	ended    bool  // committed or aborted
 }
 
 // size returns the number of bytes so far.
@@ -62,10 +62,10 @@ func (d *draft) write(p []byte) {
 func (d *draft) flush(p []byte) {
 	var err error
 	if end := d.size() + int64(len(p)); end > d.reserved {
-		if most := d.c.Limit() / 2; end > most {
+		if maxBytes := d.c.Limit() / 2; end > maxBytes {
 			err = errNoRoom
 		} else {
-			err = d.c.withLedger(func(l *ledger) error { return d.resize(l, end+min(end, mostAhead, most/32, most-end)) })
+			err = d.c.withLedger(func(l *ledger) error { return d.resize(l, end+min(end, maxReserveAhead, maxBytes/32, maxBytes-end)) })
 		}
 	}
 	if err == nil {
@@ -84,7 +84,7 @@ func (d *draft) put(p []byte) error {
 	return err
 }
 
-// cut takes back all but the first n bytes.
+// cut discards all but the first n bytes.
 func (d *draft) cut(n int64) {
 	if d.buf != nil {
 		d.written = min(d.written, n)
@@ -129,7 +129,7 @@ func (d *draft) create() (err error) {
 		}
 	}
 	if err == nil {
-		_, err = tryLock(d.f) // nobody else has it: drafts are swept only with the ledger
+		_, err = tryLock(d.f) // no other process can hold the lock, because sweeping drafts needs the ledger
 	}
 	return err
 }
@@ -182,7 +182,8 @@ func (d *draft) publish(l *ledger) error {
 	return os.Rename(d.f.Name(), d.c.path(d.name))
 }
 
-// failIf gives up if err is not nil. Most errors would also hit the next entry, but not a lack of room or a folder that was deleted.
+// failIf aborts the draft if err is not nil. It also pauses writes, because most errors would hit the next entry too. The exceptions are a lack of
+// room, a busy ledger and a deleted folder.
 func (d *draft) failIf(err error) {
 	if err == nil {
 		return

@@ -17,11 +17,11 @@ import (
 //	table    the name of the table
 //	trailer  the number of members (4 bytes), the length of the table's name (4), and a checksum of the index, the table and these two (4)
 //
-// Checksums start from the name of the file, and those of blocks also from their member and their place in it. So intact bytes in the wrong place
-// are found too.
+// Checksums are seeded with the name of the file, and those of blocks also with their member and their offset in it. This also detects intact bytes
+// in the wrong place.
 const (
 	blockHeaderBytes = 8
-	placeBytes       = 32
+	extentBytes      = 32
 	trailerBytes     = 12
 	// Reads are at least this long, so that one of them serves many small members.
 	readAhead = 64 << 10
@@ -30,8 +30,8 @@ const (
 // ErrDamaged is returned for a block that is not as it was written. The entry has been removed.
 var ErrDamaged = errors.New("an entry of the cache is damaged")
 
-// place says where the blocks of a member are.
-type place struct {
+// extent says where the blocks of a member are.
+type extent struct {
 	Member
 	offset, length int64
 }
@@ -47,14 +47,14 @@ func blockSum(seed uint32, m Member, offset int64, data []byte) uint32 {
 
 // Entry is an open entry: a list of blocks of bytes for each of its members. It is for one goroutine. A nil *Entry has no members.
 type Entry struct {
-	c      *Cache
-	f      *os.File // nil once it is closed
-	info   os.FileInfo
-	seed   uint32
-	table  string
-	places []place // in the order of names
-	window *[]byte // the bytes that were read last
-	start  int64   // their offset
+	c       *Cache
+	f       *os.File // nil once it is closed
+	info    os.FileInfo
+	seed    uint32
+	table   string
+	extents []extent // in the order of names
+	window  *[]byte  // the bytes that were read last
+	start   int64    // their offset
 }
 
 // Entry opens an entry and notes its use. It returns nil if there is none, or if its index is damaged.
@@ -96,19 +96,19 @@ func (e *Entry) readIndex() error {
 	}
 	b = b[len(b)-trailerBytes:]
 	members, table, sum := int64(le.Uint32(b)), int64(le.Uint32(b[4:])), le.Uint32(b[8:])
-	blocks := size - trailerBytes - table - members*placeBytes
+	blocks := size - trailerBytes - table - members*extentBytes
 	if b, err = e.read(blocks, size-blocks); err != nil || crc32.Update(e.seed, castagnoli, b[:len(b)-4]) != sum {
 		return ErrDamaged
 	}
-	places := make([]place, members)
-	for i := range places {
-		p := place{Member{le.Uint64(b), le.Uint64(b[8:])}, int64(le.Uint64(b[16:])), int64(le.Uint64(b[24:]))}
+	extents := make([]extent, members)
+	for i := range extents {
+		p := extent{Member{le.Uint64(b), le.Uint64(b[8:])}, int64(le.Uint64(b[16:])), int64(le.Uint64(b[24:]))}
 		if p.offset < 0 || p.length < 0 || p.length > blocks-p.offset {
 			return ErrDamaged
 		}
-		places[i], b = p, b[placeBytes:]
+		extents[i], b = p, b[extentBytes:]
 	}
-	e.places, e.table = places, string(b[:table])
+	e.extents, e.table = extents, string(b[:table])
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (e *Entry) read(offset, n int64) ([]byte, error) {
 	}
 	w := *e.window
 	if offset < e.start || offset+n > e.start+int64(len(w)) {
-		// The header of the next block comes along, so a large block takes one read.
+		// The read includes the header of the next block, so a large block takes one read.
 		length := int(min(max(n+blockHeaderBytes, readAhead), e.info.Size()-offset))
 		w = slices.Grow(w[:0], length)[:length]
 		if _, err := e.f.ReadAt(w, offset); err != nil {
@@ -131,25 +131,25 @@ func (e *Entry) read(offset, n int64) ([]byte, error) {
 	return w[offset-e.start:][:n:n], nil
 }
 
-// damaged removes the entry. Its window is not given back, because the caller may still have a block of it.
+// damaged removes the entry. Its window is not returned to the pool, because the caller may still use a block in it.
 func (e *Entry) damaged() error {
 	if e.f != nil {
 		e.f.Close()
-		e.f, e.places = nil, nil
+		e.f, e.extents = nil, nil
 		e.c.forget(e.info.Name(), e.info)
 	}
 	return ErrDamaged
 }
 
-func (e *Entry) find(m Member) (place, bool) {
+func (e *Entry) find(m Member) (extent, bool) {
 	if e == nil {
-		return place{}, false
+		return extent{}, false
 	}
-	i, ok := slices.BinarySearchFunc(e.places, m.Name, func(p place, name uint64) int { return cmp.Compare(p.Name, name) })
-	if !ok || e.places[i].Version != m.Version {
-		return place{}, false
+	i, ok := slices.BinarySearchFunc(e.extents, m.Name, func(p extent, name uint64) int { return cmp.Compare(p.Name, name) })
+	if !ok || e.extents[i].Version != m.Version {
+		return extent{}, false
 	}
-	return e.places[i], true
+	return e.extents[i], true
 }
 
 // Has reports whether the entry has this version of a member.
@@ -164,7 +164,7 @@ func (e *Entry) Blocks(m Member) *Blocks {
 	if !ok {
 		return nil
 	}
-	return &Blocks{e: e, place: p}
+	return &Blocks{e: e, extent: p}
 }
 
 // Close closes the entry. Its blocks are no longer valid.
@@ -172,14 +172,14 @@ func (e *Entry) Close() {
 	if e != nil && e.f != nil {
 		e.f.Close()
 		e.c.buffers.Put(e.window)
-		e.f, e.window, e.places = nil, nil, nil
+		e.f, e.window, e.extents = nil, nil, nil
 	}
 }
 
 // Blocks reads the blocks of one member in order.
 type Blocks struct {
 	e *Entry
-	place
+	extent
 	done int64 // bytes of the member that were read
 }
 

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-func newCache(t testing.TB, dir string, most int64) *Cache {
+func newCache(t testing.TB, dir string, maxBytes int64) *Cache {
 	t.Helper()
-	c, err := New(dir, most, time.Now)
+	c, err := New(dir, maxBytes, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// A process waits this long for the ledger. One that has it for longer is stopped, or walks a very large folder.
+	// A process waits this long for the ledger. A process that holds it for longer is suspended, or is walking a very large folder.
 	lockWait = 2 * time.Second
 	// Changes that others make to the folder cause a walk at most this often.
 	walkInterval = 5 * time.Second
 	// A process looks for drafts of killed processes when it first writes, and then this often.
 	sweepInterval = time.Minute
-	// Older releases do not lock their drafts. After this time, such a draft is of a process that was killed.
+	// Older releases do not lock their drafts. After this time, such a draft is taken to be left by a killed process.
 	abandoned = time.Hour
 )
 
@@ -69,10 +69,10 @@ func (c *Cache) Size() int64 {
 	return a.size
 }
 
-// ledger is the locked file that has the size of the cache, so that a process can keep the bound without a look at every entry.
+// ledger is the locked file that records the size of the cache, so that a process can enforce the limit without checking every entry.
 //
-// Files are created, grown, renamed and deleted only with the ledger. Space is noted before it is taken, so after a kill the size is too large,
-// never too small. Changes by users and older releases show in the modification time of the folder. A walk over the folder corrects the size.
+// Files are created, grown, renamed and deleted only while the ledger is locked. Space is recorded before it is used, so after a kill the size is too
+// large, never too small. Changes by users and older releases show in the modification time of the folder. A walk over the folder corrects the size.
 type ledger struct {
 	account
 	c       *Cache
@@ -85,7 +85,7 @@ type ledger struct {
 func (c *Cache) withLedger(change func(*ledger) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.writable() { // it has failed while this goroutine waited
+	if !c.writable() { // a write failed while this goroutine was waiting
 		return errBusy
 	}
 	l, err := c.openLedger()

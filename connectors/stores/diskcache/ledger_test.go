@@ -38,9 +38,9 @@ func (c *clock) now() time.Time       { return c.at }
 func (c *clock) pass(d time.Duration) { c.at = c.at.Add(d) }
 
 // defaultCache returns a cache like the default one, on a disk with much free space.
-func defaultCache(t *testing.T, most int64) (*Cache, *clock) {
+func defaultCache(t *testing.T, maxBytes int64) (*Cache, *clock) {
 	at := &clock{time.Now()}
-	c := NewDefault(filepath.Join(t.TempDir(), "cache", "winnow"), most, at.now)
+	c := NewDefault(filepath.Join(t.TempDir(), "cache", "winnow"), maxBytes, at.now)
 	c.free = func(string) (int64, error) { return 1 << 40, nil }
 	return c, at
 }

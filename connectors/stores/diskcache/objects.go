@@ -46,7 +46,7 @@ func (c *Cache) Open(o connectors.Object, off, n int64) io.ReadCloser {
 	return &reader{c: c, f: f, info: info, path: o.Path, left: n, sum: nameSum(name)}
 }
 
-// intact compares the checksum of a copy of n bytes. That comes before the first read, because bytes that were passed on cannot be taken back.
+// intact verifies the checksum of a copy of n bytes. This is done before the first read, because bytes that were passed on cannot be taken back.
 func (c *Cache) intact(f *os.File, name string, n int64) bool {
 	buf := c.buffer()
 	defer c.buffers.Put(buf)
@@ -101,17 +101,17 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// Keep returns a reader of src, n bytes of o from off, which also stores them in the cache once all have been read. If they cannot be written, they
+// Tee returns a reader of src, n bytes of o from off, which also stores them in the cache once all have been read. If they cannot be written, they
 // are not stored, and there is no error.
-func (c *Cache) Keep(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
+func (c *Cache) Tee(o connectors.Object, off, n int64, src io.ReadCloser) io.ReadCloser {
 	if o.ETag == "" || !c.writable() || n+sumBytes > c.Limit()/2 {
 		return src
 	}
 	name := objectName(o, off, n)
-	return &keeper{ReadCloser: src, draft: draft{c: c, name: name}, left: n, sum: nameSum(name)}
+	return &cachingReader{ReadCloser: src, draft: draft{c: c, name: name}, left: n, sum: nameSum(name)}
 }
 
-type keeper struct {
+type cachingReader struct {
 	io.ReadCloser
 	draft draft
 	left  int64
@@ -119,7 +119,7 @@ type keeper struct {
 }
 
 // Read implements io.Reader.
-func (k *keeper) Read(p []byte) (int, error) {
+func (k *cachingReader) Read(p []byte) (int, error) {
 	n, err := k.ReadCloser.Read(p)
 	if n == 0 || k.draft.ended {
 		return n, err
@@ -137,7 +137,7 @@ func (k *keeper) Read(p []byte) (int, error) {
 }
 
 // Close implements io.Closer.
-func (k *keeper) Close() error {
+func (k *cachingReader) Close() error {
 	k.draft.abort()
 	return k.ReadCloser.Close()
 }

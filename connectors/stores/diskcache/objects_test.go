@@ -22,7 +22,7 @@ func read(t *testing.T, c *Cache, o connectors.Object) (here bool) {
 	t.Helper()
 	r := c.Open(o, 0, o.Size)
 	if here = r != nil; !here {
-		r = c.Keep(o, 0, o.Size, io.NopCloser(strings.NewReader(text(o))))
+		r = c.Tee(o, 0, o.Size, io.NopCloser(strings.NewReader(text(o))))
 	}
 	defer r.Close()
 	if got, err := io.ReadAll(r); err != nil || string(got) != text(o) {
@@ -59,7 +59,7 @@ func TestCopies(t *testing.T) {
 	}
 	for range 2 {
 		if read(t, c, connectors.Object{Path: "s3://b/a", Size: 10}) {
-			t.Error("an object without a version was kept")
+			t.Error("an object without a version was cached")
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestDamagedCopies(t *testing.T) {
 		t.Error("a damaged file stayed")
 	}
 	// Given up half way: nothing is left.
-	r = c.Keep(object(2), 0, o.Size, io.NopCloser(strings.NewReader(text(object(2)))))
+	r = c.Tee(object(2), 0, o.Size, io.NopCloser(strings.NewReader(text(object(2)))))
 	if _, err := io.ReadFull(r, make([]byte, 10)); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,8 @@ import (
 
 const openFlags = 0
 
-// tryLock locks f until it is closed. It returns false if somebody else has the lock. A locked byte cannot be read, so it is one far behind the end.
+// tryLock locks f until it is closed. It returns false if somebody else has the lock. A locked byte cannot be read, so it locks one far beyond the
+// end.
 func tryLock(f *os.File) (bool, error) {
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
 	err := windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, 1, 0, &windows.Overlapped{OffsetHigh: 1 << 30})
@@ -30,7 +31,7 @@ func freeBytes(dir string) (int64, error) {
 	return int64(free), err
 }
 
-// mine is always true: the default folder lies in the user's profile, whose access rules it inherits.
+// mine is always true, because the default folder is in the user's profile and inherits its access rules.
 func mine(os.FileInfo) bool { return true }
 
 // mayCreateIn is always true, for the same reason.

@@ -32,7 +32,7 @@ func (c *Cache) Usage() ([]Usage, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	// The names of a table's entries begin alike, so one entry of each table is opened.
+	// The names of a table's entries share a prefix, so only one entry of each table is opened.
 	byPrefix := map[string]*Usage{}
 	err := eachFile(c.dir, isEntry, func(f os.FileInfo) {
 		kind, _ := kindOf(f.Name())

@@ -8,20 +8,21 @@ import (
 	"slices"
 )
 
-// A new entry takes over at most this much from the one that it replaces, the newest members first. Members about deleted files fall out that way.
+// A new entry copies at most this much from the one that it replaces, the newest members first. Members for deleted files eventually drop out that
+// way.
 const (
-	mostKeptMembers = 8 << 10
-	mostKeptBytes   = 256 << 20
+	maxCopiedMembers = 8 << 10
+	maxCopiedBytes   = 256 << 20
 )
 
 // Writer writes members of an entry. It is for one goroutine, and it must end with Commit or Abort. If the entry cannot be written, or grows beyond
-// half of the cache, it is given up silently. A nil *Writer writes nothing.
+// half of the cache, it is silently discarded. A nil *Writer writes nothing.
 type Writer struct {
 	draft   draft
 	table   string
 	seed    uint32
-	places  []place // of the members that have ended
-	current place
+	extents []extent // of the members that have ended
+	current extent
 	begun   bool
 	header  [blockHeaderBytes]byte
 }
@@ -41,7 +42,7 @@ func (w *Writer) Active() bool { return w != nil && !w.draft.ended }
 // Begin begins a member. One that was begun and has not ended is dropped.
 func (w *Writer) Begin(m Member) {
 	if w.Drop(); w.Active() {
-		w.current, w.begun = place{Member: m, offset: w.draft.size()}, true
+		w.current, w.begun = extent{Member: m, offset: w.draft.size()}, true
 	}
 }
 
@@ -64,11 +65,11 @@ func (w *Writer) Block(b []byte) {
 // End ends the member that was begun. It may have no blocks.
 func (w *Writer) End() {
 	if w.Active() && w.begun {
-		w.places, w.begun = append(w.places, w.current), false
+		w.extents, w.begun = append(w.extents, w.current), false
 	}
 }
 
-// Drop takes back the member that was begun.
+// Drop discards the member that was begun.
 func (w *Writer) Drop() {
 	if w.Active() && w.begun {
 		w.draft.cut(w.current.offset)
@@ -79,15 +80,15 @@ func (w *Writer) Drop() {
 // Commit stores the members that have ended, together with those of the present entry that have other names. If two writers of an entry commit at
 // the same time, the members of one of them may be lost.
 func (w *Writer) Commit() {
-	if w.Drop(); !w.Active() || len(w.places) == 0 {
+	if w.Drop(); !w.Active() || len(w.extents) == 0 {
 		w.Abort()
 		return
 	}
 	// Of members with the same name, the last one counts.
-	slices.Reverse(w.places)
-	slices.SortStableFunc(w.places, byName)
-	w.places = slices.CompactFunc(w.places, func(a, b place) bool { return a.Name == b.Name })
-	w.keepOthers()
+	slices.Reverse(w.extents)
+	slices.SortStableFunc(w.extents, byName)
+	w.extents = slices.CompactFunc(w.extents, func(a, b extent) bool { return a.Name == b.Name })
+	w.copyOthers()
 	w.draft.write(w.index())
 	w.draft.commit()
 }
@@ -99,32 +100,32 @@ func (w *Writer) Abort() {
 	}
 }
 
-func byName(a, b place) int { return cmp.Compare(a.Name, b.Name) }
+func byName(a, b extent) int { return cmp.Compare(a.Name, b.Name) }
 
-// keepOthers copies the members of the present entry that the writer has not replaced. Their checksums are copied with them, so damage is still
+// copyOthers copies the members of the present entry that the writer has not replaced. Their checksums are copied with them, so damage is still
 // found when they are read.
-func (w *Writer) keepOthers() {
+func (w *Writer) copyOthers() {
 	old, _ := w.draft.c.openEntry(w.draft.name) // a damaged one has no members
 	if old == nil {
 		return
 	}
 	defer old.Close()
-	others := slices.DeleteFunc(old.places, func(p place) bool {
-		_, replaced := slices.BinarySearchFunc(w.places, p, byName)
+	others := slices.DeleteFunc(old.extents, func(p extent) bool {
+		_, replaced := slices.BinarySearchFunc(w.extents, p, byName)
 		return replaced
 	})
-	slices.SortFunc(others, func(a, b place) int { return cmp.Compare(a.offset, b.offset) })
-	index := int64(len(w.places)*placeBytes + len(w.table) + trailerBytes)
-	room := min(mostKeptBytes, w.draft.c.Limit()/2-w.draft.size()-index)
-	for _, p := range others[:min(len(others), mostKeptMembers)] {
-		if room -= p.length + placeBytes; room < 0 || !w.copyMember(old, p) {
+	slices.SortFunc(others, func(a, b extent) int { return cmp.Compare(a.offset, b.offset) })
+	index := int64(len(w.extents)*extentBytes + len(w.table) + trailerBytes)
+	room := min(maxCopiedBytes, w.draft.c.Limit()/2-w.draft.size()-index)
+	for _, p := range others[:min(len(others), maxCopiedMembers)] {
+		if room -= p.length + extentBytes; room < 0 || !w.copyMember(old, p) {
 			break
 		}
 	}
-	slices.SortFunc(w.places, byName)
+	slices.SortFunc(w.extents, byName)
 }
 
-func (w *Writer) copyMember(from *Entry, p place) bool {
+func (w *Writer) copyMember(from *Entry, p extent) bool {
 	start := w.draft.size()
 	for done := int64(0); done < p.length && w.Active(); {
 		b, err := from.read(p.offset+done, min(p.length-done, bufferBytes-blockHeaderBytes))
@@ -135,19 +136,19 @@ func (w *Writer) copyMember(from *Entry, p place) bool {
 		w.draft.write(b)
 		done += int64(len(b))
 	}
-	w.places = append(w.places, place{p.Member, start, p.length})
+	w.extents = append(w.extents, extent{p.Member, start, p.length})
 	return w.Active()
 }
 
 // index returns the parts of the file that follow the blocks.
 func (w *Writer) index() []byte {
 	le := binary.LittleEndian
-	b := make([]byte, 0, len(w.places)*placeBytes+len(w.table)+trailerBytes)
-	for _, p := range w.places {
+	b := make([]byte, 0, len(w.extents)*extentBytes+len(w.table)+trailerBytes)
+	for _, p := range w.extents {
 		b = le.AppendUint64(le.AppendUint64(b, p.Name), p.Version)
 		b = le.AppendUint64(le.AppendUint64(b, uint64(p.offset)), uint64(p.length))
 	}
 	b = append(b, w.table...)
-	b = le.AppendUint32(le.AppendUint32(b, uint32(len(w.places))), uint32(len(w.table)))
+	b = le.AppendUint32(le.AppendUint32(b, uint32(len(w.extents))), uint32(len(w.table)))
 	return le.AppendUint32(b, crc32.Update(w.seed, castagnoli, b))
 }

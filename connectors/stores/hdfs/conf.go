@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// mostIncludes limits how deeply files of a configuration can include each other.
-	mostIncludes = 10
-	// mostExpansions is how often names are replaced in a value, as in Hadoop.
-	mostExpansions = 20
+	// maxIncludeDepth limits how deeply files of a configuration can include each other.
+	maxIncludeDepth = 10
+	// maxExpansions is how many variables are expanded in one value, as in Hadoop.
+	maxExpansions = 20
 )
 
 // confFiles are read in this order. A later value replaces an earlier one, unless that is final.
@@ -77,8 +77,8 @@ type conf struct {
 
 // read adds the properties of a file. The properties of an included file are added at the place of the include.
 func (c *conf) read(file string, depth int) error {
-	if depth > mostIncludes {
-		return fmt.Errorf("%s: files include each other more than %d deep", file, mostIncludes)
+	if depth > maxIncludeDepth {
+		return fmt.Errorf("%s: files include each other more than %d deep", file, maxIncludeDepth)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -147,7 +147,7 @@ func (c *conf) include(d *xml.Decoder, start xml.StartElement, from string, dept
 		return nil
 	}
 	if err != nil {
-		// Not as if the including file were missing.
+		// The error is not wrapped, or the including file would seem to be missing.
 		return fmt.Errorf("include %s: %v", e.Href, err)
 	}
 	return nil
@@ -156,7 +156,7 @@ func (c *conf) include(d *xml.Decoder, start xml.StartElement, from string, dept
 // expand replaces ${name} by the value of name, and ${env.NAME} by an environment variable. ${env.NAME:-text} has a default. Unknown names stay as
 // they are.
 func (c *conf) expand(v string) string {
-	for range mostExpansions {
+	for range maxExpansions {
 		open := strings.LastIndex(v, "${")
 		if open < 0 {
 			break

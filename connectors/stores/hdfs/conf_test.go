@@ -60,7 +60,7 @@ func TestConf(t *testing.T) {
 	}
 }
 
-// stat is a file as a name node tells of it.
+// stat is a file as a name node reports it.
 type stat struct {
 	os.FileInfo
 	status *hdfs.FileStatus

@@ -34,12 +34,12 @@ import (
 type Config struct {
 	User    string // "" is HADOOP_USER_NAME, then the user of this process
 	ConfDir string // folder of core-site.xml and hdfs-site.xml; "" is HADOOP_CONF_DIR, then conf or etc/hadoop in HADOOP_HOME
-	// Foreign connects to clusters that the Hadoop configuration does not name, but a location does; nil: the machine's dialler.
+	// Foreign connects to the clusters that only a location names, and not the Hadoop configuration. If it is nil, the machine's dialler is used.
 	Foreign func(ctx context.Context, network, address string) (net.Conn, error)
-	Login   *kerberos.Login // for clusters that want Kerberos; nil: with the tickets of kinit
+	Login   *kerberos.Login // for clusters that require Kerberos; nil uses the tickets of kinit
 
-	RetryFor time.Duration // how long an operation is tried again; 0 is 30 s
-	Stall    time.Duration // a connection without a byte for so long is broken; 0 is 20 s
+	RetryFor time.Duration // how long an operation is retried; 0 is 30 s
+	Stall    time.Duration // the idle timeout of a connection; 0 is 20 s
 }
 
 const (
@@ -155,9 +155,9 @@ func (s *Store) locate(location string) (c *cluster, name, base string, err erro
 	case scheme != "hdfs":
 		return nil, "", "", diag.Errorf(diag.Denied, "%q is not an HDFS location", location)
 	case strings.Contains(host, "@"):
-		return nil, "", "", diag.Errorf(diag.Denied, "an HDFS location holds a user").WithHint("set HADOOP_USER_NAME")
+		return nil, "", "", diag.Errorf(diag.Denied, "cannot use an HDFS location that contains a user name").WithHint("set HADOOP_USER_NAME")
 	case strings.Contains("/"+rest+"/", "/../"):
-		return nil, "", "", diag.Errorf(diag.Denied, "%q leaves its folder", location)
+		return nil, "", "", diag.Errorf(diag.Denied, "cannot use the HDFS location %q: \"..\" is not allowed in it", location)
 	}
 	at, err := s.site()
 	if err != nil {
@@ -251,7 +251,7 @@ func (s *Store) RemoveDir(ctx context.Context, location string) error {
 		return c.explain(err, location)
 	}
 	return c.explain(c.do(ctx, func(u *session) error {
-		err := u.client.Remove(name) // not what is below
+		err := u.client.Remove(name) // not recursive
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -266,7 +266,7 @@ func (s *Store) Remove(ctx context.Context, location string) error {
 		return err
 	}
 	if name == "/" {
-		return diag.Errorf(diag.Denied, "%q is not removed as a whole", location)
+		return diag.Errorf(diag.Denied, "cannot remove %q: it is the root of the file system", location)
 	}
 	return c.explain(c.do(ctx, func(u *session) error {
 		err := u.client.RemoveAll(name)

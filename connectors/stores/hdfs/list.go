@@ -181,7 +181,7 @@ func object(location string, info os.FileInfo) connectors.Object {
 	return connectors.Object{Path: location, Size: info.Size(), ETag: etag(info), ModTime: info.ModTime().UTC()}
 }
 
-// etag names the version of a file by its size, time and number.
+// etag identifies the version of a file by its size, modification time and file ID.
 func etag(info os.FileInfo) string {
 	return fmt.Sprintf("%x-%x-%x", info.Size(), info.ModTime().UnixNano()/int64(time.Millisecond), fileID(info))
 }

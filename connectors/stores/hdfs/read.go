@@ -18,7 +18,7 @@ import (
 const (
 	// readBuffer is the number of bytes that a reader requests at once. It has two such buffers.
 	readBuffer = 512 << 10
-	// maxIdleFaults is how many times in a row a reader opens a file anew without getting a byte.
+	// maxIdleFaults is how many times in a row a reader reopens a file without getting a byte.
 	maxIdleFaults = 5
 )
 
@@ -33,7 +33,7 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 			}
 			n++
 		}
-		if err == nil { // else OpenRange tells of it
+		if err == nil { // otherwise OpenRange reports the error
 			s.queue.Expect(ctx, c.limit, ranges[:n], few)
 		}
 		ranges = ranges[n:]
@@ -42,7 +42,7 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 
 // OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a file has only been appended to since the listing, it is read up
 // to the listed length. Ranges that were announced by Expect have been read ahead, and long ranges are read with several requests at once (see
-// package ahead).
+// package prefetch).
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -83,13 +83,13 @@ func (s *Store) open(ctx context.Context, o connectors.Object, off, n int64) (io
 
 // reader returns bytes that a goroutine reads ahead. A Read therefore ends with its context, although the reads of the library do not.
 type reader struct {
-	ctx  context.Context // kept because Read has none
+	ctx  context.Context // stored because Read has no parameter for it
 	s    *Store
 	stop chan struct{}
 	once sync.Once
 	full chan chunk
 	free chan []byte
-	now  chunk // being given out
+	now  chunk // the chunk that Read is returning
 	used int
 }
 
@@ -159,7 +159,7 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// fetch reads one range of one version of a file, and opens it anew where that breaks.
+// fetch reads one range of one version of a file, and reopens the file if the read breaks.
 type fetch struct {
 	ctx      context.Context
 	s        *Store
@@ -197,7 +197,7 @@ func (f *fetch) check() error {
 // policies are the names of the erasure codings that name nodes send by number.
 var policies = map[uint32]string{1: "RS-6-3-1024k", 2: "RS-3-2-1024k", 3: "RS-LEGACY-6-3-1024k", 4: "XOR-2-1-1024k", 5: "RS-10-4-1024k"}
 
-// readable refuses files whose blocks are not their bytes.
+// readable refuses encrypted and erasure-coded files, whose blocks are not their plain bytes.
 func readable(info os.FileInfo, location string) error {
 	st, ok := info.Sys().(*hdfs.FileStatus)
 	if !ok {
@@ -288,7 +288,7 @@ func (f *fetch) open() error {
 		f.file, f.session, f.pinned = file, u, false
 		_, err = file.Seek(f.pos, io.SeekStart)
 	} else {
-		if !isAnswer(err) {
+		if !isResponse(err) {
 			u.discard()
 		}
 		u.release()

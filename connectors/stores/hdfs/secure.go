@@ -14,16 +14,16 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sessionLife is how long new operations use a session with a cluster that wants Kerberos. The library asks only once for the key by which data nodes
-// encrypt, which ends after 10 hours.
+// sessionLife is how long new operations use one session with a cluster that requires Kerberos. The library requests the encryption key of the data
+// nodes only once, and that key expires after 10 hours.
 const sessionLife = time.Hour
 
-// security is how to speak with a cluster that wants Kerberos.
+// security has the settings for a cluster that requires Kerberos.
 type security struct {
 	login      *kerberos.Login
 	principal  string                 // of the name nodes, such as nn/_HOST@EXAMPLE.COM
 	protection string                 // dfs.data.transfer.protection
-	user       atomic.Pointer[string] // who has logged in last; "" before
+	user       atomic.Pointer[string] // the principal of the last login; "" before the first
 }
 
 func newSecurity(login *kerberos.Login, conf hadoopconf.HadoopConf) *security {
@@ -35,7 +35,7 @@ func newSecurity(login *kerberos.Login, conf hadoopconf.HadoopConf) *security {
 // logIn returns options with the tickets for the name nodes.
 func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error) {
 	if s.principal == "" {
-		return options, diag.Errorf(diag.Config, "the Hadoop configuration wants Kerberos, but does not say the principal of the name node").
+		return options, diag.Errorf(diag.Config, "the Hadoop configuration requires Kerberos, but does not name the principal of the name node").
 			WithHint("copy dfs.namenode.kerberos.principal from the hdfs-site.xml of the cluster")
 	}
 	var err error
@@ -82,8 +82,8 @@ func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error)
 	return options, nil
 }
 
-// weakest returns the weakest of the protections in a value of dfs.data.transfer.protection, which the library takes for the least. A data node decides
-// itself which it wants, and without a value too it wants one, unless its port is privileged.
+// weakest returns the weakest protection in a value of dfs.data.transfer.protection. The library treats it as the minimum. Each data node chooses the
+// protection itself, and requires one even without this setting, unless its port is privileged.
 func weakest(value string) (string, error) {
 	known := []string{hdfs.DataTransferProtectionAuthentication, hdfs.DataTransferProtectionIntegrity, hdfs.DataTransferProtectionPrivacy}
 	least := len(known)
@@ -108,12 +108,12 @@ func weakest(value string) (string, error) {
 	return known[least], nil
 }
 
-// explain turns an error of a session that cannot be made into one for users, where a retry does not help.
+// explain turns an error of connecting into one for users, if a retry would not help.
 func (s *security) explain(err error) error {
 	text := err.Error()
 	switch {
 	case strings.Contains(text, "kerberos authentication not supported"):
-		return diag.Errorf(diag.Config, "the name node takes no Kerberos, but the Hadoop configuration wants it").
+		return diag.Errorf(diag.Config, "the name node does not support Kerberos, but the Hadoop configuration requires it").
 			WithHint("hadoop.security.authentication of core-site.xml is simple for such a cluster")
 	case strings.Contains(text, "GSS initiate failed"):
 		return diag.Errorf(diag.Auth, "the name node refuses the Kerberos ticket of %s", *s.user.Load()).

@@ -22,36 +22,36 @@ import (
 
 const (
 	dialTimeout = 5 * time.Second
-	// A name node that has never answered is not tried for long: the user has mistyped it.
+	// A name node that has never responded is not retried for long, because the user has probably mistyped its address.
 	refusedFor = 5 * time.Second
 	firstDelay = 100 * time.Millisecond
 	maxDelay   = 3 * time.Second
 )
 
-// cluster is the name nodes of one HDFS, and the session with the active one.
+// cluster has the name nodes of one HDFS, and the session with the active one.
 type cluster struct {
 	machine   *sys.Machine
 	addresses []string
 	options   hdfs.ClientOptions
-	security  *security // nil: the cluster takes any name
+	security  *security // nil if the cluster accepts any user name
 	loop      backoff.Loop
 	retryFor  time.Duration
-	limit     *prefetch.Limit // of files that are read ahead
+	limit     *prefetch.Limit // for prefetching
 
 	connecting sync.Mutex // held while a session is made
 	mu         sync.Mutex
 	session    *session
-	answered   bool                       // a session was made once
-	refused    atomic.Pointer[diag.Error] // why the last connection may not be made; the library tells its text only
+	connected  bool                       // a session has been established at least once
+	refused    atomic.Pointer[diag.Error] // why the last connection was denied; the library passes on only the message
 	service    *breaker.Service
 }
 
-// session is one connection to a name node. It is closed when it is not the cluster's any more and its last
-// user has released it: a writer renews its lease through it.
+// session is one connection to a name node. It is closed once the cluster has dropped it and its last user has released it. Writers hold on to it,
+// because they renew their leases through it.
 type session struct {
 	client *hdfs.Client
 	c      *cluster
-	users  int       // guarded by c.mu; the cluster itself is one
+	users  int       // guarded by c.mu; the cluster itself counts as one
 	until  time.Time // guarded by c.mu; a cluster with Kerberos gets a new session then
 }
 
@@ -82,10 +82,10 @@ func newCluster(s *Store, at site, addresses []string, dial func(context.Context
 	return c
 }
 
-// lost is an error of the connection and not a response.
+// lost is a connection error, as opposed to an error response.
 type lost struct {
 	err  error
-	stop bool // tried for long enough
+	stop bool // the time for retries is used up
 }
 
 func (l *lost) Error() string { return l.err.Error() }
@@ -99,7 +99,7 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	}
 	err := c.loop(ctx, func(exec backoff.Progress) error {
 		err := c.once(ctx, call)
-		if err == nil || ctx.Err() != nil || isAnswer(err) {
+		if err == nil || ctx.Err() != nil || isResponse(err) {
 			c.service.Tried(exec.Attempts(), "")
 			return err
 		}
@@ -123,7 +123,7 @@ func (c *cluster) do(ctx context.Context, call func(*session) error) error {
 	return err
 }
 
-// once calls call with the session, which is thrown away if it fails on the way.
+// once calls call with the session, and discards the session after a connection error.
 func (c *cluster) once(ctx context.Context, call func(*session) error) error {
 	if err := c.machine.Fault("hdfs.call"); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (c *cluster) once(ctx context.Context, call func(*session) error) error {
 		}
 		defer u.release()
 		err = call(u)
-		if err != nil && !isAnswer(err) {
+		if err != nil && !isResponse(err) {
 			u.discard()
 		}
 		return err
@@ -161,10 +161,10 @@ func await(ctx context.Context, f func() error) error {
 func (c *cluster) known() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.answered
+	return c.connected
 }
 
-// current returns the session with one more user, or nil. One that is to be replaced counts only if aged is true.
+// current returns the session with one more user, or nil. It returns a session that is due for replacement only if aged is true.
 func (c *cluster) current(aged bool) *session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -198,7 +198,7 @@ func (c *cluster) acquire() (*session, error) {
 	u := &session{client: client, c: c, users: 2, until: c.machine.Now().Add(sessionLife)}
 	c.mu.Lock()
 	old := c.session
-	c.session, c.answered = u, true
+	c.session, c.connected = u, true
 	c.mu.Unlock()
 	if old != nil {
 		old.release()
@@ -228,8 +228,8 @@ func (c *cluster) connect() (*hdfs.Client, error) {
 	// The library reads these later without a lock, from readers and writers at once.
 	if _, err := client.ServerDefaults(); err != nil {
 		client.Close()
-		if c.security == nil && strings.Contains(err.Error(), "unexpected sequence number") { // the answer is to the login that did not take place
-			return nil, diag.Errorf(diag.Auth, "the name node at %s refuses %s before the first call: it may want Kerberos", c.where(), c.options.User).
+		if c.security == nil && strings.Contains(err.Error(), "unexpected sequence number") { // the server responded to a missing authentication step
+			return nil, diag.Errorf(diag.Auth, "the name node at %s refuses %s before the first call: it may require Kerberos", c.where(), c.options.User).
 				WithHint("HADOOP_CONF_DIR names the configuration of the cluster, where hadoop.security.authentication is kerberos then")
 		}
 		return nil, err
@@ -260,8 +260,8 @@ func (u *session) release() {
 	}
 }
 
-// isAnswer reports whether err is a reply of a name node, which would be the same after a retry.
-func isAnswer(err error) bool {
+// isResponse reports whether err is a reply of a name node, which would be the same after a retry.
+func isResponse(err error) bool {
 	var remote hdfs.Error
 	if errors.As(err, &remote) {
 		switch exception := remote.Exception(); {
@@ -295,14 +295,14 @@ func (c *cluster) explain(err error, location string) error {
 	case errors.Is(err, fs.ErrPermission):
 		return diag.Errorf(diag.Denied, "%s: user %q has no permission: %w", location, c.who(), fs.ErrPermission)
 	case errors.As(err, &remote) && strings.HasSuffix(remote.Exception(), ".InvalidPathException"):
-		return diag.Errorf(diag.BadValue, "%s: HDFS takes no such name: %w", location, brief{remote})
+		return diag.Errorf(diag.BadValue, "%s: HDFS does not accept this name: %w", location, brief{remote})
 	case errors.As(err, &remote):
 		return diag.Errorf(diag.Unavailable, "%s: %w", location, brief{remote})
 	}
 	return err
 }
 
-// who returns the user that the cluster knows.
+// who returns the user name under which the cluster knows this client.
 func (c *cluster) who() string {
 	if c.security != nil {
 		return *c.security.user.Load()
@@ -334,7 +334,7 @@ func dialer(next func(context.Context, string, string) (net.Conn, error), now fu
 	}
 }
 
-// idleConn is a connection on which each read and write has a limit of time.
+// idleConn is a connection on which each read and write has a timeout.
 type idleConn struct {
 	net.Conn
 	stall time.Duration

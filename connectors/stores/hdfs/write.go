@@ -104,7 +104,7 @@ func (w *writer) Write(p []byte) (int, error) {
 }
 
 func (w *writer) explain(err error) error {
-	if err != nil && !isAnswer(err) {
+	if err != nil && !isResponse(err) {
 		err = &lost{err: err}
 	}
 	return w.c.explain(err, w.location)

@@ -24,7 +24,7 @@ func (s *Store) Gather(folders []string) {
 	slices.Sort(wanted)
 	wanted = slices.Compact(wanted)
 	if len(wanted) < 2 {
-		return // List asks as well
+		return // List is just as fast for one folder
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,7 +46,7 @@ func common(a, b string) string {
 	return a[:strings.LastIndexByte(a[:n], '/')+1]
 }
 
-// run is folders in order, and their trees.
+// run is a sorted sequence of folders, with their trees.
 type run struct {
 	folders []string
 	trees   []*tree
@@ -67,7 +67,7 @@ func (s *Store) gather(r run) {
 	for from := done; from < len(r.folders); from += size {
 		one := r.cut(from, min(from+size, len(r.folders)))
 		g.Go(func() error {
-			s.row(one)
+			s.listRun(one)
 			return nil
 		})
 	}
@@ -88,10 +88,10 @@ func (r run) fill(page connectors.Page, before []connectors.Object) int {
 	return len(r.folders)
 }
 
-// row lists the folders of r one after the other.
-func (s *Store) row(r run) {
+// listRun lists the folders of r one after the other.
+func (s *Store) listRun(r run) {
 	for len(r.folders) > 0 {
-		left, err := s.rowFrom(r)
+		left, err := s.listRunStart(r)
 		if err != nil {
 			left.fail(err)
 			return
@@ -100,8 +100,8 @@ func (s *Store) row(r run) {
 	}
 }
 
-// rowFrom lists the folders of r as a run, until a page has none of their objects. It returns the remaining folders.
-func (s *Store) rowFrom(r run) (run, error) {
+// listRunStart lists the folders of r as a run, until a page has none of their objects. It returns the remaining folders.
+func (s *Store) listRunStart(r run) (run, error) {
 	parent, after := r.parent, r.folders[0]
 	if len(r.folders) == 1 {
 		parent, after = r.folders[0], ""

@@ -1,4 +1,5 @@
-// Package listing lists the folders of one statement. Each folder is listed only once, folder by folder or many folders with one request.
+// Package listing caches the folder listings of one statement. Each folder is listed only once, either by itself or together with others in one
+// request.
 //
 // Read Once first.
 package listing
@@ -14,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// Once returns set for one statement. Its stores that are Pagers answer List and ListDir from earlier listings until ctx ends. Other stores are
-// those of set.
+// Once returns a copy of set for one statement. In it, the stores that are Pagers serve List and ListDir from earlier listings until ctx ends. The
+// other stores are unchanged.
 func Once(ctx context.Context, set *connectors.Set) *connectors.Set {
 	stores := maps.Clone(set.Stores)
 	for scheme, s := range stores {
@@ -34,11 +35,11 @@ type Store struct {
 	mu     sync.Mutex
 	trees  map[string]*tree     // by folder, with its slash
 	lists  map[string]*sequence // by prefix
-	sample connectors.Page      // the first page of a folder that has more, which tells how full folders are
-	of     string               // that folder
+	sample connectors.Page      // the first page of a folder with several pages; it shows how full folders are
+	of     string               // the folder of sample
 }
 
-// tree is all that is below a folder, once ready is closed.
+// tree has all objects below a folder, once ready is closed.
 type tree struct {
 	ready   chan struct{}
 	objects []connectors.Object
@@ -54,7 +55,7 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 
 func withSlash(path string) string { return strings.TrimSuffix(path, "/") + "/" }
 
-// above returns the folder that path, a folder or an object, is in; "" if it is the first.
+// above returns the parent folder of path, which is a folder or an object, or "" if there is none.
 func above(path string) string {
 	i := strings.LastIndexByte(strings.TrimSuffix(path, "/"), '/')
 	if i < 0 || strings.HasSuffix(path[:i], ":/") {
@@ -146,15 +147,15 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		return entries(objects, dir), err
 	}
 	fits, sampled := s.fits(dir)
-	type answer struct {
+	type result struct {
 		objects []connectors.Object
 		err     error
 	}
-	folders := make(chan answer, 1)
+	folders := make(chan result, 1)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ask := func() {
-		var a answer
+	listLevel := func() {
+		var a result
 		for o, err := range s.Pager.ListDir(ctx, dir) {
 			if a.err = err; err == nil {
 				a.objects = append(a.objects, o)
@@ -163,7 +164,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 		folders <- a
 	}
 	if !fits || !sampled {
-		go ask() // ends with its answer, or with ctx
+		go listLevel() // ends with the listing, or with ctx
 	}
 	if fits || !sampled {
 		if page, err := s.first(ctx, dir, ""); err == nil && page.Last {
@@ -179,7 +180,7 @@ func (s *Store) level(ctx context.Context, dir string) ([]connectors.Object, err
 			s.mu.Unlock()
 		}
 		if sampled {
-			go ask()
+			go listLevel()
 		}
 	}
 	a := <-folders
@@ -194,8 +195,8 @@ func (s *Store) first(ctx context.Context, folder, after string) (connectors.Pag
 	return connectors.Page{Last: true}, nil
 }
 
-// fits reports whether a page is likely to have all below dir: the sample has several folders of its depth. It is not sampled if
-// nothing is known.
+// fits reports whether everything below dir is likely to fit in one page, which is the case if the sample has several folders of the same depth.
+// sampled is false if there is no sample for dir.
 func (s *Store) fits(dir string) (fits, sampled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -222,7 +223,7 @@ func (s *Store) fits(dir string) (fits, sampled bool) {
 	return folders > 1, true
 }
 
-// entries returns the direct entries of dir, by the objects below it.
+// entries derives the direct entries of dir from the objects below it.
 func entries(objects []connectors.Object, dir string) []connectors.Object {
 	var out []connectors.Object
 	for _, o := range objects {

@@ -14,12 +14,12 @@ const runAhead = 4000
 
 var errEnd = errors.New("the listing has ended")
 
-// sequence is a listing that several readers read, each from its start, while it continues.
+// sequence is a listing in progress that several readers can read, each from its start.
 type sequence struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	objects []connectors.Object
-	wanted  int   // objects that a reader has come to
+	wanted  int   // how many objects the furthest reader has requested
 	err     error // errEnd after the last object
 }
 

@@ -9,15 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readCached reads bytes of f from off that are in the page cache into p, without waiting. It can return fewer bytes than p has, or none. Such a
-// read does not block, so the runtime need not pass the core on as for other system calls. That would cost a tenth of the CPU in a scan of cached
-// files.
+// readCached reads the bytes of f from off that are in the page cache into p, without waiting. It can return fewer bytes than p has, or none. Such a
+// read does not block, so it bypasses the Go scheduler's handling of system calls, which would cost a tenth of the CPU in a scan of cached files.
 func readCached(f *file, p []byte, off int64) int {
 	vector := unix.Iovec{Base: unsafe.SliceData(p), Len: uint64(len(p))}
 	n, _, errno := unix.RawSyscall6(unix.SYS_PREADV2, uintptr(f.fd), uintptr(unsafe.Pointer(&vector)), 1, uintptr(off), 0, unix.RWF_NOWAIT)
 	runtime.KeepAlive(p)
 	if errno != 0 {
-		return 0 // not in the cache, or a file system that cannot tell: another read finds out
+		return 0 // not in the page cache, or not supported by the file system; a normal read follows
 	}
 	return int(n)
 }

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is an open file that is read at offsets. An os.File would first ask, in system calls, whether reads of it can be waited for, and
-// allocates at each look at it.
+// file is an open file that is read at offsets. It is cheaper than an os.File, which makes system calls to find out whether it can be polled, and
+// allocates in each Stat.
 type file struct {
 	fd   int
 	name string

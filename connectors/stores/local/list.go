@@ -176,9 +176,9 @@ func (s *Store) readDir(top, dir string) ([]entry, error) {
 		case typ&fs.ModeSymlink != 0:
 			info, err := os.Stat(withSlash(dir) + e.name)
 			if err != nil {
-				continue // dangling, or a circle of links
+				continue // a dangling link, or a loop of links
 			}
-			if err := s.leads(top, withSlash(dir)+e.name); err != nil {
+			if err := s.checkLink(top, withSlash(dir)+e.name); err != nil {
 				return nil, err
 			}
 			if info.IsDir() {
@@ -198,8 +198,8 @@ func (s *Store) readDir(top, dir string) ([]entry, error) {
 	return entries, nil
 }
 
-// leads refuses a link below the folder top that leads out of it and of all roots.
-func (s *Store) leads(top, link string) error {
+// checkLink refuses a link below the folder top whose target is outside top and all roots.
+func (s *Store) checkLink(top, link string) error {
 	if s.Roots == nil {
 		return nil
 	}
@@ -212,10 +212,10 @@ func (s *Store) leads(top, link string) error {
 			return nil
 		}
 	}
-	return diag.Errorf(diag.Denied, "%s is a link that leads out of the folders of --allow-path", link).WithHint("an administrator of the server can open a folder with --allow-path")
+	return diag.Errorf(diag.Denied, "cannot follow %s: it is a link that leads out of the folders of --allow-path", link).WithHint("an administrator of the server can open a folder with --allow-path")
 }
 
-// real is where a path leads.
+// real returns the absolute path with all symbolic links resolved.
 func real(path string) (string, error) {
 	file, err := name(path)
 	if err == nil {

@@ -24,9 +24,9 @@ import (
 // Its fault points are "local.list", "local.read", "local.write" and "local.move".
 type Store struct {
 	machine *sys.Machine
-	// Roots are the folders into which symbolic links of a listed folder may lead, besides that folder; nil: anywhere.
+	// Roots are the folders, besides the listed one, that symbolic links may point into. If it is nil, they may point anywhere.
 	Roots []string
-	// Pipes has the copies of standard input and of named pipes; nil: they are refused.
+	// Pipes has the copies of standard input and of named pipes. If it is nil, reading them is refused.
 	Pipes *Pipes
 }
 
@@ -48,7 +48,7 @@ func name(path string) (string, error) {
 		}
 	}
 	if strings.IndexByte(rest, 0) >= 0 {
-		return "", diag.Errorf(diag.Denied, "path %q holds a NUL byte", path)
+		return "", diag.Errorf(diag.Denied, "cannot use the path %q: it contains a NUL byte", path)
 	}
 	if rest == "" {
 		return "", diag.Errorf(diag.NotFound, "empty path")
@@ -97,8 +97,8 @@ func (s *Store) MoveAll(ctx context.Context, moves []connectors.Rename) (int, er
 
 // touched has the folders that renames have changed.
 type touched struct {
-	files []string        // that were written under way
-	dirs  map[string]bool // whose names have changed
+	files []string        // staged files, which have not been synced yet
+	dirs  map[string]bool // folders whose entries have changed
 }
 
 // sync makes the changes durable. It syncs files first: most systems then also write their names, so that syncing the folders costs nothing.
@@ -148,9 +148,9 @@ func staged(file string) bool {
 	return strings.Contains(filepath.ToSlash(filepath.Dir(file))+"/", "/"+connectors.WritingFolder+"/")
 }
 
-// renameByLook renames src to dst unless dst exists. Another process can create dst between the check and the rename. renameNew avoids that if the
-// system can.
-func renameByLook(src, dst string) error {
+// renameAfterCheck renames src to dst unless dst exists. Another process can create dst between the check and the rename. renameNew avoids that if
+// the system can.
+func renameAfterCheck(src, dst string) error {
 	if _, err := os.Lstat(dst); err == nil {
 		return &os.LinkError{Op: "rename", Old: src, New: dst, Err: fs.ErrExist}
 	}
@@ -169,7 +169,7 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 	}
 	file = filepath.Clean(file)
 	if file == "." || file == filepath.Dir(file) {
-		return diag.Errorf(diag.Denied, "%q is not removed as a whole", path)
+		return diag.Errorf(diag.Denied, "cannot remove %q: it is the root or the current folder", path)
 	}
 	return fault(os.RemoveAll(file))
 }

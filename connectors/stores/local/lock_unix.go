@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockPause is how long a taken lock is left alone before it is tried again.
+// lockPause is the time between two attempts to get a lock.
 const lockPause = 5 * time.Millisecond
 
 // Lock implements connectors.Locker with a locked file beside path, called ".NAME.lock". The file exists only while a process has the lock, or

@@ -28,8 +28,8 @@ func isStdin(file string) bool {
 // writerWait is how long a statement waits for a program to open a named pipe for writing.
 const writerWait = 10 * time.Second
 
-// Pipes lets a Store read standard input and named pipes like files. These can be read only once, so each is copied to a spill file when it is
-// first listed. The copy has no name, and goes with the process however that ends. No other process can read it, so servers have no Pipes.
+// Pipes lets a Store read standard input and named pipes like files. These can be read only once, so each is copied to a spill file when it is first
+// listed. The copy has no name and disappears with the process, however that ends. No other process can read it, so servers have no Pipes.
 type Pipes struct {
 	// Stdin returns standard input, or the reason why statements cannot read it.
 	Stdin func() (io.Reader, error)
@@ -47,7 +47,7 @@ type pipeCopy struct {
 	err          error
 }
 
-// pipeName returns the name under which the copy of file is kept.
+// pipeName returns the key of file in Pipes.copies.
 func pipeName(file string) string {
 	if isStdin(file) {
 		return connectors.Stdin
@@ -72,8 +72,8 @@ func (p *Pipes) copyOf(path string) *pipeCopy {
 	return p.copies[pipeName(file)]
 }
 
-// begin returns the copy of a pipe, which it begins to make if it is new. Neither opening nor reading a pipe can be interrupted, so the copy goes
-// on if a statement gives up, and the next statement finds it.
+// begin returns the copy of a pipe, and starts copying if the pipe is new. Neither opening nor reading a pipe can be interrupted, so copying
+// continues if the statement is cancelled, and the next statement finds the copy.
 func (p *Pipes) begin(m *sys.Machine, file string) *pipeCopy {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -60,7 +60,7 @@ type reader struct {
 	f        *file
 	o        connectors.Object
 	off, end int64
-	known    version // of the open file, as it was when it was the listed version
+	known    version // the last version of the open file that matched the listed one
 }
 
 // Read fills p, and then checks that the bytes belong to the listed version.

@@ -11,7 +11,7 @@ import (
 func renameNew(src, dst string) error {
 	err := unix.Renameat2(unix.AT_FDCWD, src, unix.AT_FDCWD, dst, unix.RENAME_NOREPLACE)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) {
-		return renameByLook(src, dst) // a file system without the flag
+		return renameAfterCheck(src, dst) // a file system without the flag
 	}
 	if err != nil {
 		return &os.LinkError{Op: "rename", Old: src, New: dst, Err: err}

@@ -3,4 +3,4 @@
 package local
 
 // renameNew renames src to dst, or fails with fs.ErrExist if dst is there.
-func renameNew(src, dst string) error { return renameByLook(src, dst) }
+func renameNew(src, dst string) error { return renameAfterCheck(src, dst) }

@@ -12,7 +12,7 @@ import (
 // version identifies a version of a file. A file that was replaced, truncated or overwritten has another one.
 type version struct {
 	size     int64
-	modified int64  // nanoseconds since 1970; whoever writes a file may set it
+	modified int64  // nanoseconds since 1970; a writer can set it to any value
 	inode    uint64 // 0 where files have none
 	changed  int64  // nanoseconds since 1970 at the last change of any kind, by the clock of the file system; 0 where that is not known
 	regular  bool
@@ -23,7 +23,7 @@ func versionOf(info fs.FileInfo) version {
 	return version{info.Size(), info.ModTime().UnixNano(), number, changed, info.Mode().IsRegular()}
 }
 
-// changedMark is before the time of the last change in a tag.
+// changedMark precedes the change time in an ETag.
 const changedMark = "@"
 
 // etag returns the version as text.
@@ -52,10 +52,10 @@ func (v version) sameInode(tag string) bool {
 	return v.inode != 0 && strings.HasSuffix(content, "-"+strconv.FormatUint(v.inode, 16))
 }
 
-// tick is longer than the steps of the clocks of file systems.
+// tick is longer than the resolution of the clocks of file systems.
 const tick = 20 * time.Millisecond
 
-// Settled implements connectors.Settler. The copy of a pipe has no time of a change, so it is never settled and enters no cache.
+// Settled implements connectors.Settler. The copy of a pipe has no change time, so it is never settled and never cached.
 func (s *Store) Settled(o connectors.Object, at time.Time) bool {
 	_, changed, _ := strings.Cut(o.ETag, changedMark)
 	n, err := strconv.ParseInt(changed, 16, 64)

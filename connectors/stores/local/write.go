@@ -100,7 +100,7 @@ func (w *writer) finish() error {
 	if err == nil {
 		err = w.buf.Flush()
 	}
-	if err == nil && !(staged(w.to) && syncsLater) { // else it is done with the others, in MoveAll or Flush
+	if err == nil && !(staged(w.to) && syncsLater) { // otherwise MoveAll or Flush syncs it with the others
 		err = w.f.Sync()
 	}
 	if err = errors.Join(err, w.f.Close()); err != nil {
@@ -124,10 +124,10 @@ func (w *writer) Abort() error {
 	return errors.Join(w.f.Close(), os.Remove(w.f.Name()))
 }
 
-// syncsLater is whether a file can be made durable after it was closed, and the names in a folder. Windows cannot.
+// syncsLater says whether closed files and folders can be synced. On Windows they cannot.
 const syncsLater = runtime.GOOS != "windows"
 
-// syncPath makes a file durable, or the names in a folder.
+// syncPath syncs a file or a folder.
 func syncPath(path string) error {
 	if !syncsLater {
 		return nil
@@ -139,7 +139,7 @@ func syncPath(path string) error {
 	return fault(errors.Join(f.Sync(), f.Close()))
 }
 
-// syncsAtOnce is how many files are made durable at a time: the system writes their names together.
+// syncsAtOnce is how many files are synced at a time. The system writes their metadata together.
 const syncsAtOnce = 32
 
 func syncAll(paths []string) error {

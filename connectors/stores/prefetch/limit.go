@@ -7,42 +7,42 @@ import (
 	"time"
 )
 
-// Limit limits the number of concurrent requests to one server by how much the server can handle. Each successful request adds one slot while
-// others wait, which doubles the slots in a round trip. Each "slow down" removes half a slot. A server that refuses everything gets half as many
-// requests after each round trip. A server that refuses a tenth of them at any speed still does most of its work. For a while after a refusal, the
-// limit grows by only two slots per round trip.
+// Limit adapts the number of concurrent requests to what one server can handle. While requests are waiting, each success adds one slot, which doubles
+// the slots in a round trip. Each throttling response removes half a slot. So a server that throttles everything gets half as many requests after
+// each round trip, and one that throttles a tenth of them at any rate still does most of its work. For a while after throttling, the limit grows by
+// only two slots per round trip.
 //
-// A request keeps its slot until it has succeeded or is given up, also while it waits for a retry, unless the limit has become too low.
+// A request holds its slot until it succeeds or is abandoned. That includes the wait for a retry, unless the limit has become too low.
 type Limit struct {
 	now func() time.Time
 
 	mu      sync.Mutex
-	places  float64
+	slots   float64
 	busy    int
-	parts   int // that the queue reads now
-	wanting int // readers without bytes, and requests without a place
+	parts   int // parts that the queue is reading
+	wanting int // readers that wait for bytes, and requests that wait for a slot
 	refused time.Time
-	line    []chan struct{} // the requests without a place, each closed when it has one
+	waiters []chan struct{} // the requests that wait for a slot; each channel is closed when it gets one
 }
 
 const (
-	firstPlaces = 64
-	leastPlaces = 2
-	mostPlaces  = 512
-	// calm is how long after a refusal the room grows slowly.
+	firstSlots = 64
+	minSlots   = 2
+	maxSlots   = 512
+	// calm is how long the limit grows slowly after throttling.
 	calm = 2 * time.Second
 )
 
 // NewLimit returns the limit for a server that was not used before. now is the clock.
-func NewLimit(now func() time.Time) *Limit { return &Limit{now: now, places: firstPlaces} }
+func NewLimit(now func() time.Time) *Limit { return &Limit{now: now, slots: firstSlots} }
 
-// Enter returns when a request may be sent. Leave ends it, unless the error is not nil.
+// Enter waits until a request may be sent. Unless it returns an error, the caller must call Leave.
 func (l *Limit) Enter(ctx context.Context) error { return l.enter(ctx, false) }
 
-// Again is Enter for a request that already has a slot and is retried. If the limit has become too low, it waits before all others.
+// Again is Enter for the retry of a request that already has a slot. If the limit has become too low, the request waits at the head of the queue.
 func (l *Limit) Again(ctx context.Context) error {
 	l.mu.Lock()
-	if l.busy <= int(l.places) {
+	if l.busy <= int(l.slots) {
 		l.mu.Unlock()
 		return nil
 	}
@@ -56,16 +56,16 @@ func (l *Limit) enter(ctx context.Context, first bool) error {
 		return err
 	}
 	l.mu.Lock()
-	if l.busy < int(l.places) && (first || len(l.line) == 0) {
+	if l.busy < int(l.slots) && (first || len(l.waiters) == 0) {
 		l.busy++
 		l.mu.Unlock()
 		return nil
 	}
 	turn := make(chan struct{})
 	if first {
-		l.line = slices.Insert(l.line, 0, turn)
+		l.waiters = slices.Insert(l.waiters, 0, turn)
 	} else {
-		l.line = append(l.line, turn)
+		l.waiters = append(l.waiters, turn)
 	}
 	l.wanting++
 	l.mu.Unlock()
@@ -81,8 +81,8 @@ func (l *Limit) enter(ctx context.Context, first bool) error {
 	if err == nil {
 		return nil
 	}
-	if i := slices.Index(l.line, turn); i >= 0 {
-		l.line = slices.Delete(l.line, i, i+1)
+	if i := slices.Index(l.waiters, turn); i >= 0 {
+		l.waiters = slices.Delete(l.waiters, i, i+1)
 	} else {
 		l.busy-- // its turn came just now
 		l.admit()
@@ -90,35 +90,35 @@ func (l *Limit) enter(ctx context.Context, first bool) error {
 	return err
 }
 
-// Leave ends a request. well: it was answered.
-func (l *Limit) Leave(well bool) {
+// Leave ends a request. succeeded says whether it was successful.
+func (l *Limit) Leave(succeeded bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.busy--
-	if well && l.wanting > 0 {
+	if succeeded && l.wanting > 0 {
 		more := 1.0
 		if !l.refused.IsZero() && l.now().Sub(l.refused) < calm {
-			more = 2 / l.places
+			more = 2 / l.slots
 		}
-		l.places = min(mostPlaces, l.places+more)
+		l.slots = min(maxSlots, l.slots+more)
 	}
 	l.admit()
 }
 
-// Refused records a "slow down".
+// Refused records a throttling response.
 func (l *Limit) Refused() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.refused = l.now()
-	l.places = max(leastPlaces, l.places-0.5)
+	l.slots = max(minSlots, l.slots-0.5)
 }
 
 // admit passes free slots to waiting requests in their order. The caller holds mu.
 func (l *Limit) admit() {
-	for len(l.line) > 0 && l.busy < int(l.places) {
+	for len(l.waiters) > 0 && l.busy < int(l.slots) {
 		l.busy++
-		close(l.line[0])
-		l.line = l.line[1:]
+		close(l.waiters[0])
+		l.waiters = l.waiters[1:]
 	}
 }
 
@@ -129,11 +129,12 @@ func (l *Limit) Want(n int) {
 	l.wanting += n
 }
 
-// begin reports whether one more part may be read ahead. If so, it counts the part until end. must is for a reader that waits.
+// begin reports whether one more part may be prefetched. If so, it counts the part until end is called. must ignores the limit, for a reader that is
+// waiting.
 func (l *Limit) begin(must bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.parts >= int(l.places) && !must {
+	if l.parts >= int(l.slots) && !must {
 		return false
 	}
 	l.parts++

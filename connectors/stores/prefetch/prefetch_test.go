@@ -72,13 +72,13 @@ func TestRead(t *testing.T) {
 					t.Errorf("%s was announced and is not known", r.Path)
 					return
 				}
-				most := r.Size
+				maxUnread := r.Size
 				if i%7 == 3 {
-					most /= 2
+					maxUnread /= 2
 				}
-				got, err := io.ReadAll(io.LimitReader(src, most))
-				if err != nil || !bytes.Equal(got, text(r.Object, 0, most)) {
-					t.Errorf("%s: %d bytes, want %d: %v", r.Path, len(got), most, err)
+				got, err := io.ReadAll(io.LimitReader(src, maxUnread))
+				if err != nil || !bytes.Equal(got, text(r.Object, 0, maxUnread)) {
+					t.Errorf("%s: %d bytes, want %d: %v", r.Path, len(got), maxUnread, err)
 				}
 				src.Close()
 			}
@@ -159,7 +159,7 @@ func TestLimit(t *testing.T) {
 	now := time.Unix(0, 0)
 	l := NewLimit(func() time.Time { return now })
 	trip := func(refused int) { // as many requests as there are places, a reader waiting
-		n := int(l.places)
+		n := int(l.slots)
 		for range n {
 			if err := l.Enter(t.Context()); err != nil {
 				t.Fatal(err)
@@ -174,10 +174,10 @@ func TestLimit(t *testing.T) {
 			l.Leave(i >= refused)
 		}
 	}
-	want := func(what string, least, most float64) {
+	want := func(what string, least, maxUnread float64) {
 		t.Helper()
-		if l.places < least || l.places > most {
-			t.Errorf("%s: %v places, want %v to %v", what, l.places, least, most)
+		if l.slots < least || l.slots > maxUnread {
+			t.Errorf("%s: %v places, want %v to %v", what, l.slots, least, maxUnread)
 		}
 	}
 	trip(0)
@@ -185,20 +185,20 @@ func TestLimit(t *testing.T) {
 	for range 5 {
 		trip(0)
 	}
-	want("for long", mostPlaces, mostPlaces)
-	trip(mostPlaces)
-	want("all refused", mostPlaces/2, mostPlaces/2)
+	want("for long", maxSlots, maxSlots)
+	trip(maxSlots)
+	want("all refused", maxSlots/2, maxSlots/2)
 	trip(0)
-	want("soon after", mostPlaces/2+1, mostPlaces/2+3)
+	want("soon after", maxSlots/2+1, maxSlots/2+3)
 	now = now.Add(calm)
 	trip(0)
-	want("later", mostPlaces, mostPlaces)
+	want("later", maxSlots, maxSlots)
 	for range 20 {
-		trip(int(l.places))
+		trip(int(l.slots))
 	}
-	want("refused for long", leastPlaces, leastPlaces)
+	want("refused for long", minSlots, minSlots)
 
-	for range leastPlaces {
+	for range minSlots {
 		if err := l.Enter(t.Context()); err != nil {
 			t.Fatal(err)
 		}

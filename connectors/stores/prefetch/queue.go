@@ -1,4 +1,4 @@
-// Package prefetch reads objects before they are needed, many at a time, because their servers answer slowly.
+// Package prefetch reads objects before they are needed, many at a time, to hide the latency of their servers.
 //
 // A store announces to a Queue which ranges will be read soon, and opens objects through it. The Queue reads announced ranges in parts of up to
 // PartSize bytes, across the ends of files and tasks, as fast as the server's Limit and the memory of the Queue allow. A reader returns the bytes
@@ -19,52 +19,52 @@ import (
 )
 
 const (
-	// PartSize is the most bytes that one request is for.
+	// PartSize is the largest number of bytes in one request.
 	PartSize = 8 << 20
-	// memory is the size limit in bytes of parts that were requested and are not used up.
+	// memory limits the bytes of the parts that have been requested and not yet consumed.
 	memory = 64 << 20
-	// fewParts is the number of parts that are requested at first if a reader may stop soon. Each part that it uses up allows two more.
+	// fewParts is the number of parts that are requested at first if a reader may stop soon. Each part that it consumes allows two more.
 	fewParts = 2
 )
 
 // Open opens a range of an object at its server; see connectors.Store.OpenRange. Its reader retries after errors.
 type Open func(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error)
 
-// Queue reads ahead for one store.
+// Queue prefetches for one store.
 type Queue struct {
 	open Open
 
 	mu     sync.Mutex
 	known  map[string][]*part // announced and not yet opened, by path
-	active []*soon            // of which something was opened
-	later  []*soon
+	active []*readPlan        // plans of which a reader has opened a part
+	later  []*readPlan
 	held   int64        // bytes of the parts that were begun and not released
-	free   [32][][]byte // buffers, by the power of two that they hold
+	free   [32][][]byte // buffers, indexed by the base-2 logarithm of their size
 }
 
 // New returns a queue of objects that open opens.
 func New(open Open) *Queue { return &Queue{open: open, known: map[string][]*part{}} }
 
-// soon has the ranges that one task will read, in order.
-type soon struct {
-	limit  *Limit
-	parts  []*part
-	next   int // the first part that may not have been begun
-	came   int // the last one that a reader has opened, and those before it, are not wanted any more
-	opened bool
-	unread int // parts that were begun and not released
-	most   int // of unread; 0 is any number
+// readPlan has the ranges that one task will read, in order.
+type readPlan struct {
+	limit     *Limit
+	parts     []*part
+	next      int // the first part that may not have been begun
+	reached   int // the last part that a reader has opened; the parts before it are no longer needed
+	opened    bool
+	unread    int // parts that were begun and not released
+	maxUnread int // the limit on unread; 0 means no limit
 }
 
-// part is a stretch of an object that a goroutine fills while its reader empties it.
+// part is a range of an object that a goroutine fills while its reader consumes it.
 type part struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-	of     *soon
+	of     *readPlan
 	object connectors.Object
 	off, n int64
 
-	place int // in the parts of of
+	index int // in the parts of its plan
 
 	begun, ended, opened, released bool // guarded by the queue's mu
 
@@ -75,19 +75,19 @@ type part struct {
 	more   chan struct{} // holds a token when filled or err has changed
 }
 
-// Expect announces that ranges will be read soon, in this order. few: the reader may stop early. Ranges that are already announced are skipped.
-// Unused ranges are dropped when ctx ends.
+// Expect announces that ranges will be read soon, in this order. few says that the reader may stop early. Ranges that are already announced are
+// skipped. Unused ranges are dropped when ctx ends.
 func (q *Queue) Expect(ctx context.Context, limit *Limit, ranges []connectors.Range, few bool) {
-	s := &soon{limit: limit}
+	s := &readPlan{limit: limit}
 	if few {
-		s.most = fewParts
+		s.maxUnread = fewParts
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, r := range ranges {
 		if r.Len > 0 && q.find(r.Object, r.Off, r.Len) < 0 {
 			p := newPart(ctx, s, r.Object, r.Off, min(r.Len, PartSize))
-			p.place = len(s.parts)
+			p.index = len(s.parts)
 			q.known[r.Path] = append(q.known[r.Path], p)
 			s.parts = append(s.parts, p)
 		}
@@ -105,9 +105,9 @@ func (q *Queue) Expect(ctx context.Context, limit *Limit, ranges []connectors.Ra
 	q.pump()
 }
 
-func newPart(ctx context.Context, s *soon, o connectors.Object, off, n int64) *part {
+func newPart(ctx context.Context, s *readPlan, o connectors.Object, off, n int64) *part {
 	p := &part{of: s, object: o, off: off, n: n, more: make(chan struct{}, 1)}
-	// Who opens it may need it for longer than who announced it.
+	// The reader that opens the part may outlive the context that announced it.
 	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return p
 }
@@ -160,9 +160,9 @@ func (q *Queue) next() *part {
 
 // turn returns the reader whose part is requested next: of the readers in use, the one with the fewest bytes ahead; then the others in turn. It is
 // nil if no reader wants more.
-func (q *Queue) turn() *soon {
-	q.active = slices.DeleteFunc(q.active, (*soon).done)
-	var best *soon
+func (q *Queue) turn() *readPlan {
+	q.active = slices.DeleteFunc(q.active, (*readPlan).done)
+	var best *readPlan
 	for _, s := range q.active {
 		if !s.full() && (best == nil || s.unread < best.unread) {
 			best = s
@@ -181,14 +181,14 @@ func (q *Queue) turn() *soon {
 }
 
 // done reports whether all parts were begun or cancelled.
-func (s *soon) done() bool {
+func (s *readPlan) done() bool {
 	for s.next < len(s.parts) && (s.parts[s.next].begun || s.parts[s.next].released) {
 		s.next++
 	}
 	return s.next == len(s.parts)
 }
 
-func (s *soon) full() bool { return s.most > 0 && s.unread >= s.most }
+func (s *readPlan) full() bool { return s.maxUnread > 0 && s.unread >= s.maxUnread }
 
 // begin reads p, which the limit has allowed. The caller holds mu.
 func (q *Queue) begin(p *part) {
@@ -210,7 +210,7 @@ func (q *Queue) hold(p *part) {
 	p.buf = q.buffer(p.n)
 }
 
-// end records that p is not read any more. It returns a part that the goroutine of p should read next, since its stack has grown already.
+// end records that p has been fetched. It returns the part that the same goroutine should fetch next, because its stack has already grown.
 func (q *Queue) end(p *part) *part {
 	p.of.limit.end()
 	q.mu.Lock()
@@ -266,8 +266,8 @@ func (q *Queue) release(p *part) {
 		return
 	}
 	p.of.unread--
-	if p.of.most > 0 {
-		p.of.most++
+	if p.of.maxUnread > 0 {
+		p.of.maxUnread++
 	}
 	if p.ended {
 		q.recycle(p)

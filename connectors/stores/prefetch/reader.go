@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// partsAhead is how many parts of a long range are asked for at once.
+// partsAhead is how many parts of a long range are requested at once.
 const partsAhead = 4
 
 // reader returns a range part by part. It stores the context because Read has none.
@@ -16,12 +16,12 @@ type reader struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	o      connectors.Object
-	of     *soon
+	of     *readPlan
 
-	pos, end int64 // of the next part to ask for
-	left     int64 // bytes to give out
+	pos, end int64 // pos is the offset of the next part to request
+	left     int64 // bytes still to return
 	parts    []*part
-	used     int // bytes of the first part
+	used     int // consumed bytes of the first part
 }
 
 // Open returns a reader of n bytes of o from off. It reports false, and opens nothing, if the range is short and was not announced.
@@ -35,7 +35,7 @@ func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off
 	r := &reader{q: q, o: o, pos: off, end: off + n, left: n}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	if i < 0 {
-		r.of = &soon{limit: limit}
+		r.of = &readPlan{limit: limit}
 	} else {
 		p := q.known[o.Path][i]
 		q.forget(p)
@@ -43,7 +43,7 @@ func (q *Queue) Open(ctx context.Context, limit *Limit, o connectors.Object, off
 		r.of, r.parts = p.of, append(r.parts, p)
 		r.used, r.pos = int(off-p.off), p.off+p.n
 	}
-	r.ask()
+	r.request()
 	q.pump()
 	return r, true
 }
@@ -56,9 +56,9 @@ func (q *Queue) opened(p *part) {
 		q.active = append(q.active, s)
 	}
 	p.opened = true
-	if p.place > s.came {
-		q.drop(s.parts[s.came:p.place])
-		s.came = p.place
+	if p.index > s.reached {
+		q.drop(s.parts[s.reached:p.index])
+		s.reached = p.index
 	}
 	if !p.begun {
 		s.limit.begin(true)
@@ -66,13 +66,13 @@ func (q *Queue) opened(p *part) {
 	}
 }
 
-// ask requests the next parts of the range: one if there is none, more if there is memory. The caller holds the queue's mu.
-func (r *reader) ask() {
-	most := partsAhead
-	if r.of.most > 0 {
-		most = min(most, r.of.most-1)
+// request requests the next parts of the range: one if none is in progress, and more if there is memory. The caller holds the queue's mu.
+func (r *reader) request() {
+	ahead := partsAhead
+	if r.of.maxUnread > 0 {
+		ahead = min(ahead, r.of.maxUnread-1)
 	}
-	for r.pos < r.end && len(r.parts) < most {
+	for r.pos < r.end && len(r.parts) < ahead {
 		n := min(PartSize, r.end-r.pos)
 		must := len(r.parts) == 0
 		if !must && r.q.held+n > memory || !r.of.limit.begin(must) {
@@ -129,13 +129,13 @@ func (p *part) ready(used int) ([]byte, error) {
 	return p.buf[min(used, p.filled):p.filled], p.err
 }
 
-// next drops the first part, which is used up.
+// next drops the first part, which has been consumed.
 func (r *reader) next() {
 	r.q.mu.Lock()
 	defer r.q.mu.Unlock()
 	r.q.release(r.parts[0])
 	r.parts, r.used = r.parts[1:], 0
-	r.ask()
+	r.request()
 	r.q.pump()
 }
 

@@ -64,7 +64,7 @@ func (c *connection) authorize(ctx context.Context) (aws.Credentials, error) {
 	return c.creds.Retrieve(ctx)
 }
 
-// where names the endpoint for an error's text.
+// where names the endpoint in error messages.
 func (c *connection) where() string {
 	if c.endpoint == "" {
 		return "Amazon S3"

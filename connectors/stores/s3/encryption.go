@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// methods has the values of the header by those of settings.Encryption.
+// methods maps the values of settings.Encryption to those of the header.
 var methods = map[string]types.ServerSideEncryption{
 	settings.EncryptS3:       types.ServerSideEncryptionAes256,
 	settings.EncryptKMS:      types.ServerSideEncryptionAwsKms,
@@ -44,7 +44,7 @@ func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 	switch {
 	case algorithm == settings.EncryptKMS, algorithm == settings.EncryptKMSTwice:
 		return encryption{methods[algorithm], strings.TrimSpace(key), pairs}, nil
-	case key == "" && pairs == nil, ownAlgorithm && !ownKey && !ownPairs: // a key for all buckets is not meant for one that does without keys
+	case key == "" && pairs == nil, ownAlgorithm && !ownKey && !ownPairs: // a key for all buckets does not apply to a bucket whose own algorithm uses none
 		return encryption{method: methods[algorithm]}, nil
 	}
 	return encryption{}, diag.Errorf(diag.Config, "a key or context for encryption is set for bucket %s, but no algorithm that uses it", b.name).
@@ -69,7 +69,7 @@ func (b *bucket) encrypt(ctx context.Context, in *transfermanager.UploadObjectIn
 	return err
 }
 
-// EncryptLike implements connectors.Encrypter. S3 does not tell the context of an object's encryption, so that is not taken over.
+// EncryptLike implements connectors.Encrypter. S3 does not return the encryption context of an object, so that is not copied.
 func (s *Store) EncryptLike(ctx context.Context, path string) (context.Context, error) {
 	b, key, err := s.object(path)
 	if err != nil {

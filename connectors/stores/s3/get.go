@@ -23,11 +23,11 @@ import (
 
 // address is where a bucket's objects are and how requests to it are signed, as the SDK resolves it for a region.
 type address struct {
-	region          string // asked for
-	path            bool   // its name is in the path
+	region          string // the region that it was resolved for
+	path            bool   // the bucket's name is in the path
 	url             url.URL
 	service, signed string // names of the service and region in signatures
-	session         bool   // a directory bucket, which wants credentials of its own
+	session         bool   // a directory bucket, which needs session credentials
 }
 
 const (
@@ -37,7 +37,7 @@ const (
 	emptyHash       = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 )
 
-// address returns where the bucket is in the region that is known of it.
+// address returns the address of the bucket in its last known region.
 func (b *bucket) address(ctx context.Context) (*address, error) {
 	o, path := &b.conn.options, b.pathStyle(ctx)
 	b.mu.Lock()
@@ -111,7 +111,7 @@ func (b *bucket) get(ctx context.Context, key string, o connectors.Object, first
 		return nil, &smithyhttp.RequestSendError{Err: err}
 	}
 	if resp.StatusCode >= 300 {
-		return nil, answered(resp)
+		return nil, responseError(resp)
 	}
 	return resp, nil
 }
@@ -141,8 +141,8 @@ func (b *bucket) sign(ctx context.Context, req *http.Request, at *address) (err 
 // longestError is how much of an error document is read.
 const longestError = 64 << 10
 
-// answered returns an error if the response is one.
-func answered(resp *http.Response) error {
+// responseError converts an error response to an error.
+func responseError(resp *http.Response) error {
 	defer resp.Body.Close()
 	var document struct{ Code, Message, StorageClass string }
 	text, err := io.ReadAll(io.LimitReader(resp.Body, longestError))

@@ -39,18 +39,18 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		defer cancel()
 		var same connectors.Object
 		var failed error
-		asked := make(chan struct{})
-		go func() { // ends with its answer, or with ctx
-			defer close(asked)
+		headDone := make(chan struct{})
+		go func() { // ends with the response, or with ctx
+			defer close(headDone)
 			same, failed = b.head(ctx, base, key)
 		}()
 		first := true
-		begin := func() bool { // yields the object before what is below
+		begin := func() bool { // yields the object itself before those below it
 			if !first {
 				return true
 			}
 			first = false
-			if <-asked; failed != nil {
+			if <-headDone; failed != nil {
 				same, failed = b.named(ctx, base, key)
 			}
 			if failed != nil {
@@ -264,7 +264,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 		out, err = p.b.conn.client.ListObjectsV2(ctx, in, region)
 		// The SDK accepts any document, even <Error>, as an empty listing.
 		if err == nil && out.Name == nil && out.IsTruncated == nil {
-			err = errAnswer
+			err = errBadResponse
 		}
 		return err
 	})

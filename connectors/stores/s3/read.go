@@ -26,7 +26,7 @@ func (s *Store) Expect(ctx context.Context, ranges []connectors.Range, few bool)
 		for n < len(ranges) && sameBucket(ranges[0].Path, ranges[n].Path) {
 			n++
 		}
-		if err == nil { // else OpenRange tells of it
+		if err == nil { // otherwise OpenRange reports the error
 			s.queue.Expect(ctx, b.limit, ranges[:n], few)
 		}
 		ranges = ranges[n:]
@@ -44,7 +44,7 @@ func sameBucket(a, b string) bool {
 
 // OpenRange returns a reader of n bytes of o from off; see connectors.Store. If a response breaks or stalls, the reader continues after the last
 // good byte of the same version. Ranges that were announced by Expect have been read ahead, and long ranges are read with several requests at once
-// (see package ahead).
+// (see package prefetch).
 func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64) (io.ReadCloser, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64
 	if r, ok := s.queue.Open(ctx, b.limit, o, off, n); ok {
 		return r, nil
 	}
-	if r := s.kept(o, off, n); r != nil {
+	if r := s.openCached(o, off, n); r != nil {
 		return r, nil
 	}
 	r := newStream(ctx, b, key, o, off, n)
@@ -69,23 +69,23 @@ func (s *Store) OpenRange(ctx context.Context, o connectors.Object, off, n int64
 			return nil, err
 		}
 	}
-	return s.keep(o, off, n, r), nil
+	return s.addToCache(o, off, n, r), nil
 }
 
-// kept opens a range in the cache. It returns nil if the cache does not have it.
-func (s *Store) kept(o connectors.Object, off, n int64) io.ReadCloser {
+// openCached opens a range in the cache. It returns nil if the cache does not have it.
+func (s *Store) openCached(o connectors.Object, off, n int64) io.ReadCloser {
 	if s.cfg.Cache == nil || n == 0 {
 		return nil
 	}
 	return s.cfg.Cache.Open(o, off, n)
 }
 
-// keep returns a reader that also stores the bytes of r in the cache.
-func (s *Store) keep(o connectors.Object, off, n int64, r io.ReadCloser) io.ReadCloser {
+// addToCache returns a reader that also stores the bytes of r in the cache.
+func (s *Store) addToCache(o connectors.Object, off, n int64, r io.ReadCloser) io.ReadCloser {
 	if s.cfg.Cache == nil || n == 0 {
 		return r
 	}
-	return s.cfg.Cache.Keep(o, off, n, r)
+	return s.cfg.Cache.Tee(o, off, n, r)
 }
 
 // openPart opens a range for the queue. Its reader sends the first request when it is read.
@@ -94,10 +94,10 @@ func (s *Store) openPart(ctx context.Context, o connectors.Object, off, n int64)
 	if err != nil {
 		return nil, err
 	}
-	if r := s.kept(o, off, n); r != nil {
+	if r := s.openCached(o, off, n); r != nil {
 		return r, nil
 	}
-	return s.keep(o, off, n, newStream(ctx, b, key, o, off, n)), nil
+	return s.addToCache(o, off, n, newStream(ctx, b, key, o, off, n)), nil
 }
 
 // stream reads one range with one request. If that breaks, another request continues from there. The context is stored because Read has no
@@ -179,14 +179,14 @@ func (r *stream) check(resp *http.Response) error {
 	var first, last, size int64
 	got := resp.Header.Get("Content-Range")
 	if !readRange(got, &first, &last, &size) {
-		return fmt.Errorf("%w: no range", errAnswer)
+		return fmt.Errorf("%w: no range", errBadResponse)
 	}
 	etag := resp.Header.Get("ETag")
 	switch {
 	case r.o.ETag != "" && version(&etag) != "" && etag != r.o.ETag, size != r.o.Size:
 		return connectors.ErrChanged
 	case first != r.pos || last != r.end-1 || resp.ContentLength >= 0 && resp.ContentLength != r.end-r.pos:
-		return fmt.Errorf("%w: bytes %s", errAnswer, got)
+		return fmt.Errorf("%w: bytes %s", errBadResponse, got)
 	}
 	if changed, err := http.ParseTime(resp.Header.Get("Last-Modified")); r.o.ETag == "" && err == nil && !r.o.ModTime.IsZero() && !sameTime(changed, r.o.ModTime) {
 		return connectors.ErrChanged

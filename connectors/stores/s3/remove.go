@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// deleteBatch is the most keys that one request deletes.
+// deleteBatch is the largest number of keys that one request deletes.
 const deleteBatch = 1000
 
 // Remove deletes the object path, or everything below the folder path; see connectors.Remover. It refuses to delete a whole bucket.
@@ -26,7 +26,7 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 		return err
 	}
 	if strings.Trim(key, "/") == "" {
-		return diag.Errorf(diag.Denied, "%q is not removed as a whole", path)
+		return diag.Errorf(diag.Denied, "cannot remove %q: it is a whole bucket", path)
 	}
 	var keys []string
 	flush := func(least int) error {
@@ -38,7 +38,7 @@ func (s *Store) Remove(ctx context.Context, path string) error {
 		return b.explain(err, path)
 	}
 	if !strings.HasSuffix(key, "/") {
-		keys = append(keys, key) // deleting what is not there is no error
+		keys = append(keys, key) // deleting a key that does not exist is not an error
 	}
 	// Deleting during the listing is safe: the page has been read, and its token is a key and not a count.
 	for o, err := range b.objects(ctx, listing{base: base, prefix: strings.TrimSuffix(key, "/") + "/", markers: true}) {

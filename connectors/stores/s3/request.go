@@ -19,8 +19,8 @@ func (b *bucket) pays(ctx context.Context) bool {
 	return settings.OfBucket(settings.RequesterPays, b.name).Get(settings.FromContext(ctx))
 }
 
-// pathStyle reports whether the bucket is named in the path of its URLs: the session, the server's refusals and the
-// configuration say so, in this order.
+// pathStyle reports whether the bucket is named in the path of its URLs. The session's setting overrides what the server has refused, which overrides
+// the configuration.
 func (b *bucket) pathStyle(ctx context.Context) bool {
 	if style, ok := settings.OfBucket(settings.PathStyle, b.name).Lookup(settings.FromContext(ctx)); ok {
 		return style
@@ -59,7 +59,7 @@ func (h headers) ID() string { return "winnow.headers" }
 // HandleFinalize implements middleware.FinalizeMiddleware.
 func (h headers) HandleFinalize(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (middleware.FinalizeOutput, middleware.Metadata, error) {
 	if req, ok := in.Request.(*smithyhttp.Request); ok {
-		req.Header.Del("Accept-Encoding") // Google's servers see another one than was sent, so it must not be signed
+		req.Header.Del("Accept-Encoding") // Google's servers see a different value than was sent, so it must not be signed
 		if h.payer {
 			req.Header.Set(payerHeader, "requester")
 		}
@@ -75,38 +75,38 @@ func (b *bucket) sum(o *s3.Options) {
 	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error { return smithyhttp.AddContentChecksumMiddleware(stack) })
 }
 
-// patience ends a request if no byte of its response arrives for a given time. Before the response begins, the transport has its own timeout.
-type patience struct {
+// idleTimeout cancels a request if no byte of its response arrives for a given time. Before the response begins, the transport has its own timeout.
+type idleTimeout struct {
 	limit  time.Duration
 	timer  *time.Timer
 	cancel context.CancelFunc
 }
 
-func newPatience(ctx context.Context, limit time.Duration) (context.Context, *patience) {
+func newIdleTimeout(ctx context.Context, limit time.Duration) (context.Context, *idleTimeout) {
 	ctx, cancel := context.WithCancel(ctx)
-	return ctx, &patience{limit: limit, timer: time.AfterFunc(limit, cancel), cancel: cancel}
+	return ctx, &idleTimeout{limit: limit, timer: time.AfterFunc(limit, cancel), cancel: cancel}
 }
 
-func (p *patience) end() {
+func (p *idleTimeout) end() {
 	p.timer.Stop()
 	p.cancel()
 }
 
 // AfterTransmit implements smithyhttp.AfterTransmitInterceptor.
-func (p *patience) AfterTransmit(_ context.Context, in *smithyhttp.InterceptorContext) error {
+func (p *idleTimeout) AfterTransmit(_ context.Context, in *smithyhttp.InterceptorContext) error {
 	if in.Response != nil && in.Response.Response != nil {
-		in.Response.Body = patientBody{in.Response.Body, p}
+		in.Response.Body = idleBody{in.Response.Body, p}
 	}
 	return nil
 }
 
-type patientBody struct {
+type idleBody struct {
 	io.ReadCloser
-	p *patience
+	p *idleTimeout
 }
 
 // Read restarts the timeout with each piece that arrives.
-func (b patientBody) Read(p []byte) (int, error) {
+func (b idleBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if n > 0 {
 		b.p.timer.Reset(b.p.limit)

@@ -13,9 +13,9 @@ import (
 )
 
 var (
-	errAnswer = errors.New("the answer is not what was asked for")
-	errStall  = errors.New("no byte came")
-	errCut    = errors.New("the answer ended early")
+	errBadResponse = errors.New("the response does not match the request")
+	errStall       = errors.New("no data arrived")
+	errCut         = errors.New("the response ended early")
 )
 
 // maxMoves is how often a request follows its bucket to another region.
@@ -24,7 +24,7 @@ const maxMoves = 2
 // classify returns how to handle the error of an attempt, or nil if there is no error.
 func classify(err error) *awsclient.Failure {
 	f := awsclient.Classify(err)
-	if f != nil && f.Class == awsclient.Final && (errors.Is(err, errAnswer) || errors.Is(err, errStall) || errors.Is(err, errCut)) {
+	if f != nil && f.Class == awsclient.Final && (errors.Is(err, errBadResponse) || errors.Is(err, errStall) || errors.Is(err, errCut)) {
 		f.Class = awsclient.Broken
 	}
 	return f
@@ -36,10 +36,10 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 	if err := b.service.Enter(); err != nil {
 		return err
 	}
-	moves, renewed, placed, well := 0, false, false, false
+	moves, renewed, hasSlot, succeeded := 0, false, false, false
 	defer func() {
-		if placed {
-			b.limit.Leave(well)
+		if hasSlot {
+			b.limit.Leave(succeeded)
 		}
 	}()
 	err := b.retry.Run(ctx, func(exec backoff.Progress) error {
@@ -48,11 +48,11 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 			return err
 		}
 		take := b.limit.Enter
-		if placed {
+		if hasSlot {
 			take = b.limit.Again
 		}
 		err = take(ctx)
-		if placed = err == nil; !placed {
+		if hasSlot = err == nil; !hasSlot {
 			return err
 		}
 		tried := b.knownRoute()
@@ -73,7 +73,7 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 		f := classify(err)
 		if f == nil {
 			b.service.Tried(exec.Attempts(), "")
-			well = true
+			succeeded = true
 			return nil
 		}
 		b.service.Tried(exec.Attempts(), f.Class.String())
@@ -103,8 +103,8 @@ func (b *bucket) do(ctx context.Context, point string, limit time.Duration, call
 // expecting is how a server names the right region in a message.
 var expecting = lazyregexp.New(`expecting '([a-z0-9-]+)'`)
 
-// moveTo learns from the response to a failed request that the bucket is in another region, or that its name must be in the host. It reports
-// whether the route is now another one than that request has tried, whichever request has learnt it first.
+// moveTo learns from the response to a failed request that the bucket is in another region, or that its name must be in the host. It reports whether
+// the route now differs from the one that was tried, even if another request has changed it first.
 func (b *bucket) moveTo(err error, tried route) bool {
 	region := ""
 	if re := awsclient.Response(err); re != nil {

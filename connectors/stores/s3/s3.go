@@ -1,7 +1,7 @@
 // Package s3 is the Store of S3 buckets, at Amazon or at any endpoint with the same protocol: s3://bucket/key, s3a:// and s3n://.
 //
 // The SDK signs, lists and uploads. winnow's own code sends the many requests for objects (get.go), and retries failed requests: each bucket has
-// one retry loop and one limit for concurrent requests (retry.go, package ahead). Its readers continue after the last good byte of the listed
+// one retry loop and one limit for concurrent requests (retry.go, package prefetch). Its readers continue after the last good byte of the listed
 // version (read.go). Keys are used as they are, and decoded only once.
 //
 // Read Store first.
@@ -25,15 +25,15 @@ import (
 // Config says how to connect to the buckets. The zero value uses the environment and the shared files of the AWS tools.
 type Config struct {
 	Endpoint  string // URL of the server; "" is AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, then Amazon
-	Region    string // "" is the environment's, then us-east-1; a bucket elsewhere is found by itself
+	Region    string // "" is the environment's, then us-east-1; a bucket in another region is found automatically
 	Profile   string // of the shared files; "" is AWS_PROFILE, then "default"
-	PathStyle bool   // endpoint/bucket/key for bucket.endpoint/key; always so when an endpoint is set
+	PathStyle bool   // use endpoint/bucket/key instead of bucket.endpoint/key; implied by Endpoint
 	Anonymous bool   // send unsigned requests: public buckets need no credentials
 
-	RetryFor time.Duration // how long one request is tried again; 0 is 2 minutes
-	Stall    time.Duration // an answer without a byte for so long is broken; 0 is 20 s
+	RetryFor time.Duration // how long one request is retried; 0 is 2 minutes
+	Stall    time.Duration // the idle timeout of a response; 0 is 20 s
 
-	Cache *diskcache.Cache // keeps what is read; nil: nothing is kept
+	Cache *diskcache.Cache // caches what is read; may be nil
 }
 
 const (
@@ -85,7 +85,7 @@ type bucket struct {
 	at *address // nil until the first read
 }
 
-// route is what the server has said about the way to a bucket.
+// route is what the server's responses have shown about how to address a bucket.
 type route struct {
 	region string // "" until the bucket has said that it is elsewhere
 	hosted bool   // the server has refused the bucket's name in a path
@@ -108,7 +108,7 @@ func (s *Store) locate(path string) (b *bucket, key, base string, err error) {
 	name, key, err := connectors.SplitBucket(path)
 	if strings.Contains(name, "@") {
 		// The message does not show the text, because the part before the @ is a secret.
-		return nil, "", "", diag.Errorf(diag.Denied, "an S3 location holds credentials").
+		return nil, "", "", diag.Errorf(diag.Denied, "cannot use an S3 location that contains credentials").
 			WithHint("take them out; winnow uses the AWS environment, shared files or role")
 	}
 	if err != nil || !isBucketName(name) {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Swap returns a writer of an object that replaces only the version old; see connectors.Swapper. Where the server knows no conditions for writes, or
-// no versions, it is Create.
+// Swap returns a writer of an object that replaces only the version old; see connectors.Swapper. If the server supports no conditional writes or no
+// ETags, it is the same as Create.
 func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (io.WriteCloser, error) {
 	var only condition
 	switch {
@@ -26,16 +26,16 @@ func (s *Store) Swap(ctx context.Context, path string, old *connectors.Object) (
 	return s.create(ctx, path, only)
 }
 
-// condition has the headers of a write that depends on the object that is there. The zero value is none.
+// condition has the headers of a conditional write. The zero value makes the write unconditional.
 type condition struct{ ifMatch, ifNoneMatch *string }
 
-// commit makes one attempt at the request that makes the object appear: send sends it with a condition. If an earlier response was lost, that
-// request may have succeeded and be the reason why this one is refused. The object's metadata tells.
+// commit makes one attempt at the request that makes the object visible. send sends that request with a condition. If an earlier response was lost,
+// that request may have succeeded and be the reason why this one is refused. The object's metadata shows whether it was.
 func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send func(condition) error) error {
 	err := send(u.only)
 	if u.only != (condition{}) && (awsclient.Code(err) == "NotImplemented" || status(err) == http.StatusNotImplemented) {
 		u.only = condition{}
-		return errAnswer // the next attempt goes without
+		return errBadResponse // the next attempt has no condition
 	}
 	overtaken := u.only != (condition{}) && isOvertaken(err)
 	if !overtaken && awsclient.Code(err) != "NoSuchUpload" {
@@ -59,8 +59,8 @@ func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send fu
 	case u.only == condition{}:
 		return err
 	}
-	return diag.Errorf(diag.Unavailable, "%s: an answer of %s was lost, and another program has written the object since", u.path, u.b.conn.where()).
-		WithHint("it may or may not have the new rows: look before you run the statement again")
+	return diag.Errorf(diag.Unavailable, "%s: a response of %s was lost, and another program has written the object since", u.path, u.b.conn.where()).
+		WithHint("it may or may not have the new rows: check before you run the statement again")
 }
 
 // isOvertaken reports whether a conditional write was refused because the object was written or deleted by somebody else.

@@ -80,7 +80,7 @@ type writer struct {
 	closed bool
 }
 
-var errAborted = errors.New("the write was given up")
+var errAborted = errors.New("the write was aborted")
 
 // Write hands p to the upload.
 func (w *writer) Write(p []byte) (int, error) {
@@ -122,7 +122,7 @@ func (w *writer) Abort() error {
 	}
 	w.closed = true
 	w.pipe.CloseWithError(errAborted)
-	w.cancel() // requests under way end; the manager deletes the parts by a context of its own
+	w.cancel() // cancels the running requests; the manager deletes the parts with a context of its own
 	<-w.done
 	w.err = fs.ErrClosed
 	return nil
@@ -151,7 +151,7 @@ type uploader struct {
 	only          condition
 	lost          bool              // a request that makes the object appear has had no proper response
 	overtaken     error             // why the parts were not joined
-	settings      map[string]string // of the session, also for requests that the manager sends after it
+	settings      map[string]string // the session's, also for requests that the manager sends after the session has ended
 }
 
 // send sends one request. Each attempt sends body, if there is one, from its start.
@@ -201,7 +201,7 @@ func (u *uploader) CreateMultipartUpload(ctx context.Context, in *s3.CreateMulti
 	err = u.send(ctx, nil, func(ctx context.Context, region func(*s3.Options)) (err error) {
 		out, err = u.b.conn.client.CreateMultipartUpload(ctx, in, with(opts, region)...)
 		if err == nil && out.UploadId == nil {
-			err = errAnswer
+			err = errBadResponse
 		}
 		return err
 	})
@@ -211,9 +211,9 @@ func (u *uploader) CreateMultipartUpload(ctx context.Context, in *s3.CreateMulti
 // CompleteMultipartUpload makes the object appear. Nobody reads its output.
 func (u *uploader) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput, opts ...func(*s3.Options)) (*s3.CompleteMultipartUploadOutput, error) {
 	ctx = settings.NewContext(ctx, u.settings)
-	// A server may take minutes to put the parts together, and sends blanks meanwhile.
+	// A server may take minutes to join the parts, and sends spaces meanwhile.
 	err := u.b.do(ctx, "s3.put", 0, func(ctx context.Context, region func(*s3.Options)) error {
-		ctx, wait := newPatience(ctx, 3*u.b.s.cfg.Stall)
+		ctx, wait := newIdleTimeout(ctx, 3*u.b.s.cfg.Stall)
 		defer wait.end()
 		return u.commit(ctx, region, func(only condition) error {
 			in.IfMatch, in.IfNoneMatch = only.ifMatch, only.ifNoneMatch
@@ -228,7 +228,7 @@ func (u *uploader) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteM
 	return &s3.CompleteMultipartUploadOutput{}, err
 }
 
-// AbortMultipartUpload deletes the parts of an object that is given up.
+// AbortMultipartUpload deletes the parts of an aborted upload.
 func (u *uploader) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput, opts ...func(*s3.Options)) (out *s3.AbortMultipartUploadOutput, err error) {
 	err = u.send(ctx, nil, func(ctx context.Context, region func(*s3.Options)) (err error) {
 		out, err = u.b.conn.client.AbortMultipartUpload(ctx, in, with(opts, region)...)

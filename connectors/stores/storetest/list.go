@@ -64,8 +64,7 @@ func listLazy(f *fixture) {
 	f.wantNames("second run of the sequence", f.collect(seq), "a", "b", "c")
 }
 
-// Run checks that a store keeps the contract. open returns a store and an empty folder in it for exclusive use. The path of the folder ends with
-// "/". open is called for each part.
+// oddNames checks that names with unusual characters can be written, read and listed. A store may refuse some of them.
 func oddNames(f *fixture) {
 	must := []string{
 		"with space", " x", "100%", "a%2Fb", "a%20b", "%zz", "a+b", "a#b", "a?b", "a&b=c", "k=v/k2=v2", "a;b,c", "q'q", "par(en)[1]{2}",

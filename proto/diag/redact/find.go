@@ -16,14 +16,14 @@ type span struct {
 // finder collects the secrets of a text.
 type finder struct {
 	text  string
-	depth int // how often it was decoded
+	depth int // how many times the text has been decoded
 	found []span
 }
 
-// deepest is how often a text may be encoded within another.
-const deepest = 4
+// maxDepth is how many layers of encoding are searched.
+const maxDepth = 4
 
-// find returns the secrets of a text in order; they do not overlap. sql: it is statements, whose values stand in quotes.
+// find returns the secrets of a text in order. They do not overlap. sql says that the text consists of statements, whose values are quoted.
 func find(text string, sql bool) []span { return findAt(text, sql, 0) }
 
 func findAt(text string, sql bool, depth int) []span {
@@ -63,7 +63,7 @@ func (f *finder) inside(from, to int) {
 	}
 }
 
-// statements finds the secrets of properties and settings, and those in texts and comments.
+// statements finds the secrets of properties and settings, and those in string literals and comments.
 func (f *finder) statements() {
 	t, begins := f.text, true
 	for i := 0; i < len(t); {
@@ -71,7 +71,7 @@ func (f *finder) statements() {
 		case c == ';':
 			begins = true
 			i++
-		case blank(c):
+		case isSpace(c):
 			i++
 		case strings.HasPrefix(t[i:], "--"):
 			i = f.comment(i, "\n")
@@ -79,7 +79,7 @@ func (f *finder) statements() {
 			i = f.comment(i, "*/")
 		case c == '\'' || c == '"' || c == '`':
 			i, begins = f.literal(i), false
-		case begins && c|0x20 == 's' && len(t) > i+4 && strings.EqualFold(t[i:i+3], "set") && blank(t[i+3]):
+		case begins && c|0x20 == 's' && len(t) > i+4 && strings.EqualFold(t[i:i+3], "set") && isSpace(t[i+3]):
 			i, begins = f.set(i+4), false
 		default:
 			begins = false
@@ -101,7 +101,7 @@ func (f *finder) comment(at int, end string) int {
 	return to
 }
 
-// literal judges the quoted text that begins at i, with the value behind it if it is the name of a property, and returns where both end.
+// literal scans the string literal that begins at i and, if it is the name of a property, the value after it. It returns where they end.
 func (f *finder) literal(i int) int {
 	t := f.text
 	end, next := closing(t, i, 0)
@@ -139,7 +139,7 @@ func (f *finder) literal(i int) int {
 	return next
 }
 
-// set judges SET [SESSION] name=value from i on, and returns its end. The value of a secret is found without the = too.
+// set scans SET [SESSION] name=value from i on, and returns its end. It finds the value of a secret even if the = is missing.
 func (f *finder) set(i int) int {
 	t := f.text
 	name, sign := f.key(i)
@@ -160,7 +160,7 @@ func (f *finder) set(i int) int {
 		}
 		name, from = name+" "+t[sign:sign+n], skip(t, sign+n+1)
 	}
-	for to > from && blank(t[to-1]) {
+	for to > from && isSpace(t[to-1]) {
 		to--
 	}
 	if from >= to {
@@ -188,7 +188,7 @@ func (f *finder) key(i int) (name string, next int) {
 	return t[from:to], f.comments(to)
 }
 
-// comments judges the comments from i on, and returns where the text goes on after them.
+// comments scans the comments from i on, and returns the position after them.
 func (f *finder) comments(i int) int {
 	for {
 		switch i = skip(f.text, i); {
@@ -241,7 +241,7 @@ func (f *finder) names(bare bool) {
 	}
 }
 
-// operators stand between a column and a text that it is compared with.
+// operators can come between a column and a string that it is compared with.
 var operators = words("in like ilike rlike regexp is by not between and using")
 
 // keyed are functions that take a key.
@@ -252,12 +252,12 @@ func (f *finder) value(name string, i int, bare bool) int {
 	t := f.text
 	at := i
 	for at < len(t) && at < i+8 && strings.IndexByte("\\\"'`", t[at]) >= 0 {
-		at++ // the name stands in quotes
+		at++ // the name is quoted
 	}
 	v, sign, op, list := at, at, "", false
 	for v < len(t) { // =, in ('a', 'b'), is: a, identified by 'a'
 		c := t[v]
-		if blank(c) {
+		if isSpace(c) {
 			v++
 			continue
 		}
@@ -311,17 +311,17 @@ func (f *finder) value(name string, i int, bare bool) int {
 			next = f.bare(name, v, strings.HasPrefix(name, "--"))
 		}
 	case !secretName(name):
-	case at > i: // JSON has numbers only without quotes
+	case at > i: // in JSON, only numbers have no quotes
 		if c >= '0' && c <= '9' {
 			next = f.bare(name, v, true)
 		}
-	default: // behind a colon and a blank, as in a sentence, a plain word is none
+	default: // a plain word after a colon and a space, as in a sentence, is not a secret
 		next = f.bare(name, v, strings.Contains(op, "=") || v == sign)
 	}
 	return max(next, i)
 }
 
-// arguments adds the texts in the parentheses that open at v, and returns their end.
+// arguments adds the strings in the parentheses that open at v, and returns their end.
 func (f *finder) arguments(v int) int {
 	t := f.text
 	for level := 0; v < len(t); {
@@ -343,7 +343,7 @@ func (f *finder) arguments(v int) int {
 	return v
 }
 
-// quoted adds the text whose quote is at v, with list also those behind it with commas between, and returns their end.
+// quoted adds the string whose opening quote is at v and, if list is set, the strings that follow it after commas. It returns their end.
 func (f *finder) quoted(v, slashes int, list bool) int {
 	t := f.text
 	for {
@@ -359,12 +359,12 @@ func (f *finder) quoted(v, slashes int, list bool) int {
 	}
 }
 
-// scheme reports whether a word names a way to log in, which a key follows: Authorization: Bearer x.
+// scheme reports whether a word names an authentication scheme, which is followed by a key, as in Authorization: Bearer x.
 func scheme(word string) bool {
 	return strings.EqualFold(word, "bearer") || strings.EqualFold(word, "basic")
 }
 
-// bare adds the value without quotes that begins at v, and returns its end. plain: it may be a plain word.
+// bare adds the unquoted value that begins at v, and returns its end. plain says that even a plain word counts as a secret.
 func (f *finder) bare(name string, v int, plain bool) int {
 	t := f.text
 	stop := " \t\r\n,;&'\"`)]}<>|\\"
@@ -403,18 +403,18 @@ func nameByte(c byte) bool {
 	return c|0x20 >= 'a' && c|0x20 <= 'z' || c >= '0' && c <= '9' || c == '_' || c == '.' || c == '-' || c == '$' || c >= 0x80
 }
 
-func blank(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
+func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
 
-// skip returns the index of the first byte from i on that is not a blank.
+// skip returns the index of the first byte from i on that is not white space.
 func skip(t string, i int) int {
-	for i < len(t) && blank(t[i]) {
+	for i < len(t) && isSpace(t[i]) {
 		i++
 	}
 	return i
 }
 
-// closing returns where the text ends whose quote is at i, and where what follows begins. The quote stands behind so many backslashes: it is
-// in a text within another. The end of t closes what is open.
+// closing returns the end of the string whose opening quote is at i, and the position after its closing quote. slashes is the number of backslashes
+// before the quote, which is not 0 if the string is nested in another. An unclosed string ends with t.
 func closing(t string, i, slashes int) (end, next int) {
 	before := 0
 	for k := i + 1; k < len(t); k++ {
@@ -439,7 +439,7 @@ func closing(t string, i, slashes int) (end, next int) {
 // balanced returns where the bracket at i is closed.
 func balanced(t string, i int) int {
 	open, level := t[i], 0
-	shut := open + 2 // {} and [] have one sign between them
+	shut := open + 2 // in ASCII, } and ] come two after { and [
 	for k := i; k < len(t); k++ {
 		switch t[k] {
 		case open:

@@ -6,20 +6,21 @@ import (
 	"unicode"
 )
 
-// secretRoots make a name that of a secret wherever they stand in it, without the signs between its words.
+// secretRoots mark a name as that of a secret wherever they occur in it, ignoring the separators between its words.
 var secretRoots = []string{
 	"password", "passwd", "passphrase", "passcode", "secret", "credential", "apikey", "accesskey", "privatekey", "sharedkey", "accountkey",
 	"signingkey", "encryptionkey", "masterkey", "storagekey", "licensekey", "authkey", "subscriptionkey", "connectionstring",
 }
 
-// secretWords make a name that of a secret as one of its words; secretEnds also as the end of one.
+// secretWords mark a name as that of a secret if they are one of its words. secretEnds also do so as the end of a word.
 var (
 	secretWords = words("pwd pw passwort kennwort creds cred auth authorization bearer jwt otp psk private signature sig cookie sas identified pin")
 	secretEnds  = []string{"pass", "token", "tokens", "pwd"}
 	harmlessEnd = words("bypass compass overpass underpass trespass surpass")
 )
 
-// hints are in each name that secretName knows, and in those of functions and ways to log in: most texts have none, and are done.
+// hints are substrings of every name that secretName knows, and of the functions and authentication schemes that take keys. Most texts contain none
+// of them and need no search for names.
 var hints = strings.Fields("pass pwd pw secret cred key auth token jwt otp psk privat sig cookie sas identified pin kennwort bearer basic crypt hmac connection")
 
 func hinted(text string) bool {
@@ -32,18 +33,18 @@ func hinted(text string) bool {
 	return false
 }
 
-// about are the last words of names that tell of a secret only how it is: token_type, password.file.
+// about are the last words of names that only describe a secret, such as token_type or password.file.
 var about = words("type types count counts length len size file files path paths location expiry expires expiration ttl enabled provider class " +
 	"format method algorithm policy required max min at date time age endpoint mode level scope issuer audience column columns field rows interval hint")
 
-// keyBefore are words before "key" that make it a key of rows.
+// keyBefore are the words that make a following "key" a key of rows, and not a secret.
 var keyBefore = words("primary sort partition partitions foreign bucket map row hash distribution cluster order unique natural surrogate business join group object prefix")
 
-// urlKeys are parameters of URLs that are keys besides those whose names tell it.
+// urlKeys are URL parameters that hold keys although their names do not look like those of secrets.
 var urlKeys = words("key code hash hmac access awsaccesskeyid googleaccessid st sk x-goog-credential")
 
-// harmless are the words of names of properties whose values may be seen. A name with another word is taken for a secret's, if its value
-// could be one.
+// harmless are the words in the names of properties whose values may be shown. A name with any other word is treated as that of a secret, if its
+// value could be one.
 var harmless = words("a access after age agg analyzed application app area array as at attach author auto avro background batch bad before bloom boolean " +
 	"bom booleans bucket bucketing buckets business by bytes cache case cast catch category chart charset class classification codec collection column columns " +
 	"comment comments compact compaction compress compression contact content cost count country created creator crawler csv customer data database " +
@@ -67,13 +68,13 @@ var harmless = words("a access after age agg analyzed application app area array
 	"char num hbase druid jdbc elastic mongo accumulo phoenix cassandra kudu solr bootstrap servers server datasource provider current snapshot snapshots " +
 	"handler query queries serializer deserializer average compression quoted filtering are do names expected dialect host port cluster")
 
-// harmlessSpaces begin names of properties that other programs and winnow have, none of which is a secret unless its name says so.
+// harmlessSpaces are the prefixes of well-known properties of winnow and other programs. None of them is a secret unless its name says so.
 var harmlessSpaces = []string{
 	"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "dfs.", "io.", "spark.sql.", "parquet.", "orc.", "avro.", "projection.", "mapping.",
 	"column.", "serialization.", "winnow.", "xlsx.", "csv.", "skip.", "column_stats", "transient_",
 }
 
-// receivers is the property of scheduled queries that names webhooks, whose paths are keys.
+// receivers is the property of scheduled queries that lists webhooks, whose paths are secret.
 const receivers = "notify"
 
 func words(list string) map[string]bool {
@@ -111,7 +112,7 @@ func split(name string) []string {
 	return out
 }
 
-// secretName reports whether what stands behind a name is a secret.
+// secretName reports whether the value that follows a name is a secret.
 func secretName(name string) bool {
 	if len(name) < 2 || len(name) > 200 || ofColumn(name) {
 		return false
@@ -139,19 +140,19 @@ func secretName(name string) bool {
 	return false
 }
 
-// keyName reports whether the last word of a name is "key", and it is no key of rows.
+// keyName reports whether the last word of a name is "key", and the name does not refer to a key of rows.
 func keyName(name string) bool {
 	parts := split(name)
 	n := len(parts)
 	return n > 1 && (parts[n-1] == "key" || parts[n-1] == "keys") && !keyBefore[parts[n-2]]
 }
 
-// secretSetting judges a setting or variable.
+// secretSetting reports whether the value of a setting or variable is a secret.
 func secretSetting(name, value string) bool {
 	return !trivial(value) && (secretName(name) || keyName(name) || random(value))
 }
 
-// secretProperty judges a property: a name that is not known to be harmless is a secret's.
+// secretProperty reports whether the value of a property is a secret. It is, unless the name is known to be harmless.
 func secretProperty(name, value string) bool {
 	if trivial(value) || ofColumn(name) {
 		return false
@@ -178,10 +179,10 @@ func ofColumn(name string) bool {
 	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
-// trivial reports whether a value is none, or already hidden.
+// trivial reports whether a value is empty or already redacted.
 func trivial(value string) bool { return value == "" || value == Mark }
 
-// short reports whether a value says too little to be a secret: a few letters, a number, a day, yes or no.
+// short reports whether a value is too simple to be a secret: a few letters, a number, a date or a boolean.
 func short(value string) bool {
 	switch strings.ToLower(value) {
 	case "true", "false", "null", "none", "auto", "default":
@@ -192,8 +193,7 @@ func short(value string) bool {
 
 func number(w string) bool { return strings.Trim(w, "0123456789") == "" }
 
-// random reports whether a value looks like a key that a program has made: long, without blanks, with capitals, small letters and digits in no
-// order.
+// random reports whether a value looks like a generated key: it is long, has no spaces, and mixes upper case, lower case and digits.
 func random(value string) bool {
 	if len(value) < 20 || len(value) > 4096 {
 		return false

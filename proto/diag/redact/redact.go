@@ -1,6 +1,6 @@
-// Package redact decides what in a text is a secret, and puts *** in its place: passwords, keys and tokens by the names that they stand
-// behind, by their form, and in the values of others, JSON and encoded texts among them. Whatever leaves the program for people or files to
-// keep goes through it. It sees texts only: a secret that stands nowhere behind a name and looks like any word is not found, except by Known.
+// Package redact finds the secrets in a text and replaces them with ***. It recognizes passwords, keys and tokens by the name before them or by their
+// form, also inside other values such as JSON and encoded strings. All text that is shown to people or written to logs goes through it. A secret that
+// follows no name and looks like an ordinary word is not found, except by Known.
 //
 // Read Text first.
 package redact
@@ -11,26 +11,26 @@ import (
 	"sync/atomic"
 )
 
-// Mark stands for a secret.
+// Mark replaces a secret.
 const Mark = "***"
 
-// off is set while a test looks for what would be seen without this package.
+// off is set while a test checks what would be visible without redaction.
 var off atomic.Bool
 
-// Off leaves all texts as they are until on is called. It is for tests, which prove with it that they look where secrets would be.
+// Off turns redaction off until on is called. Tests use it to show that they look in the places where secrets would appear.
 func Off() (on func()) {
 	off.Store(true)
 	return func() { off.Store(false) }
 }
 
-// Text returns an error, a line of a log or a value without its secrets.
+// Text redacts an error message, a log line or a value.
 func Text(text string) string { return replace(text, find(text, false)) }
 
-// SQL returns statements, or lines of a plan, without their secrets. Properties whose names are not known to be harmless are secrets.
+// SQL redacts statements, or the lines of a plan. Properties whose names are not known to be harmless count as secrets.
 func SQL(text string) string { return replace(text, find(text, true)) }
 
-// Unparsed returns a text that does not parse up to the first name of a secret, with Mark for the rest: nothing tells where the value is, or
-// where it ends. What is left may have secrets that SQL finds.
+// Unparsed redacts a statement that does not parse. It replaces everything after the first name of a secret with Mark, because it cannot know where
+// the value begins or ends. The rest may still have secrets that SQL finds.
 func Unparsed(text string) string {
 	at := afterKey(text[:min(len(text), Longest)])
 	if at < 0 || off.Load() || strings.Trim(text[at:], " \t\r\n;") == "" {
@@ -39,7 +39,7 @@ func Unparsed(text string) string {
 	return text[:at] + " " + Mark
 }
 
-// Aligned returns a statement with a star for each character of its secrets, so that places in it stay where they are.
+// Aligned replaces each character of a statement's secrets with a star, so that positions in the statement stay valid.
 func Aligned(sql string) string {
 	if off.Load() {
 		return sql
@@ -74,8 +74,8 @@ func Property(name, value string) string {
 	return Text(value)
 }
 
-// Setting returns the value of a setting or variable of a session as it may be shown. Scripts name these as they like, so only those are
-// hidden whose names or values look like secrets.
+// Setting returns the value of a session's setting or variable as it may be shown. Scripts choose these names freely, so a value is hidden only if it
+// or its name looks like a secret.
 func Setting(name, value string) string {
 	if off.Load() {
 		return value
@@ -86,7 +86,7 @@ func Setting(name, value string) string {
 	return Text(value)
 }
 
-// replace puts Mark in the place of spans.
+// replace replaces the spans with Mark.
 func replace(text string, spans []span) string {
 	if len(spans) == 0 || off.Load() {
 		return text
@@ -105,13 +105,13 @@ func replace(text string, spans []span) string {
 	return b.String() + text[at:]
 }
 
-// Known are secrets that a statement has to do with: its errors and plans may tell of them in any place.
+// Known are the secrets that a statement involves. They may appear anywhere in its errors and plans.
 type Known []string
 
-// leastKnown is the length of the shortest text, in bytes, that is looked for everywhere: shorter ones are in many words.
-const leastKnown = 4
+// minKnown is the length in bytes of the shortest secret that is searched for everywhere. Shorter strings occur in many words.
+const minKnown = 4
 
-// Longest is how much of a statement is looked at, in bytes: one that is longer has data in it, and is shown cut off.
+// Longest is how many bytes of a statement are searched. A longer statement contains data, and is truncated when it is shown.
 const Longest = 1 << 20
 
 // KnownOf returns the secrets of a statement.
@@ -132,7 +132,7 @@ func (k Known) WithSettings(settings map[string]string) Known {
 	return k
 }
 
-// WithProperties returns k with the secrets among properties. A plain word behind an unknown name is left out: it may stand anywhere.
+// WithProperties returns k with the secrets among properties. A plain word under an unknown name is left out, because it may occur in any text.
 func (k Known) WithProperties(props map[string]string) Known {
 	for name, value := range props {
 		k = k.of(secretName(name) || secretProperty(name, value) && !plainWord(value), value)
@@ -154,7 +154,7 @@ var unescape = strings.NewReplacer(`''`, `'`, `\'`, `'`, `\"`, `"`, `\\`, `\`)
 
 func (k Known) with(secret string) Known {
 	for _, text := range []string{secret, unescape.Replace(secret)} {
-		if len(text) >= leastKnown && !slices.Contains(k, text) && !strings.Contains(text, Mark) {
+		if len(text) >= minKnown && !slices.Contains(k, text) && !strings.Contains(text, Mark) {
 			k = append(k, text)
 		}
 	}
@@ -164,10 +164,10 @@ func (k Known) with(secret string) Known {
 	return k
 }
 
-// Text is like the function Text, and hides what is known wherever it stands, in any letter case, also as URLs and Base64 write it.
+// Text is like the function Text, but also hides the known secrets wherever they occur: in any letter case, URL-encoded or in Base64.
 func (k Known) Text(text string) string { return Text(k.hide(text)) }
 
-// SQL is like the function SQL, and hides what is known.
+// SQL is like the function SQL, but also hides the known secrets.
 func (k Known) SQL(text string) string { return SQL(k.hide(text)) }
 
 func (k Known) hide(text string) string {
@@ -182,7 +182,7 @@ func (k Known) hide(text string) string {
 	return text
 }
 
-// replaceFold puts Mark in the place of old; the case of ASCII letters does not count.
+// replaceFold replaces old with Mark, ignoring the case of ASCII letters.
 func replaceFold(text, old string) string {
 	low, old := lower(text), lower(old)
 	if !strings.Contains(low, old) {

@@ -31,7 +31,7 @@ func (f *finder) urls() {
 	}
 }
 
-// url judges one, whose :// is at mark.
+// url scans one URL, whose :// is at mark.
 func (f *finder) url(mark, from, end int) {
 	u := f.text[from:end]
 	host := len(u)
@@ -40,7 +40,7 @@ func (f *finder) url(mark, from, end int) {
 	}
 	user := strings.LastIndexByte(u[:host], '@')
 	if colon := strings.LastIndexByte(u[:host], ':'); user < 0 && colon >= 0 && !port(u[colon+1:host]) {
-		user = strings.LastIndexByte(u, '@') // a password may hold what ends a host
+		user = strings.LastIndexByte(u, '@') // a password may contain characters that end a host
 	}
 	f.add(from, from+max(user, 0))
 	if i := strings.IndexAny(u, "?#"); i >= 0 {
@@ -48,7 +48,7 @@ func (f *finder) url(mark, from, end int) {
 	}
 	scheme := strings.ToLower(f.text[max(0, mark-5):mark])
 	if path := strings.IndexByte(u, '/'); path >= 0 && strings.Contains(scheme, "http") && strings.Contains(strings.ToLower(u), "hook") {
-		f.add(from+path+1, end) // who knows the address of a webhook may use it
+		f.add(from+path+1, end) // anyone who knows the URL of a webhook can use it
 	}
 }
 
@@ -57,7 +57,7 @@ func port(s string) bool {
 	return strings.Trim(s, "0123456789") == "" || strings.ContainsAny(s, "]$%*{")
 }
 
-// parameters judges name=value&name=value.
+// parameters scans name=value&name=value.
 func (f *finder) parameters(from, end int) {
 	for from < end {
 		next := end
@@ -75,7 +75,7 @@ func (f *finder) parameters(from, end int) {
 	}
 }
 
-// receiverKeys returns what follows the hosts of URLs, and the users before them.
+// receiverKeys returns the parts of the URLs in value that follow the host, and the user information before it.
 func receiverKeys(value string) []span {
 	var out []span
 	for at := 0; ; {
@@ -85,7 +85,7 @@ func receiverKeys(value string) []span {
 		}
 		from := at + i + 3
 		end := from
-		for end < len(value) && !blank(value[end]) {
+		for end < len(value) && !isSpace(value[end]) {
 			end++
 		}
 		if path := strings.IndexAny(value[from:end], "/?#"); path >= 0 && from+path+1 < end {
@@ -98,10 +98,11 @@ func receiverKeys(value string) []span {
 	}
 }
 
-// Receivers returns addresses to which messages go, as they may be shown: of URLs only the host, since who knows the rest may use it.
+// Receivers returns the addresses of notifications as they may be shown. Of a URL it shows only the host, because anyone who knows the rest can use
+// it.
 func Receivers(list string) string { return replace(list, receiverKeys(list)) }
 
-// longestAccount is how far before an @ a user is looked for, in bytes.
+// longestAccount is how many bytes before an @ are searched for a user name.
 const longestAccount = 256
 
 // accounts finds the password in user:password@host without a scheme.
@@ -126,12 +127,12 @@ func (f *finder) accounts() {
 	}
 }
 
-// shapes begin keys that services give out.
-var shapes = []string{
+// keyPrefixes are the prefixes of the keys that well-known services issue.
+var keyPrefixes = []string{
 	"AKIA", "ASIA", "ghp_", "gho_", "ghs_", "ghu_", "github_pat_", "glpat-", "xoxb-", "xoxp-", "xoxa-", "xoxs-", "sk_live_", "rk_live_", "AIza", "whsec_", "hvs.", "ya29.",
 }
 
-// coded finds keys by their form, and texts in which secrets are encoded: as in URLs, as Base64 and in hexadecimal digits.
+// coded finds keys by their form, and secrets that are URL-encoded, in Base64 or in hexadecimal.
 func (f *finder) coded() {
 	t := f.text
 	if i := strings.Index(t, "PRIVATE KEY-----"); i >= 0 {
@@ -153,8 +154,8 @@ func (f *finder) coded() {
 		f.code(i, end)
 		i = end
 	}
-	if strings.Contains(t, `\u00`) && f.depth < deepest { // JSON may write any letter so
-		if plain := unquoteUnicode(t); plain != t && len(findAt(plain, false, f.depth+1)) > len(findAt(t, false, deepest)) {
+	if strings.Contains(t, `\u00`) && f.depth < maxDepth { // JSON can escape any letter like this
+		if plain := unquoteUnicode(t); plain != t && len(findAt(plain, false, f.depth+1)) > len(findAt(t, false, maxDepth)) {
 			f.add(0, len(t))
 		}
 	}
@@ -164,16 +165,16 @@ func codeByte(c byte) bool {
 	return c|0x20 >= 'a' && c|0x20 <= 'z' || c >= '0' && c <= '9' || strings.IndexByte("%+/=_-.~*", c) >= 0
 }
 
-// leastCode is the length of the shortest encoded text that is looked into.
-const leastCode = 12
+// minEncoded is the length of the shortest word that is decoded.
+const minEncoded = 12
 
-// code judges a word of the signs that encoded texts have.
+// code scans a word that consists of the characters of encoded text.
 func (f *finder) code(from, to int) {
 	word := f.text[from:to]
-	if len(word) < leastCode {
+	if len(word) < minEncoded {
 		return
 	}
-	for _, s := range shapes {
+	for _, s := range keyPrefixes {
 		if i := strings.Index(word, s); i >= 0 && len(word)-i >= len(s)+12 && (i == 0 || !nameByte(word[i-1])) {
 			f.add(from+i, to)
 			return
@@ -183,11 +184,11 @@ func (f *finder) code(from, to int) {
 		f.add(from+i, to)
 		return
 	}
-	if f.depth >= deepest {
+	if f.depth >= maxDepth {
 		return
 	}
 	if strings.IndexByte(word, '%') >= 0 {
-		if plain, err := url.PathUnescape(word); err == nil && plain != word && len(findAt(plain, false, f.depth+1)) > 0 && len(findAt(word, false, deepest)) == 0 {
+		if plain, err := url.PathUnescape(word); err == nil && plain != word && len(findAt(plain, false, f.depth+1)) > 0 && len(findAt(word, false, maxDepth)) == 0 {
 			f.add(from, to)
 		}
 		return
@@ -196,7 +197,7 @@ func (f *finder) code(from, to int) {
 		f.add(from, to)
 		return
 	}
-	for i := 0; i < len(word); { // a path has / between its names, which is also a digit of Base64
+	for i := 0; i < len(word); { // / separates the names of a path, but is also a digit of Base64
 		end := len(word)
 		if n := strings.IndexAny(word[i:], "/="); n >= 0 {
 			end = i + n
@@ -208,9 +209,9 @@ func (f *finder) code(from, to int) {
 	}
 }
 
-// holds reports whether a word is a text with secrets in Base64 or in hexadecimal digits.
+// holds reports whether a word is the Base64 or hexadecimal form of a text with secrets.
 func (f *finder) holds(word string) bool {
-	if len(word) < leastCode {
+	if len(word) < minEncoded {
 		return false
 	}
 	bare := strings.TrimRight(word, "=")
@@ -235,7 +236,7 @@ func readable(b []byte) bool {
 	return true
 }
 
-// unquoteUnicode puts letters in the place of \u0061 and its like.
+// unquoteUnicode decodes escapes such as \u0061.
 func unquoteUnicode(t string) string {
 	var b strings.Builder
 	for {
@@ -253,7 +254,7 @@ func unquoteUnicode(t string) string {
 	}
 }
 
-// forms returns a secret as it stands in texts, also as URLs and Base64 have it.
+// forms returns a secret as it is, URL-encoded and in Base64.
 func forms(secret string) []string {
 	out := []string{secret}
 	if q := url.QueryEscape(secret); q != secret {

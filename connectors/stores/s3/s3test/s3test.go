@@ -63,7 +63,7 @@ func (f *Server) Close() {
 	f.http.Close()
 }
 
-// Requests returns how many requests had a line of method, blank, path and query with this beginning.
+// Requests counts the requests whose log line, such as "GET /b/key?query", begins with prefix.
 func (f *Server) Requests(prefix string) (n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -112,7 +112,7 @@ func (f *Server) Archive(key, class string, restored bool) {
 	f.objects[key] = o
 }
 
-// Uploads returns how many large uploads were begun and how many of them are neither completed nor given up.
+// Uploads returns how many multipart uploads were begun, and how many of them are neither completed nor aborted.
 func (f *Server) Uploads() (begun, left int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -161,19 +161,19 @@ func (f *Server) Answer(w http.ResponseWriter, r *http.Request) {
 		f.delete(w, body)
 	case r.Method == "POST" && q.Has("uploads"):
 		id := strconv.Itoa(len(f.meta) + 1)
-		f.uploads[id], f.meta[id] = map[int][]byte{}, kept(r.Header)
+		f.uploads[id], f.meta[id] = map[int][]byte{}, storedHeaders(r.Header)
 		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", id)
 	case f.overtaken(r, key) && (r.Method == "PUT" || f.uploads[q.Get("uploadId")] != nil):
 		Fail(w, 412, "PreconditionFailed")
 	case r.Method == "PUT" && !q.Has("uploadId"):
-		w.Header().Set("ETag", f.put(key, body, kept(r.Header)))
+		w.Header().Set("ETag", f.put(key, body, storedHeaders(r.Header)))
 	default:
 		f.multipart(w, r.Method, key, q, body)
 	}
 }
 
-// kept returns the headers of a request that stay with the object that it creates.
-func kept(h http.Header) http.Header {
+// storedHeaders returns the headers of a request that are stored with the object that it creates.
+func storedHeaders(h http.Header) http.Header {
 	out := h.Clone()
 	maps.DeleteFunc(out, func(name string, _ []string) bool {
 		return !strings.HasPrefix(name, "X-Amz-Meta-") && !strings.HasPrefix(name, "X-Amz-Server-Side-Encryption")
