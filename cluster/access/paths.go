@@ -209,7 +209,7 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 		if err != nil {
 			return err
 		}
-		return denied(p.at, "%s has no right to remove rows of %s, which is stored there", r.User(), owners[protected].Table.FullName())
+		return denied(p.at, "%s has no privilege to remove rows of %s, which is stored there", r.User(), owners[protected].Table.FullName())
 	}
 	return nil
 }

@@ -171,7 +171,7 @@ func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 		}
 		for _, name := range names {
 			if !may(name, columns) {
-				return nil, diag.At(right.Span(), diag.Denied, "%s has no right to grant %s here", r.User(), name).
+				return nil, diag.At(right.Span(), diag.Denied, "%s has no privilege to grant %s here", r.User(), name).
 					WithHint("its owner may, an administrator, and who has the right WITH GRANT OPTION")
 			}
 			for _, to := range st.To {

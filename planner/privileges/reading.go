@@ -65,7 +65,7 @@ func (r *Set) Read(t *catalog.Table) (*Reading, error) {
 		g.shown = a.passes[Select]
 	}
 	if !g.shown.any() {
-		return nil, diag.Errorf(diag.Denied, "%s has no right to read %s", r.user, t.FullName()).WithHint("its owner or an administrator may GRANT SELECT")
+		return nil, diag.Errorf(diag.Denied, "%s has no privilege to read %s", r.user, t.FullName()).WithHint("its owner or an administrator may GRANT SELECT")
 	}
 	for i, rule := range seen {
 		if rule == nil {

@@ -133,7 +133,7 @@ func (c check) writes(name ast.QName, replace bool) error {
 		return err
 	}
 	if !c.r.May(Insert, t) {
-		return denied(name, "%s has no right to insert into %s", c.r.User(), t.FullName())
+		return denied(name, "%s has no privilege to insert into %s", c.r.User(), t.FullName())
 	}
 	if replace {
 		return c.removes(name)
@@ -148,7 +148,7 @@ func (c check) removes(name ast.QName) error {
 		return err
 	}
 	if !c.r.May(Delete, t) {
-		return denied(name, "%s has no right to remove rows of %s", c.r.User(), t.FullName())
+		return denied(name, "%s has no privilege to remove rows of %s", c.r.User(), t.FullName())
 	}
 	t = c.r.Original(t)
 	a := c.r.to(t)
@@ -204,7 +204,7 @@ func (c check) creates(name ast.QName, replace bool) error {
 		return err
 	}
 	if !c.r.MayCreate(db) {
-		return denied(name, "%s has no right to create tables and views in %s", c.r.User(), db.Name)
+		return denied(name, "%s has no privilege to create tables and views in %s", c.r.User(), db.Name)
 	}
 	if old := c.r.Whole().Table(database, name.Name()); replace && old != nil {
 		return c.changes(name, old)
