@@ -78,7 +78,8 @@ func compileCEL(source string, names []string, params []arrow.DataType, returns 
 	tree, issues := env.Compile(source)
 	if issues.Err() != nil {
 		first := issues.Errors()[0]
-		return nil, nil, diag.Errorf(diag.Syntax, "cel: line %d, column %d: %s", first.Location.Line(), first.Location.Column()+1, first.Message)
+		message := strings.TrimSuffix(first.Message, " (in container '')") // winnow uses no namespaces of CEL
+		return nil, nil, diag.Errorf(diag.Syntax, "cel: line %d, column %d: %s", first.Location.Line(), first.Location.Column()+1, message)
 	}
 	var value arrow.DataType
 	switch tree.OutputType().Kind() {
