@@ -15,7 +15,7 @@ stage style
 check go_style tool:staticcheck go_style 'gofmt, go vet and staticcheck'
 check script_style 'venv:lint tool:actionlint' script_style 'shellcheck, actionlint, ruff and mypy'
 check web_ui_style '' web_ui_style 'types and format of the web UI, and that its bundle is up to date'
-check size '' binary_size 'the size of the stripped binary'
+check size "$bin program:strip" '.ci/size "$winnow"' 'the size of the stripped binary'
 
 stage alone
 check readme '' .ci/integration/readme.sh "the README's two commands, the demo and go test, in a fresh copy of the tree"

@@ -12,7 +12,7 @@ from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
 INFO = "github.com/winnowdb/winnow/proto/buildinfo"
-FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", f"-ldflags=-s -w -X {INFO}.Version=1 -X {INFO}.Commit=0"]
+FLAGS = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-tags=grpcnotrace", f"-ldflags=-s -w -X {INFO}.Version=1 -X {INFO}.Commit=0"]
 
 
 def build(folder: Path, cache: Path | None) -> Path:

@@ -32,11 +32,6 @@ script_style() {
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }
 
-binary_size() {
-  go build -ldflags='-s -w' -o "$scratch/winnow" ./cmd/winnow
-  .ci/size "$scratch/winnow"
-}
-
 # The tests of a whole engine and of its servers are too slow with the race detector. Those of cluster/engine stand in for them.
 race() {
   local packages

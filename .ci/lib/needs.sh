@@ -16,7 +16,7 @@ declare -A python_packages=(
 # The Debian packages of programs. A program without an entry is in the package of its own name.
 declare -A debian_packages=(
   [ip]=iproute2 [javac]=default-jdk-headless [kadmin.local]='krb5-admin-server krb5-kdc krb5-user' [man]=man-db [mvn]=maven
-  [pdftoppm]=poppler-utils [qemu-aarch64]=qemu-user [soffice]=libreoffice-calc-nogui
+  [pdftoppm]=poppler-utils [qemu-aarch64]=qemu-user [soffice]=libreoffice-calc-nogui [strip]=binutils
 )
 
 digest() { sha256sum <<<"$*" | cut -c1-12; }
