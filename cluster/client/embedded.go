@@ -10,6 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
+	"github.com/winnowdb/winnow/planner/ast"
 )
 
 // Embedded is the Client of a coordinator in this process.
@@ -27,7 +28,7 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 	}
 	var values []expr.Expr
 	if params != nil {
-		if err := checkCount(coord.CountParams(st), params); err != nil {
+		if err := checkCount(ast.CountParams(st), params); err != nil {
 			return nil, err
 		}
 		if params, err = stdarrow.Import(params); err != nil {

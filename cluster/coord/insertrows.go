@@ -77,7 +77,7 @@ func forRows(q *ast.Query, params int) *ast.Query {
 		})
 	}
 	out := &ast.Query{Pos: q.Pos, Body: sel}
-	if CountParams(&ast.Insert{Query: out}) > 0 { // a subquery cannot use the rows
+	if ast.CountParams(&ast.Insert{Query: out}) > 0 { // a subquery cannot use the rows
 		return nil
 	}
 	inline := ast.QName{Pos: sel.Pos, Parts: []ast.Ident{{Pos: sel.Pos, Name: "inline"}}}

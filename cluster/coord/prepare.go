@@ -43,7 +43,7 @@ func (n *Conn) Prepare(ctx context.Context, sql string, values ...expr.Expr) (Pr
 
 // prepare is Prepare for a statement that is parsed.
 func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, values []expr.Expr) (Prepared, error) {
-	p := Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, CountParams(st))}
+	p := Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st))}
 	if len(values) == 0 {
 		values = make([]expr.Expr, len(p.Params))
 	}
@@ -57,29 +57,14 @@ func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, erro
 	if err != nil {
 		return Prepared{}, err
 	}
-	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, CountParams(st)), Acts: true}, nil
-}
-
-// CountParams returns the number of values that st needs for its ? marks. Those in the statement of a PREPARE get theirs from EXECUTE.
-func CountParams(st ast.Statement) int {
-	if _, ok := st.(*ast.Prepare); ok || st == nil {
-		return 0
-	}
-	params := 0
-	ast.Walk(st, func(node ast.Node) bool {
-		if p, ok := node.(*ast.Param); ok {
-			params = max(params, p.Index+1)
-		}
-		return true
-	})
-	return params
+	return Prepared{Schema: arrow.NewSchema(nil, nil), Params: make([]arrow.DataType, ast.CountParams(st)), Acts: true}, nil
 }
 
 // refuseStoredParams returns an error if st would store a ? in a definition. The ? would take its value from the statements that use the definition.
 func refuseStoredParams(st ast.Statement) error {
 	switch st.(type) {
 	case *ast.CreateView, *ast.AlterViewAs, *ast.CreateMacro, *ast.CreateFunction:
-		if CountParams(st) > 0 {
+		if ast.CountParams(st) > 0 {
 			return diag.At(st.Span(), diag.Unsupported, "a view, macro or function cannot have a ? parameter, because its text is stored").
 				WithHint("write the value as a literal")
 		}
@@ -121,7 +106,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 		p.Schema, p.Acts = execution.Schema(plan), false
 	case *ast.Show, *ast.Describe:
-		return p.takeSchema(n.Query(ctx, text))
+		return p.takeSchema(n.Query(ctx, text, values...))
 	case *ast.Explain:
 		if p.Schema, p.Acts = execution.LinesSchema("explain"), false; st.Mode == ast.ExplainIO {
 			p.Schema = execution.LinesSchema(costColumn)
@@ -132,7 +117,7 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 		}
 	case *ast.Execute:
 		if _, named, err := n.Session.Executed(st); err == nil { // else the error comes when it runs
-			return n.describe(ctx, text, named, make([]expr.Expr, CountParams(named)), p)
+			return n.describe(ctx, text, named, make([]expr.Expr, ast.CountParams(named)), p)
 		}
 	case *ast.Msck:
 		if !st.Repair {
@@ -165,7 +150,7 @@ func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Ex
 	if err != nil {
 		return nil, err
 	}
-	if n := CountParams(named); n != len(st.Args) {
+	if n := ast.CountParams(named); n != len(st.Args) {
 		return nil, diag.At(st.Span(), diag.Type, "%s has %d parameters, %d values are given", cmp.Or(st.Name.Name, "the statement"), n, len(st.Args))
 	}
 	given := s.params

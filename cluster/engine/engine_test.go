@@ -99,6 +99,12 @@ func TestStatements(t *testing.T) {
 		{"select lag(n, ?, 5) over (order by n) a from t", []any{1}, `{"a":5}`},
 		{"create view v as select ? a", []any{1}, "UNSUPPORTED: a view, macro or function cannot"},
 		{"select -0.05BD = ? a, 0L = ? b, 100L > ? c, 1L = ? d", []any{"-0.050", "000", "099.9", "1e0"}, `{"a":true,"b":true,"c":true,"d":true}`},
+		{
+			"select (9007199254740992, 1) = (?, 1) a, 9007199254740992 <=> ? b, case 9007199254740992 when ? then true else false end c, 9007199254740992 in (?, ?) d",
+			[]any{"9007199254740993", "+9007199254740993", "9.007199254740993E15", "9007199254740993", ""}, `{"a":false,"b":false,"c":false,"d":null}`,
+		},
+		{"create function f(x int) returns int language sql as 'x + ?'", nil, "UNSUPPORTED: function f: a stored definition cannot"},
+		{"describe select ? a", []any{1}, `{"col_name":"a"`},
 		{"select 1; select 2", nil, "SYNTAX"},
 		{"use default", nil, "UNSUPPORTED: this statement is refused"},
 		{"set winnow.dialect=athena", nil, "UNSUPPORTED: this statement is refused"},

@@ -35,6 +35,8 @@ type Literal struct {
 	// OnCast, if set, is called while an expression is built, with the type to which the literal is cast. It shows the type that a parameter
 	// without a value should have. It is not part of the value.
 	OnCast func(arrow.DataType)
+	// Param marks the value of a parameter, which the binder may convert where it would not convert a literal. It is not part of the value.
+	Param bool
 }
 
 // Call is a scalar function, operator or cast with bound arguments. A cast has the name CastName, and T is its target type.

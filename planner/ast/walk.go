@@ -22,6 +22,21 @@ func Walk(n Node, f func(Node) bool) {
 	}
 }
 
+// CountParams returns the number of values that st needs for its ? marks. Those in the statement of a PREPARE get theirs from EXECUTE.
+func CountParams(st Statement) int {
+	if _, ok := st.(*Prepare); ok || st == nil {
+		return 0
+	}
+	params := 0
+	Walk(st, func(node Node) bool {
+		if p, ok := node.(*Param); ok {
+			params = max(params, p.Index+1)
+		}
+		return true
+	})
+	return params
+}
+
 // TableNames returns the names of the tables that st reads or changes. A name can also be that of a CTE.
 func TableNames(st Statement) []QName {
 	var names []QName

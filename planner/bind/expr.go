@@ -288,11 +288,6 @@ func (b *binder) operator(op ast.Op, x, y expr.Expr, at diag.Span) (expr.Expr, e
 	m := build(at)
 	var e expr.Expr
 	switch op {
-	case ast.OpDistinct, ast.OpSame, ast.OpEq, ast.OpNe, ast.OpLt, ast.OpLe, ast.OpGt, ast.OpGe:
-		pair := b.exactParams([]expr.Expr{x, y})
-		x, y = pair[0], pair[1]
-	}
-	switch op {
 	case ast.OpConcat:
 		if c, ok := x.(*expr.Call); ok && c.Name == "concat" && c.At.Start == at.Start {
 			// a || b || c is one call, however long the chain.
@@ -377,7 +372,7 @@ func (p *exprContext) caseExpr(e *ast.Case) (expr.Expr, error) {
 			return nil, err
 		}
 		if operand != nil {
-			if cond, err = expr.NewCall(p.b.equality(operand), []expr.Expr{operand, cond}, w.Cond.Span()); err != nil {
+			if cond, err = expr.NewCall(p.b.equality(operand), exactParams([]expr.Expr{operand, cond}), w.Cond.Span()); err != nil {
 				return nil, err
 			}
 		}

@@ -8,17 +8,23 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	if e.Index >= len(p.b.env.Params) {
 		return nil, diag.At(e.Span(), diag.Type, "no value for parameter %d; %d are given", e.Index+1, len(p.b.env.Params))
 	}
-	if x := p.b.env.Params[e.Index]; x != nil {
+	switch x := p.b.env.Params[e.Index].(type) {
+	case nil:
+	case *expr.Literal:
+		value := *x
+		value.Param = true
+		return &value, nil
+	default:
 		return x, nil
 	}
 	unknown := expr.Null(datatype.Void)
@@ -28,31 +34,65 @@ func (p *exprContext) param(e *ast.Param) (expr.Expr, error) {
 	return unknown, nil
 }
 
-var plainNumber = lazyregexp.New(`^-?\d+(\.\d+)?$`)
+// ParseStored parses the text of a view or a macro. It refuses a ?, which would take its value from the statement that uses the definition.
+func (e *Env) ParseStored(d dialect.Dialect, text string) (ast.Statement, error) {
+	st, err := e.Parse(d, text)
+	if err == nil && ast.CountParams(st) > 0 {
+		return nil, diag.Errorf(diag.Unsupported, "a stored definition cannot have a ? parameter")
+	}
+	return st, err
+}
 
-// exactParams changes the operands of a comparison: if one is a decimal or a bigint, parameters that are numbers in strings become decimals. Hive
+// comparisons are the functions whose operands exactParams converts.
+var comparisons = []string{"=", "!=", "<>", "<", "<=", ">", ">=", "<=>", "in"}
+
+// Call is expr.Builder's, with exact comparisons of parameters.
+func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
+	if m.Err == nil && slices.Contains(comparisons, name) {
+		args = exactParams(args)
+	}
+	return m.Builder.Call(name, args...)
+}
+
+// exactParams returns the operands of a comparison. If one is a decimal or a bigint, parameters that are numbers in strings become decimals. Hive
 // compares a string and a number as doubles, which would match neighbouring values too. Clients in languages without decimals can only send strings.
-func (b *binder) exactParams(operands []expr.Expr) []expr.Expr {
+func exactParams(operands []expr.Expr) []expr.Expr {
 	exact := func(x expr.Expr) bool { return x.Type().ID() == arrow.INT64 || datatype.IsDecimal(x.Type()) }
-	otherText := func(x expr.Expr) bool { return datatype.IsText(x.Type()) && !slices.Contains(b.env.Params, x) }
-	if len(b.env.Params) == 0 || !slices.ContainsFunc(operands, exact) || slices.ContainsFunc(operands, otherText) {
+	if !slices.ContainsFunc(operands, exact) {
 		return operands
 	}
+	converted := slices.Clone(operands)
 	for i, x := range operands {
+		if !datatype.IsText(x.Type()) {
+			continue
+		}
 		param, ok := x.(*expr.Literal)
-		if !ok || !datatype.IsText(x.Type()) || expr.IsNull(x) || !slices.Contains(b.env.Params, x) {
-			continue
+		if !ok || !param.Param { // Hive's rules apply
+			return operands
 		}
-		text := param.Value.(*array.String).Value(0)
-		whole, fraction, _ := strings.Cut(strings.TrimLeft(text, "-0"), ".")
-		digits := max(len(whole)+len(fraction), 1)
-		if !plainNumber().MatchString(text) || digits > datatype.MaxPrecision {
-			continue
-		}
-		value, _ := datatype.ParseDecimal([]byte(text), digits, len(fraction))
-		if number, err := expr.NewLiteral(value, datatype.Decimal(digits, len(fraction)), param.At); err == nil {
-			operands[i] = number
+		if converted[i], ok = asDecimal(param); !ok {
+			return operands
 		}
 	}
-	return operands
+	return converted
+}
+
+// asDecimal returns the number in a string as a decimal with just its digits. A string without digits is NULL, as it is for a double. ok is false for
+// other strings, and for too many digits.
+func asDecimal(text *expr.Literal) (_ expr.Expr, ok bool) {
+	if expr.IsNull(text) {
+		return expr.Null(datatype.Void), true
+	}
+	s := strings.TrimSpace(text.Value.(*array.String).Value(0))
+	digits, scale, ok := decimalDigits(strings.TrimLeft(s, "+-"), false)
+	precision := max(len(digits), scale, 1)
+	if !ok || precision > datatype.MaxPrecision {
+		return nil, false
+	}
+	value, ok := datatype.ParseDecimal([]byte(s), precision, scale)
+	if !ok {
+		return expr.Null(datatype.Void), true
+	}
+	number, err := expr.NewLiteral(value, datatype.Decimal(precision, scale), text.At)
+	return number, err == nil
 }

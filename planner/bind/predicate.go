@@ -20,7 +20,7 @@ func (p *exprContext) between(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
-	in := m.within(p.b.exactParams(args))
+	in := m.within(args)
 	if _, constant := args[1].(*expr.Literal); !constant || expr.IsNull(args[1]) {
 		in = m.When(m.Call("isnull", args[1]), expr.Null(datatype.Bool), in)
 	}
@@ -38,7 +38,7 @@ func (p *exprContext) inRange(e *ast.Between) (expr.Expr, error) {
 		return nil, err
 	}
 	m := build(e.Span())
-	in := m.within(p.b.exactParams(args))
+	in := m.within(args)
 	return in, m.Err
 }
 
@@ -120,7 +120,6 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		args = p.b.exactParams(args)
 		if equal := p.b.equality(args[0]); equal != "=" {
 			any := make([]expr.Expr, len(e.List))
 			for i := range any {

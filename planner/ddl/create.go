@@ -14,6 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/timecolumn"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -25,6 +26,8 @@ const (
 	textOutput  = "org.apache.hadoop.hive.ql.io.HiveIgnoreKeyTextOutputFormat"
 	handlerNote = "winnow supports xlsx and gsheet, and Hive's names for the latter"
 )
+
+var hasDefault = lazyregexp.New(`(?i)\bdefault\b`)
 
 // CreateDatabase checks CREATE DATABASE. The default location is name.db in the warehouse.
 func (e *Env) CreateDatabase(st *ast.CreateDatabase) (catalog.Change, error) {
@@ -119,6 +122,11 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	}
 	if st.Format != nil {
 		e.warnDelimiters(st.Format)
+	}
+	for _, c := range st.Columns {
+		if hasDefault().MatchString(c.Constraints) {
+			e.Warn("the DEFAULT of " + c.Name.Name + " has no effect: an INSERT that leaves the column out writes NULL")
+		}
 	}
 	all := t.Properties()
 	isNew := func(key string) bool {

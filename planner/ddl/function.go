@@ -71,7 +71,7 @@ func (e *Env) functionBody(st *ast.CreateFunction, params []catalog.Column, retu
 		return funcs.CELCall(st.Class, datatype.Name(returns), names), nil
 	case "sql":
 		body := "cast((" + st.Class + ") as " + datatype.Name(returns) + ")"
-		if _, err := e.Bind.Parse(dialect.Hive, "select "+body); err != nil {
+		if _, err := e.Bind.ParseStored(dialect.Hive, "select "+body); err != nil {
 			return "", inCode(err)
 		}
 		return body, nil

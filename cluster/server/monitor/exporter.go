@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 const (
@@ -24,6 +27,11 @@ const (
 		"retryableStatusCodes": ["CANCELLED", "DEADLINE_EXCEEDED", "ABORTED", "OUT_OF_RANGE", "UNAVAILABLE", "DATA_LOSS"]}}]}`
 	// maxRetryBytes is the size of the largest request that gRPC retains for a retry.
 	maxRetryBytes = 64 << 20
+)
+
+var (
+	headerName  = lazyregexp.New(`^[0-9A-Za-z_.-]+$`)
+	headerValue = lazyregexp.New(`^[ -~]*$`)
 )
 
 // exporter sends spans to a collector over OTLP, in batches and in the background. Statements never wait for it: it drops spans if its queue is
@@ -57,6 +65,13 @@ func newExporter(ctx context.Context, env otelEnv, endpoint string, resource *re
 	}
 	name, list := lookup(exporterNames("HEADERS")...)
 	headers, ok := pairs(list)
+	for key, value := range headers {
+		// gRPC would refuse every export, with the header in its error.
+		if !headerName().MatchString(key) || !strings.HasSuffix(key, "-bin") && !headerValue().MatchString(value) {
+			delete(headers, key)
+			ok = false
+		}
+	}
 	if !ok {
 		env.invalid(name, "key=value,key=value")
 	}

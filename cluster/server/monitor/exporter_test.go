@@ -65,7 +65,7 @@ func TestExporterOptions(t *testing.T) {
 	defer server.Stop()
 	for name, value := range map[string]string{
 		"EXPORTER_OTLP_TRACES_ENDPOINT": "https://" + l.Addr().String(), "EXPORTER_OTLP_CERTIFICATE": ca, "EXPORTER_OTLP_COMPRESSION": "gzip",
-		"EXPORTER_OTLP_HEADERS": "api-key=other", "EXPORTER_OTLP_TRACES_HEADERS": "Api-Key = a%20b=", "EXPORTER_OTLP_TIMEOUT": "soon",
+		"EXPORTER_OTLP_HEADERS": "api-key=other", "EXPORTER_OTLP_TRACES_HEADERS": "Api-Key = a%20b=,Authorization: Basic eA==", "EXPORTER_OTLP_TIMEOUT": "soon",
 		"SERVICE_NAME": "logs", "RESOURCE_ATTRIBUTES": "team=web,service.name=other", "BSP_SCHEDULE_DELAY": "1",
 		"ATTRIBUTE_COUNT_LIMIT": "2", "ATTRIBUTE_VALUE_LENGTH_LIMIT": "9",
 	} {

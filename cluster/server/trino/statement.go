@@ -31,7 +31,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 		if a.text, a.statement, err = conn.Session.Executed(e); err != nil {
 			return a, nil, conn.Refuse(ctx, text, err)
 		}
-		if e.Name.Pos = (ast.Pos{}); len(e.Args) == 0 && coord.CountParams(a.statement) == 0 { // the places stay those in a.text
+		if e.Name.Pos = (ast.Pos{}); len(e.Args) == 0 && ast.CountParams(a.statement) == 0 { // the places stay those in a.text
 			text, st = a.text, a.statement
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"encoding/pem"
+	"errors"
 	"net/http"
 	"os"
 
@@ -27,6 +29,8 @@ func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ h
 		return nil, "", err
 	}
 	var key struct {
+		Type         string `json:"type"`
+		PrivateKey   string `json:"private_key"`
 		QuotaProject string `json:"quota_project_id"`
 	}
 	if creds.JSON != nil { // the metadata server has none
@@ -34,7 +38,43 @@ func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ h
 			return nil, "", err
 		}
 	}
-	return &oauth2.Transport{Base: base, Source: creds.TokenSource}, cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), key.QuotaProject), nil
+	if key.Type == string(google.ServiceAccount) {
+		if block, _ := pem.Decode([]byte(key.PrivateKey)); block == nil { // oauth2 would only fail with the first request, which is retried
+			return nil, "", errors.New("the file of the service account has no valid private_key")
+		}
+	}
+	return tokenTransport{base, creds.TokenSource}, cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), key.QuotaProject), nil
+}
+
+// tokenTransport adds an access token to each request. Unlike oauth2.Transport, it stops waiting for a token when the request is cancelled.
+type tokenTransport struct {
+	base   http.RoundTripper
+	tokens oauth2.TokenSource
+}
+
+func (t tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	var token *oauth2.Token
+	fetched := make(chan error, 1)
+	go func() { // ends within requestTimeout
+		var err error
+		token, err = t.tokens.Token()
+		fetched <- err
+	}()
+	var err error
+	select {
+	case err = <-fetched:
+	case <-req.Context().Done():
+		err = req.Context().Err()
+	}
+	if err != nil {
+		if req.Body != nil {
+			req.Body.Close() // as a RoundTripper must
+		}
+		return nil, err
+	}
+	req = req.Clone(req.Context())
+	token.SetAuthHeader(req)
+	return t.base.RoundTrip(req)
 }
 
 func findCredentials(ctx context.Context, file string) (*google.Credentials, error) {
