@@ -90,3 +90,10 @@ func TestExportAboveAnother(t *testing.T) {
 		t.Errorf("the warnings are %q", w)
 	}
 }
+
+func TestDefaultHasNoEffect(t *testing.T) {
+	w := processIn(t, t.TempDir()).warns("create table t (a int not null comment 'by default', b int default 5)")
+	if !strings.Contains(w, "DEFAULT of b has no effect") || strings.Contains(w, "DEFAULT of a") {
+		t.Errorf("the warnings are %q", w)
+	}
+}
