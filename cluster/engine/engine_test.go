@@ -103,6 +103,11 @@ func TestStatements(t *testing.T) {
 			"select (9007199254740992, 1) = (?, 1) a, 9007199254740992 <=> ? b, case 9007199254740992 when ? then true else false end c, 9007199254740992 in (?, ?) d",
 			[]any{"9007199254740993", "+9007199254740993", "9.007199254740993E15", "9007199254740993", ""}, `{"a":false,"b":false,"c":false,"d":null}`,
 		},
+		{
+			"select y in (?, ?) a, y in (0.10000000000000000002BD, 5L) b, n in (?, ?) c, n in (?, ?) d, y in (0.10000000000000000001BD, 5L) e " +
+				"from (select cast('0.10000000000000000001' as decimal(38,20)) y, 9007199254740992 n) t",
+			[]any{"0.10000000000000000002", 5, "9007199254740993", "abc", 9007199254740993, 1.5}, `{"a":false,"b":false,"c":null,"d":false,"e":true}`,
+		},
 		{"create function f(x int) returns int language sql as 'x + ?'", nil, "UNSUPPORTED: function f: a stored definition cannot"},
 		{"describe select ? a", []any{1}, `{"col_name":"a"`},
 		{"select 1; select 2", nil, "SYNTAX"},

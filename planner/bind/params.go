@@ -57,8 +57,7 @@ func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
 // exactParams returns the operands of a comparison. If one is a decimal or a bigint, parameters that are numbers in strings become decimals. Hive
 // compares a string and a number as doubles, which would match neighbouring values too. Clients in languages without decimals can only send strings.
 func exactParams(operands []expr.Expr) []expr.Expr {
-	exact := func(x expr.Expr) bool { return x.Type().ID() == arrow.INT64 || datatype.IsDecimal(x.Type()) }
-	if !slices.ContainsFunc(operands, exact) {
+	if !slices.ContainsFunc(operands, isExact) {
 		return operands
 	}
 	converted := slices.Clone(operands)
@@ -76,6 +75,9 @@ func exactParams(operands []expr.Expr) []expr.Expr {
 	}
 	return converted
 }
+
+// isExact reports whether x is a number with more digits than a double has.
+func isExact(x expr.Expr) bool { return x.Type().ID() == arrow.INT64 || datatype.IsDecimal(x.Type()) }
 
 // asDecimal returns the number in a string as a decimal with just its digits. A string without digits is NULL, as it is for a double. ok is false for
 // other strings, and for too many digits.

@@ -120,7 +120,11 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		if equal := p.b.equality(args[0]); equal != "=" {
+		equal := p.b.equality(args[0])
+		if equal == "=" {
+			in = m.Call("in", args...)
+		}
+		if equal != "=" || losesDigits(in, args) {
 			any := make([]expr.Expr, len(e.List))
 			for i := range any {
 				any[i] = m.Call(equal, args[0], args[i+1])
@@ -128,14 +132,35 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 			if in = any[0]; len(any) > 1 {
 				in = m.Call("or", any...)
 			}
-		} else {
-			in = m.Call("in", args...)
 		}
 	}
 	if e.Not {
 		in = m.Call("not", in)
 	}
 	return in, m.Err
+}
+
+// losesDigits reports whether the call in compares an exact number, args[0], with an exact number or a parameter of its list in a common type that has
+// fewer digits. One double or one large number in the list would then make the others match their neighbours.
+func losesDigits(in expr.Expr, args []expr.Expr) bool {
+	call, ok := in.(*expr.Call)
+	if !ok || len(args) < 3 || !isExact(args[0]) {
+		return false
+	}
+	own, _ := args[0].Type().(*arrow.Decimal128Type)
+	switch common := call.Args[0].Type().(type) {
+	case *arrow.Float32Type, *arrow.Float64Type:
+	case *arrow.Decimal128Type:
+		if own == nil || common.Scale >= own.Scale {
+			return false
+		}
+	default:
+		return false
+	}
+	return slices.ContainsFunc(args[1:], func(x expr.Expr) bool {
+		l, ok := x.(*expr.Literal)
+		return isExact(x) || ok && l.Param
+	})
 }
 
 func (p *exprContext) like(e *ast.Like) (expr.Expr, error) {
