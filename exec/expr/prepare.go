@@ -45,7 +45,8 @@ func prepared(e Expr) Expr {
 	return list[0]
 }
 
-// Prepare replaces the expressions of lists by copies that take less work to evaluate, and in which equal parts are one. Columns are equal if their Index is.
+// Prepare replaces the expressions of lists by copies that take less work to evaluate, and in which equal parts are one.
+// Columns are equal if their index and type are.
 func Prepare(lists ...[]Expr) {
 	p := preparer{first: map[string]Expr{}, number: map[Expr]int{}, repeats: map[Expr]*repeats{}, paths: map[Expr][]*Call{}}
 	used := map[Expr]bool{}
@@ -116,7 +117,7 @@ func (p *preparer) describe(e Expr) string {
 	var encoded []Expr
 	switch e := e.(type) {
 	case *Column:
-		return "column " + strconv.Itoa(e.Index)
+		return "column " + strconv.Itoa(e.Index) + " " + datatype.Name(e.T)
 	case *Literal:
 		id, encoded = []byte("literal"), []Expr{e}
 	case *Call:

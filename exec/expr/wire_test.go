@@ -97,6 +97,17 @@ func FuzzFromProto(f *testing.F) {
 		}
 		f.Add(b)
 	}
+	// This message gives column 0 two types.
+	known, err := NewCall("=", []Expr{n, n}, diag.Span{})
+	if err != nil {
+		f.Fatal(err)
+	}
+	twice := &Case{T: datatype.String, Else: s, Whens: []When{{known, &Column{Index: n.Index, T: datatype.String}}}}
+	b, err := proto.Marshal(ToProto(twice))
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var p winnowpb.Expr
 		if proto.Unmarshal(b, &p) != nil {
