@@ -1,6 +1,8 @@
 package funcs
 
 import (
+	"bytes"
+	"math"
 	"slices"
 	"sync"
 
@@ -39,7 +41,9 @@ func bindIn(args []Arg) (Bound, error) {
 	casts := castsTo(t, len(args))
 	if datatype.IsText(args[0].Type) && !datatype.IsText(t) {
 		casts[0] = nil
-		if s.convert, err = CastKernel(args[0].Type, t); err != nil {
+		if t.ID() == arrow.INT64 {
+			s.convert = wholeNumbers
+		} else if s.convert, err = CastKernel(args[0].Type, t); err != nil {
 			return Bound{}, err
 		}
 	}
@@ -65,7 +69,7 @@ func inType(args []Arg) (arrow.DataType, error) {
 		other = other || !datatype.IsText(a.Type) && !isVoid(a.Type)
 	}
 	switch {
-	case whole:
+	case whole, datatype.IsText(first) && areBigints(args[1:]):
 		return datatype.BigInt, nil // exactly, as = does
 	case datatype.IsText(first) && text && other:
 		return datatype.String, nil
@@ -78,6 +82,31 @@ func inType(args []Arg) (arrow.DataType, error) {
 		}
 	}
 	return t, nil
+}
+
+// areBigints reports whether all values are integers or NULL, and at least one is a bigint.
+func areBigints(args []Arg) bool {
+	return slices.ContainsFunc(args, func(a Arg) bool { return a.Type.ID() == arrow.INT64 }) &&
+		!slices.ContainsFunc(args, func(a Arg) bool { return !datatype.IsInteger(a.Type) && !isVoid(a.Type) })
+}
+
+// wholeNumbers converts texts to the bigints that they equal. It is NULL for a text such as 1.5, which a cast would truncate.
+func wholeNumbers(c *Ctx, args []Vec, n int) (arrow.Array, error) {
+	o, texts := newFixed[int64](c, datatype.BigInt, n, args[0]), bytesOf(args[0])
+	for i := range n {
+		if o.null(i) {
+			continue
+		}
+		text := texts.at(i)
+		if v, ok := datatype.ParseInt(text, false); ok && bytes.IndexByte(text, '.') < 0 {
+			o.vals[i] = v
+		} else if d, ok := datatype.ParseDouble(text); ok && d == math.Trunc(d) && math.Abs(d) < 1<<63 {
+			o.vals[i] = int64(d)
+		} else {
+			o.setNull(i)
+		}
+	}
+	return o.finish(), nil
 }
 
 // isWholeText reports whether a is an integer, or constant text that writes one.

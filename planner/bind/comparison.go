@@ -146,8 +146,8 @@ func (b *binder) watched(e *ast.Literal, x expr.Expr) expr.Expr {
 		if !b.compared[e] {
 			return
 		}
-		if datatype.IsNumeric(lit.Type()) && datatype.IsText(t) { // the rule for a date and a number
-			b.warn(fmt.Sprintf("the number %s is compared with a date as a string: write a date such as '2024-03-17', in quotes", e.Text))
+		if datatype.IsNumeric(lit.Type()) && datatype.IsText(t) { // the rule for a date and a number, and for a list of strings and numbers
+			b.warn(fmt.Sprintf("the number %s is compared as a string: write it in quotes, and a date as '2024-03-17'", e.Text))
 			return
 		}
 		if datatype.Equal(lit.Type(), datatype.Bool) && datatype.Equal(t, datatype.Double) { // the rule for a string and a boolean

@@ -225,6 +225,12 @@ func (k *keyFilter) injected(ctx context.Context) (*catalog.Table, error) {
 // flipped are the operators that mean the same with their sides exchanged.
 var flipped = map[string]string{"=": "=", "in": "in", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
+// comparesTextAsNumber reports whether call compares a string with numbers. Many strings equal the same number, such as 7, 07 and 7.0.
+func comparesTextAsNumber(call *expr.Call) bool {
+	return slices.ContainsFunc(call.Args, func(a expr.Expr) bool { return datatype.IsText(a.Type()) }) &&
+		slices.ContainsFunc(call.Args, func(a expr.Expr) bool { return datatype.IsNumeric(a.Type()) })
+}
+
 // asked returns t with the simple conditions on its partition columns, if it is in a catalog elsewhere, which may find partitions by them.
 func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table, error) {
 	if t.Catalog == "" {
@@ -233,7 +239,7 @@ func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table
 	var list []catalog.KeyCondition
 	for _, cond := range expr.Conjuncts(k.conds...) {
 		call, ok := cond.(*expr.Call)
-		if !ok || flipped[call.Name] == "" {
+		if !ok || flipped[call.Name] == "" || comparesTextAsNumber(call) {
 			continue
 		}
 		for i, column := range t.Partition {
@@ -271,6 +277,9 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 	var out []string
 	for _, a := range slices.Concat(call.Args[:at], call.Args[at+1:]) {
 		if len(expr.Columns(a)) > 0 || expr.IsVolatile(a) {
+			return nil, nil
+		}
+		if datatype.IsText(call.Args[at].Type()) && datatype.IsFloating(a.Type()) { // id IN (5) compares doubles, and does not name the value 5.0
 			return nil, nil
 		}
 		v, err := expr.EvalConst(k.context(ctx), a)

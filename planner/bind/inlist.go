@@ -1,0 +1,113 @@
+package bind
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// inList binds x IN (a, b), where x is a value or a row.
+func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
+	m := build(e.Span())
+	var any []expr.Expr
+	if t, ok := e.X.(*ast.Tuple); ok {
+		x, err := p.exprs(t.Items)
+		if err != nil {
+			return nil, err
+		}
+		for _, item := range e.List {
+			y, ok := rowItems(item)
+			if !ok || len(y) != len(x) {
+				return nil, diag.At(item.Span(), diag.Type, "IN compares with %d values", len(x))
+			}
+			vals, err := p.exprs(y)
+			if err != nil {
+				return nil, err
+			}
+			any = append(any, p.b.allEqual(m, x, vals))
+		}
+	} else {
+		args, err := p.exprs(append([]ast.Expr{e.X}, e.List...))
+		if err != nil {
+			return nil, err
+		}
+		any = m.memberships(p.b.equality(args[0]), args[0], args[1:])
+	}
+	in := any[0]
+	if len(any) > 1 {
+		in = m.Call("or", any...)
+	}
+	if e.Not {
+		in = m.Call("not", in)
+	}
+	return in, m.Err
+}
+
+// memberships returns conditions whose OR is x IN (list). equal is the name of = for x.
+func (m *exprBuilder) memberships(equal string, x expr.Expr, list []expr.Expr) (any []expr.Expr) {
+	if equal != "=" {
+		for _, item := range list {
+			any = append(any, m.Call(equal, x, item))
+		}
+		return any
+	}
+	for _, group := range splitList(x, list) {
+		name := "in"
+		if len(group) == 1 && isTextColumnForBigint(x, group[0]) {
+			name = "="
+		}
+		any = append(any, m.Call(name, append([]expr.Expr{x}, group...)...))
+	}
+	return any
+}
+
+// splitList splits an IN list by the type in which x is compared with each item, if the common type of all items could round numbers. One double
+// or one large number would otherwise make the other items match their neighbours.
+func splitList(x expr.Expr, list []expr.Expr) (groups [][]expr.Expr) {
+	if expr.IsVolatile(x) || !rounds(inType(x, list...)) {
+		return [][]expr.Expr{list}
+	}
+	index := map[string]int{} // of a group, by the name of its type
+	for _, item := range list {
+		name := ""
+		if t := inType(x, item); t != nil {
+			name = datatype.Name(t)
+		}
+		i, ok := index[name]
+		if alone := isTextColumnForBigint(x, item); alone || !ok {
+			i, groups = len(groups), append(groups, nil)
+			if !alone {
+				index[name] = i
+			}
+		}
+		groups[i] = append(groups[i], item)
+	}
+	return groups
+}
+
+// inType returns the type in which x IN (list) compares, or nil if there is none.
+func inType(x expr.Expr, list ...expr.Expr) arrow.DataType {
+	bound, err := funcs.FindScalar("in").Bind(expr.Args(exactParams(append([]expr.Expr{x}, list...))))
+	if err != nil || len(bound.Casts) < 2 { // the call itself reports the error
+		return nil
+	}
+	return bound.Casts[1]
+}
+
+// rounds reports whether a common type may have fewer digits than the numbers that are converted to it.
+func rounds(t arrow.DataType) bool {
+	if d, ok := t.(*arrow.Decimal128Type); ok {
+		return d.Precision == datatype.MaxPrecision
+	}
+	return t != nil && datatype.IsFloating(t)
+}
+
+// isTextColumnForBigint reports whether x is a bigint and item a string that is not constant. Only = compares those exactly.
+func isTextColumnForBigint(x, item expr.Expr) bool {
+	_, constant := item.(*expr.Literal)
+	return !constant && x.Type().ID() == arrow.INT64 && datatype.IsText(item.Type())
+}
