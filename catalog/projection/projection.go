@@ -242,7 +242,7 @@ func (c column) injected() values {
 			return strings.Split(list[1:], injectedSeparator), nil
 		}
 		return nil, diag.Errorf(diag.Denied, "the values of partition column %s are not known: the query must name them", c.name).
-			WithHint("write a condition %s = … or %s in (…)", c.name, c.name)
+			WithHint("write a condition %s = … or %s in (…), with strings in quotes", c.name, c.name)
 	}
 }
 

@@ -319,13 +319,20 @@ func compareExact(c *Ctx, op string, number, text Vec, n int) (arrow.Array, erro
 
 // orderExact returns -1, 0 or 1 as v is less than, equal to or greater than the number that text writes.
 func orderExact(v int64, text []byte) (int, bool) {
-	if !bytes.ContainsAny(text, ".eE") {
-		if w, ok := datatype.ParseInt(text, false); ok {
-			return order(v, w), true
-		}
+	if w, ok := parseWhole(text); ok {
+		return order(v, w), true
 	}
 	d, ok := datatype.ParseDouble(text)
 	return order(datatype.FloatKey(float64(v)), datatype.FloatKey(d)), ok
+}
+
+// parseWhole parses a text that writes a bigint with all its digits, such as 12 or 12.00.
+func parseWhole(text []byte) (int64, bool) {
+	whole, fraction, _ := bytes.Cut(datatype.TrimBlanks(text), []byte{'.'})
+	if len(whole) == 0 || len(bytes.TrimLeft(fraction, "0")) > 0 {
+		return 0, false
+	}
+	return datatype.ParseInt(whole, true)
 }
 
 func order(a, b int64) int {

@@ -1,7 +1,6 @@
 package funcs
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"sync"
@@ -98,7 +97,7 @@ func wholeNumbers(c *Ctx, args []Vec, n int) (arrow.Array, error) {
 			continue
 		}
 		text := texts.at(i)
-		if v, ok := datatype.ParseInt(text, false); ok && bytes.IndexByte(text, '.') < 0 {
+		if v, ok := parseWhole(text); ok {
 			o.vals[i] = v
 		} else if d, ok := datatype.ParseDouble(text); ok && d == math.Trunc(d) && math.Abs(d) < 1<<63 {
 			o.vals[i] = int64(d)
@@ -118,12 +117,7 @@ func isWholeText(a Arg) bool {
 	if !ok || s.IsNull(0) {
 		return isVoid(a.Type)
 	}
-	for _, c := range []byte(s.Value(0)) {
-		if c == '.' {
-			return false
-		}
-	}
-	_, ok = datatype.ParseInt([]byte(s.Value(0)), false)
+	_, ok = parseWhole([]byte(s.Value(0)))
 	return ok
 }
 

@@ -35,6 +35,11 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
+		for i, item := range args[1:] {
+			if isTextColumnForBigint(args[0], item) { // unless it is constant after all, so that a long list stays one lookup
+				args[i+1] = expr.Fold(item, p.b.env.Session)
+			}
+		}
 		any = m.memberships(p.b.equality(args[0]), args[0], args[1:])
 	}
 	in := any[0]
