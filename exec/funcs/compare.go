@@ -3,6 +3,7 @@ package funcs
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -323,6 +324,9 @@ func orderExact(v int64, text []byte) (int, bool) {
 		return order(v, w), true
 	}
 	d, ok := datatype.ParseDouble(text)
+	if math.Abs(d) >= 1<<63 { // beyond every bigint, although the largest one rounds to the same double
+		return -int(math.Copysign(1, d)), ok
+	}
 	return order(datatype.FloatKey(float64(v)), datatype.FloatKey(d)), ok
 }
 
