@@ -16,12 +16,12 @@ import (
 // TestInListEqualsComparisons checks that an IN list of numbers with mixed types finds the rows that the OR of its comparisons finds.
 func TestInListEqualsComparisons(t *testing.T) {
 	dir := t.TempDir()
-	values := "0.1 1 01 1.00 1.5 5 9007199254740992 9007199254740993 9007199254740993.00 1.00000000000000000001 9223372036854775808 abc"
+	values := "0.1 1 01 1.00 1.5 5 9007199254740992 9007199254740993 9007199254740993.00 1.00000000000000000001 9223372036854775806 9223372036854775808 abc"
 	enginetest.Write(t, dir, txtar.File{Name: "t/a", Data: []byte(strings.ReplaceAll(values, " ", "\n"))})
 	conn := enginetest.Connect(t, dir)
 	enginetest.SortedRows(t, conn, "create external table t (s string) location '"+dir+"/t'")
 	numbers := strings.Fields("1 5 5L 9223372036854775807 9007199254740993 9007199254740992 0.1 1.5 1.5e0 1.00000000000000000001BD null")
-	texts := strings.Fields("'9007199254740993' '9007199254740993.0' concat('900719925474099',3) '' '1.5' 'abc' s")
+	texts := strings.Fields("'9223372036854775808' '9007199254740993' '9007199254740993.0' concat('900719925474099',3) '' '1.5' 'abc' s")
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, typ := range []string{"string", "int", "bigint", "float", "double", "decimal(10,2)", "decimal(38,20)"} {
 		items := numbers

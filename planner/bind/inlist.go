@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"math"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -36,8 +38,8 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 			return nil, err
 		}
 		for i, item := range args[1:] {
-			if isTextColumnForBigint(args[0], item) { // unless it is constant after all, so that a long list stays one lookup
-				args[i+1] = expr.Fold(item, p.b.env.Session)
+			if args[0].Type().ID() == arrow.INT64 && datatype.IsText(item.Type()) {
+				args[i+1] = p.textForBigint(item)
 			}
 		}
 		any = m.memberships(p.b.equality(args[0]), args[0], args[1:])
@@ -50,6 +52,22 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 		in = m.Call("not", in)
 	}
 	return in, m.Err
+}
+
+// textForBigint returns a string of a list in which a bigint is looked up. A computed constant is folded, so that a long list stays one lookup.
+// A number beyond the range of bigint becomes a decimal, because as a double it would equal the largest bigints.
+func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
+	item = expr.Fold(item, p.b.env.Session)
+	text, constant := item.(*expr.Literal)
+	if !constant || expr.IsNull(text) {
+		return item
+	}
+	if d, _ := datatype.ParseDouble([]byte(text.Value.ValueStr(0))); math.Abs(d) >= 1<<63 {
+		if number, ok := asDecimal(text); ok && !expr.IsNull(number) {
+			return number
+		}
+	}
+	return item
 }
 
 // memberships returns conditions whose OR is x IN (list). equal is the name of = for x.
