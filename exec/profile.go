@@ -40,7 +40,7 @@ func (c *profiled) Next(ctx context.Context) (rec arrow.Record, err error) {
 	if c.ended {
 		return nil, io.EOF
 	}
-	if ctx.Err() != nil {
+	if c.env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	outer, start := c.timer.children, c.env.Machine.Now()

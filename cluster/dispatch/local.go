@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,8 +16,8 @@ import (
 // cluster.
 type InProcess struct{ Base op.Env }
 
-// Run runs the task; w does not matter.
-func (r InProcess) Run(ctx context.Context, _ member.Worker, t *winnowpb.Task, q *Local, emit worker.Emit) (*winnowpb.Stats, error) {
+// Run runs the task. The root task, for which w is the zero value, takes no slot, since it waits for all others.
+func (r InProcess) Run(ctx context.Context, w member.Worker, t *winnowpb.Task, q *Local, emit worker.Emit) (*winnowpb.Stats, error) {
 	b, err := proto.Marshal(t)
 	if err != nil {
 		return nil, diag.Errorf(diag.Internal, "encode task: %w", err)
@@ -27,12 +26,13 @@ func (r InProcess) Run(ctx context.Context, _ member.Worker, t *winnowpb.Task, q
 	if err := proto.Unmarshal(b, task); err != nil {
 		return nil, diag.Errorf(diag.Internal, "decode task: %w", err)
 	}
+	if w == (member.Worker{}) {
+		r.Base.Slots = nil
+	}
 	env, err := worker.NewEnv(ctx, r.Base, task, q.Inputs, q.Shared, q.Budget)
 	if err != nil {
 		return nil, err
 	}
-	start := time.Now()
 	err = worker.Run(ctx, env, emit)
-	env.Counters.Add(&winnowpb.Stats{CpuNanos: int64(time.Since(start)), Splits: int64(len(task.Splits))})
 	return env.Counters.Snapshot(), err
 }

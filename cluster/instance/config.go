@@ -22,7 +22,7 @@ type Config struct {
 	Memory string
 	// SpillDir is the folder for spilled rows. The default is the system's folder for temporary files.
 	SpillDir string
-	// Slots is the number of tasks of a query that run at once. The default is the number of CPUs.
+	// Slots is the number of tasks that run at once, over all queries. The default is the number of CPUs.
 	Slots int
 	// TimeZone is the time zone of new sessions, such as "Europe/Berlin". The default is UTC.
 	TimeZone string

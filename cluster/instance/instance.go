@@ -39,6 +39,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -68,7 +69,7 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache) op.Env {
 	return op.Env{
 		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: c.AllowTransform,
-		CPUSlots: &op.CPUSlots{}, Memory: op.NewBudget(QueriesMemory()), Cache: cache,
+		CPUSlots: &op.CPUSlots{}, Slots: slots.NewPool(c.TaskSlots()), Memory: op.NewBudget(QueriesMemory()), Cache: cache,
 	}
 }
 

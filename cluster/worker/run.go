@@ -26,15 +26,24 @@ import (
 // Emit receives one batch of a task's output for a partition. It calls Retain to keep the batch.
 type Emit func(partition uint32, rec arrow.Record) error
 
-// Run runs env.Task to its end and hands its output to emit. A panic becomes an INTERNAL error.
+// Run runs env.Task to its end and hands its output to emit. It first waits for env.Slot, and counts the time for which it held the slot as
+// CPU time. A panic becomes an INTERNAL error.
 func Run(ctx context.Context, env *op.Env, emit Emit) (err error) {
+	start := time.Now()
 	defer func() {
-		env.Counters.Add(&winnowpb.Stats{PeakMemory: env.Budget.Peak()})
+		took := env.Slot.Release()
+		if env.Slot == nil {
+			took = time.Since(start)
+		}
+		env.Counters.Add(&winnowpb.Stats{PeakMemory: env.Budget.Peak(), CpuNanos: int64(took), Splits: int64(len(env.Task.Splits))})
 		if r := recover(); r != nil {
 			err = diag.Errorf(diag.Internal, "task %d of stage %d: %v\n%s", env.Task.Index, env.Task.Stage.Id, r, debug.Stack())
 		}
 	}()
 	if err := env.Machine.Fault("task.start"); err != nil {
+		return err
+	}
+	if err := env.Slot.Acquire(ctx); err != nil {
 		return err
 	}
 	ctx = settings.NewContext(ctx, env.Task.Session.GetSettings())
@@ -119,6 +128,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	env := base
 	env.Task, env.Inputs, env.Shared, env.Budget = task, inputs, shared, budget
 	env.Counters = op.NewCounters()
+	env.Slot = base.Slots.Slot(task.Session.User, task.QueryId)
 	if task.BatchRows > 0 {
 		env.BatchRows = int(task.BatchRows)
 	}

@@ -114,7 +114,6 @@ func (s *Server) Run(task *winnowpb.Task, stream winnowpb.WorkerService_RunServe
 	if err != nil {
 		return stream.Send(done(0, nil, err))
 	}
-	start := time.Now()
 	var sent int64
 	err = Run(ctx, env, func(partition uint32, rec arrow.Record) error {
 		if err := env.Budget.CheckSent(rec); err != nil {
@@ -125,7 +124,6 @@ func (s *Server) Run(task *winnowpb.Task, stream winnowpb.WorkerService_RunServe
 			return stream.Send(&winnowpb.RunReply{Kind: &winnowpb.RunReply_Batch{Batch: b}})
 		})
 	})
-	env.Counters.Add(&winnowpb.Stats{CpuNanos: int64(time.Since(start)), Splits: int64(len(task.Splits))})
 	return stream.Send(done(sent, env.Counters.Snapshot(), err))
 }
 

@@ -8,7 +8,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Budget is the memory in bytes that the tasks of one query may use in one process. Blocking operators take from it as they grow. They
@@ -71,7 +73,7 @@ type Shared struct {
 }
 
 type entry struct {
-	once  sync.Once
+	done  chan struct{} // closed when value and err are set
 	value any
 	err   error
 }
@@ -79,24 +81,37 @@ type entry struct {
 // NewShared returns an empty Shared.
 func NewShared() *Shared { return &Shared{m: map[any]*entry{}, pools: map[any]*sync.Pool{}} }
 
-// Do returns the value of key. The first caller makes it while others wait. If that fails, all of them get the error, and the next caller
-// tries again.
-func (s *Shared) Do(key any, make func() (any, error)) (any, error) {
+// Do returns the value of key. The first caller makes it while others wait without their slots. If that fails, all of them get the error, and
+// the next caller tries again.
+func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, error) {
 	s.mu.Lock()
-	e := s.m[key]
-	if e == nil {
-		e = &entry{}
+	e, found := s.m[key]
+	if !found {
+		e = &entry{done: make(chan struct{})}
 		s.m[key] = e
 	}
 	s.mu.Unlock()
-	e.once.Do(func() { e.value, e.err = make() })
-	if e.err != nil {
-		s.mu.Lock()
-		if s.m[key] == e {
-			delete(s.m, key)
-		}
-		s.mu.Unlock()
+	if found {
+		slot.Without(func() { <-e.done })
+		return e.value, e.err
 	}
+	defer func() {
+		caught := recover()
+		if d, ok := caught.(*diag.Error); ok {
+			e.err = d
+		} else if caught != nil {
+			e.err = diag.Errorf(diag.Internal, "another task of the query failed: %v", caught)
+		}
+		if e.err != nil {
+			s.mu.Lock()
+			delete(s.m, key)
+			s.mu.Unlock()
+		}
+		if close(e.done); caught != nil {
+			panic(caught)
+		}
+	}()
+	e.value, e.err = build()
 	return e.value, e.err
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/funcs"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -57,6 +58,10 @@ type Env struct {
 	Shared *Shared
 	// CPUSlots counts the busy cores of this process, over all tasks.
 	CPUSlots *CPUSlots
+	// Slots is the pool of this process. With nil, tasks need no slot.
+	Slots *slots.Pool
+	// Slot is the task's claim on Slots. Operators yield it in long loops, and wait without it.
+	Slot *slots.Slot
 	// BatchRows is the number of rows that a batch should have.
 	BatchRows int
 	// AllowTransform lists the commands that TRANSFORM may run. "*" allows any, nil none.

@@ -64,9 +64,9 @@ func (j *join) shareRight(ctx context.Context) error {
 		}
 		return s, err
 	}
-	made, err := j.env.Shared.Do(sharedKey{j.node}, read)
+	made, err := j.env.Shared.Do(j.env.Slot, sharedKey{j.node}, read)
 	for ctx.Err() == nil && cancelled(err) { // the task that was reading was cancelled, so read here
-		made, err = j.env.Shared.Do(sharedKey{j.node}, read)
+		made, err = j.env.Shared.Do(j.env.Slot, sharedKey{j.node}, read)
 	}
 	if err != nil || j.chunks != nil {
 		return err

@@ -129,6 +129,7 @@ func (t *transform) start(ctx context.Context) error {
 		return diag.Errorf(diag.NotFound, "the command %q does not start: %w", strings.Join(t.pb.Command, " "), err)
 	}
 	t.cmd, t.stop = cmd, stop
+	t.Env.Slot.Pin()
 	t.wg.Go(func() { // ends with the input, or when the command stops reading
 		t.fed = t.feed(ctx, in)
 		if err := in.Close(); t.fed == nil && err != nil && !brokenPipe(err) {
@@ -276,6 +277,7 @@ func (t *transform) record(b []*array.StringBuilder, n int) (arrow.Record, error
 func (t *transform) finish(ctx context.Context) error {
 	t.wg.Wait()
 	err := t.cmd.Wait()
+	t.Env.Slot.Unpin()
 	t.stop()
 	if t.fed != nil {
 		return t.fed
@@ -295,6 +297,7 @@ func (t *transform) Close() error {
 		t.stop() // kills the command and stops reading the input
 		t.wg.Wait()
 		t.cmd.Wait() // it was killed, so its exit status means nothing
+		t.Env.Slot.Unpin()
 	}
 	return t.Unary.Input.Close()
 }

@@ -58,8 +58,8 @@ func noticesKeys(spec *winnowpb.Scan) bool {
 }
 
 // share makes c count what it reads and writes together with the other tasks of the query.
-func (c *columnCache) share(shared *op.Shared) error {
-	used, err := shared.Do(usedKey{}, func() (any, error) { return new(atomic.Int64), nil })
+func (c *columnCache) share(env *op.Env) error {
+	used, err := env.Shared.Do(env.Slot, usedKey{}, func() (any, error) { return new(atomic.Int64), nil })
 	if err == nil {
 		c.used = used.(*atomic.Int64)
 	}

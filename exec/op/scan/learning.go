@@ -42,7 +42,7 @@ func (s *scan) openCaches() error {
 	if s.caching == nil {
 		return nil
 	}
-	missed, err := s.env.Shared.Do(missedKey{s.spec.ScanId}, func() (any, error) { return new(atomic.Bool), nil })
+	missed, err := s.env.Shared.Do(s.env.Slot, missedKey{s.spec.ScanId}, func() (any, error) { return new(atomic.Bool), nil })
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (s *scan) openCaches() error {
 	if err := s.summaries.open(s); err != nil {
 		return err
 	}
-	return s.cache.share(s.env.Shared)
+	return s.cache.share(s.env)
 }
 
 // noteMiss is called for a file or a batch without a matching row.

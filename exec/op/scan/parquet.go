@@ -362,7 +362,7 @@ func (p *parquetScan) footer(src parquet.Source, rng *winnowpb.FileRange) (*parq
 		f, err := parquet.Open(rng.Path, src, rng.Size)
 		return f, err
 	}
-	f, err := p.env.Shared.Do(parquetKey{rng.Path, rng.Etag}, open)
+	f, err := p.env.Shared.Do(p.env.Slot, parquetKey{rng.Path, rng.Etag}, open)
 	if err != nil {
 		return nil, err
 	}

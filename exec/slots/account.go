@@ -1,0 +1,100 @@
+package slots
+
+import "time"
+
+// keepIdle is how long an account is kept after its last task. It bridges the pauses between the tasks of a query, and between the queries of a
+// user.
+const keepIdle = 10 * time.Second
+
+// account has the slot time of a user, or of one query of a user.
+type account struct {
+	used    time.Duration // on the scale of its group's floor
+	open    int           // tasks between Acquire and Release
+	waiting int           // those of them that wait for a slot
+	closed  time.Duration // when its last task ended
+
+	queries group   // of a user
+	tasks   []*Slot // of a query: those that wait, in their order
+}
+
+// group has the accounts that compete with each other: all users, or the queries of one user.
+//
+// No account counts as having used less than the floor, and a new one begins there, so idleness earns nothing. The floor follows the account that
+// has used most at a fixed distance, so old use is forgotten. It also rises whenever any account is charged, by half of an equal share, so a steady
+// stream of new accounts cannot starve an old one.
+type group struct {
+	accounts map[string]*account
+	floor    time.Duration
+	active   int        // accounts with open tasks
+	queue    []*account // accounts with waiting tasks, in the order of their arrival
+}
+
+// open counts a new task of the account called name, and returns the account.
+func (g *group) open(name string, now time.Duration) *account {
+	a := g.accounts[name]
+	if a == nil || a.expired(now) {
+		if g.accounts == nil {
+			g.accounts = map[string]*account{}
+		}
+		a = &account{used: g.floor}
+		g.accounts[name] = a
+	}
+	if a.open++; a.open == 1 {
+		g.active++
+	}
+	return a
+}
+
+// close counts the end of a task of a.
+func (g *group) close(a *account, now time.Duration) {
+	if a.open--; a.open == 0 {
+		g.active--
+		a.closed = now
+	}
+}
+
+func (a *account) expired(now time.Duration) bool { return a.open == 0 && now-a.closed > keepIdle }
+
+// sweep removes the expired accounts of g and below it.
+func (g *group) sweep(now time.Duration) {
+	for name, a := range g.accounts {
+		if a.expired(now) {
+			delete(g.accounts, name)
+		} else {
+			a.queries.sweep(now)
+		}
+	}
+}
+
+// charge adds slot time to a. window is the most by which an account can be above the floor.
+func (g *group) charge(a *account, took, window time.Duration) {
+	a.used = max(a.used, g.floor) + took
+	g.floor = max(g.floor+took/time.Duration(2*g.active), a.used-window)
+}
+
+// lead returns how much more a has used than b.
+func (g *group) lead(a, b *account) time.Duration { return max(a.used, g.floor) - max(b.used, g.floor) }
+
+// enqueue counts a task of a that begins to wait.
+func (g *group) enqueue(a *account) {
+	if a.waiting++; a.waiting == 1 {
+		g.queue = append(g.queue, a)
+	}
+}
+
+// dequeue counts a task of a that waits no longer.
+func (g *group) dequeue(a *account) {
+	if a.waiting--; a.waiting == 0 {
+		g.queue = remove(g.queue, a)
+	}
+}
+
+// least returns the waiting account that has used least, and of equal ones the first; nil if none waits.
+func (g *group) least() (best *account) {
+	for _, a := range g.queue {
+		if best == nil || g.lead(best, a) > 0 {
+			best = a
+		}
+	}
+	return best
+}

@@ -1,0 +1,199 @@
+// Package slots shares the cores of a process between the tasks of all queries. A task computes only while it holds a slot. The next slot goes to
+// the user, and then the query, that has had the least slot time, and a long task gives its slot up between batches. The package does not
+// decide which statements run or where their tasks go.
+//
+// Read Slot first, then Pool.
+package slots
+
+import (
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// quantum is how much more slot time a task's user or query must have had than that of a waiting task before it yields. Equals thus take
+	// long turns.
+	quantum = 50 * time.Millisecond
+	// headStart is the longest that a new user or query has all slots to itself before it shares them with long ones.
+	headStart = 500 * time.Millisecond
+	// checkEvery is how often a task compares itself with the waiting ones while no new one arrives.
+	checkEvery = time.Millisecond
+	// grace is how long a task that waits keeps its slot. Most reads return sooner, and should not send the task to the end of the queue.
+	grace = time.Millisecond
+	// pinnedGrace is grace for a pinned slot.
+	pinnedGrace = time.Second
+)
+
+// Pool has the slots of a process. Several goroutines may use it. A nil Pool has no limit and no spare cores.
+type Pool struct {
+	size, cores int
+	start       time.Time
+
+	waiting  atomic.Int32  // tasks in the queues; changed under mu
+	arrivals atomic.Uint64 // tasks that have ever entered a queue; changed under mu
+
+	mu       sync.Mutex
+	users    group
+	holders  []*Slot
+	borrowed int           // spare cores in use
+	charged  time.Duration // when the holders were last charged
+	swept    time.Duration // when idle accounts were last removed
+	timer    *time.Timer   // takes the slots of holders that wait
+	due      time.Duration // when the timer fires; 0: it is not set
+}
+
+// NewPool returns a pool of size slots.
+func NewPool(size int) *Pool {
+	return &Pool{size: max(1, size), cores: min(runtime.GOMAXPROCS(0), runtime.NumCPU()), start: time.Now()}
+}
+
+// Load returns the number of slots that are held, and of tasks that wait for one.
+func (p *Pool) Load() (busy, waiting int) {
+	if p == nil {
+		return 0, 0
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.holders), int(p.waiting.Load())
+}
+
+// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine calls
+// Return after each piece of work, and borrows again for the next.
+func (p *Pool) Borrow() bool {
+	if p == nil || p.waiting.Load() > 0 {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.holders)+p.borrowed >= p.cores {
+		return false
+	}
+	p.borrowed++
+	return true
+}
+
+// Return ends a successful Borrow.
+func (p *Pool) Return() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.borrowed--
+}
+
+func (p *Pool) now() time.Duration { return time.Since(p.start) }
+
+// charge adds the time since its last call to the accounts of the holders. It comes before every decision and every change of the holders.
+func (p *Pool) charge() {
+	now := p.now()
+	took, window := now-p.charged, headStart*time.Duration(p.size)
+	p.charged = now
+	for _, s := range p.holders {
+		s.held += took
+		p.users.charge(s.user, took, window)
+		s.user.queries.charge(s.query, took, window)
+	}
+}
+
+// enqueue makes s wait for a slot. Tasks that have begun come before new ones of their query, since they hold memory.
+func (p *Pool) enqueue(s *Slot) {
+	if s.began {
+		s.query.tasks = slices.Insert(s.query.tasks, 0, s)
+	} else {
+		s.query.tasks = append(s.query.tasks, s)
+	}
+	s.granted = make(chan struct{})
+	p.users.enqueue(s.user)
+	s.user.queries.enqueue(s.query)
+	p.waiting.Add(1)
+	p.arrivals.Add(1)
+}
+
+// dequeue ends the wait of s, with or without a slot.
+func (p *Pool) dequeue(s *Slot) {
+	s.query.tasks = remove(s.query.tasks, s)
+	p.users.dequeue(s.user)
+	s.user.queries.dequeue(s.query)
+	p.waiting.Add(-1)
+	close(s.granted)
+	s.granted = nil
+}
+
+// next returns the task that gets the next slot; nil if none waits.
+func (p *Pool) next() *Slot {
+	user := p.users.least()
+	if user == nil {
+		return nil
+	}
+	return user.queries.least().tasks[0]
+}
+
+// outranked reports whether the holder s should yield to the next task.
+func (p *Pool) outranked(s *Slot) bool {
+	switch next := p.next(); {
+	case next == nil:
+		return false
+	case next.user != s.user && p.users.lead(s.user, next.user) > quantum:
+		return true
+	}
+	// Another query of the same user need not wait for the turn of a different user.
+	query := s.user.queries.least()
+	return query != nil && s.user.queries.lead(s.query, query) > quantum
+}
+
+// take takes the slot from s, if it has one.
+func (p *Pool) take(s *Slot) {
+	if s.holds {
+		s.holds, p.holders = false, remove(p.holders, s)
+	}
+}
+
+// grant gives the free slots to the next tasks. If others still wait, it takes the slots of holders whose grace is over.
+func (p *Pool) grant() {
+	for p.waiting.Load() > 0 && (len(p.holders) < p.size || p.takeUnused()) {
+		s := p.next()
+		p.dequeue(s)
+		s.holds, s.began, p.holders = true, true, append(p.holders, s)
+	}
+}
+
+// takeUnused takes the slot of one holder that has waited in Without for longer than its grace, and reports whether there was one. Otherwise it
+// sets the timer for the first one whose grace will end.
+func (p *Pool) takeUnused() bool {
+	for _, s := range p.holders {
+		if s.waits == 0 {
+			continue
+		}
+		if s.graceEnds <= p.charged {
+			p.take(s)
+			return true
+		}
+		p.wakeAt(s.graceEnds)
+	}
+	return false
+}
+
+// wakeAt makes sure that grant is called at the time due, or before it.
+func (p *Pool) wakeAt(due time.Duration) {
+	if p.due != 0 && p.due <= due {
+		return
+	}
+	if p.due = due; p.timer != nil {
+		p.timer.Reset(due - p.now())
+		return
+	}
+	p.timer = time.AfterFunc(due-p.now(), func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.due = 0
+		p.charge()
+		p.grant()
+	})
+}
+
+// remove returns list without x, in the same order.
+func remove[T comparable](list []T, x T) []T {
+	i := slices.Index(list, x)
+	return slices.Delete(list, i, i+1)
+}

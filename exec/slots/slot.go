@@ -1,0 +1,173 @@
+package slots
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// Slot is the claim of one task on a Pool. Between Acquire and Release the task holds a slot, except within Yield and Without. All methods may be
+// called on a nil Slot, which never waits. One goroutine uses a Slot at a time, unless it is pinned.
+//
+// When the task's context ends, Yield and Without return without a slot. The task notices the end as it does elsewhere.
+type Slot struct {
+	pool              *Pool
+	userName, queryID string
+
+	pins    atomic.Int32
+	seen    uint64        // the pool's arrivals at the last check of Yield
+	checked time.Duration // the time of that check
+
+	// These are guarded by the pool's mutex.
+	ctx         context.Context
+	user, query *account // nil before Acquire and after Release
+	holds       bool
+	began       bool          // it has had a slot
+	granted     chan struct{} // closed when it leaves the queue; nil: it is not in the queue
+	waits       int           // calls of Without that are under way
+	graceEnds   time.Duration // while waits > 0: when it loses its slot to a waiting task
+	held        time.Duration
+}
+
+// Slot returns the claim of a task of a query. It has no slot yet.
+func (p *Pool) Slot(user, query string) *Slot {
+	if p == nil {
+		return nil
+	}
+	return &Slot{pool: p, userName: user, queryID: query}
+}
+
+// Acquire waits for the task's first slot. It returns the cause if ctx ends first. Release must follow in either case.
+func (s *Slot) Acquire(ctx context.Context) error {
+	if s == nil {
+		return nil
+	}
+	p := s.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.charge()
+	if p.charged-p.swept > keepIdle {
+		p.swept = p.charged
+		p.users.sweep(p.charged)
+	}
+	s.ctx, s.user = ctx, p.users.open(s.userName, p.charged)
+	s.query = s.user.queries.open(s.queryID, p.charged)
+	s.await()
+	return context.Cause(ctx)
+}
+
+// await returns when s holds a slot or its context has ended. The pool is locked and charged; it is unlocked meanwhile.
+func (s *Slot) await() {
+	p := s.pool
+	if s.granted == nil {
+		p.enqueue(s)
+	}
+	granted := s.granted
+	if p.grant(); s.holds {
+		return
+	}
+	p.mu.Unlock()
+	select {
+	case <-granted:
+	case <-s.ctx.Done():
+	}
+	p.mu.Lock()
+	if s.granted == granted {
+		p.dequeue(s)
+	}
+}
+
+// Release ends the task, and returns how long it has held a slot.
+func (s *Slot) Release() time.Duration {
+	if s == nil {
+		return 0
+	}
+	p := s.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.user != nil {
+		p.charge()
+		p.take(s)
+		p.users.close(s.user, p.charged)
+		s.user.queries.close(s.query, p.charged)
+		s.user, s.query = nil, nil
+		p.grant()
+	}
+	return s.held
+}
+
+// Yield lets a task run first whose user or query has had much less slot time. Every long loop calls it about once in a millisecond. It costs one
+// atomic load if no task waits.
+func (s *Slot) Yield() {
+	if s != nil && s.pool.waiting.Load() > 0 {
+		s.yield()
+	}
+}
+
+func (s *Slot) yield() {
+	if s.pins.Load() > 0 {
+		return
+	}
+	p := s.pool
+	now, arrivals := p.now(), p.arrivals.Load()
+	if arrivals == s.seen && now-s.checked < checkEvery {
+		return
+	}
+	s.seen, s.checked = arrivals, now
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.charge(); s.holds && s.waits == 0 && p.outranked(s) {
+		p.take(s)
+		s.await()
+	}
+}
+
+// Without calls wait, which may block on a store, the network or another task. If that takes more than a moment, the slot goes to a task that
+// needs it, and Without waits for a slot again before it returns. Calls may be nested.
+func (s *Slot) Without(wait func()) {
+	if s != nil {
+		s.beginWait()
+		defer s.endWait()
+	}
+	wait()
+}
+
+func (s *Slot) beginWait() {
+	p := s.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.waits++; s.waits > 1 {
+		return
+	}
+	if s.graceEnds = p.now() + grace; s.pins.Load() > 0 {
+		s.graceEnds += pinnedGrace
+	}
+	if s.holds && p.waiting.Load() > 0 {
+		p.wakeAt(s.graceEnds)
+	}
+}
+
+func (s *Slot) endWait() {
+	p := s.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s.waits--; s.waits == 0 && !s.holds && s.user != nil {
+		p.charge()
+		s.await()
+	}
+}
+
+// Pin makes the task keep its slot until Unpin, because a child process works in its place: Yield does nothing, and Without gives the slot up only
+// after a second. Until then other goroutines of the task may use s too.
+func (s *Slot) Pin() {
+	if s != nil {
+		s.pins.Add(1)
+	}
+}
+
+// Unpin ends a Pin.
+func (s *Slot) Unpin() {
+	if s != nil {
+		s.pins.Add(-1)
+	}
+}
