@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -41,9 +41,9 @@ func TestScanAhead(t *testing.T) {
 		{"limit", data, "", 5, 5, ""},
 		{"cut", data[:len(data)-4], "", 0, -1, diag.BadFile},
 	} {
-		for _, cores := range []*op.CPUSlots{nil, {}} {
+		for _, cores := range []*slots.Pool{nil, slots.NewPool(1)} {
 			w := newScanWorld(t)
-			w.env.CPUSlots = cores
+			w.env.Slots = cores
 			n := scanOf("lines", nil, "line string")
 			n.GetScan().Limit = c.limit
 			rows, err := w.read(n, w.file("a.gz", c.data))
@@ -61,11 +61,11 @@ func TestScanAhead(t *testing.T) {
 }
 
 // idle reports whether exactly as many cores can be taken as there are. It takes them.
-func idle(c *op.CPUSlots) bool {
-	for range runtime.GOMAXPROCS(0) {
-		if !c.TryAcquire() {
+func idle(c *slots.Pool) bool {
+	for range min(runtime.GOMAXPROCS(0), runtime.NumCPU()) {
+		if !c.Borrow() {
 			return false
 		}
 	}
-	return !c.TryAcquire()
+	return !c.Borrow()
 }

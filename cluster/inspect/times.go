@@ -208,7 +208,7 @@ func readColumns(ctx context.Context, set *connectors.Set, t *catalog.Table, col
 		spec.Columns, node.Schema = append(spec.Columns, &winnowpb.ScanColumn{Index: uint32(i)}), append(node.Schema, spec.DataColumns[i])
 	}
 	rows, err := scan.New(&op.Env{
-		Mem: memory.DefaultAllocator, Machine: sys.Host(""), Set: set, Counters: op.NewCounters(), CPUSlots: &op.CPUSlots{},
+		Mem: memory.DefaultAllocator, Machine: sys.Host(""), Set: set, Counters: op.NewCounters(),
 		Task: &winnowpb.Task{Splits: []*winnowpb.Split{{Files: []*winnowpb.FileRange{f}}}},
 	}, node)
 	if err != nil {

@@ -69,7 +69,7 @@ func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, 
 func (c Config) base(m *sys.Machine, set *connectors.Set, cache *diskcache.Cache) op.Env {
 	return op.Env{
 		Mem: vec.UninitializedAllocator{}, Machine: m, Set: set, BatchRows: 16 << 10, AllowTransform: c.AllowTransform,
-		CPUSlots: &op.CPUSlots{}, Slots: slots.NewPool(c.TaskSlots()), Memory: op.NewBudget(QueriesMemory()), Cache: cache,
+		Slots: slots.NewPool(c.TaskSlots()), Memory: op.NewBudget(QueriesMemory()), Cache: cache,
 	}
 }
 

@@ -55,7 +55,7 @@ func (n *Node) ended(s *history.Statement) {
 func (n *Node) metricsHandler() http.Handler {
 	from := monitor.Node{
 		Members: n.gossip, Memory: n.engine.Base.Memory, Outside: n.engine.Machine.Outside, Slots: n.cfg.Engine.TaskSlots(), Version: n.cfg.Version,
-		Cache: n.engine.Base.Cache,
+		Cache: n.engine.Base.Cache, Pool: n.engine.Base.Slots,
 	}
 	if n.cfg.Role != member.RoleWorker {
 		from.Coordinator = n.engine.Coord

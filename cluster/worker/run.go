@@ -138,7 +138,14 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	env.Mem = shared.Allocator(base.Mem)
 	quota := budget.Quota(env.Mem)
 	env.Funcs = &funcs.Ctx{
-		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index), Open: env.Set.Open,
+		Context: ctx, Mem: quota, Quota: quota, Session: session, Task: int(task.Index),
+		Open: func(ctx context.Context, path string) (r io.ReadCloser, size int64, err error) {
+			r, err = env.Slot.Open(func() (io.ReadCloser, error) {
+				r, size, err = env.Set.Open(ctx, path)
+				return r, err
+			})
+			return r, size, err
+		},
 		Warn: func(text string) { env.Counters.Add(&winnowpb.Stats{Warnings: []string{text}}) },
 	}
 	return &env, nil

@@ -160,7 +160,7 @@ type BatchMapper struct {
 // Map returns the next batch that f returns for rows of the input. It skips batches without rows.
 func (p *BatchMapper) Map(ctx context.Context, f func(arrow.Record) (arrow.Record, error)) (out arrow.Record, err error) {
 	for {
-		if ctx.Err() != nil {
+		if p.Env.Slot.Yield(); ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
 		if p.rec == nil {

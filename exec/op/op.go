@@ -56,9 +56,7 @@ type Env struct {
 	Counters *Counters
 	// Shared has the data that the tasks of the query share in this process, such as the hash table of a broadcast join.
 	Shared *Shared
-	// CPUSlots counts the busy cores of this process, over all tasks.
-	CPUSlots *CPUSlots
-	// Slots is the pool of this process. With nil, tasks need no slot.
+	// Slots is the pool of this process. With nil, tasks need no slot, and no scan decompresses ahead.
 	Slots *slots.Pool
 	// Slot is the task's claim on Slots. Operators yield it in long loops, and wait without it.
 	Slot *slots.Slot

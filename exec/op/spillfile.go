@@ -70,6 +70,7 @@ func SpillError(err error) error {
 
 // Write appends rec. The caller still owns rec.
 func (r *SpillFile) Write(rec arrow.Record) error {
+	r.env.Slot.Yield()
 	if err := r.env.Machine.Fault("spill.write"); err != nil {
 		return SpillError(err)
 	}
@@ -109,7 +110,7 @@ func (r *SpillFile) Schema() *arrow.Schema { return r.schema }
 
 // Next returns the batches in the order they were written. No batch may be written after the first call.
 func (r *SpillFile) Next(ctx context.Context) (arrow.Record, error) {
-	if err := ctx.Err(); err != nil {
+	if r.env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if r.reader == nil {

@@ -13,8 +13,9 @@ type account struct {
 	waiting int           // those of them that wait for a slot
 	closed  time.Duration // when its last task ended
 
-	queries group   // of a user
-	tasks   []*Slot // of a query: those that wait, in their order
+	queries group         // of a user
+	total   time.Duration // of a query: all its slot time
+	tasks   []*Slot       // of a query: those that wait, in their order
 }
 
 // group has the accounts that compete with each other: all users, or the queries of one user.

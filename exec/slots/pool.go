@@ -34,6 +34,7 @@ type Pool struct {
 
 	waiting  atomic.Int32  // tasks in the queues; changed under mu
 	arrivals atomic.Uint64 // tasks that have ever entered a queue; changed under mu
+	demand   atomic.Int32  // waiting, and holders beyond size; changed under mu
 
 	mu       sync.Mutex
 	users    group
@@ -57,11 +58,11 @@ func (p *Pool) Load() (busy, waiting int) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.holders), int(p.waiting.Load())
+	return min(p.size, len(p.holders)), int(p.waiting.Load())
 }
 
-// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine calls
-// Return after each piece of work, and borrows again for the next.
+// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine asks
+// Crowded after each piece of work, and ends with Return.
 func (p *Pool) Borrow() bool {
 	if p == nil || p.waiting.Load() > 0 {
 		return false
@@ -73,6 +74,13 @@ func (p *Pool) Borrow() bool {
 	}
 	p.borrowed++
 	return true
+}
+
+// Crowded reports whether tasks need the borrowed cores.
+func (p *Pool) Crowded() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.waiting.Load() > 0 || len(p.holders)+p.borrowed > p.cores
 }
 
 // Return ends a successful Borrow.
@@ -91,6 +99,7 @@ func (p *Pool) charge() {
 	p.charged = now
 	for _, s := range p.holders {
 		s.held += took
+		s.query.total += took
 		p.users.charge(s.user, took, window)
 		s.user.queries.charge(s.query, took, window)
 	}
@@ -107,6 +116,7 @@ func (p *Pool) enqueue(s *Slot) {
 	p.users.enqueue(s.user)
 	s.user.queries.enqueue(s.query)
 	p.waiting.Add(1)
+	p.noteDemand()
 	p.arrivals.Add(1)
 }
 
@@ -116,9 +126,12 @@ func (p *Pool) dequeue(s *Slot) {
 	p.users.dequeue(s.user)
 	s.user.queries.dequeue(s.query)
 	p.waiting.Add(-1)
+	p.noteDemand()
 	close(s.granted)
 	s.granted = nil
 }
+
+func (p *Pool) noteDemand() { p.demand.Store(p.waiting.Load() + int32(max(0, len(p.holders)-p.size))) }
 
 // next returns the task that gets the next slot; nil if none waits.
 func (p *Pool) next() *Slot {
@@ -129,12 +142,22 @@ func (p *Pool) next() *Slot {
 	return user.queries.least().tasks[0]
 }
 
-// outranked reports whether the holder s should yield to the next task.
-func (p *Pool) outranked(s *Slot) bool {
+// outranks reports whether the user of a, or within one user its query, has had much less slot time than that of b.
+func (p *Pool) outranks(a, b *Slot) bool {
+	if a.user != b.user {
+		return p.users.lead(b.user, a.user) > quantum
+	}
+	return a.user.queries.lead(b.query, a.query) > quantum
+}
+
+// mustYield reports whether the holder s has to give its slot up.
+func (p *Pool) mustYield(s *Slot) bool {
 	switch next := p.next(); {
+	case len(p.holders) > p.size: // see overtaker
+		return !s.short()
 	case next == nil:
 		return false
-	case next.user != s.user && p.users.lead(s.user, next.user) > quantum:
+	case p.outranks(next, s):
 		return true
 	}
 	// Another query of the same user need not wait for the turn of a different user.
@@ -142,19 +165,51 @@ func (p *Pool) outranked(s *Slot) bool {
 	return query != nil && s.user.queries.lead(s.query, query) > quantum
 }
 
+// overtaker returns a waiting task that may begin before the holder whose slot it gets has come to its next Yield; nil if there is none. Some steps
+// cannot be divided, such as a sort in memory, and a short query should not wait for them.
+func (p *Pool) overtaker() *Slot {
+	for _, user := range p.users.queue {
+		for _, query := range user.queries.queue {
+			if s := query.tasks[0]; s.short() && p.mayOvertake(s) {
+				return s
+			}
+		}
+	}
+	return nil
+}
+
+// mayOvertake reports whether enough long holders will yield to s and to the tasks that have overtaken them before.
+func (p *Pool) mayOvertake(s *Slot) bool {
+	losers := 0
+	for _, h := range p.holders {
+		if !h.short() && h.pins.Load() == 0 && p.outranks(s, h) {
+			losers++
+		}
+	}
+	return len(p.holders) < p.size+min(p.size, losers)
+}
+
 // take takes the slot from s, if it has one.
 func (p *Pool) take(s *Slot) {
 	if s.holds {
 		s.holds, p.holders = false, remove(p.holders, s)
+		p.noteDemand()
 	}
 }
 
-// grant gives the free slots to the next tasks. If others still wait, it takes the slots of holders whose grace is over.
+// grant gives slots to waiting tasks: free ones, those of holders whose grace is over, and those that holders are about to yield.
 func (p *Pool) grant() {
-	for p.waiting.Load() > 0 && (len(p.holders) < p.size || p.takeUnused()) {
-		s := p.next()
-		p.dequeue(s)
+	for p.waiting.Load() > 0 {
+		var s *Slot
+		if len(p.holders) < p.size {
+			s = p.next()
+		} else if p.takeUnused() {
+			continue
+		} else if s = p.overtaker(); s == nil {
+			return
+		}
 		s.holds, s.began, p.holders = true, true, append(p.holders, s)
+		p.dequeue(s)
 	}
 }
 

@@ -99,7 +99,7 @@ func (s *Slot) Release() time.Duration {
 // Yield lets a task run first whose user or query has had much less slot time. Every long loop calls it about once in a millisecond. It costs one
 // atomic load if no task waits.
 func (s *Slot) Yield() {
-	if s != nil && s.pool.waiting.Load() > 0 {
+	if s != nil && s.pool.demand.Load() > 0 {
 		s.yield()
 	}
 }
@@ -116,11 +116,20 @@ func (s *Slot) yield() {
 	s.seen, s.checked = arrivals, now
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.charge(); s.holds && s.waits == 0 && p.outranked(s) {
+	s.giveWay()
+}
+
+// giveWay gives the slot up and waits for another one, if s must. The pool is locked.
+func (s *Slot) giveWay() {
+	p := s.pool
+	if p.charge(); s.holds && s.waits == 0 && p.mustYield(s) {
 		p.take(s)
 		s.await()
 	}
 }
+
+// short reports whether the query of s has had no more than a quantum in all.
+func (s *Slot) short() bool { return s.query.total <= quantum }
 
 // Without calls wait, which may block on a store, the network or another task. If that takes more than a moment, the slot goes to a task that
 // needs it, and Without waits for a slot again before it returns. Calls may be nested.
@@ -160,8 +169,13 @@ func (s *Slot) endWait() {
 // Pin makes the task keep its slot until Unpin, because a child process works in its place: Yield does nothing, and Without gives the slot up only
 // after a second. Until then other goroutines of the task may use s too.
 func (s *Slot) Pin() {
-	if s != nil {
-		s.pins.Add(1)
+	if s == nil {
+		return
+	}
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	if s.pins.Add(1) == 1 {
+		s.giveWay() // a task may have overtaken it
 	}
 }
 

@@ -6,10 +6,11 @@ import (
 	"sync"
 )
 
-// Cores reports whether a core is idle; see op.CPUSlots.
+// Cores lends idle cores; see slots.Pool.
 type Cores interface {
-	TryAcquire() bool
-	Release()
+	Borrow() bool
+	Crowded() bool
+	Return()
 }
 
 // splitter divides a compressed file into blocks that can be decompressed independently.
@@ -138,19 +139,21 @@ func (r *blocks) fill() {
 		}
 	}
 	for range len(r.queue) - 1 {
-		if r.cores == nil || !r.cores.TryAcquire() {
+		if r.cores == nil || !r.cores.Borrow() {
 			return
 		}
 		r.helpers.Add(1)
-		go r.help() // ends when every block of the queue is taken
+		go r.help() // ends when every block of the queue is taken, or a task needs the core
 	}
 }
 
 func (r *blocks) help() {
 	defer r.helpers.Done()
-	defer r.cores.Release()
+	defer r.cores.Return()
 	for b := r.untaken(); b != nil; b = r.untaken() {
-		b.run()
+		if b.run(); r.cores.Crowded() {
+			return
+		}
 	}
 }
 

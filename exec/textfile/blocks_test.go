@@ -15,7 +15,7 @@ import (
 // idle has so many idle cores, and counts how often one was taken.
 type idle struct{ free, taken atomic.Int32 }
 
-func (c *idle) TryAcquire() bool {
+func (c *idle) Borrow() bool {
 	if c.free.Add(-1) < 0 {
 		c.free.Add(1)
 		return false
@@ -24,7 +24,9 @@ func (c *idle) TryAcquire() bool {
 	return true
 }
 
-func (c *idle) Release() { c.free.Add(1) }
+func (c *idle) Crowded() bool { return c.taken.Load()%3 == 0 }
+
+func (c *idle) Return() { c.free.Add(1) }
 
 func cores(n int32) *idle {
 	c := &idle{}

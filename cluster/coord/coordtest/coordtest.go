@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/local"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // New returns a coordinator that runs tasks in this process, over local files and an empty warehouse. Its batches are small, so that results of
@@ -32,7 +33,7 @@ func New(t testing.TB, change ...func(*coord.Config)) (c *coord.Coordinator, m *
 	files := local.New(m)
 	set := &connectors.Set{Stores: map[string]connectors.Store{"": files, "file": files}}
 	kept := diskcache.NewDefault(filepath.Join(t.TempDir(), "cache"), 64<<20, time.Now)
-	base := op.Env{Cache: kept, Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, CPUSlots: &op.CPUSlots{}}
+	base := op.Env{Cache: kept, Mem: memory.DefaultAllocator, Machine: m, Set: set, BatchRows: 1000, Slots: slots.NewPool(2)}
 	cfg := coord.Config{
 		Source: source, Schedules: source, Warehouse: warehouse, Version: "test",
 		Cluster: execution.Cluster{

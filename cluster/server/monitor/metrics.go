@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/client/breaker"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
@@ -42,6 +43,7 @@ type Node struct {
 	Cache       *diskcache.Cache // nil: none
 	Outside     *breaker.Services
 	Slots       int
+	Pool        *slots.Pool
 	Version     string
 }
 
@@ -113,7 +115,9 @@ var (
 	workersWanted   = gauge("winnow_workers_wanted", "Workers whose slots would hold all tasks that run or wait.")
 	reports         = gauge("winnow_reports", "Scheduled queries whose last run has failed, or that are late.", "state")
 	nodes           = gauge("winnow_nodes", "Nodes that this one sees, by role and state.", "role", "state")
-	slots           = gauge("winnow_slots", "Tasks that this node runs at once.")
+	slotsAll        = gauge("winnow_slots", "Tasks that this node runs at once.")
+	slotsBusy       = gauge("winnow_slots_busy", "Slots of this node that tasks hold.")
+	tasksWaiting    = gauge("winnow_tasks_waiting", "Tasks that wait for a slot of this node.")
 	memoryUsed      = gauge("winnow_memory_used_bytes", "Memory that the operators of all queries hold on this node.")
 	memoryLimit     = gauge("winnow_memory_limit_bytes", "Memory that they may hold before they spill.")
 	cacheUsed       = gauge("winnow_cache_used_bytes", "Size of the cache on the disk of this node.")
@@ -136,7 +140,10 @@ func (n Node) Collect(out chan<- prometheus.Metric) {
 		send(prometheus.GaugeValue, desc, v, labels...)
 	}
 	now(buildInfo, 1, n.Version)
-	now(slots, float64(n.Slots))
+	now(slotsAll, float64(n.Slots))
+	busy, waiting := n.Pool.Load()
+	now(slotsBusy, float64(busy))
+	now(tasksWaiting, float64(waiting))
 	now(memoryUsed, float64(n.Memory.Used()))
 	now(memoryLimit, float64(n.Memory.Limit()))
 	now(cacheUsed, float64(n.Cache.Size()))

@@ -224,7 +224,7 @@ func (a *aggregate) Next(ctx context.Context) (arrow.Record, error) {
 // read adds rows to the table until there are groups to return.
 func (a *aggregate) read(ctx context.Context) error {
 	for a.reader == nil {
-		if ctx.Err() != nil {
+		if a.Env.Slot.Yield(); ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		rec, err := a.nextRows(ctx)

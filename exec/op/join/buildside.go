@@ -75,7 +75,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 // indexOf returns the index of a lookup. It returns the base index if a value of the lookup cannot be computed for some row: that is an error
 // only if the residual needs the value too.
 func (b *buildSide) indexOf(env *op.Env, id indexID, l *lookup) (*index, error) {
-	b.mu.Lock()
+	env.Slot.Without(b.mu.Lock)
 	defer b.mu.Unlock()
 	if x := b.indexes[id]; x != nil {
 		return x, nil
@@ -97,7 +97,7 @@ func badValue(err error) bool { return err != nil && diag.KindOf(err) == diag.Ba
 
 // masksOf returns the nullMasks of the rows for a lookup.
 func (b *buildSide) masksOf(env *op.Env, number int, l *lookup) (masks []uint8, err error) {
-	b.mu.Lock()
+	env.Slot.Without(b.mu.Lock)
 	defer b.mu.Unlock()
 	if b.masks[number] == nil {
 		b.masks[number], err = nullMasks(env, l.maybe.right, b.rec)

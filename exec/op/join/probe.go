@@ -143,7 +143,7 @@ func (p *probe) addPasses(number int, l *lookup) error {
 
 // next returns the next output batch, or nil if the candidates made none.
 func (p *probe) next(ctx context.Context) (arrow.Record, error) {
-	if ctx.Err() != nil {
+	if p.j.env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if p.rec == nil {

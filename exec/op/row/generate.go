@@ -63,7 +63,7 @@ func (g *generate) Next(ctx context.Context) (arrow.Record, error) {
 		}
 		g.made, g.at = rec, 0
 	}
-	if ctx.Err() != nil {
+	if g.Env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	to := min(g.at+g.step, g.made.NumRows())

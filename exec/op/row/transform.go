@@ -111,6 +111,7 @@ func delimiter(format map[string]string) byte {
 const waitDelay = 5 * time.Second
 
 func (t *transform) start(ctx context.Context) error {
+	t.Env.Slot.Pin()
 	ctx, stop := context.WithCancel(ctx)
 	cmd := exec.CommandContext(ctx, t.pb.Command[0], t.pb.Command[1:]...)
 	ownGroup(cmd)
@@ -126,10 +127,10 @@ func (t *transform) start(ctx context.Context) error {
 	}
 	if err != nil {
 		stop()
+		t.Env.Slot.Unpin()
 		return diag.Errorf(diag.NotFound, "the command %q does not start: %w", strings.Join(t.pb.Command, " "), err)
 	}
 	t.cmd, t.stop = cmd, stop
-	t.Env.Slot.Pin()
 	t.wg.Go(func() { // ends with the input, or when the command stops reading
 		t.fed = t.feed(ctx, in)
 		if err := in.Close(); t.fed == nil && err != nil && !brokenPipe(err) {

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/textvalue"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -89,11 +90,11 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 		return err
 	}
 	ctx, f.stop = context.WithCancel(ctx)
-	f.raw = &rangeReader{ctx: ctx, env: s.env, store: store, object: object(rng)}
+	f.raw = &rangeReader{ctx: ctx, env: s.env, slot: s.env.Slot, store: store, object: object(rng)}
 	end := rng.Offset + rng.Length
 	if rng.Offset > 0 {
 		if packed, err := s.undivided.undivided(s.table, f.raw); err != nil || packed {
-			f.close(s.env.CPUSlots)
+			f.close()
 			return f.located(err)
 		}
 		// The bytes before the range show whether a record starts exactly at the range.
@@ -104,11 +105,11 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	f.raw.seek(0, end)
 	s.undivided = undividedCache{} // the table may take on another form
 	if err := s.openWhole(f); err != nil {
-		f.close(s.env.CPUSlots)
+		f.close()
 		return f.located(err)
 	}
 	if err := s.checkHeader(f, f.input.Unknown); err != nil {
-		f.close(s.env.CPUSlots)
+		f.close()
 		return err
 	}
 	f.found.StartsFile, f.found.Odd, f.found.Undivided = true, f.input.Odd, f.input.Undivided
@@ -119,7 +120,7 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	if f.input.Verbatim {
 		return s.beginVerbatim(f, f.input, records)
 	}
-	return s.begin(f, f.text(s.env.CPUSlots), records)
+	return s.begin(f, f.text(), records)
 }
 
 // openWhole opens the text of a file from its start.
@@ -143,19 +144,16 @@ func (s *scan) openWhole(f *openFile) (err error) {
 // minReadAhead is the size from which a compressed file gets a goroutine to decompress it.
 const minReadAhead = 1 << 20
 
-// text returns a reader of the file's text. A large compressed file is decompressed ahead if a core is idle.
-func (f *openFile) text(cores *op.CPUSlots) io.Reader {
-	cores.Add()
-	defer cores.Release()
-	if f.input.Compression == "" || f.input.ByBlock || f.rng.Size < minReadAhead || !cores.TryAcquire() {
+// text returns a reader of the file's text. A large compressed file is decompressed ahead while a core is idle.
+func (f *openFile) text() io.Reader {
+	if f.input.Compression == "" || f.input.ByBlock || f.rng.Size < minReadAhead {
 		return f.input
 	}
-	f.ahead = newReadAhead(f.input)
+	f.ahead = newReadAhead(f.input, f.raw)
 	return f.ahead
 }
 
 func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
-	s.env.CPUSlots.Add()
 	s.file, f.found.Named = f, s.table.MatchesByName()
 	if err := s.followForm(); err != nil {
 		return err
@@ -201,8 +199,7 @@ func (s *scan) closeStored(f *openFile) {
 	if f.mapped != nil {
 		f.raw.total += int64(f.mapped.used(s.reader))
 	}
-	f.close(s.env.CPUSlots)
-	s.env.CPUSlots.Release()
+	f.close()
 	f.stats.BytesRead = f.raw.total
 	if f.found.StartsFile {
 		f.stats.Files = 1
@@ -214,11 +211,10 @@ func (s *scan) closeStored(f *openFile) {
 }
 
 // close closes the readers of the file.
-func (f *openFile) close(cores *op.CPUSlots) {
+func (f *openFile) close() {
 	f.stop()
 	if f.ahead != nil {
 		f.ahead.close()
-		cores.Release()
 	}
 	if f.input != nil {
 		f.input.Close() // a decompressor, which holds only memory
@@ -312,6 +308,7 @@ const (
 type rangeReader struct {
 	ctx    context.Context
 	env    *op.Env
+	slot   *slots.Slot // nil while another goroutine than that of the task reads
 	store  connectors.Store
 	object connectors.Object
 	cur    io.ReadCloser
@@ -327,7 +324,13 @@ func (r *rangeReader) seek(start, end int64) {
 }
 
 // Read implements io.Reader.
-func (r *rangeReader) Read(p []byte) (int, error) {
+func (r *rangeReader) Read(p []byte) (n int, err error) {
+	r.slot.Yield()
+	r.slot.Without(func() { n, err = r.read(p) })
+	return n, err
+}
+
+func (r *rangeReader) read(p []byte) (int, error) {
 	if err := r.env.Machine.Fault("scan.read"); err != nil {
 		return 0, err
 	}
@@ -361,11 +364,11 @@ func (r *rangeReader) Read(p []byte) (int, error) {
 }
 
 // Close closes the open request.
-func (r *rangeReader) Close() error {
+func (r *rangeReader) Close() (err error) {
 	if r.cur == nil {
 		return nil
 	}
-	err := r.cur.Close()
+	r.slot.Without(func() { err = r.cur.Close() })
 	r.cur = nil
 	return err
 }

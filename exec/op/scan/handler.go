@@ -86,7 +86,8 @@ func (h *handlerScan) open(ctx context.Context) error {
 	if err := h.env.Machine.Fault("scan.open"); err != nil {
 		return fmt.Errorf("%s: %w", h.spec.Handler, err)
 	}
-	rows, err := handler.Read(ctx, h.spec.Properties)
+	var rows array.RecordReader
+	h.env.Slot.Without(func() { rows, err = handler.Read(ctx, h.spec.Properties) })
 	if err != nil {
 		return err // rows may be a nil pointer
 	}
@@ -160,7 +161,8 @@ func (h *handlerScan) Next(ctx context.Context) (arrow.Record, error) {
 		if err := h.env.Machine.Fault("scan.read"); err != nil {
 			return nil, fmt.Errorf("%s: %w", h.spec.Handler, err)
 		}
-		if !h.rows.Next() {
+		var more bool
+		if h.env.Slot.Without(func() { more = h.rows.Next() }); !more {
 			h.ended = true
 			if err := h.rows.Err(); err != nil {
 				return nil, err

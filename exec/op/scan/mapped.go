@@ -21,9 +21,11 @@ func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) err
 		return s.begin(f, src, rng)
 	}
 	end := min(rng.End, f.rng.Size)
-	m, err := store.Map(f.raw.ctx, f.raw.object, rng.Offset, end-rng.Offset)
+	var m connectors.Mapping
+	var err error
+	s.env.Slot.Without(func() { m, err = store.Map(f.raw.ctx, f.raw.object, rng.Offset, end-rng.Offset) })
 	if err != nil {
-		f.close(s.env.CPUSlots)
+		f.close()
 		return f.located(err)
 	}
 	if m == nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/parquet"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -101,7 +102,7 @@ func (p *parquetScan) Close() error {
 // Next implements Operator.
 func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 	for !p.done {
-		if ctx.Err() != nil {
+		if p.env.Slot.Yield(); ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
 		if p.open == nil {
@@ -312,7 +313,7 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	src := parquet.Object(ctx, store, object(rng))
+	src := slowSource{parquet.Object(ctx, store, object(rng)), p.env.Slot}
 	f, err := p.footer(src, rng)
 	if err == nil && p.names != nil {
 		f = f.Named(p.names)
@@ -341,9 +342,19 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		p.env.Counters.Add(stats)
 		return err
 	}
-	p.env.CPUSlots.Add()
 	p.open = &parquetRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
 	return nil
+}
+
+// slowSource is a file whose reader waits without the slot of its task.
+type slowSource struct {
+	parquet.Source
+	slot *slots.Slot
+}
+
+// OpenRange implements parquet.Source.
+func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
+	return s.slot.Open(func() (io.ReadCloser, error) { return s.Source.OpenRange(off, n) })
 }
 
 // unfit reports a value of a file that the type of its column cannot hold.
@@ -377,7 +388,6 @@ func (p *parquetScan) closeRange() error {
 	p.open = nil
 	err := r.rows.Close()
 	r.stop()
-	p.env.CPUSlots.Release()
 	r.stats.BytesRead = r.rows.BytesRead()
 	p.times.count(r.rng, r.stats)
 	p.env.Counters.Add(r.stats)

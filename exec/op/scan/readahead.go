@@ -2,6 +2,8 @@ package scan
 
 import (
 	"io"
+
+	"github.com/winnowdb/winnow/exec/slots"
 )
 
 // readAhead has this many buffers of this size.
@@ -10,10 +12,15 @@ const (
 	aheadSize    = 256 << 10
 )
 
-// readAhead reads a source in its own goroutine, a few buffers ahead of Read. A file is decompressed while its earlier text is parsed.
-// close ends the goroutine.
+// readAhead reads a source in its own goroutine, a few buffers ahead of Read, as long as a core is spare. A file is then decompressed while its
+// earlier text is parsed. At other times Read reads the source itself. close ends the goroutine.
 type readAhead struct {
-	full chan aheadBuffer // closed at the end of the source
+	src  io.Reader
+	raw  *rangeReader // below src
+	pool *slots.Pool
+	slot *slots.Slot
+
+	full chan aheadBuffer // closed when the goroutine ends; nil: there is none
 	free chan []byte
 	quit chan struct{}
 	cur  aheadBuffer
@@ -27,18 +34,19 @@ type aheadBuffer struct {
 	caught any // the panic of the source
 }
 
-func newReadAhead(src io.Reader) *readAhead {
-	r := &readAhead{full: make(chan aheadBuffer, aheadBuffers), free: make(chan []byte, aheadBuffers), quit: make(chan struct{})}
+func newReadAhead(src io.Reader, raw *rangeReader) *readAhead {
+	r := &readAhead{src: src, raw: raw, pool: raw.env.Slots, slot: raw.slot, free: make(chan []byte, aheadBuffers), quit: make(chan struct{})}
 	for range aheadBuffers {
 		r.free <- nil
 	}
-	go r.run(src) // ends with src or close
 	return r
 }
 
-func (r *readAhead) run(src io.Reader) {
-	defer close(r.full)
-	for {
+// run fills buffers until the source ends, close is called, or a task needs the core. It returns the core that its caller has borrowed.
+func (r *readAhead) run(full chan<- aheadBuffer) {
+	defer close(full)
+	defer r.pool.Return()
+	for !r.pool.Crowded() {
 		select {
 		case <-r.quit:
 			return
@@ -46,8 +54,8 @@ func (r *readAhead) run(src io.Reader) {
 			if b == nil {
 				b = make([]byte, aheadSize)
 			}
-			filled := fillBuffer(src, b)
-			r.full <- filled // never blocks: there is room for all buffers
+			filled := fillBuffer(r.src, b)
+			full <- filled // never blocks: there is room for all buffers
 			if filled.err != nil || filled.caught != nil {
 				return
 			}
@@ -81,8 +89,19 @@ func (r *readAhead) Read(p []byte) (int, error) {
 		}
 		if r.cur.data != nil {
 			r.free <- r.cur.data[:aheadSize]
+			r.cur.data = nil
 		}
-		r.cur = <-r.full
+		if r.full == nil {
+			if !r.pool.Borrow() {
+				return r.src.Read(p)
+			}
+			r.full, r.raw.slot = make(chan aheadBuffer, aheadBuffers), nil // the task waits here, not in raw
+			go r.run(r.full)
+		}
+		var running bool
+		if r.slot.Without(func() { r.cur, running = <-r.full }); !running {
+			r.full, r.raw.slot = nil, r.slot
+		}
 		r.rest = r.cur.data
 	}
 	n := copy(p, r.rest)
@@ -92,7 +111,12 @@ func (r *readAhead) Read(p []byte) (int, error) {
 
 // close returns when the source is no longer read.
 func (r *readAhead) close() {
-	close(r.quit)
-	for range r.full {
+	if close(r.quit); r.full == nil {
+		return
 	}
+	r.slot.Without(func() {
+		for range r.full {
+		}
+	})
+	r.raw.slot = r.slot
 }

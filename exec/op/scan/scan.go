@@ -148,7 +148,7 @@ func (s *scan) openTable() error {
 	if s.table, err = s.format.Open(spec); err != nil {
 		return err
 	}
-	s.table.DecompressOn(s.env.CPUSlots)
+	s.table.DecompressOn(s.env.Slots)
 	if err := s.columns.checkTypes(s.table, s.spec, s.schema); err != nil {
 		return err
 	}
@@ -260,7 +260,7 @@ func (s *scan) batchRows() int {
 func (s *scan) fill(ctx context.Context) error {
 	full := s.full()
 	for s.learning.pending > 0 || s.cols.Rows() < full && s.cols.Bytes()+s.records.bytes() < batchBytes {
-		if ctx.Err() != nil {
+		if s.env.Slot.Yield(); ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		if s.file == nil {

@@ -173,7 +173,7 @@ func (m *Merge) advance(ctx context.Context) error {
 }
 
 func (m *Merge) Next(ctx context.Context) (arrow.Record, error) {
-	if ctx.Err() != nil {
+	if m.env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if !m.started {

@@ -130,7 +130,7 @@ func (f *framed) rows(from, to int32) (arrow.Array, error) {
 // compute sets the results of some frames from number k on.
 func (f *framed) compute(k int) error {
 	f.drop()
-	if f.p.ctx.Err() != nil {
+	if f.p.env.Slot.Yield(); f.p.ctx.Err() != nil {
 		return context.Cause(f.p.ctx)
 	}
 	for {
@@ -308,7 +308,7 @@ func (f *framed) makeTree(levels int) error {
 		return err
 	}
 	for n := p.n; ; {
-		if p.ctx.Err() != nil {
+		if p.env.Slot.Yield(); p.ctx.Err() != nil {
 			return context.Cause(p.ctx)
 		}
 		if err := f.checkMemory(state, 0); err != nil {

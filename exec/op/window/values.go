@@ -116,7 +116,7 @@ func (placed) release() {}
 
 func (v placed) rows(from, to int32) (arrow.Array, error) {
 	p := v.p
-	if p.ctx.Err() != nil {
+	if p.env.Slot.Yield(); p.ctx.Err() != nil {
 		return nil, context.Cause(p.ctx)
 	}
 	at := funcs.WindowRows{Starts: p.starts, Peers: p.peers, From: int(from), To: int(to)}

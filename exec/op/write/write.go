@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/parquet"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -298,11 +299,11 @@ func (w *write) createFile(ctx context.Context, partition string) (*outFile, err
 	}
 	name := fmt.Sprintf("%s-%05d%s", w.attempt(), w.fileCounts[partition], ext)
 	w.fileCounts[partition]++
-	f := &outFile{partition: partition, path: fileIn(w.folder(), partition, name), final: fileIn(w.spec.Location, partition, name)}
+	f := &outFile{slot: w.Env.Slot, partition: partition, path: fileIn(w.folder(), partition, name), final: fileIn(w.spec.Location, partition, name)}
 	if w.spec.File {
 		f.path, f.final = w.spec.Location, w.spec.Location
 	}
-	if f.out, err = w.store.Create(ctx, f.path); err != nil {
+	if f.slot.Without(func() { f.out, err = w.store.Create(ctx, f.path) }); err != nil {
 		return nil, fmt.Errorf("create %s: %w", f.path, err)
 	}
 	w.open[partition] = f
@@ -356,14 +357,20 @@ func (w *write) closeFile(f *outFile) error {
 	}
 	delete(w.open, f.partition)
 	w.finished = append(w.finished, f)
-	if err := f.out.Close(); err != nil {
+	var err error
+	if f.slot.Without(func() { err = f.out.Close() }); err != nil {
 		return fmt.Errorf("write %s: %w", f.path, err)
 	}
 	return nil
 }
 
 // abort removes all files.
-func (w *write) abort() error {
+func (w *write) abort() (err error) {
+	w.Env.Slot.Without(func() { err = w.removeFiles() })
+	return err
+}
+
+func (w *write) removeFiles() error {
 	var errs []error
 	for p, f := range w.open {
 		if a, ok := f.out.(connectors.Aborter); ok {
@@ -399,14 +406,16 @@ func (w *write) manifest() arrow.Record {
 type outFile struct {
 	partition, path, final string
 	out                    io.WriteCloser
+	slot                   *slots.Slot
 	text                   fileWriter
 	rows, bytes            int64
 	used                   int64 // clock of the last write
 }
 
 // Write implements io.Writer.
-func (f *outFile) Write(p []byte) (int, error) {
-	n, err := f.out.Write(p)
+func (f *outFile) Write(p []byte) (n int, err error) {
+	f.slot.Yield()
+	f.slot.Without(func() { n, err = f.out.Write(p) })
 	f.bytes += int64(n)
 	return n, err
 }
