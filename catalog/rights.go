@@ -37,6 +37,7 @@ type Role struct {
 type Quota struct {
 	Queries *int64 `json:",omitempty"` // under way at once
 	Bytes   *int64 `json:",omitempty"` // that queries read in a day
+	RunTime *int64 `json:",omitempty"` // of one statement, in nanoseconds
 }
 
 // Groups are those of a user, as an identity provider or a directory has told at a login.

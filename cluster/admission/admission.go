@@ -1,4 +1,4 @@
-// Package admission limits how many statements run at the same time. Read Queue first.
+// Package admission limits how many statements run at the same time, and shares the slots fairly between users. Read Queue first.
 package admission
 
 import (
@@ -15,92 +15,152 @@ const (
 	DefaultQueued  = 1000
 )
 
-// Queue limits how many statements run at the same time. The others wait, and users take turns, so that a user with many statements does not
-// block the rest.
+// One in reservedPart slots is kept for users who run few statements.
+const reservedPart = 8
+
+// Queue limits how many statements run at the same time, and lets the others wait. Three rules keep a user with many statements from holding up
+// the rest:
+//
+//   - A user who runs n statements leaves n slots free, or all reserved slots if those are fewer.
+//   - The next slot goes to the waiting user who runs the fewest statements. Users who run equally many take turns.
+//   - If no more statements can wait, the user who has the most statements loses the newest one.
 type Queue struct {
-	mu      sync.Mutex
-	limit   int
-	free    int                        // free slots
-	room    int                        // how many more statements may wait
-	waiting map[string][]chan struct{} // per user, in the order of arrival
-	turns   []string                   // waiting users, the next one first
+	mu    sync.Mutex
+	limit int
+	free  int              // free slots
+	room  int              // how many more statements may wait
+	users map[string]*user // who run or wait
+	turns []*user          // who wait, in the order in which they have had a slot or arrived
 }
+
+// user has the statements of one user.
+type user struct {
+	name    string
+	running int
+	waiting []chan error // in the order of arrival; each gets nil with its slot, or the error that refuses it
+}
+
+func (u *user) statements() int { return u.running + len(u.waiting) }
 
 // New returns a queue that lets running statements run and queued others wait.
 func New(running, queued int) *Queue {
-	return &Queue{limit: running, free: running, room: queued, waiting: map[string][]chan struct{}{}}
+	return &Queue{limit: running, free: running, room: queued, users: map[string]*user{}}
 }
 
-// Enter waits for a slot. It returns an error at once if too many statements wait, and when ctx ends.
-func (q *Queue) Enter(ctx context.Context, user string) error {
-	turn, err := q.ask(user)
-	if turn == nil || err != nil {
+// Enter waits for a slot. It returns an error if too many statements wait, and when ctx ends.
+func (q *Queue) Enter(ctx context.Context, name string) error {
+	turn, err := q.ask(name)
+	if turn == nil {
 		return err
 	}
 	select {
-	case <-turn:
-		return nil
+	case err := <-turn:
+		return err
 	case <-ctx.Done():
 	}
-	if !q.giveUp(user, turn) {
-		q.Leave() // the slot came in the meantime
+	if !q.giveUp(name, turn) && <-turn == nil {
+		q.Leave(name) // the slot came in the meantime
 	}
 	return context.Cause(ctx)
 }
 
-// ask gets a free slot and returns nil, or queues and returns a channel that is closed when a slot is free.
-func (q *Queue) ask(user string) (turn chan struct{}, err error) {
+// Leave frees a slot that a user has got from Enter.
+func (q *Queue) Leave(name string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.free > 0 {
-		q.free--
+	left := q.users[name]
+	left.running--
+	q.free++
+	q.forgetIdle(left)
+	for len(q.turns) > 0 {
+		u := slices.MinFunc(q.turns, func(a, b *user) int { return a.running - b.running })
+		if !q.take(u) {
+			return
+		}
+		q.dequeue(u, 0) <- nil
+		if i := slices.Index(q.turns, u); i >= 0 {
+			q.turns = append(slices.Delete(q.turns, i, i+1), u)
+		}
+	}
+}
+
+// ask takes a slot or refuses the statement, and returns no channel then. Otherwise the statement waits for the channel.
+func (q *Queue) ask(name string) (turn chan error, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	u := q.users[name]
+	if u == nil {
+		u = &user{name: name}
+		q.users[name] = u
+	}
+	if q.take(u) { // Leave has served all waiting users who may take a slot, so this overtakes only users who run more.
 		return nil, nil
 	}
-	if q.room == 0 {
-		return nil, diag.Errorf(diag.Limit, "%d statements are running and no more can wait", q.limit).
-			WithHint("try again later, or raise --max-running or --max-queued of the server")
+	if q.room == 0 && !q.makeRoom(u) {
+		q.forgetIdle(u)
+		return nil, q.fullError()
 	}
 	q.room--
-	turn = make(chan struct{})
-	if len(q.waiting[user]) == 0 {
-		q.turns = append(q.turns, user)
+	turn = make(chan error, 1)
+	if u.waiting = append(u.waiting, turn); len(u.waiting) == 1 {
+		q.turns = append(q.turns, u)
 	}
-	q.waiting[user] = append(q.waiting[user], turn)
 	return turn, nil
 }
 
-// giveUp leaves the queue. It returns false if the statement already has a slot.
-func (q *Queue) giveUp(user string, turn chan struct{}) bool {
+// giveUp leaves the queue. It returns false if turn has its answer already.
+func (q *Queue) giveUp(name string, turn chan error) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	i := slices.Index(q.waiting[user], turn)
-	if i < 0 {
+	u := q.users[name]
+	if u == nil || !slices.Contains(u.waiting, turn) {
 		return false
 	}
-	q.room++
-	q.waiting[user] = slices.Delete(q.waiting[user], i, i+1)
-	if len(q.waiting[user]) == 0 {
-		delete(q.waiting, user)
-		q.turns = slices.DeleteFunc(q.turns, func(u string) bool { return u == user })
-	}
+	q.dequeue(u, slices.Index(u.waiting, turn))
 	return true
 }
 
-// Leave passes the slot to the next user in the queue.
-func (q *Queue) Leave() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
+// take gives u a slot if it may have one. q.mu is held, as for all methods below.
+func (q *Queue) take(u *user) bool {
+	if q.free <= min(u.running, q.limit/reservedPart) {
+		return false
+	}
+	q.free--
+	u.running++
+	return true
+}
+
+// makeRoom refuses the newest statement of the waiting user who has the most, unless u would have as many with one more.
+func (q *Queue) makeRoom(u *user) bool {
 	if len(q.turns) == 0 {
-		q.free++
-		return
+		return false
 	}
-	user := q.turns[0]
-	q.turns = q.turns[1:]
-	close(q.waiting[user][0])
+	most := slices.MaxFunc(q.turns, func(a, b *user) int { return a.statements() - b.statements() })
+	if most.statements() <= u.statements()+1 {
+		return false
+	}
+	q.dequeue(most, len(most.waiting)-1) <- q.fullError()
+	return true
+}
+
+// dequeue removes the i-th waiting statement of u, and returns its channel.
+func (q *Queue) dequeue(u *user, i int) chan error {
+	turn := u.waiting[i]
 	q.room++
-	if q.waiting[user] = q.waiting[user][1:]; len(q.waiting[user]) > 0 {
-		q.turns = append(q.turns, user)
-	} else {
-		delete(q.waiting, user)
+	if u.waiting = slices.Delete(u.waiting, i, i+1); len(u.waiting) == 0 {
+		q.turns = slices.DeleteFunc(q.turns, func(other *user) bool { return other == u })
+		q.forgetIdle(u)
 	}
+	return turn
+}
+
+func (q *Queue) forgetIdle(u *user) {
+	if u.statements() == 0 {
+		delete(q.users, u.name)
+	}
+}
+
+func (q *Queue) fullError() error {
+	return diag.Errorf(diag.Limit, "%d statements are running and no more can wait", q.limit-q.free).
+		WithHint("try again later, or raise --max-running or --max-queued of the server")
 }

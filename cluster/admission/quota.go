@@ -9,10 +9,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Quota limits what one user may run. 0 is no limit. Administrators, scheduled queries and the web UI's own queries have no quota.
+// Quota limits what one user may run. 0 is no limit. Administrators have no quota. For scheduled queries and the web UI's own queries only
+// RunTime holds.
 type Quota struct {
-	Queries int   // that run or wait at once
-	Bytes   int64 // that queries read in a day of UTC, as they are stored
+	Queries int           // that run or wait at once
+	Bytes   int64         // that queries read in a day of UTC, as they are stored
+	RunTime time.Duration // of one statement
 }
 
 // Of returns the quota of a user: what ALTER USER and ALTER ROLE have set, else q.
@@ -26,6 +28,9 @@ func (q Quota) Of(r *privileges.Set) Quota {
 	}
 	if own.Bytes != nil {
 		q.Bytes = *own.Bytes
+	}
+	if own.RunTime != nil {
+		q.RunTime = time.Duration(*own.RunTime)
 	}
 	return q
 }

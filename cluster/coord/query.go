@@ -7,7 +7,6 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/execution"
-	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -111,7 +110,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	if err := tracked.Audit(); err != nil {
 		return nil, err
 	}
-	sessions.LimitTime(ctx, st, s.Session.Settings, tracked.Cancel)
+	if err := s.applyLimits(ctx, st); err != nil {
+		return nil, err
+	}
 	return s.runWithRetries(ctx, text, st)
 }
 

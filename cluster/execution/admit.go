@@ -18,6 +18,20 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
+// Arrive is called before a statement that will need a slot is bound. If its user has more statements under way than there are slots, it waits
+// for its slot now. Otherwise a thousand statements of one user would list their files at the same time, and hold the listings while they wait.
+func (s *Statement) Arrive(ctx context.Context) error {
+	if !s.Tracked.Arrive() {
+		return nil
+	}
+	if err := s.checkQuota(ctx, false); err != nil {
+		return err
+	}
+	s.Release()
+	s.admittedEarly = true
+	return s.Tracked.WaitForSlot(ctx)
+}
+
 // admit makes all checks that need no data, and then waits for a slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
@@ -45,17 +59,19 @@ func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 			return err
 		}
 	}
-	if s.Tracked.Admitted() {
+	if s.Tracked.Admitted() && !s.admittedEarly {
 		return nil
 	}
-	if err := s.checkQuota(ctx, p.Plan); err != nil {
+	s.admittedEarly = false
+	readsFiles := slices.ContainsFunc(p.Plan.Stages, func(st *winnowpb.Stage) bool { return len(st.Scans) > 0 })
+	if err := s.checkQuota(ctx, readsFiles); err != nil {
 		return err
 	}
 	return s.Tracked.WaitForSlot(ctx)
 }
 
-// checkQuota refuses a plan whose user has reached a quota.
-func (s *Statement) checkQuota(ctx context.Context, p *winnowpb.Plan) error {
+// checkQuota refuses a statement whose user has reached a quota.
+func (s *Statement) checkQuota(ctx context.Context, readsFiles bool) error {
 	if s.Scheduled || s.Tracked.Quiet {
 		return nil
 	}
@@ -63,7 +79,7 @@ func (s *Statement) checkQuota(ctx context.Context, p *winnowpb.Plan) error {
 	if err != nil {
 		return err
 	}
-	return s.Tracked.CheckQuota(r, slices.ContainsFunc(p.Stages, func(st *winnowpb.Stage) bool { return len(st.Scans) > 0 }))
+	return s.Tracked.CheckQuota(r, readsFiles)
 }
 
 func hasTransform(n logical.Node) bool {

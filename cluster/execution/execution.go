@@ -119,6 +119,8 @@ type Statement struct {
 	remoteOnly error                // why only another engine can read one of its tables; nil: winnow reads all
 	remote     *offload.RemoteQuery // the remote query whose rows the plan reads, or nil
 
+	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
+
 	hidden    bool // see HideStatistics
 	planned   bool // planning has begun, so the names are bound
 	continues bool // the statement goes on after its plan has run

@@ -54,6 +54,9 @@ func (r *runningRows) run(ctx context.Context) {
 	}
 	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends at once
 		r.s.Tracked.ReleaseSlot()
+		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error
+			r.s.Tracked.End(err)
+		}
 	}
 	close(r.rows)
 	r.ended <- r.s.executor.Engines.WithOffloadHint(err)

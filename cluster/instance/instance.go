@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 	_ "time/tzdata" // a static binary knows all time zones
 
 	"github.com/winnowdb/winnow/catalog"
@@ -91,7 +92,8 @@ type Cluster struct {
 	Runner   func(dispatch.InProcess) dispatch.Runner
 	Exchange string // address at which other nodes fetch the outputs of stages
 
-	Running, Queued int // most statements that run, and that wait; 0: the coordinator's defaults
+	Running, Queued int           // most statements that run, and that wait; 0: the coordinator's defaults
+	RunTime         time.Duration // the default limit of a statement's run time; 0: none
 	History         *history.Log
 	Ended           func(*history.Statement) // called after each statement
 
@@ -167,8 +169,10 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 			Set: e.Set, Machine: m, MemoryBytes: bytes, Memory: e.Base.Memory, Engines: engines, Cache: cache,
 			AllowTransform: len(c.AllowTransform) > 0, Runner: here, Members: member.Fixed{{Name: "here", Slots: c.TaskSlots()}},
 		},
-		Options: tracker.Options{Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, History: cl.History, Ended: cl.Ended},
-		Rules:   access.Rules{Rights: cl.Rights, Paths: cl.Paths},
+		Options: tracker.Options{
+			Audit: cl.Audit, Quota: cl.Quota, Running: cl.Running, Queued: cl.Queued, RunTime: cl.RunTime, History: cl.History, Ended: cl.Ended,
+		},
+		Rules: access.Rules{Rights: cl.Rights, Paths: cl.Paths},
 	}
 	if c.Cache.Off {
 		cfg.ResultCacheBytes = -1

@@ -29,6 +29,7 @@ type Config struct {
 	Security  Security
 
 	MaxRunning, MaxQueued int           // the number of statements that may run, and wait; 0 means the coordinator's default
+	MaxRunTime            time.Duration // how long a statement may take unless its session sets another limit; 0 means no limit
 	HistoryDays           int           // how long sys.queries keeps statements; 0 keeps the latest ones in memory
 	DrainTimeout          time.Duration // how long Drain waits for running tasks
 }
@@ -78,6 +79,9 @@ func (c Config) Check(report func(flag string, err error)) {
 		if n.value < 0 {
 			bad(n.flag, fmt.Errorf("want a number from 0 on, not %d", n.value))
 		}
+	}
+	if c.MaxRunTime < 0 {
+		bad("max-run-time", fmt.Errorf("want a time from 0 on, not %s", c.MaxRunTime))
 	}
 	if c.DrainTimeout < 0 {
 		bad("drain-timeout", fmt.Errorf("want a time from 0 on, not %s", c.DrainTimeout))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/instance"
@@ -32,8 +33,9 @@ type Security struct {
 	ClusterKeyFile  string // the secret that the nodes of a cluster share
 	AuditLog        string
 
-	UserMaxRunning int    // queries that each user may run at once; 0 means no limit
-	UserMaxBytes   string // bytes that each user may read a day, such as "1TiB"; "" means no limit
+	UserMaxRunning int           // queries that each user may run at once; 0 means no limit
+	UserMaxBytes   string        // bytes that each user may read a day, such as "1TiB"; "" means no limit
+	UserMaxRunTime time.Duration // how long each statement of a user may take; 0 means no limit
 }
 
 // check reports invalid values, and values that cannot be combined.
@@ -52,7 +54,7 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 		set  bool
 	}{
 		{"jwt-issuer", s.JWT.Name != ""}, {"ldap-url", len(s.LDAP.Servers) > 0}, {"tls-client-ca", s.TLSClientCA != ""},
-		{"user-max-running", s.UserMaxRunning != 0}, {"user-max-bytes", s.UserMaxBytes != ""},
+		{"user-max-running", s.UserMaxRunning != 0}, {"user-max-bytes", s.UserMaxBytes != ""}, {"user-max-run-time", s.UserMaxRunTime != 0},
 	} {
 		if x.set && s.UsersFile == "" {
 			bad(x.flag, errors.New("this flag needs authentication: --users-file is missing, whose first user is the administrator"))
@@ -70,6 +72,9 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 	bad("user-max-bytes", err)
 	if s.UserMaxRunning < 0 {
 		bad("user-max-running", fmt.Errorf("want a number from 0 on, not %d", s.UserMaxRunning))
+	}
+	if s.UserMaxRunTime < 0 {
+		bad("user-max-run-time", fmt.Errorf("want a time from 0 on, not %s", s.UserMaxRunTime))
 	}
 	if s.UsersFile != "" {
 		_, err := auth.Open(s.UsersFile)
@@ -114,7 +119,7 @@ func (s Security) guards(exposed []string) (receivers, locations *egress.Guard, 
 
 // quota returns the limits of each user.
 func (s Security) quota() (admission.Quota, error) {
-	out := admission.Quota{Queries: s.UserMaxRunning}
+	out := admission.Quota{Queries: s.UserMaxRunning, RunTime: s.UserMaxRunTime}
 	var err error
 	if s.UserMaxBytes != "" {
 		out.Bytes, err = instance.ParseSize(s.UserMaxBytes)

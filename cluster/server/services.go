@@ -22,7 +22,7 @@ func (n *Node) openEngine() (err error) {
 	cl := instance.Cluster{
 		Members:  n.gossip,
 		Runner:   func(here dispatch.InProcess) dispatch.Runner { return dispatch.Remote{Here: here, Peers: n.peers} },
-		Exchange: n.addresses.RPC, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued,
+		Exchange: n.addresses.RPC, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
 		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
 	}
 	if cl.Quota, err = sec.quota(); err != nil {

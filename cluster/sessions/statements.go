@@ -1,14 +1,11 @@
 package sessions
 
 import (
-	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // Handles reports whether st only changes or shows the state of a session, so that Session.Run runs it.
@@ -155,24 +152,4 @@ func (s *Session) returnsRows(st ast.Statement) bool {
 		return err == nil && s.returnsRows(named)
 	}
 	return false
-}
-
-// LimitTime calls cancel with an error when st has run as long as the settings allow. ctx must end with the statement.
-func LimitTime(ctx context.Context, st ast.Statement, values map[string]string, cancel func(error)) {
-	if Handles(st) { // a limit that is too short can be taken back
-		return
-	}
-	for _, setting := range []settings.Setting[time.Duration]{settings.MaxRunTime, settings.MaxExecutionTime} {
-		if limit, ok := setting.Lookup(values); ok {
-			expire := func() {
-				cancel(diag.Errorf(diag.Timeout, "the statement ran longer than the %s of %s", limit, setting.Key))
-			}
-			if limit < time.Microsecond { // it has passed, and a timer might fire only after the statement
-				expire()
-				return
-			}
-			timer := time.AfterFunc(limit, expire)
-			context.AfterFunc(ctx, func() { timer.Stop() })
-		}
-	}
 }

@@ -32,6 +32,8 @@ func (r Reader) liveSys(ctx context.Context, who *privileges.Set, table string) 
 		return r.usersTable(who), nil
 	case "quotas":
 		return r.quotasTable(who), nil
+	case "time_quotas":
+		return r.timeQuotasTable(who), nil
 	}
 	return nil, nil
 }

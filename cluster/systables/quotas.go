@@ -3,6 +3,7 @@ package systables
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/admission"
@@ -39,37 +40,58 @@ func (r Reader) usersTable(who *privileges.Set) *logical.Values {
 			return r.Tracker.DefaultQuota().Of(r.Policy().Of(name, who.Whole()))
 		}
 	}
-	t := newTyped("user", "", "queries", int64(0), "max_queries", int64(0), "bytes_today", int64(0), "max_bytes", int64(0))
+	t := newTyped("user", "", "queries", int64(0), "max_queries", int64(0), "bytes_today", int64(0), "max_bytes", int64(0), "max_run_seconds", 0.0)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if !r.Tracker.View(who).Sees(name) {
 			continue
 		}
 		q := quota(name)
-		t.add(name, all[name].queries, int64(q.Queries), all[name].bytes, q.Bytes)
+		t.add(name, all[name].queries, int64(q.Queries), all[name].bytes, q.Bytes, q.RunTime.Seconds())
 	}
 	return t.rows
 }
 
-// quotasTable returns a row for each user and role whose quota a statement has set; NULL is a limit that it has not set.
+// quotasTable returns a row for each user and role for whom a statement has limited queries or bytes; NULL is a limit that it has not set.
 func (r Reader) quotasTable(who *privileges.Set) *logical.Values {
 	t := newTyped("principal_name", "", "principal_type", "", "max_queries", int64(0), "max_bytes", int64(0))
-	if who == nil {
-		return t.rows
-	}
 	limit := func(n *int64) any {
 		if n == nil {
 			return nil
 		}
 		return *n
 	}
+	eachQuota(who, func(name, kind string, q *catalog.Quota) {
+		if q.Queries != nil || q.Bytes != nil {
+			t.add(name, kind, limit(q.Queries), limit(q.Bytes))
+		}
+	})
+	return t.rows
+}
+
+// timeQuotasTable returns a row for each user and role for whom a statement has limited the run time. It is a table of its own so that
+// sys.quotas keeps its columns for the scripts that read all of them.
+func (r Reader) timeQuotasTable(who *privileges.Set) *logical.Values {
+	t := newTyped("principal_name", "", "principal_type", "", "max_run_seconds", 0.0)
+	eachQuota(who, func(name, kind string, q *catalog.Quota) {
+		if q.RunTime != nil {
+			t.add(name, kind, time.Duration(*q.RunTime).Seconds())
+		}
+	})
+	return t.rows
+}
+
+// eachQuota calls f with the quotas that a user may see: their own and those of their roles, or all for an administrator.
+func eachQuota(who *privileges.Set, f func(name, kind string, q *catalog.Quota)) {
+	if who == nil {
+		return
+	}
 	for _, key := range slices.Sorted(maps.Keys(who.Whole().Quotas)) {
-		p, q, kind := catalog.PrincipalOf(key), who.Whole().Quotas[key], "USER"
+		p, kind := catalog.PrincipalOf(key), "USER"
 		if p.Role {
 			kind = "ROLE"
 		}
 		if who.Admin() || who.Has(p) {
-			t.add(p.Name, kind, limit(q.Queries), limit(q.Bytes))
+			f(p.Name, kind, who.Whole().Quotas[key])
 		}
 	}
-	return t.rows
 }

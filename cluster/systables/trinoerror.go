@@ -44,6 +44,9 @@ func TrinoErrorOf(k diag.Kind, message string) TrinoError {
 			return e
 		}
 	}
+	if k == diag.Limit && strings.Contains(message, "ran longer than") {
+		k = diag.Timeout
+	}
 	if e, ok := trinoErrors[k]; ok {
 		return e
 	}

@@ -15,8 +15,21 @@ func (s *Statement) Admitted() bool {
 	return s.admitted
 }
 
+// Arrive notes that s will ask for a slot. It reports whether its user has more such statements than there are slots.
+func (s *Statement) Arrive() (surplus bool) {
+	t := s.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.arrived = true
+	t.arrived[s.User]++
+	return t.arrived[s.User] > t.opts.Running
+}
+
 // WaitForSlot returns when s has a slot.
 func (s *Statement) WaitForSlot(ctx context.Context) error {
+	if s.Admitted() {
+		return nil
+	}
 	t := s.tracker
 	t.mu.Lock()
 	s.queued = true
@@ -34,9 +47,15 @@ func (s *Statement) ReleaseSlot() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.counted = false
+	if s.arrived {
+		s.arrived = false
+		if t.arrived[s.User]--; t.arrived[s.User] == 0 {
+			delete(t.arrived, s.User)
+		}
+	}
 	if s.admitted {
 		s.admitted = false
-		t.slots.Leave()
+		t.slots.Leave(s.User)
 	}
 }
 
@@ -55,7 +74,7 @@ func (s *Statement) CheckQuota(r *privileges.Set, readsFiles bool) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if limit := s.quota.Queries; limit > 0 && t.counted(s.User) >= limit {
+	if limit := s.quota.Queries; limit > 0 && !s.counted && t.counted(s.User) >= limit {
 		return diag.Errorf(diag.Limit, "%s has reached the quota of running queries: %d", s.User, limit).
 			WithHint("wait until one has ended, or end one: SHOW QUERIES, KILL QUERY 'ID'")
 	}

@@ -3,6 +3,7 @@ package tracker
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,13 +33,16 @@ type Statement struct {
 	trace   string // the client's trace; see history.Statement
 	cancel  context.CancelCauseFunc
 	hidden  atomic.Bool // see HideStatistics
+	expired atomic.Bool // see Expired
 	quota   admission.Quota
+	ended   sync.Once
 
 	// Tracker.mu guards these.
 	plan     *Plan  // the last one that was started; nil: none
 	plans    int    // number of plans that were started
 	admitted bool   // it has a slot
 	queued   bool   // it waits for a slot
+	arrived  bool   // it counts in Tracker.arrived
 	counted  bool   // it counts towards the quota of running queries
 	release  func() // allows the files of its snapshot to be removed; nil: it holds none
 }
@@ -73,8 +77,10 @@ func (s *Statement) Audit() error {
 	return s.tracker.opts.Audit.Begin(s)
 }
 
-// End releases what s holds, and writes it to the audit log and the history. err is the error of the statement, or nil.
-func (s *Statement) End(err error) {
+// End releases what s holds, and writes it to the audit log and the history. err is the error of the statement, or nil. Only the first call counts.
+func (s *Statement) End(err error) { s.ended.Do(func() { s.end(err) }) }
+
+func (s *Statement) end(err error) {
 	t := s.tracker
 	s.ReleaseSlot()
 	if t.opts.Audit != nil {
@@ -89,9 +95,6 @@ func (s *Statement) End(err error) {
 	delete(t.running, s.ID)
 	s.cancel(nil)
 }
-
-// Cancel ends the context of s with an error.
-func (s *Statement) Cancel(cause error) { s.cancel(cause) }
 
 // HoldSnapshot notes that s holds a snapshot of the catalog. release is called by ReleaseSnapshot or End.
 func (s *Statement) HoldSnapshot(release func()) {

@@ -1,4 +1,4 @@
-// Package tracker keeps track of the statements that run. It gives each an ID and a slot, enforces quotas, reports progress, and writes the audit
+// Package tracker keeps track of the statements that run. It gives each an ID and a slot, enforces quotas and time limits, reports progress, and writes the audit
 // log and the history without secrets. It does not plan or run statements.
 //
 // Read Tracker first, then Statement and View.
@@ -24,6 +24,7 @@ import (
 type Options struct {
 	Running int                      // the most statements that read or write rows at the same time; 0: 64
 	Queued  int                      // the most statements that wait for a slot; 0: 1000
+	RunTime time.Duration            // how long a statement may take unless its session sets another limit; 0: no limit
 	Quota   admission.Quota          // of each authenticated user, unless a statement has set another
 	History *history.Log             // nil: it is kept in memory only
 	Ended   func(*history.Statement) // called soon after each statement has ended; may be nil
@@ -53,6 +54,7 @@ type Tracker struct {
 
 	mu      sync.Mutex
 	running map[string]*Statement
+	arrived map[string]int // by user, the statements that have a slot or will ask for one
 }
 
 // New returns a tracker. cleanUp is called when a statement has ended and has released its snapshot of the catalog.
@@ -68,7 +70,7 @@ func New(opts Options, m *sys.Machine, cleanUp func()) *Tracker {
 	}
 	return &Tracker{
 		opts: opts, machine: m, cleanUp: cleanUp, tag: fmt.Sprintf("%08x", uint32(m.Rand())), start: m.Now(),
-		slots: admission.New(opts.Running, opts.Queued), running: map[string]*Statement{},
+		slots: admission.New(opts.Running, opts.Queued), running: map[string]*Statement{}, arrived: map[string]int{},
 	}
 }
 

@@ -72,6 +72,7 @@ func serveCommandOf(f *serveFlags) *cobra.Command {
 	fs.StringVar(&c.ReadyFile, "ready-file", "", "write the addresses as JSON here once the node serves")
 	fs.IntVar(&c.MaxRunning, "max-running", 64, "statements that read or write rows at once")
 	fs.IntVar(&c.MaxQueued, "max-queued", 1000, "statements that may wait for their turn; more are refused")
+	fs.DurationVar(&c.MaxRunTime, "max-run-time", 0, "how long a statement may take unless its session sets winnow.max.run.time; 0: no limit")
 	fs.IntVar(&c.HistoryDays, "history-days", 7, "how long sys.queries keeps statements; 0 keeps the latest in memory")
 	fs.DurationVar(&c.DrainTimeout, "drain-timeout", 30*time.Second, "how long SIGTERM waits for tasks under way")
 	return cmd
@@ -93,6 +94,7 @@ func (f *serveFlags) registerSecurity(fs *pflag.FlagSet) {
 	fs.StringVar(&s.JWT.Claim, "jwt-user", "preferred_username", "the claim of these tokens that has the user's name, such as email or sub")
 	fs.IntVar(&s.UserMaxRunning, "user-max-running", 0, "queries that each user may run at once; 0: any number; administrators are free")
 	fs.StringVar(&s.UserMaxBytes, "user-max-bytes", "", "bytes that the queries of each user may read a day, such as 1TiB (default: any number)")
+	fs.DurationVar(&s.UserMaxRunTime, "user-max-run-time", 0, "how long each statement of a user may take, whatever the session sets; 0: no limit; administrators are free")
 	fs.StringVar(&s.JWT.Groups, "jwt-groups", "", "the claim of these tokens that has the user's groups, such as groups or realm_access.roles; they are roles, but for admin")
 	fs.StringSliceVar(&s.LDAP.Servers, "ldap-url", nil, "directory whose users log in too: ldaps://HOST, or ldap://HOST for StartTLS; others are asked if the first does not answer")
 	fs.StringVar(&s.LDAP.UserDN, "ldap-user-dn", "", "distinguished name of a user there, such as uid={user},ou=people,dc=corp,dc=example (default: searched)")

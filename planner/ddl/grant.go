@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/privileges"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
 // Rights checks GRANT, REVOKE, ALTER USER, and CREATE, ALTER and DROP ROLE, including the user's right to run them, and returns the changes. If logins are off, there
@@ -77,22 +78,20 @@ func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 	}
 	var set []func(*catalog.Quota)
 	for _, l := range st.Limits {
-		var most *int64
-		if l.Value != "" {
-			n, ok := funcs.ParseBytes([]byte(l.Value))
-			if !ok {
-				return nil, diag.At(l.Span(), diag.Type, "%q is no limit", l.Value).WithHint("write a number, a size such as '1TiB', or DEFAULT; 0 is any number")
-			}
-			most = &n
+		most, err := quotaValue(l)
+		if err != nil {
+			return nil, err
 		}
 		switch l.Name.Name {
 		case "max_queries":
 			set = append(set, func(q *catalog.Quota) { q.Queries = most })
 		case "max_bytes":
 			set = append(set, func(q *catalog.Quota) { q.Bytes = most })
+		case "max_run_time":
+			set = append(set, func(q *catalog.Quota) { q.RunTime = most })
 		default:
 			err := diag.At(l.Name.Span(), diag.Unknown, "there is no quota %s", l.Name.Name)
-			err.Hint = cmp.Or(diag.DidYouMean(l.Name.Name, []string{"max_queries", "max_bytes"}), "there are max_queries and max_bytes")
+			err.Hint = cmp.Or(diag.DidYouMean(l.Name.Name, []string{"max_queries", "max_bytes", "max_run_time"}), "there are max_queries, max_bytes and max_run_time")
 			return nil, err
 		}
 	}
@@ -102,6 +101,25 @@ func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 		}
 		return q
 	}}}, nil
+}
+
+// quotaValue returns the value of a limit as catalog.Quota has it; nil for DEFAULT.
+func quotaValue(l ast.QuotaLimit) (*int64, error) {
+	if l.Value == "" {
+		return nil, nil
+	}
+	if l.Name.Name == "max_run_time" {
+		d, ok := settings.ParseDuration(l.Value)
+		if !ok {
+			return nil, diag.At(l.Span(), diag.Type, "%q is not a length of time", l.Value).WithHint("write a time such as '90s' or '2h', or DEFAULT; 0 is no limit")
+		}
+		return new(int64(d)), nil
+	}
+	n, ok := funcs.ParseBytes([]byte(l.Value))
+	if !ok {
+		return nil, diag.At(l.Span(), diag.Type, "%q is no limit", l.Value).WithHint("write a number, a size such as '1TiB', or DEFAULT; 0 is any number")
+	}
+	return &n, nil
 }
 
 func noUsers(st ast.Statement) error {

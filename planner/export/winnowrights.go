@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -33,6 +34,9 @@ func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table
 		}
 		if most := snap.Quotas[key].Bytes; most != nil {
 			limits = append(limits, fmt.Sprint("max_bytes = ", *most))
+		}
+		if most := snap.Quotas[key].RunTime; most != nil {
+			limits = append(limits, fmt.Sprintf("max_run_time = '%s'", time.Duration(*most)))
 		}
 		d.add("ALTER %s SET %s", principal(catalog.PrincipalOf(key)), strings.Join(limits, ", "))
 	}

@@ -112,7 +112,7 @@ func (p *parser) alterQuota(start int) ast.Statement {
 	p.expect("set")
 	q.Limits = list(p, func() ast.QuotaLimit {
 		at := p.here()
-		l := ast.QuotaLimit{Name: p.ident("MAX_QUERIES or MAX_BYTES")}
+		l := ast.QuotaLimit{Name: p.ident("MAX_QUERIES, MAX_BYTES or MAX_RUN_TIME")}
 		if !p.accept("=") {
 			p.expect("to")
 		}

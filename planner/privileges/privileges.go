@@ -113,12 +113,14 @@ func (r *Set) Quota() catalog.Quota {
 	for name := range r.roles {
 		if q := r.whole.Quotas[catalog.Principal{Role: true, Name: name}.Key()]; q != nil && name != Public {
 			roles.Queries, roles.Bytes = larger(roles.Queries, q.Queries), larger(roles.Bytes, q.Bytes)
+			roles.RunTime = larger(roles.RunTime, q.RunTime)
 		}
 	}
 	out := catalog.Quota{}
 	for _, q := range []*catalog.Quota{r.whole.Quotas[catalog.Principal{Name: r.user}.Key()], &roles, r.whole.Quotas[catalog.Principal{Role: true, Name: Public}.Key()]} {
 		if q != nil {
 			out.Queries, out.Bytes = cmp.Or(out.Queries, q.Queries), cmp.Or(out.Bytes, q.Bytes)
+			out.RunTime = cmp.Or(out.RunTime, q.RunTime)
 		}
 	}
 	return out

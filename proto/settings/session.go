@@ -4,10 +4,10 @@ package settings
 var All = ListOf(
 	Encryption, EncryptionContext, EncryptionKey, Archived, PathStyle, RequesterPays,
 	DateFormatter, DefaultFormat, ManagedFormat, NullsLast, PartitionsSeparately, CompressOutput, DynamicPartitionMode, DynamicPartitions,
-	GroupByPosition, ExtendedBooleans, TimeZone, OrderByPosition, ResultCache, RemoveSubqueryOrder, HivePartitionFilter, StrictTimestamps, QuotedIdentifiers,
+	GroupByPosition, ExtendedBooleans, TimeZone, OrderByPosition, ResultCache, HiveTimeout, RemoveSubqueryOrder, HivePartitionFilter, StrictTimestamps, QuotedIdentifiers,
 	Recursive, OutputCodec, MaxExecutionTime, MaxRunTime, RecordDelimiter,
 	Cache, Dialect, Engine, AutoBilled, AutoBytes, ForceOverwrite, GeoDatabase, ExistingPartitions,
-	MaxPartitions, MaxPlanNodes, MaxRecursion, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
+	MaxPartitions, MaxPlanNodes, MaxRecursion, RunTime, MaxScanBytes, OnBadFile, PartitionFilter, RulesOff, RunID, SplitBytes, Strict, Attempts,
 )
 
 // The values of Archived: read all objects, and fail if one is archived; skip archived ones; or skip those that have not been restored.
@@ -62,6 +62,7 @@ var (
 	OrderByPosition  = Bool("hive.orderby.position.alias", "true", "numbers in ORDER BY are positions of columns")
 	ResultCache      = Bool("hive.query.results.cache.nontransactional.tables.enabled", "true",
 		"keep results and the outputs of tasks, and use them again while their files are unchanged")
+	HiveTimeout         = Seconds("hive.query.timeout.seconds", "0s", "how long a statement may take; 0: no limit by this setting")
 	RemoveSubqueryOrder = Bool("hive.remove.orderby.in.subquery", "true", "false: DISTRIBUTE BY and SORT BY order the rows of every subquery")
 	HivePartitionFilter = Bool("hive.strict.checks.no.partition.filter", "false", "as winnow.require.partition.filter, unless that is set")
 	StrictTimestamps    = Bool("hive.strict.timestamp.conversion", "true", "refuse casts between numbers and timestamps")
@@ -89,6 +90,7 @@ var (
 	MaxPartitions  = Int("winnow.max.partitions", 0, 0, Unbounded, "how many partitions of a table a query may read; 0: no limit")
 	MaxPlanNodes   = Int("winnow.max.plan.nodes", 1000, 1, Unbounded, "how many tables and subqueries a statement may read")
 	MaxRecursion   = Int("winnow.max.recursion", 1000, 1, Unbounded, "how many steps a WITH RECURSIVE may take")
+	RunTime        = Duration("winnow.max.run.time", "", "how long a statement may take, including its wait for a slot; 0: no limit; default: --max-run-time of the server")
 	MaxScanBytes   = Int("winnow.max.scan.bytes", 0, 0, Unbounded, "how many bytes of text a query may read; 0: no limit")
 	OnBadFile      = Enum("winnow.on_bad_file", "", []string{"skip", "salvage", "error"},
 		"a damaged file ends the query (error), is left out (skip) or is read up to the damage (salvage); default: the table's property on_bad_file")

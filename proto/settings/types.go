@@ -115,10 +115,22 @@ func Pairs(key, example, doc string) Setting[map[string]string] {
 // Duration declares a setting that is a length of time: 90s, 1h30m, 2 days.
 func Duration(key, def, doc string) Setting[time.Duration] {
 	wanted := "a length of time such as 0, 10m, 2h or 3d, of at most ten years"
-	return New(Declaration{Key: key, Default: def, Doc: doc, Wanted: wanted, Example: "30d", Wrong: "long"}, parseDuration)
+	return New(Declaration{Key: key, Default: def, Doc: doc, Wanted: wanted, Example: "30d", Wrong: "long"}, ParseDuration)
 }
 
-func parseDuration(text string) (time.Duration, bool) {
+// Seconds is Duration for a setting of Hive, in which a number without a unit is seconds.
+func Seconds(key, def, doc string) Setting[time.Duration] {
+	d := Declaration{Key: key, Default: def, Doc: doc, Wanted: "seconds, or a length of time such as 10m", Example: "600", Wrong: "long"}
+	return New(d, func(text string) (time.Duration, bool) {
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			text = fmt.Sprint(max(n, 0), "s") // Hive takes a negative number for no limit
+		}
+		return ParseDuration(text)
+	})
+}
+
+// ParseDuration reads a length of time as a Duration setting takes it.
+func ParseDuration(text string) (time.Duration, bool) {
 	const most = 3660 * 24 * time.Hour
 	text = strings.ToLower(text)
 	if d, err := time.ParseDuration(text); err == nil {

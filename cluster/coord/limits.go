@@ -1,0 +1,40 @@
+package coord
+
+import (
+	"context"
+
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// applyLimits starts the timers that limit the run time of st, and lets it wait if its user has too many statements under way.
+func (s *statement) applyLimits(ctx context.Context, st ast.Statement) error {
+	if sessions.Handles(st) { // a limit that is too short can be taken back
+		return nil
+	}
+	s.Tracked.LimitTime(ctx, s.Session.Settings)
+	r, err := s.Privileges(ctx)
+	if err != nil {
+		return err
+	}
+	s.Tracked.LimitTimeByQuota(ctx, r)
+	if !s.needsSlot(st) {
+		return nil
+	}
+	return s.Arrive(ctx)
+}
+
+// needsSlot reports whether st is of a kind that always runs a plan.
+func (s *statement) needsSlot(st ast.Statement) bool {
+	switch st := st.(type) {
+	case *ast.Query, *ast.Insert, *ast.MultiInsert:
+		return true
+	case *ast.CreateTable:
+		return st.As != nil
+	case *ast.Execute:
+		_, named, err := s.conn.Session.Executed(st)
+		_, again := named.(*ast.Execute)
+		return err == nil && !again && s.needsSlot(named)
+	}
+	return false
+}

@@ -1,0 +1,56 @@
+package tracker
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/planner/privileges"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+)
+
+// LimitTime cancels s when it has run as long as the settings of its session or the default of the server allow. ctx is that of Begin.
+func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
+	// Trino's clients expect a timeout for these two, and 0 is a limit there.
+	for _, setting := range []settings.Setting[time.Duration]{settings.MaxRunTime, settings.MaxExecutionTime} {
+		if limit, ok := setting.Lookup(values); ok {
+			s.cancelAfter(ctx, limit, diag.Errorf(diag.Timeout, "the statement ran longer than the %s of %s", limit, setting.Key))
+		}
+	}
+	limitTo := func(limit time.Duration, name, raise string) {
+		if limit > 0 {
+			s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s of %s", limit, name).
+				WithHint("read less, or raise the limit with SET %s", raise))
+		}
+	}
+	limitTo(settings.HiveTimeout.Get(values), settings.HiveTimeout.Key, settings.HiveTimeout.Key)
+	if limit, ok := settings.RunTime.Lookup(values); ok {
+		limitTo(limit, settings.RunTime.Key, settings.RunTime.Key)
+	} else {
+		limitTo(s.tracker.opts.RunTime, "--max-run-time", settings.RunTime.Key)
+	}
+}
+
+// LimitTimeByQuota cancels s when it has run as long as the quota of its user allows, who has the privileges r. ctx is that of Begin.
+func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
+	if limit := s.tracker.opts.Quota.Of(r).RunTime; limit > 0 {
+		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s of the quota max_run_time of %s", limit, s.User).
+			WithHint("read less, or ask an administrator to raise the quota"))
+	}
+}
+
+// Expired reports whether s has been cancelled because of its run time.
+func (s *Statement) Expired() bool { return s.expired.Load() }
+
+func (s *Statement) cancelAfter(ctx context.Context, limit time.Duration, cause error) {
+	expire := func() {
+		s.expired.Store(true)
+		s.cancel(cause)
+	}
+	if limit < time.Microsecond { // it has passed, and a timer might fire only after the statement
+		expire()
+		return
+	}
+	timer := time.AfterFunc(limit, expire)
+	context.AfterFunc(ctx, func() { timer.Stop() })
+}
