@@ -20,6 +20,7 @@ type statement struct {
 	*execution.Statement // its snapshot, plans, warnings and metrics
 
 	conn      *Conn
+	syntax    ast.Statement       // what run was last called with; nil before
 	params    []expr.Expr         // the values of its ? marks
 	writes    *commands.Statement // nil until it is needed
 	scheduled *Scheduled          // nil unless it is a run of a scheduled query
@@ -36,6 +37,7 @@ func (n *Conn) newStatement(tracked *tracker.Statement, params []expr.Expr) *sta
 
 // run authorizes st and passes it to the code for its kind. text is what st was parsed from.
 func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Result, error) {
+	s.syntax = st
 	if err := s.checker().Check(ctx, st); err != nil {
 		return nil, err
 	}

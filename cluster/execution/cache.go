@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/resultcache"
@@ -48,14 +47,28 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	if all := s.list(ctx, plan, p.Plan, listed); all != nil {
 		listed = all
 		if a := s.executor.results.Get(plan, resultcache.FilesDigest(all)); a != nil {
-			out := inMemory(Schema(p.Logical), a.Rows, withParts(p, dispatch.Progress{Stats: proto.CloneOf(a.Stats)}).Stats)
-			out.Cached, out.Plan = true, p
-			return out, nil
+			return cachedOutput(p, a)
 		}
 	}
 	r := s.start(ctx, p, listed)
 	s.fillCache(r, plan, s.Tracked.Started) // planning may have listed already
 	return r, nil
+}
+
+// cachedOutput returns the output of p that has the rows of a.
+func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
+	rows, err := a.Rows()
+	if err != nil {
+		return nil, err
+	}
+	schema := Schema(p.Logical)
+	for i, plain := range rows {
+		rows[i] = dispatch.Relabel(plain, schema)
+		plain.Release()
+	}
+	out := inMemory(schema, rows, withParts(p, dispatch.Progress{Stats: a.Stats()}).Stats)
+	out.Cached, out.Plan = true, p
+	return out, nil
 }
 
 // list returns the files of every scan of p, reusing the listings in some. It returns nil if the cache has no result for the plan or a listing

@@ -1,16 +1,13 @@
 // Package history stores data about completed statements: on disk for some days and with a size limit, or in memory for a process without a folder.
-// It does not depend on plans.
+// It also notes running statements, so that those of a killed process are not lost. It does not depend on plans.
 //
 // Read Statement and Log first.
 package history
 
 import (
-	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -86,8 +83,7 @@ type Task struct {
 const (
 	maxBytes     = 64 << 20
 	maxFileBytes = 4 << 20
-	maxListed    = 10_000 // statements that All returns
-	maxKept      = 200    // statements of a log without a folder
+	maxKept      = 200 // statements of a log without a folder
 	flushAfter   = time.Second
 	maxUntold    = 256 // their plans stay in memory until then
 	pattern      = "statements-*.jsonl"
@@ -106,6 +102,11 @@ type Log struct {
 	buf    bytes.Buffer
 	file   *os.File
 	size   int64
+	lock   *os.File // shows other processes that this one is alive; nil before its first note
+	notes  int      // how many it has written
+	closed bool
+
+	adopting sync.Mutex // held by adoptOrphans
 }
 
 // New returns a log in memory.
@@ -119,6 +120,7 @@ func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	}
 	l := &Log{dir: dir, keep: keep, log: log}
 	l.trim()
+	l.adoptOrphans()
 	return l, nil
 }
 
@@ -191,10 +193,11 @@ func (l *Log) Close() error {
 	l.Flush()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.closed = true
 	if l.file == nil {
-		return nil
+		return l.unlock()
 	}
-	return l.file.Close()
+	return errors.Join(l.unlock(), l.file.Close())
 }
 
 // files returns the files of the folder, the oldest first.
@@ -228,57 +231,14 @@ func (l *Log) trim() {
 		if size <= maxBytes && time.Since(f.ModTime()) < l.keep {
 			return
 		}
-		if err := os.Remove(filepath.Join(l.dir, f.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.log.Error("remove old history of statements", "err", err)
-		}
+		l.remove(filepath.Join(l.dir, f.Name()))
 		size -= f.Size()
 	}
 }
 
-// All returns the latest statements, the last first.
-func (l *Log) All() ([]*Statement, error) {
-	l.Flush()
-	if l.dir == "" {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		out := slices.Clone(l.recent)
-		slices.Reverse(out)
-		return out, nil
+// remove removes a file of the folder, unless another process has done so.
+func (l *Log) remove(path string) {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		l.log.Error("remove a file of the history of statements", "err", err)
 	}
-	files, err := l.files()
-	if err != nil {
-		return nil, err
-	}
-	var out []*Statement
-	for _, f := range slices.Backward(files) {
-		if len(out) >= maxListed {
-			break
-		}
-		if out, err = read(filepath.Join(l.dir, f.Name()), time.Now().Add(-l.keep), out); err != nil {
-			return nil, fmt.Errorf("history of statements: %w", err)
-		}
-	}
-	sortby.StableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
-	return out[:min(len(out), maxListed)], nil
-}
-
-// read appends the statements of a file that began after since. A line that was cut off when its writer was killed is left out.
-func read(name string, since time.Time, into []*Statement) ([]*Statement, error) {
-	f, err := os.Open(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return into, nil
-	}
-	if err != nil {
-		return into, err
-	}
-	defer f.Close()
-	lines := bufio.NewScanner(f)
-	lines.Buffer(nil, maxFileBytes)
-	for lines.Scan() {
-		s := &Statement{}
-		if json.Unmarshal(lines.Bytes(), s) == nil && s.Started.After(since) {
-			into = append(into, s)
-		}
-	}
-	return into, lines.Err()
 }

@@ -5,7 +5,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -20,7 +22,7 @@ func open(t *testing.T, dir string) *Log {
 
 func ids(t *testing.T, l *Log) (out []string) {
 	t.Helper()
-	all, err := l.All()
+	all, err := l.All(0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,4 +74,80 @@ func TestMemory(t *testing.T) {
 	if got := ids(t, l); len(got) != maxKept || got[0] != fmt.Sprint(2*maxKept) {
 		t.Errorf("%d statements, the last is %s", len(got), got[0])
 	}
+}
+
+// TestParts: a reader gets the parts that it names and all small fields, whatever the texts contain.
+func TestParts(t *testing.T) {
+	l := open(t, t.TempDir())
+	defer l.Close()
+	const odd = `a\","plan":"],"tasks":[\`
+	whole := Statement{
+		ID: "a", User: odd, SQL: odd, Started: time.Now().UTC().Round(0), Warnings: []string{odd}, Plan: odd, Tasks: []Task{{Error: odd}, {}}, Trace: odd,
+	}
+	l.Add(func() *Statement { return &whole })
+	for parts := range (SQL | Plan | Tasks) + 1 {
+		want := whole
+		if parts&SQL == 0 {
+			want.SQL = ""
+		}
+		if parts&Plan == 0 {
+			want.Plan = ""
+		}
+		if parts&Tasks == 0 {
+			want.Tasks = nil
+		}
+		if all, err := l.All(parts); err != nil || !reflect.DeepEqual(all, []*Statement{&want}) {
+			t.Errorf("parts %03b: %v, %v", parts, all, err)
+		}
+	}
+	for id, want := range map[string]*Statement{"a": &whole, "": nil, "b": nil} {
+		if got, err := l.Find(id); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("statement %q: %v, %v", id, got, err)
+		}
+	}
+}
+
+// TestKilled: the statements of a process that has gone are failed ones, once. Those of a living process are left alone.
+func TestKilled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		killed, other := open(t, dir), open(t, dir)
+		states := func(l *Log) (out []string) {
+			all, err := l.All(SQL)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, s := range all {
+				out = append(out, s.SQL+" "+s.State+string(s.Kind))
+			}
+			return out
+		}
+		statement := func(id, state string) func() *Statement {
+			return func() *Statement { return &Statement{ID: id, SQL: id, State: state, Started: time.Now()} }
+		}
+		killed.Begin(statement("a", Running)).End(statement("a", Finished))
+		if names, _ := os.ReadDir(dir); len(names) > 0 {
+			t.Errorf("a short statement has made %v", names)
+		}
+		long := killed.Begin(statement("b", Running))
+		killed.Begin(statement("c", Running))
+		time.Sleep(noteAfter)
+		synctest.Wait()
+		long.End(statement("b", Finished))
+		if got := fmt.Sprint(states(other)); got != "[b finished a finished]" {
+			t.Errorf("while the process lives: %s", got)
+		}
+		killed.lock.Close()
+		killed.file.Close()
+		restarted := open(t, dir)
+		for _, l := range []*Log{restarted, other} {
+			if got := fmt.Sprint(states(l)); got != "[c failedUNAVAILABLE b finished a finished]" {
+				t.Errorf("after its end: %s", got)
+			}
+			l.Close()
+		}
+		if left, _ := filepath.Glob(filepath.Join(dir, notePrefix+"*")); len(left) > 0 {
+			t.Errorf("left behind: %v", left)
+		}
+	})
 }

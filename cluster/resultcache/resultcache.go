@@ -8,6 +8,7 @@ import (
 	"container/list"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"hash"
 	"maps"
 	"slices"
@@ -15,7 +16,6 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/splits"
@@ -36,19 +36,45 @@ const (
 	largestResult = 8 << 20
 	// gatheredPart: results that are still being read may take one gatheredPart-th of the cache's size.
 	gatheredPart = 4
-	// resultOverhead is about the size in bytes of a cached result without its rows.
-	resultOverhead = 1 << 10
+	// A result of at most one smallPart-th of the cache's size is always copied, so that unread results of others do not keep it out.
+	smallPart = 1024
+	// The bytes of memory that a result takes beside its encoded rows: its entry with the places in the map and the list, each batch, and
+	// each byte of its encoded counts of bad data, if it has any.
+	resultOverhead = 320
+	batchOverhead  = 96
+	statsOverhead  = 512
+	statsFactor    = 4
 )
 
 // Digest identifies a plan, or a list of files.
 type Digest [sha256.Size]byte
 
-// Result is the result of a plan over some files.
+// Result is the result of a plan over some files. Its rows are kept encoded, because an array takes several hundred bytes even for one value.
 type Result struct {
 	plan, files Digest
-	Rows        []arrow.Record
-	Stats       *winnowpb.Stats // counts of bad data, and warnings
+	batches     []*winnowpb.Batch
+	stats       *winnowpb.Stats // nil if it would be empty
 	size        int64           // bytes of memory
+}
+
+// Rows returns the rows in plain types, as wire.Decode does. The caller releases them.
+func (a *Result) Rows() ([]arrow.Record, error) {
+	rows := make([]arrow.Record, len(a.batches))
+	for i, b := range a.batches {
+		var err error
+		if rows[i], err = wire.Decode(b); err != nil {
+			return nil, err
+		}
+	}
+	return rows, nil
+}
+
+// Stats returns a copy of the counts of bad data, and of the warnings.
+func (a *Result) Stats() *winnowpb.Stats {
+	if a.stats == nil {
+		return &winnowpb.Stats{}
+	}
+	return proto.CloneOf(a.stats)
 }
 
 // Cache is a cache of results, one per plan. When it is full, it removes the least recently used result. Several goroutines may use it.
@@ -73,7 +99,7 @@ func (k *Cache) Has(plan Digest) bool {
 	return k.byPlan[plan] != nil
 }
 
-// Get returns the result of plan over files, or nil. The caller releases its rows.
+// Get returns the result of plan over files, or nil.
 func (k *Cache) Get(plan, files Digest) *Result {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -82,14 +108,10 @@ func (k *Cache) Get(plan, files Digest) *Result {
 		return nil
 	}
 	k.order.MoveToFront(e)
-	a := e.Value.(*Result)
-	for _, rec := range a.Rows {
-		rec.Retain()
-	}
-	return a
+	return e.Value.(*Result)
 }
 
-// put adds a, whose rows it takes over. It replaces an earlier result of the plan.
+// put adds a. It replaces an earlier result of the plan.
 func (k *Cache) put(a *Result) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -97,7 +119,6 @@ func (k *Cache) put(a *Result) {
 		k.drop(e)
 	}
 	if a.size > k.MaxBytes {
-		releaseAll(a.Rows)
 		return
 	}
 	k.byPlan[a.plan] = k.order.PushFront(a)
@@ -110,20 +131,13 @@ func (k *Cache) drop(e *list.Element) {
 	a := k.order.Remove(e).(*Result)
 	delete(k.byPlan, a.plan)
 	k.size -= a.size
-	releaseAll(a.Rows)
 }
 
-func releaseAll(rows []arrow.Record) {
-	for _, rec := range rows {
-		rec.Release()
-	}
-}
-
-// gather adds n bytes, which can be negative, to the size of the results that are still being read. It returns false if there is no room for them.
-func (k *Cache) gather(n int64) bool {
+// gather adds n bytes, which can be negative, to a result of size bytes that is still being read. It returns false if there is no room for them.
+func (k *Cache) gather(size, n int64) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if n > 0 && k.gathered+n > k.MaxBytes/gatheredPart {
+	if n > 0 && k.gathered+n > k.MaxBytes/gatheredPart && size+n > k.MaxBytes/smallPart {
 		return false
 	}
 	k.gathered += n
@@ -132,11 +146,11 @@ func (k *Cache) gather(n int64) bool {
 
 // Writer copies the rows of a result for the cache while they are read.
 type Writer struct {
-	into   *Cache
-	set    *connectors.Set
-	rows   []arrow.Record
-	size   int64
-	Closed bool // nothing more is copied: the result is too large, was not read to its end, or is in the cache
+	into    *Cache
+	set     *connectors.Set
+	batches []*winnowpb.Batch
+	size    int64
+	Closed  bool // nothing more is copied: the result is too large, was not read to its end, or is in the cache
 }
 
 // NewWriter returns a writer of one result to the cache. set has the stores of its files.
@@ -147,29 +161,30 @@ func (k *Writer) Add(rec arrow.Record) {
 	if k.Closed {
 		return
 	}
-	n := vec.Size(rec)
-	if k.size+n > largestResult || !k.into.gather(n) {
+	if k.size+vec.Size(rec) > largestResult {
 		k.Stop()
 		return
 	}
-	k.size += n
-	// A copy, since rec may be a small part of large buffers.
-	all := make([]int32, rec.NumRows())
-	for i := range all {
-		all[i] = int32(i)
+	err := wire.Encode(rec, 0, func(b *winnowpb.Batch) error {
+		b.Ipc = slices.Clone(b.Ipc) // without the spare room of its buffer
+		n := int64(cap(b.Ipc)) + batchOverhead
+		if !k.into.gather(k.size, n) {
+			return errNoRoom
+		}
+		k.batches, k.size = append(k.batches, b), k.size+n
+		return nil
+	})
+	if err != nil { // the query goes on without the cache
+		k.Stop()
 	}
-	k.rows = append(k.rows, vec.TakeRecord(memory.DefaultAllocator, rec, all))
 }
 
-// Stop ends the copying and drops the rows.
-func (k *Writer) Stop() { releaseAll(k.take()) }
+var errNoRoom = errors.New("the result cache has no room")
 
-// take ends the copying and returns the rows.
-func (k *Writer) take() []arrow.Record {
-	rows := k.rows
-	k.into.gather(-k.size)
-	k.rows, k.size, k.Closed = nil, 0, true
-	return rows
+// Stop ends the copying and drops the rows.
+func (k *Writer) Stop() {
+	k.into.gather(k.size, -k.size)
+	k.batches, k.size, k.Closed = nil, 0, true
 }
 
 // Store puts the result into the cache after its last batch. listed are the files that the plan read, and begun is a time before they were
@@ -184,11 +199,15 @@ func (k *Writer) Store(plan Digest, listed map[uint32]*splits.Listing, stats *wi
 		k.Stop()
 		return
 	}
-	a := &Result{plan: plan, files: FilesDigest(listed), size: k.size + resultOverhead, Stats: &winnowpb.Stats{
+	a := &Result{plan: plan, files: FilesDigest(listed), batches: k.batches, size: k.size + resultOverhead}
+	kept := &winnowpb.Stats{
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines,
 		BadUtf8: stats.BadUtf8, Bad: stats.Bad, Warnings: stats.Warnings, Strays: stats.Strays,
-	}}
-	a.Rows = k.take()
+	}
+	if n := int64(proto.Size(kept)); n > 0 {
+		a.stats, a.size = kept, a.size+statsOverhead+statsFactor*n
+	}
+	k.Stop()
 	k.into.put(a)
 }
 

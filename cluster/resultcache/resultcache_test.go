@@ -1,7 +1,10 @@
 package resultcache
 
 import (
+	"fmt"
+	"runtime"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -12,23 +15,16 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// TestAnswersBound: answers take no more than their memory, the one unused for longest goes first, and one goes with its rows.
+// TestAnswersBound: answers take no more than their memory, and the one unused for longest goes first.
 func TestAnswersBound(t *testing.T) {
-	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
-	schema := arrow.NewSchema([]arrow.Field{{Name: "n", Type: datatype.BigInt}}, nil)
 	one := func(plan, files byte, size int64) *Result {
-		b := array.NewRecordBuilder(mem, schema)
-		defer b.Release()
-		b.Field(0).(*array.Int64Builder).Append(int64(plan))
-		return &Result{plan: Digest{plan}, files: Digest{files}, size: size, Rows: []arrow.Record{b.NewRecord()}}
+		return &Result{plan: Digest{plan}, files: Digest{files}, size: size}
 	}
 	k := New(100)
 	k.put(one(1, 1, 40))
 	k.put(one(2, 1, 40))
-	if a := k.Get(Digest{1}, Digest{1}); a == nil {
+	if k.Get(Digest{1}, Digest{1}) == nil {
 		t.Error("no answer to plan 1")
-	} else {
-		releaseAll(a.Rows)
 	}
 	k.put(one(3, 1, 40))  // 2 goes
 	k.put(one(3, 2, 50))  // in the place of the answer over other files
@@ -45,29 +41,66 @@ func TestAnswersBound(t *testing.T) {
 	if k.Get(Digest{1}, Digest{1}) != nil || k.Has(Digest{2}) || !k.Has(Digest{1}) || !k.Has(Digest{3}) || k.size != 70 {
 		t.Errorf("%d bytes in %d answers", k.size, len(k.byPlan))
 	}
-	for _, a := range []*Result{k.Get(Digest{1}, Digest{2}), k.Get(Digest{3}, Digest{1})} {
-		releaseAll(a.Rows)
+}
+
+// TestSmallResultsCountTheirMemory: what a full cache holds on the heap is near its limit.
+func TestSmallResultsCountTheirMemory(t *testing.T) {
+	schema := arrow.NewSchema([]arrow.Field{{Name: "n", Type: datatype.BigInt}, {Name: "s", Type: datatype.String}}, nil)
+	b := array.NewRecordBuilder(memory.DefaultAllocator, schema)
+	b.Field(0).(*array.Int64Builder).Append(7)
+	b.Field(1).(*array.StringBuilder).Append("seven")
+	rec := b.NewRecord()
+	heap := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // pools are emptied by the second
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
 	}
-	for k.size > 0 {
-		k.drop(k.order.Back())
+	for _, warned := range []bool{false, true} {
+		k, before := New(2<<20), heap()
+		var plan Digest
+		for i := range 3000 {
+			w, stats := NewWriter(k, nil), &winnowpb.Stats{}
+			if warned {
+				stats.Warnings = []string{fmt.Sprint("the folder of partition ", i, " does not exist")}
+			}
+			w.Add(rec)
+			plan = Digest{byte(i), byte(i >> 8)}
+			w.Store(plan, map[uint32]*splits.Listing{}, stats, time.Time{})
+		}
+		held := heap() - before
+		t.Logf("%d results of %d bytes, counted as %d", len(k.byPlan), held/int64(len(k.byPlan)), k.size/int64(len(k.byPlan)))
+		if held > k.MaxBytes*11/10 || held < k.MaxBytes*7/10 {
+			t.Errorf("a cache of %d bytes holds %d", k.MaxBytes, held)
+		}
+		a := k.Get(plan, FilesDigest(nil))
+		if rows, err := a.Rows(); err != nil || len(rows) != 1 || !array.RecordEqual(rows[0], rec) || warned != (len(a.Stats().Warnings) == 1) {
+			t.Errorf("the last result is %v with %v: %v", rows, a.Stats(), err)
+		}
 	}
-	mem.AssertSize(t, 0)
 }
 
 // TestAnswersUnderWay: readers who take their time hold a part of the memory between them.
 func TestAnswersUnderWay(t *testing.T) {
-	k := New(4 * 1000)
-	a, b := &Writer{into: k}, &Writer{into: k}
+	k := New(4 << 20)
+	a, b, small := &Writer{into: k}, &Writer{into: k}, &Writer{into: k}
 	batch := func(rows int) arrow.Record {
 		c := datatype.Nulls(memory.DefaultAllocator, datatype.BigInt, rows)
 		return array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "n", Type: datatype.BigInt, Nullable: true}}, nil), []arrow.Array{c}, int64(rows))
 	}
-	a.Add(batch(60))
-	b.Add(batch(60))
+	a.Add(batch(128_000))
+	b.Add(batch(128_000))
 	if a.Closed || !b.Closed || k.gathered != a.size {
 		t.Errorf("%d of %d bytes, the second is gathered: %v", k.gathered, a.size, !b.Closed)
 	}
-	if rows := a.take(); len(rows) != 1 || k.gathered != 0 {
+	k.gathered += k.MaxBytes // as if small results had filled the rest
+	if small.Add(batch(1)); small.Closed {
+		t.Error("a small result is not gathered")
+	}
+	k.gathered -= k.MaxBytes
+	small.Stop()
+	if a.Stop(); k.gathered != 0 {
 		t.Errorf("%d bytes are left", k.gathered)
 	}
 }

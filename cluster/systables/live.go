@@ -39,7 +39,8 @@ func (r Reader) liveSys(ctx context.Context, who *privileges.Set, table string) 
 }
 
 func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
-	all, err := r.Tracker.View(who).All()
+	read := columnsRead(r.Statement, Sys, "queries")
+	all, err := r.Tracker.View(who).All(read.parts())
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 		"spilled_bytes", int64(0), "peak_memory_bytes", int64(0), "bad_rows", int64(0), "bad_values", int64(0), "bad_texts", int64(0),
 		"warnings", "", "error_kind", "", "error", "", "plan", "", "engine", "", "engine_id", "",
 		"files_skipped", int64(0), "bytes_skipped", int64(0), "files_cached", int64(0), "bytes_cached", int64(0),
-		"files_reused", int64(0), "bytes_reused", int64(0))
+		"files_reused", int64(0), "bytes_reused", int64(0)).only(read)
 	for _, q := range all {
 		t.add(q.ID, q.User, q.Client, q.State, q.SQL, r.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),
 			q.Rows, q.RowsRead, q.Bytes, q.Files, int64(q.Partitions), q.Spilled, q.Peak,
@@ -59,12 +60,12 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 }
 
 func (r Reader) tasksTable() (*logical.Values, error) {
-	all, err := r.Tracker.View(nil).All()
+	all, err := r.Tracker.View(nil).All(history.Tasks)
 	if err != nil {
 		return nil, err
 	}
 	t := newTyped("query_id", "", "stage", int64(0), "task", int64(0), "attempt", int64(0), "node", "", "state", "", "started", time.Time{},
-		"wall_seconds", 0.0, "rows_read", int64(0), "bytes", int64(0), "error", "")
+		"wall_seconds", 0.0, "rows_read", int64(0), "bytes", int64(0), "error", "").only(columnsRead(r.Statement, Sys, "tasks"))
 	for _, q := range all {
 		for _, task := range q.Tasks {
 			if task.State == history.Running {

@@ -45,6 +45,7 @@ type Host interface {
 // Reader makes the rows of system tables, SHOW and DESCRIBE for one statement.
 type Reader struct {
 	Host      Host
+	Statement ast.Statement // that is being run; nil: it is not known
 	Session   *sessions.Session
 	Values    *funcs.Session // of the session when the statement began
 	Source    catalog.Warehouse

@@ -12,11 +12,14 @@ import (
 )
 
 // typedRows builds rows from Go values. nil, an empty string and the zero time are NULL.
-type typedRows struct{ rows *logical.Values }
+type typedRows struct {
+	rows    *logical.Values
+	columns []typedColumn
+}
 
 // newTyped returns a table without rows. columns are pairs of a name and a value of the column's type.
 func newTyped(columns ...any) typedRows {
-	t := typedRows{&logical.Values{}}
+	t := typedRows{rows: &logical.Values{}}
 	for i := 0; i < len(columns); i += 2 {
 		var of arrow.DataType
 		switch columns[i+1].(type) {
@@ -32,6 +35,15 @@ func newTyped(columns ...any) typedRows {
 			of = datatype.String
 		}
 		t.rows.Out = append(t.rows.Out, logical.Field{Name: columns[i].(string), T: of})
+		t.columns = append(t.columns, typedColumn{null: expr.Null(of), made: map[any]expr.Expr{}})
+	}
+	return t
+}
+
+// only makes the values of all other columns NULL.
+func (t typedRows) only(read columnSet) typedRows {
+	for i, f := range t.rows.Out {
+		t.columns[i].unread = !read.has(f.Name)
 	}
 	return t
 }
@@ -39,24 +51,40 @@ func newTyped(columns ...any) typedRows {
 func (t typedRows) add(cells ...any) {
 	row := make([]expr.Expr, len(cells))
 	for i, c := range cells {
-		switch c := c.(type) {
-		case nil:
-			row[i] = expr.Null(t.rows.Out[i].T)
-		case bool:
-			row[i] = expr.Bool(c)
-		case int64:
-			row[i] = expr.BigInt(c)
-		case float64:
-			row[i] = expr.Double(c)
-		case time.Time:
-			row[i] = timestamp(c)
-		case string:
-			if row[i] = expr.String(c); c == "" {
-				row[i] = expr.Null(datatype.String)
-			}
-		}
+		row[i] = t.columns[i].literal(c)
 	}
 	t.rows.Rows = append(t.rows.Rows, row)
+}
+
+// typedColumn makes the literals of one column. A literal takes some hundred bytes, so equal values share one.
+type typedColumn struct {
+	null   expr.Expr
+	made   map[any]expr.Expr
+	unread bool
+}
+
+func (c *typedColumn) literal(value any) expr.Expr {
+	if c.unread || value == nil || value == "" {
+		return c.null
+	}
+	l := c.made[value]
+	if l != nil {
+		return l
+	}
+	switch v := value.(type) {
+	case bool:
+		l = expr.Bool(v)
+	case int64:
+		l = expr.BigInt(v)
+	case float64:
+		l = expr.Double(v)
+	case time.Time:
+		l = timestamp(v)
+	case string:
+		l = expr.String(v)
+	}
+	c.made[value] = l
+	return l
 }
 
 // timestamp returns t in its own time zone, or NULL for the zero time.

@@ -22,7 +22,7 @@ func (t *Tracker) record(s *Statement, err error) {
 		return
 	}
 	end := t.machine.Now()
-	t.opts.History.Add(func() *history.Statement {
+	s.pending.End(func() *history.Statement {
 		h := t.describe(s, end)
 		h.State, h.Kind, h.Error = dispatch.Outcome(err)
 		h.Error = cut(s.RedactAll(h.Error)[0], longestError)
@@ -33,15 +33,18 @@ func (t *Tracker) record(s *Statement, err error) {
 	})
 }
 
+// identify returns what is known of s when it begins.
+func (s *Statement) identify() *history.Statement {
+	return &history.Statement{ID: s.ID, User: s.User, Client: s.Client, SQL: cut(s.SQL(), longestSQL), State: history.Running, Started: s.Started, Trace: s.trace}
+}
+
 // describe returns the state of s at the time now.
 func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	t.mu.Lock()
 	plan, queued := s.plan, s.queued
 	t.mu.Unlock()
-	h := &history.Statement{
-		ID: s.ID, User: s.User, Client: s.Client, SQL: cut(s.SQL(), longestSQL), State: history.Running, Started: s.Started,
-		Wall: now.Sub(s.Started), Rows: s.Rows.Load(), Trace: s.trace, Closed: s.hidden.Load(),
-	}
+	h := s.identify()
+	h.Wall, h.Rows, h.Closed = now.Sub(s.Started), s.Rows.Load(), s.hidden.Load()
 	if queued {
 		h.State = history.Queued
 	}

@@ -109,7 +109,7 @@ func (t *Tracker) BytesToday() map[string]int64 {
 // countPast adds today's statements of the history to the usage, so that a restart does not reset quotas. It reads the history once, on first need.
 func (t *Tracker) countPast() {
 	t.past.Do(func() {
-		past, err := t.opts.History.All()
+		past, err := t.opts.History.All(0)
 		if err != nil {
 			return // queries of the history report this error
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner"
 )
@@ -32,8 +33,9 @@ type Statement struct {
 	sql     string // with its secrets: only SQL may be shown
 	trace   string // the client's trace; see history.Statement
 	cancel  context.CancelCauseFunc
-	hidden  atomic.Bool // see HideStatistics
-	expired atomic.Bool // see Expired
+	pending *history.Pending // nil if it is quiet
+	hidden  atomic.Bool      // see HideStatistics
+	expired atomic.Bool      // see Expired
 	quota   admission.Quota
 	ended   sync.Once
 
@@ -62,6 +64,9 @@ func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.C
 	s := &Statement{Origin: from, User: from.Session.User(), Started: t.machine.Now(), tracker: t, sql: sql, trace: traceparent(ctx), cancel: cancel}
 	if s.ID == "" {
 		s.ID = t.NewID()
+	}
+	if !s.Quiet {
+		s.pending = t.opts.History.Begin(s.identify)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

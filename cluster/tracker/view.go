@@ -45,9 +45,9 @@ func (v View) Running() []*history.Statement {
 	return out
 }
 
-// All describes the running statements and those in the history, the latest first.
-func (v View) All() ([]*history.Statement, error) {
-	past, err := v.tracker.opts.History.All()
+// All describes the running statements and those in the history, the latest first. Their large fields other than parts may be empty.
+func (v View) All(parts history.Parts) ([]*history.Statement, error) {
+	past, err := v.tracker.opts.History.All(parts)
 	if err != nil {
 		return nil, err
 	}
@@ -66,12 +66,12 @@ func (v View) Find(id string) (*history.Statement, error) {
 	if i := slices.IndexFunc(running, func(q *history.Statement) bool { return q.ID == id }); i >= 0 {
 		return running[i], nil
 	}
-	past, err := v.tracker.opts.History.All()
+	past, err := v.tracker.opts.History.Find(id)
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(past, func(q *history.Statement) bool { return q.ID == id && v.Sees(q.User) }); i >= 0 {
-		return v.visible(past[i]), nil
+	if past != nil && v.Sees(past.User) {
+		return v.visible(past), nil
 	}
 	return nil, diag.Errorf(diag.NotFound, "no query %q is running or in the history", id)
 }

@@ -3,6 +3,7 @@ package fragment
 import (
 	"slices"
 
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -10,10 +11,18 @@ import (
 // values runs in one task.
 func (c *cutter) values(n *logical.Values) (*stageBuilder, error) {
 	v := &winnowpb.Values{}
+	made := map[expr.Expr]*winnowpb.Expr{} // the cells of system tables share their literals
 	for _, row := range n.Rows {
-		es, err := toProtos(row, nil)
-		if err != nil {
-			return nil, err
+		es := make([]*winnowpb.Expr, len(row))
+		for i, e := range row {
+			if es[i] = made[e]; es[i] != nil {
+				continue
+			}
+			var err error
+			if es[i], err = toProto(e, nil); err != nil {
+				return nil, err
+			}
+			made[e] = es[i]
 		}
 		v.Rows = append(v.Rows, &winnowpb.Row{Values: es})
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"github.com/winnowdb/winnow/connectors/sys"
 )
 
 const (
@@ -129,7 +131,7 @@ func (d *draft) create() (err error) {
 		}
 	}
 	if err == nil {
-		_, err = tryLock(d.f) // no other process can hold the lock, because sweeping drafts needs the ledger
+		_, err = sys.TryLock(d.f) // no other process can hold the lock, because sweeping drafts needs the ledger
 	}
 	return err
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/winnowdb/winnow/connectors/sys"
+
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
@@ -141,7 +143,7 @@ func (c *Cache) openLedgerFile() (*os.File, error) {
 func lock(f *os.File) error {
 	start := time.Now()
 	for wait := 50 * time.Microsecond; ; wait = min(2*wait, 2*time.Millisecond) {
-		if ok, err := tryLock(f); ok || err != nil {
+		if ok, err := sys.TryLock(f); ok || err != nil {
 			return err
 		}
 		if time.Since(start) > lockWait {
@@ -273,7 +275,7 @@ func unlocked(path string) bool {
 		return false
 	}
 	defer f.Close()
-	ok, _ := tryLock(f)
+	ok, _ := sys.TryLock(f)
 	return ok
 }
 

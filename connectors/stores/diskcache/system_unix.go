@@ -3,7 +3,6 @@
 package diskcache
 
 import (
-	"errors"
 	"os"
 	"syscall"
 
@@ -12,15 +11,6 @@ import (
 
 // openFlags keep a link or a pipe with the name of one of the cache's files from being followed or waited for.
 const openFlags = unix.O_NOFOLLOW | unix.O_NONBLOCK
-
-// tryLock locks f until it is closed. It returns false if somebody else has the lock.
-func tryLock(f *os.File) (bool, error) {
-	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, unix.EINTR) {
-		return false, nil
-	}
-	return err == nil, err
-}
 
 // freeBytes returns the space that this user can still fill on the disk of dir.
 func freeBytes(dir string) (int64, error) {

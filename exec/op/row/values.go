@@ -29,10 +29,17 @@ func NewValues(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		return nil, err
 	}
 	v := &values{env: env, schema: schema}
+	made := map[*winnowpb.Expr]expr.Expr{} // cells can share a literal
 	for _, r := range n.GetValues().Rows {
-		es, err := expr.AllFromProto(r.Values)
-		if err != nil {
-			return nil, err
+		es := make([]expr.Expr, len(r.Values))
+		for i, p := range r.Values {
+			if es[i] = made[p]; es[i] != nil {
+				continue
+			}
+			if es[i], err = expr.FromProto(p); err != nil {
+				return nil, err
+			}
+			made[p] = es[i]
 		}
 		v.rows = append(v.rows, es)
 	}
@@ -73,7 +80,7 @@ func (v *values) column(rows [][]expr.Expr, j int, t arrow.DataType, one arrow.R
 		if j >= len(row) {
 			return nil, diag.Errorf(diag.Internal, "plan: a row has %d values, not %d", len(row), len(v.schema.Fields()))
 		}
-		a, err := expr.EvalArray(v.env.Funcs, row[j], one)
+		a, err := v.cell(row[j], one)
 		if err != nil {
 			return nil, err
 		}
@@ -84,4 +91,13 @@ func (v *values) column(rows [][]expr.Expr, j int, t arrow.DataType, one arrow.R
 		parts = append(parts, a)
 	}
 	return vec.Concat(v.env.Mem, parts), nil
+}
+
+// cell evaluates one value.
+func (v *values) cell(e expr.Expr, one arrow.Record) (arrow.Array, error) {
+	if l, ok := e.(*expr.Literal); ok {
+		l.Value.Retain()
+		return l.Value, nil
+	}
+	return expr.EvalArray(v.env.Funcs, e, one)
 }

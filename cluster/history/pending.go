@@ -1,0 +1,203 @@
+package history
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// A statement that runs for noteAfter gets a note, the file running-OWNER.N.json, until it ends. Shorter ones cost no file. The process that
+// writes notes locks running-OWNER.lock for as long as it lives. A process that can get that lock adds the notes to the history as failed statements.
+const (
+	noteAfter  = 100 * time.Millisecond
+	notePrefix = "running-"
+	lockSuffix = ".lock"
+)
+
+// lostError is the error of a statement whose process ended before it did.
+const lostError = "the coordinator stopped or was killed before the statement ended, so its run time and metrics are not known"
+
+// Pending is a statement that has not ended.
+type Pending struct {
+	log   *Log
+	timer *time.Timer // writes the note; nil for a log without a folder
+
+	mu    sync.Mutex
+	ended bool
+	note  string // the path; "": there is none
+}
+
+// Begin makes sure that the statement which describe returns is in the history even if this process is killed while it runs.
+func (l *Log) Begin(describe func() *Statement) *Pending {
+	p := &Pending{log: l}
+	if l.dir == "" {
+		return p
+	}
+	p.timer = time.AfterFunc(noteAfter, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.ended {
+			return
+		}
+		var err error
+		if p.note, err = l.writeNote(describe()); err != nil {
+			l.log.Error("note a running statement in the history", "err", err)
+		}
+	})
+	return p
+}
+
+// End stores the statement that tell returns, as Log.Add does.
+func (p *Pending) End(tell func() *Statement) {
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ended = true
+	p.log.Add(tell)
+	if p.note != "" { // The note goes first, so that a statement that has succeeded is never reported as failed.
+		p.log.remove(p.note)
+		p.log.Flush()
+	}
+}
+
+// writeNote returns the path of the note, also if that is incomplete; "" if there is none.
+func (l *Log) writeNote(s *Statement) (path string, err error) {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return "", err
+	}
+	if path, err = l.nextNote(); path == "" {
+		return "", err
+	}
+	return path, os.WriteFile(path, text, 0o600)
+}
+
+// nextNote returns the path for a note, or "" if the log is closed. It takes the lock of this process on first use.
+func (l *Log) nextNote() (string, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed {
+		return "", nil
+	}
+	if l.lock == nil {
+		f, err := os.CreateTemp(l.dir, notePrefix+"*"+lockSuffix)
+		if err != nil {
+			return "", err
+		}
+		if _, err := sys.TryLock(f); err != nil { // no other process tries the lock of a new file that has no notes
+			return "", errors.Join(err, f.Close(), os.Remove(f.Name()))
+		}
+		l.lock = f
+	}
+	l.notes++
+	return fmt.Sprintf("%s.%d.json", strings.TrimSuffix(l.lock.Name(), lockSuffix), l.notes), nil
+}
+
+// owners returns the paths of the locks in the folder, each with those of its notes.
+func (l *Log) owners() (map[string][]string, error) {
+	entries, err := os.ReadDir(l.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	all := map[string][]string{}
+	for _, e := range entries {
+		owner, _, _ := strings.Cut(e.Name(), ".")
+		if !strings.HasPrefix(owner, notePrefix) {
+			continue
+		}
+		lock := filepath.Join(l.dir, owner+lockSuffix)
+		notes := all[lock]
+		if !strings.HasSuffix(e.Name(), lockSuffix) {
+			notes = append(notes, filepath.Join(l.dir, e.Name()))
+		}
+		all[lock] = notes
+	}
+	return all, err
+}
+
+// unlock gives up the lock of this process. Its file stays if there are notes, which the next process then adopts. l.mu is held.
+func (l *Log) unlock() error {
+	if l.lock == nil {
+		return nil
+	}
+	lock := l.lock
+	l.lock = nil
+	owners, err := l.owners()
+	if err = errors.Join(err, lock.Close()); err == nil && len(owners[filepath.Clean(lock.Name())]) == 0 {
+		l.remove(lock.Name())
+	}
+	return err
+}
+
+// adoptOrphans adds the statements to the history whose processes have ended while they ran.
+func (l *Log) adoptOrphans() {
+	l.adopting.Lock()
+	defer l.adopting.Unlock()
+	owners, err := l.owners()
+	l.mu.Lock()
+	if l.lock != nil { // NFS would grant a process its own lock again
+		delete(owners, filepath.Clean(l.lock.Name()))
+	}
+	l.mu.Unlock()
+	for lock, notes := range owners {
+		if st, failed := os.Stat(lock); failed == nil && (len(notes) > 0 || time.Since(st.ModTime()) > time.Minute) {
+			err = errors.Join(err, l.adopt(lock))
+		}
+	}
+	if err != nil {
+		l.log.Error("add the statements of a stopped coordinator to the history", "err", err)
+	}
+}
+
+// adopt turns the notes that belong to a lock into failed statements, unless its process is alive.
+func (l *Log) adopt(lock string) error {
+	f, err := os.OpenFile(lock, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) { // another process was faster
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if free, err := sys.TryLock(f); !free {
+		return errors.Join(err, f.Close())
+	}
+	if err := errors.Join(l.adoptNotes(lock), f.Close()); err != nil {
+		return err
+	}
+	l.remove(lock)
+	return nil
+}
+
+// adoptNotes is adopt for the process that has got the lock.
+func (l *Log) adoptNotes(lock string) error {
+	owners, err := l.owners() // again, since the notes could change until the lock was taken
+	if err != nil {
+		return err
+	}
+	for _, note := range owners[lock] {
+		text, err := os.ReadFile(note)
+		if err != nil {
+			return err
+		}
+		if s := l.decode(text); s != nil {
+			s.State, s.Kind, s.Error = Failed, diag.Unavailable, lostError
+			l.Add(func() *Statement { return s })
+		}
+	}
+	l.Flush()
+	for _, note := range owners[lock] {
+		l.remove(note)
+	}
+	return nil
+}

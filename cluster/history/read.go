@@ -1,0 +1,169 @@
+package history
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/sortby"
+)
+
+// Parts is a set of the large fields of a Statement. They are most of the history, so a reader names those that it needs.
+type Parts uint8
+
+// The parts.
+const (
+	SQL Parts = 1 << iota
+	Plan
+	Tasks
+)
+
+// maxListed is how many statements All returns.
+const maxListed = 10_000
+
+// All returns the latest statements, the last first. Their large fields other than parts may be empty.
+func (l *Log) All(parts Parts) ([]*Statement, error) {
+	if l.dir == "" {
+		return l.inMemory(), nil
+	}
+	var out []*Statement
+	var short []byte
+	err := l.eachLine(func() bool { return len(out) >= maxListed }, func(line []byte) {
+		short = keepParts(short[:0], line, parts)
+		if s := l.decode(short); s != nil {
+			out = append(out, s)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	sortby.StableFunc(out, func(a, b *Statement) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.ID, a.ID)) })
+	return out[:min(len(out), maxListed)], nil
+}
+
+// Find returns the statement with this ID, or nil.
+func (l *Log) Find(id string) (found *Statement, err error) {
+	if l.dir == "" {
+		all := l.inMemory()
+		if i := slices.IndexFunc(all, func(s *Statement) bool { return s.ID == id }); i >= 0 {
+			found = all[i]
+		}
+		return found, nil
+	}
+	quoted, err := json.Marshal(id)
+	if err != nil {
+		return nil, err
+	}
+	start := append([]byte(`{"id":`), quoted...)
+	err = l.eachLine(func() bool { return found != nil }, func(line []byte) {
+		if bytes.HasPrefix(line, start) {
+			found = l.decode(line)
+		}
+	})
+	return found, err
+}
+
+// inMemory returns the statements of a log without a folder, the last first.
+func (l *Log) inMemory() []*Statement {
+	l.Flush()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	out := slices.Clone(l.recent)
+	slices.Reverse(out)
+	return out
+}
+
+// decode returns the statement of a line; nil if it is too old, or if the line was cut off when its writer was killed.
+func (l *Log) decode(line []byte) *Statement {
+	s := &Statement{}
+	if json.Unmarshal(line, s) != nil || time.Since(s.Started) >= l.keep {
+		return nil
+	}
+	return s
+}
+
+// eachLine calls f with the lines of the files, the newest file first. It stops before a file if enough returns true.
+func (l *Log) eachLine(enough func() bool, f func(line []byte)) error {
+	l.adoptOrphans()
+	l.Flush()
+	files, err := l.files()
+	if err != nil {
+		return err
+	}
+	buf := make([]byte, 64<<10)
+	for _, file := range slices.Backward(files) {
+		if enough() {
+			break
+		}
+		if err := readLines(filepath.Join(l.dir, file.Name()), buf, f); err != nil {
+			return fmt.Errorf("history of statements: %w", err)
+		}
+	}
+	return nil
+}
+
+func readLines(name string, buf []byte, each func(line []byte)) error {
+	f, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) { // another process has removed it
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	lines.Buffer(buf, maxBytes)
+	for lines.Scan() {
+		each(lines.Bytes())
+	}
+	return lines.Err()
+}
+
+// partKeys has the text before the value of each part, in the order of the fields of Statement. No string can contain it, because quotes in
+// strings are escaped.
+var partKeys = []struct {
+	part Parts
+	key  []byte
+}{{SQL, []byte(`,"sql":`)}, {Plan, []byte(`,"plan":`)}, {Tasks, []byte(`,"tasks":`)}}
+
+// keepParts appends line to dst without the large fields other than parts. That is many times faster than to have the decoder skip them.
+func keepParts(dst, line []byte, parts Parts) []byte {
+	for _, p := range partKeys {
+		if parts&p.part != 0 {
+			continue
+		}
+		if before, value, ok := bytes.Cut(line, p.key); ok {
+			dst, line = append(dst, before...), skipValue(value)
+		}
+	}
+	return append(dst, line...)
+}
+
+// skipValue returns the text after the JSON string or array with which b begins; nothing if that has no end.
+func skipValue(b []byte) []byte {
+	depth, quoted := 0, false
+	for i := 0; i < len(b); i++ {
+		switch c := b[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case c == '[' && !quoted:
+			depth++
+		case c == ']' && !quoted:
+			depth--
+		}
+		if depth == 0 && !quoted {
+			return b[min(i+1, len(b)):]
+		}
+	}
+	return nil
+}

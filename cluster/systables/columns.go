@@ -1,0 +1,70 @@
+package systables
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/history"
+	"github.com/winnowdb/winnow/planner/ast"
+)
+
+// columnSet has the names of the columns that a statement can read of a table. nil stands for all columns.
+type columnSet map[string]bool
+
+func (c columnSet) has(name string) bool { return c == nil || c[name] }
+
+// parts returns the large fields of the history that the columns query and plan need.
+func (c columnSet) parts() (parts history.Parts) {
+	if c.has("query") {
+		parts |= history.SQL
+	}
+	if c.has("plan") {
+		parts |= history.Plan
+	}
+	return parts
+}
+
+// columnsRead returns the columns that st can read of db.table. The rows of a system table are made while the statement is bound, before the
+// optimiser knows that. So it is read from the syntax, and only for the plain form: one SELECT from this table alone that names its columns.
+func columnsRead(st ast.Statement, db, table string) columnSet {
+	q, ok := st.(*ast.Query)
+	if !ok || len(q.With) > 0 {
+		return nil
+	}
+	body, ok := q.Body.(*ast.Select)
+	if !ok {
+		return nil
+	}
+	from, ok := body.From.(*ast.Table)
+	if !ok || from.Path != "" || len(from.Columns) > 0 || from.Name.Name() != table || from.Name.Database() != db {
+		return nil
+	}
+	names, plain := columnSet{}, true
+	ast.Walk(q, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Name:
+			for _, part := range n.Parts {
+				names[part.Name] = true
+			}
+			plain = plain && !slices.ContainsFunc(n.Parts, isPattern)
+		case *ast.Call:
+			name := n.Name.Name()
+			names[name] = true // a column such as user may be parsed as a function without arguments
+			plain = plain && (!n.Star || name == "count" && !n.Distinct)
+		case *ast.Query:
+			plain = plain && n == q
+		case *ast.Star:
+			plain = false
+		}
+		return plain
+	})
+	if !plain {
+		return nil
+	}
+	return names
+}
+
+// isPattern reports whether a name may be a regular expression over the names of columns.
+func isPattern(name ast.Ident) bool {
+	return name.Quoted && strings.Trim(name.Name, "abcdefghijklmnopqrstuvwxyz_") != ""
+}

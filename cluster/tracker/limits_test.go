@@ -1,0 +1,60 @@
+package tracker
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/connectors/sys"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+func begin(t *testing.T, tr *Tracker, user string) (context.Context, *Statement) {
+	return tr.Begin(t.Context(), Origin{Session: sessions.New(sessions.Config{User: user}), Quiet: true}, "select 1")
+}
+
+// TestLimitTime: a session replaces the server's default, and the shortest of its own limits holds.
+func TestLimitTime(t *testing.T) {
+	for _, c := range []struct {
+		values map[string]string
+		after  time.Duration
+		name   string
+	}{
+		{nil, time.Minute, "--max-run-time"},
+		{map[string]string{"winnow.max.run.time": "1h"}, time.Hour, "winnow.max.run.time"},
+		{map[string]string{"hive.query.timeout.seconds": "5"}, 5 * time.Second, "hive.query.timeout.seconds"},
+		{map[string]string{"hive.query.timeout.seconds": "-1"}, time.Minute, "--max-run-time"},
+		{map[string]string{"hive.query.timeout.seconds": "2h", "winnow.max.run.time": "0"}, 2 * time.Hour, "hive.query.timeout.seconds"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, s := begin(t, New(Options{RunTime: time.Minute}, sys.Host(t.TempDir()), func() {}), "ann")
+			began := time.Now()
+			s.LimitTime(ctx, c.values)
+			<-ctx.Done()
+			if err := context.Cause(ctx); time.Since(began) != c.after || diag.KindOf(err) != diag.Limit || !strings.Contains(err.Error(), c.name) {
+				t.Errorf("%v: after %s: %v", c.values, time.Since(began), err)
+			}
+		})
+	}
+}
+
+// TestArrive: only the statements of one user that exceed the slots are a surplus.
+func TestArrive(t *testing.T) {
+	tr := New(Options{Running: 2}, sys.Host(t.TempDir()), func() {})
+	var all []*Statement
+	for i, user := range []string{"ann", "ann", "ann", "bob"} {
+		_, s := begin(t, tr, user)
+		if all = append(all, s); s.Arrive() != (i == 2) {
+			t.Errorf("statement %d is a surplus: %v", i, i != 2)
+		}
+	}
+	for _, s := range all {
+		s.End(nil)
+	}
+	if len(tr.arrived) > 0 {
+		t.Errorf("left behind: %v", tr.arrived)
+	}
+}
