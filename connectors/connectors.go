@@ -111,6 +111,12 @@ type DirLister interface {
 	ListDir(ctx context.Context, dir string) iter.Seq2[Object, error]
 }
 
+// FolderChecker is a Store that reads all names in a folder before it lists the first, and has a quicker way to see that the folder exists.
+type FolderChecker interface {
+	// HasFolder reports whether a folder is at path that can be listed.
+	HasFolder(path string) bool
+}
+
 // WritingFolder is the name of a hidden folder with the files of running writes. It is removed when they end.
 const WritingFolder = ".winnow-writing"
 

@@ -276,7 +276,7 @@ func lastFiles(ctx context.Context, store connectors.Store, location string) ([]
 	lister, ok := store.(connectors.DirLister)
 	folder, matches := connectors.Glob(location)
 	for ok {
-		var files []connectors.Object
+		var files thinned
 		below := ""
 		for o, err := range lister.ListDir(ctx, strings.TrimSuffix(folder, "/")+"/") {
 			switch {
@@ -286,11 +286,11 @@ func lastFiles(ctx context.Context, store connectors.Store, location string) ([]
 			case strings.HasSuffix(o.Path, "/"):
 				below = max(below, o.Path)
 			case isData(o) && (matches == nil || matches(o.Path)):
-				files = append(files, o)
+				files.add(o)
 			}
 		}
 		if folder = below; below == "" {
-			return files, nil
+			return files.all(), nil
 		}
 	}
 	return nil, nil

@@ -1,8 +1,8 @@
 package splits
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/connectors"
@@ -10,27 +10,37 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// withoutArchived removes the archived objects that are not read, with a warning. Unless the session says which these are, a table of Glue leaves
-// them out as Athena does, and others read all as Hadoop does. t may be nil.
-func withoutArchived(objects []connectors.Object, t *catalog.Table, warn func(string)) []connectors.Object {
-	if !slices.ContainsFunc(objects, func(o connectors.Object) bool { return o.Archive != connectors.Readable }) {
-		return objects
+// archived counts the archived objects of a partition that are not read. Unless the session says which these are, a table of Glue leaves them out as
+// Athena does, and others read all as Hadoop does.
+type archived struct {
+	table *catalog.Table // may be nil
+	count int
+	first string
+}
+
+// leavesOut reports whether o is not read.
+func (a *archived) leavesOut(o connectors.Object) bool {
+	if o.Archive == connectors.Readable {
+		return false
 	}
 	usual := settings.ReadAll
 	switch {
-	case t == nil:
-	case property.ReadRestored.Get(t.Properties()):
+	case a.table == nil:
+	case property.ReadRestored.Get(a.table.Properties()):
 		usual = settings.ReadRestored
-	case t.Glue != "":
+	case a.table.Glue != "":
 		usual = settings.SkipArchived
 	}
-	leftOut := func(o connectors.Object) bool { return o.Archive.LeftOut(usual) }
-	i := slices.IndexFunc(objects, leftOut)
-	if i < 0 {
-		return objects
+	if !o.Archive.LeftOut(usual) {
+		return false
 	}
-	first, all := objects[i].Path, len(objects)
-	objects = slices.DeleteFunc(objects, leftOut)
-	warn(fmt.Sprintf("%d archived objects are left out, the first is %s", all-len(objects), first))
-	return objects
+	a.count, a.first = a.count+1, cmp.Or(a.first, o.Path)
+	return true
+}
+
+// tell warns of the objects that were left out.
+func (a *archived) tell(warn func(string)) {
+	if a.count > 0 {
+		warn(fmt.Sprintf("%d archived objects are left out, the first is %s", a.count, a.first))
+	}
 }

@@ -92,8 +92,11 @@ func (f *Found) Files(location string) []connectors.Object { return f.objects[lo
 // Find lists the data files of every partition of src.
 func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config) (*Found, error) {
 	f := &Found{set: set, objects: map[string][]connectors.Object{}}
-	err := list(ctx, set, src, cfg, f.warnings.Warn, func(dir *winnowpb.PartitionDir, objects []connectors.Object) error {
-		f.objects[dir.Location] = objects
+	err := list(ctx, set, src, cfg, f.warnings.Warn, func(p part) error {
+		if !p.first {
+			p.objects = append(f.objects[p.dir.Location], p.objects...)
+		}
+		f.objects[p.dir.Location] = p.objects
 		return nil
 	})
 	return f, err
@@ -123,9 +126,9 @@ func (f *Found) Changed(location string) (newest time.Time) {
 // Pack is Collect without listing again: src has the partitions that were listed, in any order.
 func (f *Found) Pack(src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config) (*Listing, error) {
 	l := &Listing{warnings: f.warnings.Warnings()}
-	return l, pack(f.set, src, scan, cfg, l.Warn, func(each eachDir) error {
+	return l, pack(f.set, src, scan, cfg, l.Warn, func(each eachPart) error {
 		for _, dir := range src.Partitions {
-			if err := each(dir, f.objects[dir.Location]); err != nil {
+			if err := each(part{dir, f.objects[dir.Location], true, true}); err != nil {
 				return err
 			}
 		}

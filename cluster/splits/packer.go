@@ -39,6 +39,7 @@ type packer struct {
 	group       uint32 // of the last partition
 	family      string // of the last partition
 	familyBytes int64
+	anchor      uint64          // names the pack that the small ranges of the last partition join
 	anchors     map[uint64]bool // of the packs in earlier splits
 }
 
@@ -67,26 +68,29 @@ func (p *packer) endsSplit() bool {
 	return float64(xxh3.HashString(p.family))/math.MaxUint64 < chance
 }
 
-// partition adds the files of the next partition.
-func (p *packer) partition(dir *winnowpb.PartitionDir, objects []connectors.Object) error {
+// add adds the next files.
+func (p *packer) add(next part) error {
+	dir, objects := next.dir, next.objects
 	if len(objects) == 0 {
 		return nil
-	}
-	if err := p.begin(dir); err != nil {
-		return err
 	}
 	bytes := int64(0)
 	for _, o := range objects {
 		bytes += o.Size
 	}
-	p.familyBytes += bytes
-	anchor := xxh3.HashString(dir.Location)
-	if bytes < packBytes && dir.Name != "" {
-		anchor = xxh3.HashString(family(dir.Location))
+	if next.first {
+		if err := p.begin(dir); err != nil {
+			return err
+		}
+		p.anchor = xxh3.HashString(dir.Location)
+		if bytes < packBytes && len(objects) < manyFiles && dir.Name != "" {
+			p.anchor = xxh3.HashString(family(dir.Location))
+		}
 	}
+	p.familyBytes += bytes
 	for i, o := range objects {
 		if dir.Group == 0 && o.Size > p.mostBytes() && serde.Splittable(p.scan.Format, p.scan.Properties, o.Path) {
-			if err := p.divide(dir, o, anchor); err != nil {
+			if err := p.divide(dir, o); err != nil {
 				return err
 			}
 			continue
@@ -96,10 +100,10 @@ func (p *packer) partition(dir *winnowpb.PartitionDir, objects []connectors.Obje
 				return err
 			}
 		}
-		if dir.Group == 0 && i > 0 {
+		if dir.Group == 0 && (i > 0 || !next.first) {
 			p.mark(false, o.Path[strings.LastIndexByte(o.Path, '/')+1:])
 		}
-		p.put(dir, o, 0, o.Size, anchor)
+		p.put(dir, o, 0, o.Size)
 		if err := p.trim(); err != nil {
 			return err
 		}
@@ -169,7 +173,7 @@ func (p *packer) best() place {
 }
 
 // divide cuts one large file into splits of nearly equal size.
-func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object, anchor uint64) error {
+func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object) error {
 	n := (o.Size + p.cfg.TargetBytes - 1) / p.cfg.TargetBytes
 	for i := range n {
 		if err := p.flush(); err != nil {
@@ -179,19 +183,19 @@ func (p *packer) divide(dir *winnowpb.PartitionDir, o connectors.Object, anchor 
 		if i == n-1 {
 			end = o.Size
 		}
-		p.put(dir, o, start, end-start, anchor)
+		p.put(dir, o, start, end-start)
 	}
 	return p.flush()
 }
 
-// put adds a range. anchor names the pack that it joins if it is small.
-func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64, anchor uint64) {
+// put adds a range.
+func (p *packer) put(dir *winnowpb.PartitionDir, o connectors.Object, offset, length int64) {
 	f := &winnowpb.FileRange{
 		Path: o.Path, Size: o.Size, Etag: o.ETag, ModTimeUnixNanos: o.ModTime.UnixNano(),
 		Offset: offset, Length: length, Values: dir.Values, Partition: dir.Name, Time: dir.Time,
 	}
 	if !p.cfg.Begun.IsZero() && settled(p.set, o, p.cfg.Begun) {
-		if f.Pack = anchor | 1; length >= packBytes {
+		if f.Pack = p.anchor | 1; length >= packBytes {
 			f.Pack = anchorAt(f, 0)
 		}
 	}

@@ -13,11 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -41,23 +38,13 @@ var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 
 // calls warn for folders that do not exist.
 func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), out chan<- *winnowpb.Split) error {
 	defer close(out)
-	return pack(set, src, scan, cfg, warn, func(each eachDir) error {
+	return pack(set, src, scan, cfg, warn, func(each eachPart) error {
 		return list(ctx, set, src, cfg, warn, each)
-	}, func(s *winnowpb.Split) error {
-		select {
-		case out <- s:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	})
+	}, func(s *winnowpb.Split) error { return send(ctx, out, s) })
 }
 
-// eachDir is called with the data files of each partition.
-type eachDir func(*winnowpb.PartitionDir, []connectors.Object) error
-
 // pack cuts the files that listed finds into splits and passes them to emit.
-func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachDir) error, emit func(*winnowpb.Split) error) error {
+func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
 	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
 		if src.SampleBytes > 0 && sent >= src.SampleBytes {
@@ -68,11 +55,11 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 		}
 		return emit(s)
 	}}
-	err := listed(func(dir *winnowpb.PartitionDir, objects []connectors.Object) error {
-		if len(objects) == 0 && dir.Name != "" {
+	err := listed(func(found part) error {
+		if dir := found.dir; found.first && len(found.objects) == 0 && dir.Name != "" {
 			warn(fmt.Sprintf("partition %s of %s has no files at %s", dir.Name, src.Table, dir.Location))
 		}
-		return p.partition(dir, objects)
+		return p.add(found)
 	})
 	if err == nil {
 		err = p.flush()
@@ -86,99 +73,6 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 // errEnough ends the listing of a sample that has its bytes.
 var errEnough = errors.New("the sample is full")
 
-// list lists the data files of every partition of src, several partitions at a time, and passes them to each in the order of src.Partitions. It
-// calls warn, from several goroutines, for files that look like data but are skipped.
-func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config, warn func(string), each eachDir) error {
-	gather(set, src)
-	if cfg.Visible == nil {
-		cfg.Visible = &visibility.Filter{}
-	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(max(1, cfg.Listings) + 1)
-	results := make([]chan []connectors.Object, len(src.Partitions))
-	for i := range results {
-		results[i] = make(chan []connectors.Object, 1)
-	}
-	g.Go(func() error { // hands over in order; ends with the last partition or with ctx
-		for i, dir := range src.Partitions {
-			select {
-			case objects := <-results[i]:
-				if err := each(dir, objects); err != nil {
-					return err
-				}
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		}
-		return nil
-	})
-	for i, dir := range src.Partitions {
-		if ctx.Err() != nil {
-			break
-		}
-		g.Go(func() error {
-			objects, err := files(ctx, set, src, dir.Location, cfg.Visible, warn)
-			if err == nil && src.Links {
-				objects, err = linked(ctx, set, objects)
-				objects = withoutArchived(objects, cfg.Visible.Table(src.Table), warn)
-			}
-			results[i] <- objects
-			return err
-		})
-	}
-	return g.Wait()
-}
-
-// gather announces the folders to a store that can list many folders with few requests.
-func gather(set *connectors.Set, src *winnowpb.ScanSource) {
-	if len(src.Partitions) < 2 {
-		return
-	}
-	first := src.Partitions[0].Location
-	store, err := set.Store(first)
-	many, ok := store.(connectors.Gatherer)
-	if err != nil || !ok {
-		return
-	}
-	var folders []string
-	for _, dir := range src.Partitions {
-		if connectors.Scheme(dir.Location) == connectors.Scheme(first) {
-			folders = append(folders, dir.Location)
-		}
-	}
-	many.Gather(folders)
-}
-
-// files lists the data files below location.
-func files(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, location string, visible *visibility.Filter, warn func(string)) ([]connectors.Object, error) {
-	var out []connectors.Object
-	folder, matches := connectors.Glob(location)
-	base := strings.TrimSuffix(folder, "/")
-	table := visible.Table(src.Table)
-	objects, err := visible.List(ctx, set, table, base, warn)
-	if err != nil {
-		return nil, err
-	}
-	below := 0
-	for _, o := range objects {
-		rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, base), "/")
-		switch {
-		case matches != nil && !matches(o.Path):
-		case !src.Recursive && matches == nil && strings.Contains(rest, "/"):
-			below++
-		case o.Size > 0:
-			out = append(out, o)
-		case textfile.HasCompressedName(o.Path):
-			warn(fmt.Sprintf("%s is empty, though its name says that it is compressed", o.Path))
-		}
-	}
-	out = withoutArchived(out, table, warn)
-	if below > 0 {
-		warn(fmt.Sprintf("%d files in folders below %s are not read: the table property 'recursive'='true' reads them", below, location))
-	}
-	return out, nil
-}
-
 // Missing returns a NOT_FOUND error if nothing is at location: no object and, on stores with real
 // folders, no folder either.
 func Missing(ctx context.Context, set *connectors.Set, table, location string) error {
@@ -186,6 +80,9 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 	store, err := set.Store(folder)
 	if err != nil {
 		return err
+	}
+	if checker, ok := store.(connectors.FolderChecker); ok && checker.HasFolder(folder) {
+		return nil
 	}
 	for _, err := range store.List(ctx, folder) {
 		return err

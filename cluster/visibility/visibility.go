@@ -46,31 +46,77 @@ func (f *Filter) Table(name string) *catalog.Table {
 }
 
 // List returns the files that count at location and below it. t is the table that reads them; nil: there is none.
-func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string)) ([]connectors.Object, error) {
-	store, err := set.Store(location)
+func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string)) (all []connectors.Object, err error) {
+	err = f.Stream(ctx, set, t, location, warn, func(files []connectors.Object) error {
+		all = append(all, files...)
+		return nil
+	})
 	if err != nil {
 		return nil, err
 	}
+	return all, nil
+}
+
+// partFiles is how many files Stream gathers before it passes them on.
+const partFiles = 512
+
+// Stream is List, but passes the files to each in parts while the listing goes on, until it returns an error. each may keep them.
+//
+// The markers that hide a file are in its folder or above it, and begin with a dot. So a sorted listing has them before the file, unless a name in
+// its path sorts as early as they do. Such a file waits until the listing has passed the markers.
+func (f *Filter) Stream(
+	ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string), each func([]connectors.Object) error,
+) error {
+	store, err := set.Store(location)
+	if err != nil {
+		return err
+	}
 	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/"), warn: warn}
-	var files, tombstones []connectors.Object
 	for o, err := range store.List(ctx, location) {
 		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", location, err)
+			return fmt.Errorf("list %s: %w", location, err)
 		}
-		switch rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, l.folder), "/"); {
-		case !Hidden(rest):
-			if files = append(files, o); f.Listed != nil {
-				f.Listed(o)
+		if len(l.found) >= partFiles && o.Path > l.waitsFor {
+			if err := l.pass(ctx, each); err != nil {
+				return err
 			}
-		case strings.HasPrefix(path.Base(rest), tombstonePrefix) && !Hidden(rest[:strings.LastIndexByte(rest, '/')+1]):
-			tombstones = append(tombstones, o)
-		case strings.Contains(rest, connectors.WritingFolder):
-			l.markers = append(l.markers, o)
-		case f.Backup:
-			files = append(files, o)
+		}
+		l.add(o)
+	}
+	return l.pass(ctx, each)
+}
+
+// add notes the next object of the listing.
+func (l *listing) add(o connectors.Object) {
+	rest := strings.TrimPrefix(strings.TrimPrefix(o.Path, l.folder), "/")
+	switch {
+	case !Hidden(rest):
+		if l.found = append(l.found, o); l.Listed != nil {
+			l.Listed(o)
+		}
+	case strings.HasPrefix(path.Base(rest), tombstonePrefix) && !Hidden(rest[:strings.LastIndexByte(rest, '/')+1]):
+		l.tombstones = append(l.tombstones, o)
+	case strings.Contains(rest, connectors.WritingFolder):
+		l.markers = append(l.markers, o)
+	case l.Backup:
+		l.found = append(l.found, o)
+	}
+	for ; rest != ""; _, rest, _ = strings.Cut(rest, "/") {
+		if rest[0] <= '.' {
+			l.waitsFor = max(l.waitsFor, o.Path[:len(o.Path)-len(rest)]+"/") // a slash is the character after the dot
+			return
 		}
 	}
-	return l.filter(ctx, files, tombstones)
+}
+
+// pass calls each with those of the files found so far that count.
+func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error) error {
+	files, err := l.filter(ctx, l.found, l.tombstones)
+	if err != nil {
+		return err
+	}
+	l.found, l.tombstones = nil, nil
+	return each(files)
 }
 
 // Hidden reports whether a part of a relative path is hidden.
@@ -90,19 +136,25 @@ func (f *Filter) files() *catalog.Files {
 	return f.Snapshot.Files
 }
 
-// listing is one call of List.
+// listing is one call of Stream.
 type listing struct {
 	*Filter
-	set     *connectors.Set
-	table   *catalog.Table
-	folder  string
-	warn    func(string)
-	markers []connectors.Object
-	counted map[string]bool // by write; each is decided once, so that its files count together
+	set    *connectors.Set
+	table  *catalog.Table
+	folder string
+	warn   func(string)
+
+	found, tombstones []connectors.Object // since the last part was passed on
+	waitsFor          string              // the markers that can hide them have paths before this one
+	replaced          map[string]bool     // by folder and key
+	markers           []connectors.Object
+	counted           map[string]bool // by write; each is decided once, so that its files count together
 }
 
 func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Object) ([]connectors.Object, error) {
-	replaced := map[string]bool{}
+	if len(tombstones) > 0 && l.replaced == nil {
+		l.replaced = map[string]bool{}
+	}
 	for _, o := range tombstones {
 		write, key := catalog.CutWrite(strings.TrimPrefix(path.Base(o.Path), tombstonePrefix))
 		counts, err := l.counts(ctx, write, o.Path)
@@ -110,12 +162,12 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 			return nil, err
 		}
 		if counts {
-			replaced[path.Dir(o.Path)+"/"+key] = true
+			l.replaced[path.Dir(o.Path)+"/"+key] = true
 		}
 	}
 	out := files[:0]
 	for _, o := range files {
-		if len(replaced) > 0 && replaced[path.Dir(o.Path)+"/"+keyOf(catalog.FileOf(o))] {
+		if len(l.replaced) > 0 && l.replaced[path.Dir(o.Path)+"/"+keyOf(catalog.FileOf(o))] {
 			continue
 		}
 		counts, err := l.counts(ctx, catalog.WriteOf(o.Path), o.Path)

@@ -80,10 +80,18 @@ func source(n *logical.Scan, time *timecolumn.Column) *winnowpb.ScanSource {
 		return src
 	}
 	src.PartitionsTotal = uint64(max(0, n.Pruned.Total))
+	values := map[catalog.Value]*winnowpb.PartitionValue{} // most are those of many partitions
+	src.Partitions = slices.Grow(src.Partitions, len(n.Pruned.Partitions))
 	for _, part := range n.Pruned.Partitions {
 		dir := &winnowpb.PartitionDir{Location: part.Location, Name: part.Name, Group: uint32(part.Group)}
+		dir.Values = slices.Grow(dir.Values, len(part.Values))
 		for _, v := range part.Values {
-			dir.Values = append(dir.Values, &winnowpb.PartitionValue{Text: v.Text, Null: v.Null})
+			value := values[v]
+			if value == nil {
+				value = &winnowpb.PartitionValue{Text: v.Text, Null: v.Null}
+				values[v] = value
+			}
+			dir.Values = append(dir.Values, value)
 		}
 		if time != nil {
 			if dir.Time = time.RangeProto(part.Values); dir.Time != nil {

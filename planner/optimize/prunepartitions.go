@@ -2,7 +2,6 @@ package optimize
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -357,7 +356,7 @@ func (k *keyFilter) place(e expr.Expr, known func(i int) bool) (expr.Expr, bool)
 // partition returns the partition in row i of a record.
 func partition(t *catalog.Table, rec arrow.Record, i int, location string) logical.Partition {
 	p := logical.Partition{Location: location, Values: make([]catalog.Value, len(t.Partition))}
-	var name strings.Builder
+	name := make([]byte, 0, 128)
 	for j, col := range t.Partition {
 		v := catalog.Value{Null: rec.Column(j).IsNull(i)}
 		if !v.Null {
@@ -365,14 +364,14 @@ func partition(t *catalog.Table, rec arrow.Record, i int, location string) logic
 		}
 		p.Values[j] = v
 		if j > 0 {
-			name.WriteByte('/')
+			name = append(name, '/')
 		}
-		fmt.Fprintf(&name, "%s=%s", col.Name, v.Text)
+		name = append(append(append(name, col.Name...), '='), v.Text...)
 		if v.Null {
-			name.WriteString("__HIVE_DEFAULT_PARTITION__")
+			name = append(name, "__HIVE_DEFAULT_PARTITION__"...)
 		}
 	}
-	p.Name, p.Location = name.String(), strings.Clone(location)
+	p.Name, p.Location = string(name), strings.Clone(location)
 	return p
 }
 

@@ -243,11 +243,10 @@ func (s *Store) RemoveDir(ctx context.Context, location string) error {
 	if err != nil {
 		return err
 	}
-	infos, err := c.readDir(ctx, name)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(infos) > 0 {
-		return nil
-	}
-	if err != nil {
+	for _, err := range c.readDir(ctx, name) { // it is not empty, or cannot be listed
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		return c.explain(err, location)
 	}
 	return c.explain(c.do(ctx, func(u *session) error {

@@ -8,7 +8,6 @@ import (
 	"iter"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -40,15 +39,14 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 
 // walk yields the files below the folder dir, whose path is location. It returns false if the caller stops the iteration.
 func (c *cluster) walk(ctx context.Context, dir, location string, yield func(connectors.Object, error) bool) bool {
-	infos, err := c.readDir(ctx, dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return true
-	}
-	if err != nil {
-		yield(connectors.Object{}, c.explain(err, location))
-		return false
-	}
-	for _, info := range infos {
+	for info, err := range c.readDir(ctx, dir) {
+		if errors.Is(err, fs.ErrNotExist) {
+			return true
+		}
+		if err != nil {
+			yield(connectors.Object{}, c.explain(err, location))
+			return false
+		}
 		if err := ctx.Err(); err != nil {
 			yield(connectors.Object{}, err)
 			return false
@@ -76,15 +74,14 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
-		infos, err := c.readDir(ctx, name)
-		if err != nil {
-			if !errors.Is(err, fs.ErrNotExist) {
-				yield(connectors.Object{}, c.explain(err, dir))
-			}
-			return
-		}
 		location := withSlash(dir)
-		for _, info := range infos {
+		for info, err := range c.readDir(ctx, name) {
+			if err != nil {
+				if !errors.Is(err, fs.ErrNotExist) {
+					yield(connectors.Object{}, c.explain(err, dir))
+				}
+				return
+			}
 			o := connectors.Object{Path: location + info.Name() + "/"}
 			if !info.IsDir() {
 				o = object(location+info.Name(), info)
@@ -111,30 +108,6 @@ func (c *cluster) stat(ctx context.Context, name string) (os.FileInfo, error) {
 		}
 		return info, err
 	})
-}
-
-// readDir returns the entries of a folder, sorted by the bytes of the paths that they are part of: "a.gz" comes before "a/x". A file counts as a
-// missing folder.
-func (c *cluster) readDir(ctx context.Context, dir string) ([]os.FileInfo, error) {
-	infos, err := get(ctx, c, func(u *session) ([]os.FileInfo, error) {
-		info, err := u.client.Stat(dir)
-		if err == nil && !info.IsDir() {
-			err = fs.ErrNotExist
-		}
-		if err != nil {
-			return nil, err
-		}
-		return u.client.ReadDir(dir)
-	})
-	slices.SortFunc(infos, func(a, b os.FileInfo) int { return strings.Compare(sortName(a), sortName(b)) })
-	return infos, err
-}
-
-func sortName(info os.FileInfo) string {
-	if info.IsDir() {
-		return info.Name() + "/"
-	}
-	return info.Name()
 }
 
 // get is do for a function with a result.

@@ -35,12 +35,16 @@ func (f *file) version() (version, error) {
 	for {
 		switch err := unix.Fstat(f.fd, &st); err {
 		case nil:
-			return version{st.Size, st.Mtim.Nano(), uint64(st.Ino), st.Ctim.Nano(), st.Mode&unix.S_IFMT == unix.S_IFREG}, nil
+			return versionOfStat(&st), nil
 		case unix.EINTR:
 		default:
 			return version{}, &fs.PathError{Op: "stat", Path: f.name, Err: err}
 		}
 	}
+}
+
+func versionOfStat(st *unix.Stat_t) version {
+	return version{st.Size, st.Mtim.Nano(), uint64(st.Ino), st.Ctim.Nano(), st.Mode&unix.S_IFMT == unix.S_IFREG}
 }
 
 // ReadAt implements io.ReaderAt.

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -33,13 +33,15 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 			yield(s.pipe(ctx, strings.TrimSuffix(prefix, "/"), file))
 			return
 		}
-		entries, err := s.readDir(file, file)
+		dir, err := openFolder(file)
 		if err == nil {
-			s.walk(ctx, file, withSlash(file), withSlash(prefix), entries, nil, yield)
+			defer dir.close()
+			w := walk{store: s, top: file, below: true, yield: yield}
+			w.folder(ctx, dir, withSlash(prefix))
 			return
 		}
 		if info, noFile := os.Stat(file); noFile == nil && info.Mode().IsRegular() && !strings.HasSuffix(prefix, "/") {
-			yield(object(prefix, info), nil)
+			yield(object(prefix, versionOf(info)), nil)
 			return
 		}
 		if isPipe(file) {
@@ -52,47 +54,103 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 	}
 }
 
-// walk yields the files below the folder file, which has entries and whose path is path; both end with a slash. above are the folders from the
-// listed one down to this one. It is empty for the listed folder, whose information is read only if there is a folder below it. walk returns false
-// if yield did. top is the listed folder.
-func (s *Store) walk(ctx context.Context, top, file, path string, entries []entry, above []fs.FileInfo, yield func(connectors.Object, error) bool) bool {
-	for _, e := range entries {
-		if err := ctx.Err(); err != nil {
-			yield(connectors.Object{}, err)
-			return false
-		}
-		if e.dir == nil {
-			// Size and time are read now, not when the folder was read, so that a long listing has the newest version of each file.
-			info, err := os.Stat(file + e.name)
-			if err != nil && !absent(err) {
-				yield(connectors.Object{}, fault(err))
-				return false
+// walk is one listing.
+type walk struct {
+	store *Store
+	top   string // the listed folder
+	below bool   // it yields the files below each folder in the place of the folder
+	// above are the folders from top down to the present one. top is added only if there is a folder in it.
+	above []fs.FileInfo
+	yield func(connectors.Object, error) bool
+}
+
+// fail ends the listing with err, unless that only says that something has vanished. It reports whether the listing goes on.
+func (w *walk) fail(err error) bool {
+	if absent(err) {
+		return true
+	}
+	w.yield(connectors.Object{}, fault(err))
+	return false
+}
+
+// folder yields the entries of dir, whose path ends with a slash. It reports whether the listing goes on.
+func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
+	names, err := w.names(ctx, dir)
+	if err != nil {
+		return w.fail(err)
+	}
+	for _, name := range names {
+		goesOn := true
+		switch {
+		case ctx.Err() != nil:
+			goesOn = w.fail(ctx.Err())
+		case !strings.HasSuffix(name, "/"):
+			// Size and time are read now, so that a long listing has the newest version of each file, and one that ends early is cheap.
+			if v, err := dir.version(name); err != nil {
+				goesOn = w.fail(err)
+			} else if v.regular {
+				goesOn = w.yield(object(path+name, v), nil)
 			}
-			if err == nil && info.Mode().IsRegular() && !yield(object(path+e.name, info), nil) {
-				return false
-			}
-			continue
+		case w.below:
+			goesOn = w.descend(ctx, withSlash(dir.name)+strings.TrimSuffix(name, "/"), path+name)
+		default:
+			goesOn = w.yield(connectors.Object{Path: path + name}, nil)
 		}
-		info, err := e.dir()
-		if err == nil && len(above) == 0 {
-			var listed fs.FileInfo
-			if listed, err = os.Stat(file); err == nil {
-				above = []fs.FileInfo{listed}
-			}
-		}
-		if err != nil || slices.ContainsFunc(above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }) {
-			continue
-		}
-		below, err := s.readDir(top, file+e.name)
-		if err != nil && !absent(err) {
-			yield(connectors.Object{}, fault(err))
-			return false
-		}
-		if !s.walk(ctx, top, file+e.name+"/", path+e.name+"/", below, append(above[:len(above):len(above)], info), yield) {
+		if !goesOn {
 			return false
 		}
 	}
 	return true
+}
+
+// descend is folder for the folder called file, unless the listing is in that already.
+func (w *walk) descend(ctx context.Context, file, path string) bool {
+	if len(w.above) == 0 {
+		top, err := os.Stat(w.top)
+		if err != nil {
+			return true
+		}
+		w.above = append(w.above, top)
+	}
+	info, err := os.Stat(file)
+	if err != nil || slices.ContainsFunc(w.above, func(a fs.FileInfo) bool { return os.SameFile(a, info) }) {
+		return true
+	}
+	dir, err := openFolder(file)
+	if err != nil {
+		return w.fail(err)
+	}
+	defer dir.close()
+	w.above = append(w.above, info)
+	goesOn := w.folder(ctx, dir, path)
+	w.above = w.above[:len(w.above)-1]
+	return goesOn
+}
+
+// names returns the regular files and the folders in dir, including links to them. The name of a folder ends with a slash, so they are sorted by
+// the bytes of the paths that they are part of: "a.gz" comes before "a/x".
+func (w *walk) names(ctx context.Context, dir folder) (names []string, err error) {
+	err = dir.each(ctx, func(name string, typ fs.FileMode) error {
+		if typ&fs.ModeSymlink != 0 {
+			link := withSlash(dir.name) + name
+			info, err := os.Stat(link)
+			if err != nil {
+				return nil // a dangling link, or a loop of links
+			}
+			if err := w.store.checkLink(w.top, link); err != nil {
+				return err
+			}
+			typ = info.Mode().Type()
+		}
+		if typ.IsDir() {
+			names = append(names, name+"/")
+		} else if typ.IsRegular() {
+			names = append(names, name)
+		}
+		return nil
+	})
+	slices.Sort(names)
+	return names, err
 }
 
 // ListDir yields the direct children of dir; see connectors.DirLister.
@@ -107,35 +165,28 @@ func (s *Store) ListDir(ctx context.Context, dir string) iter.Seq2[connectors.Ob
 			yield(connectors.Object{}, err)
 			return
 		}
-		file, path := withSlash(file), withSlash(dir)
-		entries, err := s.readDir(file, file)
+		w := walk{store: s, top: withSlash(file), yield: yield}
+		listed, err := openFolder(w.top)
 		if err != nil {
-			if !absent(err) {
-				yield(connectors.Object{}, fault(err))
-			}
+			w.fail(err)
 			return
 		}
-		for _, e := range entries {
-			if err := ctx.Err(); err != nil {
-				yield(connectors.Object{}, err)
-				return
-			}
-			if e.dir != nil {
-				if !yield(connectors.Object{Path: path + e.name + "/"}, nil) {
-					return
-				}
-				continue
-			}
-			info, err := os.Stat(file + e.name)
-			if err != nil && !absent(err) {
-				yield(connectors.Object{}, fault(err))
-				return
-			}
-			if err == nil && info.Mode().IsRegular() && !yield(object(path+e.name, info), nil) {
-				return
-			}
-		}
+		defer listed.close()
+		w.folder(ctx, listed, withSlash(dir))
 	}
+}
+
+// HasFolder implements connectors.FolderChecker.
+func (s *Store) HasFolder(path string) bool {
+	file, err := name(path)
+	if err != nil || isStdin(file) {
+		return false
+	}
+	dir, err := openFolder(file)
+	if err == nil {
+		dir.close()
+	}
+	return err == nil
 }
 
 func (s *Store) enter(ctx context.Context) error {
@@ -143,59 +194,6 @@ func (s *Store) enter(ctx context.Context) error {
 		return err
 	}
 	return s.machine.Fault("local.list")
-}
-
-// entry is a name in a folder; dir is nil unless it is a folder or a link to one.
-type entry struct {
-	name string
-	dir  func() (fs.FileInfo, error)
-}
-
-// sortName returns the part of the path that decides the order of e, or of files below e: "a.gz" comes before "a/x".
-func (e entry) sortName() string {
-	if e.dir != nil {
-		return e.name + "/"
-	}
-	return e.name
-}
-
-// readDir returns the regular files and folders in dir, including links to them, sorted by the bytes of the paths that they are part of.
-// top is the listed folder.
-func (s *Store) readDir(top, dir string) ([]entry, error) {
-	dirents, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	entries := make([]entry, 0, len(dirents))
-	for _, d := range dirents {
-		e := entry{name: d.Name()}
-		switch typ := d.Type(); {
-		case typ.IsRegular():
-		case typ.IsDir():
-			e.dir = d.Info
-		case typ&fs.ModeSymlink != 0:
-			info, err := os.Stat(withSlash(dir) + e.name)
-			if err != nil {
-				continue // a dangling link, or a loop of links
-			}
-			if err := s.checkLink(top, withSlash(dir)+e.name); err != nil {
-				return nil, err
-			}
-			if info.IsDir() {
-				e.dir = func() (fs.FileInfo, error) { return info, nil }
-			}
-		default:
-			continue
-		}
-		entries = append(entries, e)
-	}
-	slices.SortFunc(entries, func(a, b entry) int {
-		if a.dir == nil && b.dir == nil {
-			return strings.Compare(a.name, b.name)
-		}
-		return cmp.Compare(a.sortName(), b.sortName())
-	})
-	return entries, nil
 }
 
 // checkLink refuses a link below the folder top whose target is outside top and all roots.
@@ -227,8 +225,8 @@ func real(path string) (string, error) {
 	return filepath.Abs(file)
 }
 
-func object(path string, info fs.FileInfo) connectors.Object {
-	return connectors.Object{Path: path, Size: info.Size(), ETag: versionOf(info).etag(), ModTime: info.ModTime()}
+func object(path string, v version) connectors.Object {
+	return connectors.Object{Path: path, Size: v.size, ETag: v.etag(), ModTime: time.Unix(0, v.modified)}
 }
 
 func withSlash(path string) string {

@@ -1,0 +1,41 @@
+//go:build !linux
+
+package local
+
+import (
+	"context"
+	"io/fs"
+	"os"
+)
+
+// folder is a folder whose entries have been read.
+type folder struct {
+	entries []fs.DirEntry
+	name    string
+}
+
+func openFolder(name string) (folder, error) {
+	entries, err := os.ReadDir(name)
+	return folder{entries, name}, err
+}
+
+func (f folder) close() {}
+
+// each calls found with the name and the type of each entry, in any order, until it returns an error.
+func (f folder) each(ctx context.Context, found func(name string, typ fs.FileMode) error) error {
+	for _, e := range f.entries {
+		if err := found(e.Name(), e.Type()); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// version returns the present version of a file in the folder. It follows a link.
+func (f folder) version(name string) (version, error) {
+	info, err := os.Stat(withSlash(f.name) + name)
+	if err != nil {
+		return version{}, err
+	}
+	return versionOf(info), nil
+}
