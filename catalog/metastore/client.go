@@ -41,9 +41,11 @@ const (
 type client struct {
 	servers []string // HOST:PORT
 	machine *sys.Machine
-	service *breaker.Service // counts the calls
+	service *breaker.Service
 	cfg     HiveConfig
 	slots   chan struct{} // one for each connection in use
+
+	lateTime, probeTime time.Duration
 
 	mu    sync.Mutex
 	idle  []*connection
@@ -89,7 +91,7 @@ func servers(uris string) ([]string, error) {
 func newClient(at []string, cfg HiveConfig, m *sys.Machine) *client {
 	return &client{
 		servers: at, machine: m, cfg: cfg, service: m.Outside.Of("metastore", strings.Join(at, ",")),
-		slots: make(chan struct{}, mostConnections), lacks: map[string]bool{},
+		slots: make(chan struct{}, mostConnections), lacks: map[string]bool{}, lateTime: lateTime, probeTime: probeTime,
 	}
 }
 
@@ -102,20 +104,46 @@ func (c *client) call(ctx context.Context, reads bool, do func(context.Context, 
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+	if err := c.enter(ctx); err != nil {
+		return err
+	}
+	answered, err := c.attempts(ctx, reads, do)
+	switch {
+	case answered:
+		c.service.Leave(nil)
+		return c.explain(err)
+	case ctx.Err() != nil:
+		if c.service.Leave(context.Canceled); !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return context.Cause(ctx)
+		}
+	case errors.Is(err, errHangs):
+		c.service.Hangs(err)
+	default:
+		c.service.Leave(failure(err))
+	}
+	return c.unavailable(err)
+}
+
+// attempts makes a call until a server has answered. The error is that answer, or the reason why there is none.
+func (c *client) attempts(ctx context.Context, reads bool, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) (ok bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
-	var err error
-	for try := 1; try <= len(c.servers)+1; try++ {
+	var hung []error
+	for try := 1; try <= len(c.servers)+1 && len(hung) < len(c.servers); try++ {
 		var conn *connection
 		if conn, err = c.connect(ctx, reads && try == 1); err != nil {
 			c.service.Tried(try, "connect")
 			break // every server was tried
 		}
-		err = conn.run(ctx, do)
+		if reads {
+			err = c.watch(ctx, conn, do)
+		} else {
+			err = conn.run(ctx, do) // a change can keep the server's database from answering others, and must not be given up for that
+		}
 		if answered(err) {
 			c.service.Tried(try, "")
 			c.release(conn)
-			return c.explain(err)
+			return true, err
 		}
 		c.service.Tried(try, "no answer")
 		conn.Close()
@@ -123,21 +151,24 @@ func (c *client) call(ctx context.Context, reads bool, do func(context.Context, 
 			break
 		}
 		if !reads {
-			return diag.Errorf(diag.Unavailable, "metastore %s: the connection was lost before it answered: %w", c.servers[conn.server], err).
+			return false, diag.Errorf(diag.Unavailable, "metastore %s: the connection was lost before it answered: %w", c.servers[conn.server], err).
 				WithHint("it may or may not have made the change: look before you run the statement again")
+		}
+		if errors.Is(err, errHangs) {
+			hung = append(hung, err)
 		}
 		c.next(conn.server)
 	}
-	if ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return context.Cause(ctx)
+	if len(hung) > 0 {
+		err = hung[0]
 	}
-	return c.unavailable(err)
+	return false, err
 }
 
 // unavailable returns the error for err, after which no server is left to ask.
 func (c *client) unavailable(err error) error {
 	at := strings.Join(c.servers, " and ")
-	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Protocol { // of the login
+	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Protocol { // of the login, or of a change
 		return d
 	}
 	if garbage(err) {

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -14,6 +15,8 @@ const (
 	loadPart = 20
 	// patience is how long a statement waits for a new answer where there is an older one.
 	patience = time.Second
+	// hungPatience is how long a statement waits for a metastore that has hung before, if it may not need the answer.
+	hungPatience = 200 * time.Millisecond
 	// retryTime is how long a metastore that does not answer is left alone.
 	retryTime = 5 * time.Second
 )
@@ -27,6 +30,7 @@ type kept[T any] struct {
 	took   time.Duration // how long the metastore needed for it
 	stale  bool          // this process has changed what it is about
 	failed time.Time     // when the metastore last did not answer; zero: it has since
+	hung   error         // why a call has failed that has taken longer than patience; nil: there was an answer since
 	asking *asking[T]    // nil: nobody asks
 }
 
@@ -50,12 +54,7 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 		defer k.mu.Unlock()
 		return k.value, nil
 	}
-	a := k.asking
-	if a == nil {
-		a = &asking[T]{done: make(chan struct{})}
-		k.asking = a
-		go k.ask(context.WithoutCancel(ctx), a, now, ask) // it ends with the call
-	}
+	a := k.begin(ctx, now, ask)
 	if failing || known && !k.stale && (age < k.age() || a.slow) {
 		defer k.mu.Unlock()
 		return k.value, nil
@@ -88,6 +87,40 @@ func (k *kept[T]) get(ctx context.Context, now func() time.Time, ask func(contex
 	return k.value, nil
 }
 
+// getUnlessHung is get for a caller that may not need the answer. Once the metastore has let a call wait in vain, only the caller that begins a new
+// call waits for it, and only briefly. Until there is an answer again, the result is the last one, or the error of that call.
+func (k *kept[T]) getUnlessHung(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) (T, error) {
+	k.mu.Lock()
+	why := k.hung
+	if why == nil {
+		k.mu.Unlock()
+		return k.get(ctx, now, ask)
+	}
+	defer k.mu.Unlock()
+	if k.asking == nil && now().Sub(k.failed) >= retryTime {
+		a := k.begin(ctx, now, ask)
+		k.mu.Unlock()
+		select {
+		case <-a.done:
+		case <-time.After(hungPatience):
+		}
+		k.mu.Lock()
+	}
+	if k.at.IsZero() {
+		return k.value, cmp.Or(k.hung, why)
+	}
+	return k.value, nil
+}
+
+// begin returns the call under way, or starts one. The caller holds k.mu.
+func (k *kept[T]) begin(ctx context.Context, now func() time.Time, ask func(context.Context) (T, error)) *asking[T] {
+	if k.asking == nil {
+		k.asking = &asking[T]{done: make(chan struct{})}
+		go k.ask(context.WithoutCancel(ctx), k.asking, now, ask) // it ends with the call
+	}
+	return k.asking
+}
+
 func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, ask func(context.Context) (T, error)) {
 	begun := now()
 	v, err := ask(ctx)
@@ -98,7 +131,8 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 	if k.asking != a { // change was called meanwhile
 		return
 	}
-	k.asking = nil
+	hung := k.hung != nil || now().Sub(begun) > patience
+	k.asking, k.hung = nil, nil
 	switch {
 	case err == nil:
 		k.value, k.at, k.took, k.stale, k.failed = v, begun, now().Sub(begun), false, time.Time{}
@@ -106,7 +140,9 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 		var none T
 		k.value, k.at, k.stale, k.failed = none, time.Time{}, false, time.Time{}
 	default:
-		k.failed = now()
+		if k.failed = now(); hung {
+			k.hung = err
+		}
 	}
 }
 
@@ -115,7 +151,7 @@ func (k *kept[T]) ask(ctx context.Context, a *asking[T], now func() time.Time, a
 func (k *kept[T]) change() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.stale, k.asking, k.failed = true, nil, time.Time{} // a call under way may have read what was there before
+	k.stale, k.asking, k.failed, k.hung = true, nil, time.Time{}, nil // a call under way may have read what was there before
 }
 
 // ready reports whether get has a value without waiting for long.

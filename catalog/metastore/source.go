@@ -99,6 +99,9 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snap
 		age := viewTime
 		if v.whole.Away != nil { // statements that do not need the metastore need not wait for it each time
 			age = retryTime
+			if s.databases.ready(s.cfg.Machine.Now) { // it has answered in the background
+				age = 0
+			}
 		}
 		if now.Sub(v.made) < age {
 			defer s.mu.Unlock()
@@ -115,7 +118,7 @@ func (s *Source) with(ctx context.Context, own *catalog.Snapshot) (*catalog.Snap
 		whole.Only = Catalog
 		clear(whole.Databases)
 	}
-	dbs, err := s.databases.get(ctx, s.cfg.Machine.Now, s.readDatabases)
+	dbs, err := s.databases.getUnlessHung(ctx, s.cfg.Machine.Now, s.readDatabases)
 	if err != nil {
 		whole.Away = map[string]error{Catalog: err}
 	} else if s.cfg.Only { // sessions begin in it and have their temporary tables there, and Glue need not have one

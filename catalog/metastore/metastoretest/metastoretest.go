@@ -27,7 +27,8 @@ type Server struct {
 	tables     map[string]*hmspb.Table
 	partitions map[string][]*hmspb.Partition // by db.table
 	calls      map[string]int
-	closed     string // a database that may not be read
+	closed     string                   // a database that may not be read
+	held       map[string]chan struct{} // by call: it is answered when the channel is closed
 	answers    sync.WaitGroup
 }
 
@@ -42,7 +43,7 @@ func Start(t testing.TB, hive2 bool) *Server {
 	t.Helper()
 	s := &Server{
 		open: map[net.Conn]bool{}, databases: map[string]*hmspb.Database{}, tables: map[string]*hmspb.Table{},
-		partitions: map[string][]*hmspb.Partition{}, calls: map[string]int{}, address: "127.0.0.1:0",
+		partitions: map[string][]*hmspb.Partition{}, calls: map[string]int{}, held: map[string]chan struct{}{}, address: "127.0.0.1:0",
 	}
 	s.processor = hmspb.NewThriftHiveMetastoreProcessor(handler{s})
 	lacks := older
@@ -110,6 +111,19 @@ func (s *Server) serve(conn net.Conn) {
 			return
 		}
 	}
+}
+
+// Hold makes the server accept the calls with these names, and answer them only after release. The end of the test releases them too.
+func (s *Server) Hold(t testing.TB, calls ...string) (release func()) {
+	released := make(chan struct{})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, call := range calls {
+		s.held[call] = released
+	}
+	release = sync.OnceFunc(func() { close(released) })
+	t.Cleanup(release)
+	return release
 }
 
 // Calls returns how often a call was made, by its name in Thrift.
@@ -190,6 +204,11 @@ type handler struct{ s *Server }
 func (h handler) enter(call string) func() {
 	h.s.mu.Lock()
 	h.s.calls[call]++
+	if released := h.s.held[call]; released != nil {
+		h.s.mu.Unlock()
+		<-released
+		h.s.mu.Lock()
+	}
 	return h.s.mu.Unlock
 }
 

@@ -33,7 +33,8 @@ const (
 
 // Services are the services that this process has called.
 type Services struct {
-	pause time.Duration
+	// Pause is how long an open breaker refuses calls. It may be changed before the first call of Of.
+	Pause time.Duration
 	now   func() time.Time
 
 	mu   sync.Mutex
@@ -42,7 +43,7 @@ type Services struct {
 
 // New returns an empty set of services. now is the clock for the times that are shown.
 func New(now func() time.Time) *Services {
-	return &Services{pause: pause, now: now, list: map[[2]string]*Service{}}
+	return &Services{Pause: pause, now: now, list: map[[2]string]*Service{}}
 }
 
 // Of returns the service of a kind, such as "s3", with a name, such as that of a bucket.
@@ -51,7 +52,7 @@ func (s *Services) Of(kind, name string) *Service {
 	defer s.mu.Unlock()
 	key := [2]string{kind, name}
 	if s.list[key] == nil {
-		s.list[key] = &Service{Kind: kind, Name: name, now: s.now, pause: s.pause, state: closed, errors: map[string]int64{}}
+		s.list[key] = &Service{Kind: kind, Name: name, now: s.now, pause: s.Pause, state: closed, errors: map[string]int64{}}
 	}
 	return s.list[key]
 }
@@ -68,7 +69,7 @@ func (s *Services) All() []*Service {
 	return out
 }
 
-// Service is one external service, such as a bucket, an HDFS cluster, Google Sheets or a mail server.
+// Service is one external service, such as a bucket, an HDFS cluster, a metastore, Google Sheets or a mail server.
 type Service struct {
 	Kind, Name string
 	now        func() time.Time
@@ -79,6 +80,7 @@ type Service struct {
 	mu       sync.Mutex
 	state    string
 	failures int              // calls that have failed in a row
+	hung     bool             // Hangs has opened the breaker
 	until    time.Time        // the end of the pause, while the state is open
 	errors   map[string]int64 // failed attempts, by reason
 	last     error            // of the last call that failed despite retries
@@ -101,7 +103,11 @@ func (s *Service) Enter() error {
 	if s.state == open {
 		next = s.now().Add(s.remainingPause()).UTC().Format("15:04:05 MST")
 	}
-	return diag.Errorf(diag.Unavailable, "%s gets no calls until %s, because %d calls in a row failed: %w", s.title(), next, failuresToOpen, s.last).
+	why := fmt.Sprintf("%d calls in a row failed", failuresToOpen)
+	if s.hung {
+		why = "it hangs"
+	}
+	return diag.Errorf(diag.Unavailable, "%s gets no calls until %s, because %s: %w", s.title(), next, why, s.last).
 		WithHint("select * from sys.breakers shows the state of each service")
 }
 
@@ -110,6 +116,13 @@ func (s *Service) Open() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state == open
+}
+
+// HalfOpen reports whether the call that has entered last is the test call after a pause.
+func (s *Service) HalfOpen() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state == halfOpen
 }
 
 func (s *Service) startPause() { s.state, s.until = open, time.Now().Add(s.pause) }
@@ -135,13 +148,24 @@ func (s *Service) Leave(err error) {
 		}
 	case err == nil:
 		if s.state != open { // a call that began before the pause does not end it
-			s.state, s.failures = closed, 0
+			s.state, s.failures, s.hung = closed, 0, false
 		}
 	default:
 		s.last, s.failed = err, s.now()
 		if s.failures++; s.state == halfOpen || s.state == closed && s.failures >= failuresToOpen {
 			s.startPause()
 		}
+	}
+}
+
+// Hangs is Leave for a call that has found that the service accepts requests and answers none. The breaker opens at once, because each further call
+// would wait as long.
+func (s *Service) Hangs(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last, s.failed, s.hung = err, s.now(), true
+	if s.state != open {
+		s.startPause()
 	}
 }
 

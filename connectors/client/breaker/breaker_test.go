@@ -13,7 +13,7 @@ import (
 // TestBreaker: a service that fails again and again is left alone, another one is not; one call then closes it again.
 func TestBreaker(t *testing.T) {
 	all := New(time.Now)
-	all.pause = 50 * time.Millisecond
+	all.Pause = 50 * time.Millisecond
 	bad, good := all.Of("s3", "bad"), all.Of("s3", "good")
 	for i := range failuresToOpen {
 		if err := bad.Enter(); err != nil {
@@ -32,7 +32,7 @@ func TestBreaker(t *testing.T) {
 	if st := bad.Status(); st.State != "open" || st.Next.IsZero() || st.Requests != failuresToOpen || st.Errors["broken"] != failuresToOpen {
 		t.Errorf("%+v", st)
 	}
-	time.Sleep(2 * all.pause)
+	time.Sleep(2 * all.Pause)
 	if err := bad.Enter(); err != nil {
 		t.Fatal("no trial call:", err)
 	}

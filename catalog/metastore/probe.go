@@ -1,0 +1,110 @@
+package metastore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/hmspb"
+)
+
+const (
+	// lateTime is how long a call that reads waits for its answer before the server is probed, and between two probes.
+	lateTime = 5 * time.Second
+	// probeTime is how long a server may take to answer a probe.
+	probeTime = 10 * time.Second
+)
+
+// errHangs ends a call whose server does not answer a probe either.
+var errHangs = errors.New("neither a call nor a test of the connection has got an answer")
+
+// failure returns err, the reason why a call has no answer, if it counts for the breaker. A refused login and garbage do not: they come at once, and
+// their messages say what to correct.
+func failure(err error) error {
+	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Unavailable || garbage(err) {
+		return nil
+	}
+	return err
+}
+
+// enter begins a call, unless the breaker refuses it. After a pause the test call is a probe, for which the caller waits only briefly.
+func (c *client) enter(ctx context.Context) error {
+	if err := c.service.Enter(); err != nil || !c.service.HalfOpen() {
+		return err
+	}
+	tested := make(chan struct{})
+	go func() { // ends after probeTime for each server at the latest
+		defer close(tested)
+		c.service.Leave(c.probeAny(context.WithoutCancel(ctx)))
+	}()
+	select {
+	case <-tested:
+	case <-time.After(patience):
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	return c.service.Enter()
+}
+
+// probeAny returns nil if one of the servers answers. That one is asked first from then on.
+func (c *client) probeAny(ctx context.Context) (err error) {
+	for server := range c.servers {
+		if err = failure(c.probe(ctx, server)); err == nil {
+			c.service.Tried(server+1, "")
+			return nil
+		}
+		c.service.Tried(server+1, "no answer")
+		c.next(server)
+	}
+	return err
+}
+
+// probe makes a small call that needs the server's database, on a new connection. The error is errHangs if that takes longer than probeTime.
+func (c *client) probe(ctx context.Context, server int) error {
+	ctx, cancel := context.WithTimeout(ctx, c.probeTime)
+	defer cancel()
+	for ctx.Err() == nil { // a dial is given up sooner
+		conn, err := c.dial(ctx, server)
+		if err == nil {
+			err = conn.run(ctx, func(ctx context.Context, m *hmspb.ThriftHiveMetastoreClient) error {
+				_, err := m.GetDatabase(ctx, catalog.DefaultDatabase)
+				return err
+			})
+			if conn.Close(); answered(err) {
+				return nil
+			}
+		}
+		if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, os.ErrDeadlineExceeded) {
+			return err
+		}
+	}
+	return fmt.Errorf("%w in %s", errHangs, c.probeTime)
+}
+
+// watch is conn.run for a call that may be given up. A large answer can take minutes, so time alone does not show that a server hangs. The call
+// goes on as long as the server answers probes.
+func (c *client) watch(ctx context.Context, conn *connection, do func(context.Context, *hmspb.ThriftHiveMetastoreClient) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() { // ends with the call
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(c.lateTime):
+			}
+			if err := c.probe(ctx, conn.server); errors.Is(err, errHangs) {
+				cancel(err)
+			}
+		}
+	}()
+	err := conn.run(ctx, do)
+	if cause := context.Cause(ctx); !answered(err) && errors.Is(cause, errHangs) {
+		return cause
+	}
+	return err
+}
