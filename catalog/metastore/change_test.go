@@ -56,3 +56,32 @@ func TestOthersChangeAPartition(t *testing.T) {
 		})
 	}
 }
+
+// TestPartitionAddedAgain: a partition that was gone when its place was read is found once it is back.
+func TestPartitionAddedAgain(t *testing.T) {
+	ctx, server := t.Context(), metastoretest.Start(t, false)
+	logs(server, 1)
+	s, _ := newSource(t, server.URI())
+	d, err := s.whole(ctx, "hive.d", "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	old, err := s.readNames(ctx, d, nil)
+	if err == nil {
+		err = s.service.DropPartitions(ctx, d.there, []string{"day=10000"})
+	}
+	if err == nil {
+		err = s.readPlaces(ctx, old, []int{0})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	server.AddPartition("d", "t", "10000")
+	p, err := s.readNames(ctx, d, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found, err := s.specs(ctx, p, []int{0}); err != nil || len(found) != 1 {
+		t.Errorf("%v, %v", found, err)
+	}
+}

@@ -212,6 +212,8 @@ func (p *partitions) takePlaces(old *partitions) {
 			i++
 		case c > 0:
 			j++
+		case old.places[j] == "": // it was never read, or was dropped at that time and has been added again
+			i, j = i+1, j+1
 		default:
 			p.places[i], p.read[i] = old.places[j], old.read[j]
 			if f, ok := old.own[j]; ok {
