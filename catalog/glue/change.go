@@ -9,6 +9,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/client/awsclient"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // CreateDatabase implements metastore.Service.
@@ -50,6 +51,7 @@ func (s *Service) AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hm
 	for page := range slices.Chunk(parts, createPage) {
 		err := s.calls.Insist(ctx, "partitions of "+t.DbName+"."+t.TableName, func() (int, error) {
 			new, later, err := s.addPage(ctx, t, page, ifNotExists)
+			progress.FromContext(ctx).PartitionsSent(len(page) - len(later))
 			added, page = append(added, new...), later
 			return len(later), err
 		})
@@ -143,6 +145,7 @@ func (s *Service) DropPartitions(ctx context.Context, t *hmspb.Table, names []st
 		if err != nil {
 			return err
 		}
+		progress.FromContext(ctx).PartitionsSent(len(page))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hmspb"
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // addPage is how many partitions are added by one call. It takes a small metastore some seconds.
@@ -177,6 +178,7 @@ func (h hive) AddPartitions(ctx context.Context, t *hmspb.Table, parts []*hmspb.
 		if err != nil {
 			return added, err
 		}
+		progress.FromContext(ctx).PartitionsSent(len(page))
 	}
 	return added, nil
 }
@@ -194,6 +196,7 @@ func (h hive) DropPartitions(ctx context.Context, t *hmspb.Table, names []string
 		if err != nil && !isNone(err) {
 			return err
 		}
+		progress.FromContext(ctx).PartitionsSent(len(page))
 	}
 	return nil
 }

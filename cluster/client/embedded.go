@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/scans"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/planner/ast"
@@ -46,7 +46,7 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 }
 
 // Progress returns how far the running statement is.
-func (e Embedded) Progress() dispatch.Progress { return e.Conn.Progress() }
+func (e Embedded) Progress() tracker.Progress { return e.Conn.Progress() }
 
 // Price returns which files sql would read. It leaves no entry in the history.
 func (e Embedded) Price(ctx context.Context, sql string) ([]scans.Estimate, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/winnowdb/winnow/catalog"
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/inspect"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
@@ -72,10 +71,10 @@ func (n *Conn) Statements(ctx context.Context) (tracker.View, error) {
 }
 
 // Current returns the ID of the connection's running statement, and its progress as far as the user may see it. The ID is "" if there is none.
-func (n *Conn) Current() (id string, p dispatch.Progress) { return n.coord.Tracker.Current(n.Session) }
+func (n *Conn) Current() (id string, p tracker.Progress) { return n.coord.Tracker.Current(n.Session) }
 
-// Progress returns how far the connection's running statement is, also before Query has returned; nothing if no plan has started.
-func (n *Conn) Progress() dispatch.Progress {
+// Progress returns how far the connection's running statement is, also before Query has returned.
+func (n *Conn) Progress() tracker.Progress {
 	_, p := n.Current()
 	return p
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
@@ -63,6 +64,7 @@ type Statement struct {
 	EngineID   string           `json:"engine_id,omitempty"` // its name of the query
 	Trace      string           `json:"trace,omitempty"`     // the client's own: a traceparent of W3C Trace Context
 	Avoided
+	progress.Counts
 }
 
 // Task is one attempt to run a task.

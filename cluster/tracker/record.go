@@ -44,7 +44,7 @@ func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	plan, queued := s.plan, s.queued
 	t.mu.Unlock()
 	h := s.identify()
-	h.Wall, h.Rows, h.Closed = now.Sub(s.Started), s.Rows.Load(), s.hidden.Load()
+	h.Wall, h.Rows, h.Closed, h.Counts = now.Sub(s.Started), s.Rows.Load(), s.hidden.Load(), s.counters.Counts()
 	if queued {
 		h.State = history.Queued
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // Origin says where a statement comes from.
@@ -38,6 +39,8 @@ type Statement struct {
 	expired atomic.Bool      // see Expired
 	quota   admission.Quota
 	ended   sync.Once
+
+	counters progress.Counters
 
 	// Tracker.mu guards these.
 	plan     *Plan  // the last one that was started; nil: none
@@ -71,7 +74,7 @@ func (t *Tracker) Begin(ctx context.Context, from Origin, sql string) (context.C
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running[s.ID] = s
-	return ctx, s
+	return progress.NewContext(ctx, &s.counters), s
 }
 
 // Audit writes to the audit log that s is about to run. An error refuses the statement.
@@ -144,21 +147,28 @@ func (s *Statement) currentPlan() *Plan {
 	return s.plan
 }
 
-// Progress returns how far s is; nothing if no plan has started.
-func (s *Statement) Progress() dispatch.Progress {
+// Progress is how far a statement is: its plan, if one has started, and its other work.
+type Progress struct {
+	dispatch.Progress
+	progress.Counts
+}
+
+// Progress returns how far s is.
+func (s *Statement) Progress() Progress {
+	out := Progress{Counts: s.counters.Counts()}
 	if p := s.currentPlan(); p != nil {
-		return p.Progress()
+		out.Progress = p.Progress()
 	}
-	return dispatch.Progress{}
+	return out
 }
 
 // HideStatistics notes that s reads data that its user may only see in part. Its metrics, plan and error are then shown to administrators only.
 func (s *Statement) HideStatistics() { s.hidden.Store(true) }
 
 // VisibleProgress returns the part of the progress that the user may see: nothing after HideStatistics.
-func (s *Statement) VisibleProgress() dispatch.Progress {
+func (s *Statement) VisibleProgress() Progress {
 	if s.hidden.Load() {
-		return dispatch.Progress{}
+		return Progress{}
 	}
 	return s.Progress()
 }

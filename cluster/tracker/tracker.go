@@ -122,7 +122,7 @@ func (t *Tracker) Query(planID string) *dispatch.Query {
 }
 
 // Current returns the ID of the statement that a session runs, and the part of its progress that the user may see. The ID is "" if there is none.
-func (t *Tracker) Current(session *sessions.Session) (id string, p dispatch.Progress) {
+func (t *Tracker) Current(session *sessions.Session) (id string, p Progress) {
 	var current *Statement
 	t.mu.Lock()
 	for _, s := range t.running {

@@ -8,6 +8,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // Nodes returns the handler of GET /v1/nodes.
@@ -24,6 +25,7 @@ type runningQuery struct {
 	Splits    int       `json:"splits"`
 	Done      int       `json:"splits_done"`
 	BytesRead int64     `json:"bytes_read"`
+	progress.Counts
 }
 
 // Queries returns the handler of GET /v1/queries. With authentication, users see their own statements, and an administrator sees all.
@@ -55,7 +57,7 @@ func running(c *coord.Coordinator, user string, all bool) []runningQuery {
 		if all {
 			p = r.Progress()
 		}
-		q := runningQuery{ID: r.ID, User: r.User, SQL: r.SQL(), Started: r.Started, Splits: p.SplitsTotal, Done: p.SplitsDone}
+		q := runningQuery{ID: r.ID, User: r.User, SQL: r.SQL(), Started: r.Started, Splits: p.SplitsTotal, Done: p.SplitsDone, Counts: p.Counts}
 		if p.Stats != nil {
 			q.BytesRead = p.Stats.BytesRead
 		}

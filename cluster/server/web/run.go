@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -58,16 +59,17 @@ type run struct {
 
 // status describes a run to the web UI.
 type status struct {
-	ID      string         `json:"id"`
-	Query   string         `json:"query,omitempty"`
-	State   string         `json:"state"` // running, done, failed or cancelled
-	Columns []column       `json:"columns"`
-	Rows    int64          `json:"rows"`
-	Cut     bool           `json:"cut,omitempty"`
-	Seconds float64        `json:"seconds"`
-	Splits  int            `json:"splits"` // tasks that read files
-	Done    int            `json:"done"`   // of them
-	Listing bool           `json:"listing,omitempty"`
+	ID      string   `json:"id"`
+	Query   string   `json:"query,omitempty"`
+	State   string   `json:"state"` // running, done, failed or cancelled
+	Columns []column `json:"columns"`
+	Rows    int64    `json:"rows"`
+	Cut     bool     `json:"cut,omitempty"`
+	Seconds float64  `json:"seconds"`
+	Splits  int      `json:"splits"` // tasks that read files
+	Done    int      `json:"done"`   // of them
+	Listing bool     `json:"listing,omitempty"`
+	progress.Counts
 	Bytes   int64          `json:"bytes"` // read, as stored
 	Records int64          `json:"records"`
 	Files   int64          `json:"files"`
@@ -263,6 +265,7 @@ func (u *run) status(now time.Time) status {
 		// A run that waits for its turn in the session has no running statement.
 		if query, p := u.session.conn.Current(); query != "" {
 			id, st.Splits, st.Done, st.Listing = query, p.SplitsTotal, p.SplitsDone, p.Listing
+			st.Counts = p.Counts
 			if p.Stats != nil {
 				progress = p.Stats
 			}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/tracker"
 )
 
 // progress draws one line on standard error for statements that take longer than half a second.
@@ -18,14 +18,14 @@ type progress struct {
 }
 
 // progressor tells how far a statement is.
-type progressor interface{ Progress() dispatch.Progress }
+type progressor interface{ Progress() tracker.Progress }
 
 const (
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
 )
 
-func (s *Shell) startProgress(rows progressor) *progress {
+func (s *Shell) startProgress(now func() tracker.Progress) *progress {
 	p := &progress{quit: make(chan struct{}), done: make(chan struct{})}
 	show := s.opts.Progress == "always" || (s.opts.Progress != "never" && isTerminal(s.opts.Err))
 	if s.opts.Quiet || !show {
@@ -34,7 +34,7 @@ func (s *Shell) startProgress(rows progressor) *progress {
 	}
 	go func() { // ends with stop
 		defer close(p.done)
-		p.draw(s.opts.Err, rows)
+		p.draw(s.opts.Err, now)
 	}()
 	return p
 }
@@ -45,7 +45,7 @@ func (p *progress) stop() {
 	<-p.done
 }
 
-func (p *progress) draw(w io.Writer, rows progressor) {
+func (p *progress) draw(w io.Writer, now func() tracker.Progress) {
 	start := time.Now()
 	select {
 	case <-p.quit:
@@ -56,7 +56,7 @@ func (p *progress) draw(w io.Writer, rows progressor) {
 	defer tick.Stop()
 	left := time.Duration(math.MaxInt64)
 	for {
-		pr := rows.Progress()
+		pr := now()
 		elapsed := time.Since(start)
 		line := elapsed.Round(100 * time.Millisecond).String()
 		if pr.Stats != nil {
@@ -70,6 +70,12 @@ func (p *progress) draw(w io.Writer, rows progressor) {
 			if n := st.BytesSkipped + st.BytesCached + st.BytesReused; n > 0 {
 				line += "  " + BytesText(n) + " skipped or cached"
 			}
+		}
+		if pr.Listed > 0 && pr.SplitsTotal == 0 {
+			line += fmt.Sprintf("  %d files and folders listed", pr.Listed)
+		}
+		if pr.PartitionsSent > 0 {
+			line += fmt.Sprintf("  %d partitions sent", pr.PartitionsSent)
 		}
 		if pr.SplitsDone > 0 && !pr.Listing && pr.SplitsTotal > pr.SplitsDone {
 			// The estimate never rises, because one that jumps up and down is useless.

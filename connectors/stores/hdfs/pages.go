@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/colinmarc/hdfs/v2"
+
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // pageEntries is how many entries of a folder a name node sends at a time, unless it is configured otherwise.
@@ -44,6 +46,7 @@ func (c *cluster) readDir(ctx context.Context, dir string) iter.Seq2[os.FileInfo
 			}
 			return from.next(dir, n)
 		})
+		progress.FromContext(ctx).Listed(len(at.entries))
 		return at.page, err
 	})
 }

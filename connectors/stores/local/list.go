@@ -14,6 +14,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/progress"
 )
 
 // List yields the files below prefix, or the file at prefix; see connectors.Store. Paths begin with prefix unchanged. It follows symbolic links,
@@ -79,7 +80,9 @@ func (w *walk) folder(ctx context.Context, dir folder, path string) bool {
 	if err != nil {
 		return w.fail(err)
 	}
+	counters := progress.FromContext(ctx)
 	for _, name := range names {
+		counters.Listed(1)
 		goesOn := true
 		switch {
 		case ctx.Err() != nil:

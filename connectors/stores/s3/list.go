@@ -17,6 +17,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/progress"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -276,6 +277,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 		return p.next(ctx)
 	}
 	page, err := p.entries(out)
+	progress.FromContext(ctx).Listed(len(page))
 	if err != nil || !aws.ToBool(out.IsTruncated) {
 		return page, false, err
 	}

@@ -52,6 +52,8 @@ export interface Status extends Avoided {
   splits: number;
   done: number;
   listing?: boolean;
+  listed?: number; // files and folders
+  partitions_sent?: number; // to a metastore
   bytes: number;
   records: number;
   files: number;
@@ -143,6 +145,8 @@ export interface Query extends Avoided {
   of?: number; // partitions of its tables; -1: not known
   splits?: number; // tasks that read files
   done?: number; // of them
+  listed?: number; // files and folders
+  partitions_sent?: number; // to a metastore
   spilled?: number;
   peak?: number; // bytes of memory
   error?: string;

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type Bad, type Fault, type Read, Refused, type Status, type Unread, address, get, message, post, quoted, text } from "./api";
 import { Chart } from "./chart";
 import { type Known, type Statement, open, proposal, statementAt, underline } from "./editor";
-import { avoided, bytes, count, duration, plural } from "./format";
+import { avoided, bytes, count, duration, otherWork, plural } from "./format";
 import { type Chosen, Grid, type Sight, Value, params } from "./grid";
 import { Icon, copy } from "./parts";
 import { cancel, resume, start } from "./runs";
@@ -166,6 +166,7 @@ function Going({ status: s }: { status: Status }) {
     <span class="row" role="status">
       <b>{duration(s.seconds)}</b>
       {s.splits > 0 && <><progress value={part} max={1} aria-label="Part that is read" /> {Math.floor(part * 100)} % read, {bytes(s.bytes)}</>}
+      {otherWork(s).map((text) => <span key={text} class="soft">{text}</span>)}
       {s.rows > 0 && <span class="soft">{plural(s.rows, "row")} so far</span>}
       {s.query && <a href={`#/running/${s.query}`}>Plan</a>}
     </span>

@@ -20,6 +20,14 @@ export function avoided(u: Avoided): string[] {
   return reasons.flatMap(([n, how]) => (n ? [`${bytes(n)} ${how}`] : []));
 }
 
+/** otherWork says what a statement has done without tasks. */
+export function otherWork(s: { splits?: number; listed?: number; partitions_sent?: number }): string[] {
+  const texts: string[] = [];
+  if (s.listed && !s.splits) texts.push(`${plural(s.listed, "file or folder", "files and folders")} listed`);
+  if (s.partitions_sent) texts.push(`${plural(s.partitions_sent, "partition")} sent`);
+  return texts;
+}
+
 export function duration(seconds: number): string {
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
   if (seconds < 60) return `${seconds.toFixed(1)} s`;
