@@ -12,6 +12,7 @@ import base64
 import contextlib
 import http.client
 import random
+import re
 import statistics
 import sys
 import tempfile
@@ -135,7 +136,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(dir=args.work) as work:
         workload.create_tables(winnow, work + "/warehouse", data, "plain", tpch=False)
         for name, separate, own_users in CASES:
-            if workload.select([name], args.only):
+            if re.search(args.only, name):
                 with cluster(winnow, work, work + "/warehouse", separate) as address:
                     clients = Clients(address, own_users)
                     print(f"| {name} | {measure(clients, args.heavy, args.rounds, args.seconds)} |", flush=True)

@@ -149,5 +149,6 @@ func (f *serveFlags) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer node.Close()
+	addSpareThreads()
 	return node.Run(ctx)
 }

@@ -101,7 +101,7 @@ func (s *severalState) cut() {
 	}
 	groups := vec.IDColumn(s.of)
 	defer groups.Release()
-	best := vec.SortRows([][]arrow.Array{{groups, s.ys.array()}}, []vec.Order{{}, s.by[0]}, vec.First{Count: s.most, Per: 1})
+	best := vec.SortRows([][]arrow.Array{{groups, s.ys.array()}}, []vec.Order{{}, s.by[0]}, vec.First{Count: s.most, Per: 1}, nil)
 	idx := make([]int32, len(best))
 	for k, r := range best {
 		idx[k] = r.Row

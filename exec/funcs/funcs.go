@@ -66,6 +66,8 @@ type Ctx struct {
 	Warn func(text string)
 	// Seq counts the batches that a task evaluates. rand(seed) uses Seq and Task to continue its sequence.
 	Task int
+	// Yield lets other tasks run first; nil outside a task.
+	Yield func()
 	// Open returns a reader of the current version of the file at path, and its size in bytes; nil if files cannot be read.
 	Open func(ctx context.Context, path string) (io.ReadCloser, int64, error)
 }

@@ -10,8 +10,11 @@ import (
 // This file limits the memory and the time of kernels. Most kernels need not call it: the columns that they build (textOut, textItems, takeLists)
 // check the limits for each row.
 
-// Alive ends the kernel if its query has ended. Loops with slow steps call it.
+// Alive lets other tasks have their turn, and ends the kernel if its query has ended. Loops with slow steps call it.
 func (c *Ctx) Alive() {
+	if c.Yield != nil {
+		c.Yield()
+	}
 	if c.Context != nil && c.Err() != nil {
 		panic(vec.Stopped{Cause: context.Cause(c)})
 	}

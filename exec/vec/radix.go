@@ -11,6 +11,10 @@ type Keyed[T any] struct {
 // Radix sorts by words, the most significant digit first. Each pass takes its digit from the range of the words that it is given, so bits that
 // they share cost nothing. The zero value is ready, and keeps its buffers between calls.
 type Radix[T any] struct {
+	// Yield is called between passes, about every yieldElements elements. It may be nil.
+	Yield func()
+
+	work    int // elements since the last Yield
 	scratch []Keyed[T]
 	ends    []int32 // a stack: the buckets of the passes under way
 }
@@ -20,11 +24,17 @@ const (
 	smallBucket = 24
 	// maxDigitBits keeps the places that a pass writes to within the processor's caches.
 	maxDigitBits = 11
+	// yieldElements take less than a millisecond in a pass.
+	yieldElements = 1 << 14
 )
 
 // Sort orders list by its words. Elements with equal words keep their order. It may stop once the first need elements, and all that tie with
 // them, are in place: the others follow in any order.
 func (r *Radix[T]) Sort(list []Keyed[T], need int) {
+	if r.work += len(list); r.work >= yieldElements && r.Yield != nil {
+		r.work = 0
+		r.Yield()
+	}
 	if len(list) <= smallBucket {
 		insertionSort(list)
 		return

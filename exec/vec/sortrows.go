@@ -28,11 +28,11 @@ type First struct {
 }
 
 // SortRows returns the wanted rows of batches in the order of their keys. keys[b] has the key columns of batch b, at least one. Rows with equal
-// keys keep their order.
+// keys keep their order. A long sort calls yield now and then, unless it is nil.
 //
 // It turns the first key of each row into a word with the same order and sorts the words by radix. Only rows that tie get another word: the
 // next bytes of a string, or the next key.
-func SortRows(keys [][]arrow.Array, orders []Order, first First) []Ref {
+func SortRows(keys [][]arrow.Array, orders []Order, first First, yield func()) []Ref {
 	n := 0
 	for _, cols := range keys {
 		n += cols[0].Len()
@@ -48,7 +48,7 @@ func SortRows(keys [][]arrow.Array, orders []Order, first First) []Ref {
 		}
 	}
 	s := rowSorter{first: first, batches: keys, orders: orders, columns: make([]*wordColumn, len(orders))}
-	if first.Count == 0 {
+	if s.radix.Yield = yield; first.Count == 0 {
 		s.first, s.out = First{Count: math.MaxInt64}, make([]Ref, 0, n)
 	}
 	s.byKey(list, 0)

@@ -86,7 +86,7 @@ func TestSortRows(t *testing.T) {
 				want = append(want, r)
 			}
 		}
-		if got := SortRows(keys, orders, first); !slices.Equal(got, want) {
+		if got := SortRows(keys, orders, first, nil); !slices.Equal(got, want) {
 			t.Fatalf("round %d, %+v: got %v, want %v", round, first, got, want)
 		}
 	}

@@ -59,6 +59,7 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 		b.release()
 		return nil, diag.Errorf(diag.Limit, "the right side of a join has more than %d rows", math.MaxInt32).WithHint(op.FewerRows)
 	}
+	j.env.Slot.Yield()
 	b.rows = int(b.rec.NumRows())
 	keys, err := op.EvalAll(j.env, j.base.keys.right, b.rec)
 	if err != nil {
@@ -66,8 +67,9 @@ func (j *join) build(recs []arrow.Record) (*buildSide, error) {
 		return nil, err
 	}
 	defer vec.ReleaseAll(keys)
-	b.base = &index{keys: newKeyIndex(keys, j.base.keys.nullSafe, b.rows, j.env.Plain)}
+	b.base = &index{keys: newKeyIndex(j.env, keys, j.base.keys.nullSafe, b.rows)}
 	b.memory.Set(vec.Size(b.rec) + b.base.keys.size())
+	j.env.Slot.Yield()
 	b.collectKeySets(j, keys)
 	return b, nil
 }
@@ -143,9 +145,9 @@ func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 		defer builder.Release()
 		literals := l.substring.literalKeys(builder, rest[0])
 		defer literals.Release()
-		x.keys = newKeyIndex([]arrow.Array{literals}, []bool{false}, n, env.Plain)
+		x.keys = newKeyIndex(env, []arrow.Array{literals}, []bool{false}, n)
 		x.literals = newLiteralIndex(x.keys, literals.(*array.String))
-	} else if x.keys = newKeyIndex(keys, l.keys.nullSafe, n, env.Plain); len(rest) > 0 && x.keys.longest > fewCandidates {
+	} else if x.keys = newKeyIndex(env, keys, l.keys.nullSafe, n); len(rest) > 0 && x.keys.longest > fewCandidates {
 		x.ranges = newRangeIndex(x.keys, rest[0], append(slices.Clip(rest), nil)[1], second != nil && second.lower)
 	}
 	if rows != nil {

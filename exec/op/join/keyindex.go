@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
@@ -24,11 +25,11 @@ type keyIndex struct {
 // hashRows is how many keys are encoded at once while an index is built.
 const hashRows = 4096
 
-// newKeyIndex returns the index of n rows, at least one. plain is op.Env.Plain.
-func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int, plain bool) *keyIndex {
+// newKeyIndex returns the index of n rows, at least one.
+func newKeyIndex(env *op.Env, keys []arrow.Array, nullSafe []bool, n int) *keyIndex {
 	x := &keyIndex{}
 	ids, groups := make([]int32, n), 1
-	if len(keys) == 1 && !nullSafe[0] && !plain {
+	if len(keys) == 1 && !nullSafe[0] && !env.Plain {
 		x.perfect = newPerfectHash(keys[0])
 	}
 	switch {
@@ -36,9 +37,10 @@ func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int, plain bool) *keyInd
 		x.perfect.find(keys[0], ids)
 		groups = x.perfect.size
 	case len(keys) > 0:
-		x.insert(keys, ids, plain)
+		x.insert(env, keys, ids)
 		groups = x.table.Len()
 	}
+	env.Slot.Yield()
 	x.hasNulls = dropNulls(ids, keys, nullSafe)
 	if !x.placeUnique(ids, groups) {
 		x.sortByKey(ids, groups)
@@ -47,7 +49,7 @@ func newKeyIndex(keys []arrow.Array, nullSafe []bool, n int, plain bool) *keyInd
 }
 
 // insert numbers the keys in a hash table. The first rows show whether most keys are distinct, so that the table need not grow.
-func (x *keyIndex) insert(keys []arrow.Array, ids []int32, plain bool) {
+func (x *keyIndex) insert(env *op.Env, keys []arrow.Array, ids []int32) {
 	var hash hashtable.Keys
 	add := func(from int) {
 		to := min(from+hashRows, len(ids))
@@ -57,13 +59,14 @@ func (x *keyIndex) insert(keys []arrow.Array, ids []int32, plain bool) {
 		x.table.Insert(&hash, arrow.GetData[uint32](arrow.GetBytes(ids[from:to])))
 	}
 	x.table = hashtable.New()
-	x.table.AlwaysHash(plain)
+	x.table.AlwaysHash(env.Plain)
 	add(0)
 	from := hashRows
-	if !plain && len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
+	if !env.Plain && len(ids) > 4*hashRows && x.table.Len() > hashRows*63/64 {
 		x.table, from = hashtable.NewSized(len(ids)), 0
 	}
 	for ; from < len(ids); from += hashRows {
+		env.Slot.Yield()
 		add(from)
 	}
 }

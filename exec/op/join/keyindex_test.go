@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
@@ -35,7 +36,7 @@ func TestKeyIndex(t *testing.T) {
 				texts[i] = nil
 			}
 		}
-		x := newKeyIndex([]arrow.Array{textvalue.Values(typ, texts)}, []bool{false}, len(texts), false)
+		x := newKeyIndex(&op.Env{}, []arrow.Array{textvalue.Values(typ, texts)}, []bool{false}, len(texts))
 		if near, unique := x.perfect != nil, x.starts == nil; near != c.near || unique != c.unique {
 			t.Errorf("%s %v: near %t, unique %t", c.typ, c.keys, near, unique)
 		}

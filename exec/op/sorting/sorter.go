@@ -194,7 +194,9 @@ func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 }
 
 // sort returns the positions of the first rows in order.
-func (s *Sorter) sort() []vec.Ref { return vec.SortRows(s.columns, s.keys.Orders, s.first) }
+func (s *Sorter) sort() []vec.Ref {
+	return vec.SortRows(s.columns, s.keys.Orders, s.first, s.env.Slot.Yield)
+}
 
 // rowsOf returns the rows refs as an operator, which takes over all memory of the sorter.
 func (s *Sorter) rowsOf(refs []vec.Ref) *sortedRows {

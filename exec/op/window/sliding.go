@@ -281,7 +281,7 @@ func (s *slider) extreme() values {
 // percentile sorts the block once. A Fenwick tree over the positions in that order counts the rows of the frame, and finds its i-th least value
 // in logarithmic time.
 func (s *slider) percentile() values {
-	order := vec.SortRows([][]arrow.Array{{s.x}}, []vec.Order{{}}, vec.First{})
+	order := vec.SortRows([][]arrow.Array{{s.x}}, []vec.Order{{}}, vec.First{}, nil)
 	position, tree := make([]int32, len(order)), make([]int32, len(order)+1)
 	for at, r := range order {
 		position[r.Row] = int32(at)
