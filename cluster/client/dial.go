@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 
@@ -42,6 +43,13 @@ const (
 	loginTimeout   = 30 * time.Second // the server may have to wait for several LDAP servers
 )
 
+// A client pings a server that is silent during a call. It is more patient than nodes are with each other, because nothing can take over its
+// statement, and because the pause may be its own: gRPC counts any pause of the process as at most pingEvery.
+const (
+	pingEvery   = 10 * time.Second
+	pingTimeout = 30 * time.Second
+)
+
 // Dial opens a session on a server. The error is of kind UNAVAILABLE if nothing responds, and AUTH if authentication fails.
 func Dial(ctx context.Context, s Server) (*Remote, error) {
 	host, port, err := member.SplitAddress(s.Address, DefaultAddress)
@@ -60,7 +68,8 @@ func Dial(ctx context.Context, s Server) (*Remote, error) {
 		c.connection.authorization = "Bearer " + s.Password
 	}
 	c.flight, err = flightsql.NewClientCtx(ctx, address, nil, nil,
-		wire.Pinging(), grpc.WithTransportCredentials(transport), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(wire.MaxMessage)),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingEvery, Timeout: pingTimeout}),
+		grpc.WithTransportCredentials(transport), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(wire.MaxMessage)),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: connectTimeout}),
 		grpc.WithIdleTimeout(0), grpc.WithPerRPCCredentials(c.connection), grpc.WithStatsHandler(c.connection))
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -68,6 +69,10 @@ func fromStatus(err error) error {
 	st := status.Convert(err)
 	switch st.Code() {
 	case codes.Unavailable:
+		if strings.Contains(st.Message(), "error reading from server") { // gRPC has no code of its own for this
+			return diag.Errorf(diag.Unavailable, "the connection to the server has ended: %w", err).
+				WithHint("the server has stopped, the network was cut, or this client was paused for over an hour")
+		}
 		return diag.Errorf(diag.Unavailable, "the server does not answer: %w", err)
 	case codes.ResourceExhausted:
 		return diag.Errorf(diag.Limit, "the server refused the request: %s", st.Message())

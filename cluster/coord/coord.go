@@ -16,6 +16,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/access"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/inspect"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/trash"
@@ -43,6 +44,8 @@ type Config struct {
 type Coordinator struct {
 	// Tracker knows the running statements.
 	Tracker *tracker.Tracker
+	// Requests has the open requests of the servers and the scheduler, which a drain waits for.
+	Requests *requests.Gate
 
 	cfg       Config
 	source    catalog.Warehouse
@@ -61,6 +64,7 @@ func New(cfg Config) *Coordinator {
 		cfg.Zone = time.UTC
 	}
 	c := &Coordinator{cfg: cfg, source: discover.Source{Warehouse: cfg.Source, Set: cfg.Set, Now: cfg.Machine.Now}, open: map[*Conn]bool{}}
+	c.Requests = requests.NewGate()
 	c.metastore, _ = cfg.Source.(execution.CachedCatalog)
 	c.trash = &trash.Trash{Set: cfg.Set, Warehouse: cfg.Warehouse, Source: c.source}
 	c.executor = execution.New(cfg.Cluster, c.trash, c.metastore)

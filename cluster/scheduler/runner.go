@@ -61,11 +61,7 @@ func (r *Runner) Serve(ctx context.Context, n int) {
 		found := make(chan bool, 1)
 		go func() {
 			defer func() { <-slots }()
-			ran, err := r.one(ctx, func() { found <- true })
-			if err != nil && ctx.Err() == nil {
-				r.Log.Error("scheduled queries", "err", err)
-			}
-			if !ran {
+			if !r.one(ctx, func() { found <- true }) {
 				found <- false
 			}
 		}()
@@ -141,9 +137,21 @@ func (r *Runner) warnLeft(ctx context.Context) error {
 	})
 }
 
-func (r *Runner) one(ctx context.Context, claimed func()) (bool, error) {
+// one is run for Serve, and logs its error. A drain of the coordinator waits for it, and a draining coordinator claims nothing.
+func (r *Runner) one(ctx context.Context, claimed func()) (ran bool) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	request := r.Coord.Requests.Open(cancel)
+	defer request.End()
+	if request.Admit() != nil {
+		return false
+	}
 	var status schedule.Status
-	return r.run(ctx, claimed, &status)
+	ran, err := r.run(ctx, claimed, &status)
+	if err != nil && ctx.Err() == nil {
+		r.Log.Error("scheduled queries", "err", err)
+	}
+	return ran
 }
 
 // run claims one execution, runs it and sends the queued notifications. It reports whether there was an execution.

@@ -31,7 +31,8 @@ type Config struct {
 	MaxRunning, MaxQueued int           // the number of statements that may run, and wait; 0 means the coordinator's default
 	MaxRunTime            time.Duration // how long a statement may take unless its session sets another limit; 0 means no limit
 	HistoryDays           int           // how long sys.queries keeps statements; 0 keeps the latest ones in memory
-	DrainTimeout          time.Duration // how long Drain waits for running tasks
+	DrainTimeout          time.Duration // how long Drain waits for running statements and tasks
+	ClientTimeout         time.Duration // how long a statement waits for a client that is silent or takes no rows; 0 means five minutes
 }
 
 // Loopback returns the configuration of a coordinator and worker that listens on free ports of 127.0.0.1.
@@ -82,6 +83,9 @@ func (c Config) Check(report func(flag string, err error)) {
 	}
 	if c.MaxRunTime < 0 {
 		bad("max-run-time", fmt.Errorf("want a time from 0 on, not %s", c.MaxRunTime))
+	}
+	if c.ClientTimeout < 0 {
+		bad("client-timeout", fmt.Errorf("want a time from 0 on, not %s", c.ClientTimeout))
 	}
 	if c.DrainTimeout < 0 {
 		bad("drain-timeout", fmt.Errorf("want a time from 0 on, not %s", c.DrainTimeout))

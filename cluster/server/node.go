@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -24,6 +25,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/server/auth"
+	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cluster/server/hiveserver2"
 	"github.com/winnowdb/winnow/cluster/server/monitor"
 	"github.com/winnowdb/winnow/cluster/server/trino"
@@ -40,6 +42,7 @@ type Node struct {
 	listeners listeners
 	failures  chan error // of the servers; it has room for one error of each
 	closing   sync.Once
+	draining  atomic.Bool
 
 	engine   *instance.Engine
 	gossip   *member.Gossip
@@ -55,7 +58,7 @@ type Node struct {
 	audit *auditLog   // nil without an audit log
 
 	// The rest is nil on a worker.
-	flight        *grpc.Server
+	flight        *flightsql.Server
 	trino         *trino.Server
 	hive          *hiveserver2.Server // also nil without Listen.Hive
 	webUI         *web.Server
@@ -176,33 +179,6 @@ func (n *Node) start() error {
 func (n *Node) serve(what string, run func() error) {
 	if err := run(); err != nil && !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, grpc.ErrServerStopped) {
 		n.failures <- fmt.Errorf("%s server: %w", what, err)
-	}
-}
-
-// Drain refuses new tasks and waits for the running ones, at most for Config.DrainTimeout.
-func (n *Node) Drain() {
-	n.log.Info("draining")
-	if err := n.gossip.Drain(); err != nil {
-		n.log.Warn("notify the other nodes of draining", "err", err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), n.cfg.DrainTimeout)
-	defer cancel()
-	if n.worker != nil {
-		n.worker.Drain(ctx)
-	}
-	if n.hive != nil {
-		n.hive.Drain(ctx)
-	}
-	if n.flight != nil {
-		stopped := make(chan struct{})
-		go func() {
-			n.flight.GracefulStop()
-			close(stopped)
-		}()
-		select {
-		case <-stopped:
-		case <-ctx.Done():
-		}
 	}
 }
 

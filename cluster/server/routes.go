@@ -9,6 +9,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/server/httpapi"
 	"github.com/winnowdb/winnow/cluster/server/trino"
@@ -32,6 +33,10 @@ func (n *Node) startHTTP(l net.Listener) error {
 	ok := func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok\n") }
 	mux.HandleFunc("GET /healthz", ok)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if n.draining.Load() {
+			http.Error(w, "not ready: the node is shutting down", http.StatusServiceUnavailable)
+			return
+		}
 		if n.flight != nil && n.engine.Catalog.Ready(r.Context()) != nil { // workers use no catalog; unauthenticated callers get no details
 			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; a query of the tables says what to do", http.StatusServiceUnavailable)
 			return
@@ -50,7 +55,8 @@ func (n *Node) startHTTP(l net.Listener) error {
 	mux.HandleFunc("/debug/pprof/", loopbackOnly(pprof.Index))
 	mux.HandleFunc("/debug/pprof/profile", loopbackOnly(pprof.Profile))
 	mux.HandleFunc("/debug/pprof/trace", loopbackOnly(pprof.Trace))
-	n.http = &http.Server{Handler: web.GuardPrograms(n.cfg.HTTPNames, auth.Handler(n.users, mux)), ReadHeaderTimeout: readHeaderTimeout, TLSConfig: n.tls}
+	handler := withWriteTimeout(n.engine.Coord.Requests.ClientTimeout+requests.KeepError, web.GuardPrograms(n.cfg.HTTPNames, auth.Handler(n.users, mux)))
+	n.http = &http.Server{Handler: handler, ConnContext: httpapi.ConnContext, ReadHeaderTimeout: readHeaderTimeout, TLSConfig: n.tls}
 	go n.serve("http", func() error {
 		if n.tls != nil {
 			return n.http.ServeTLS(l, "", "")

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server/flightsql"
 	"github.com/winnowdb/winnow/cluster/server/hiveserver2"
 	"github.com/winnowdb/winnow/cluster/worker"
@@ -20,7 +22,7 @@ import (
 func (n *Node) openEngine() (err error) {
 	sec := n.cfg.Security
 	cl := instance.Cluster{
-		Members:  n.gossip,
+		Members:  ownMembers{n.gossip, n},
 		Runner:   func(here dispatch.InProcess) dispatch.Runner { return dispatch.Remote{Here: here, Peers: n.peers} },
 		Exchange: n.addresses.RPC, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
 		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
@@ -53,6 +55,7 @@ func (n *Node) openEngine() (err error) {
 	if n.engine, err = instance.Open(n.cfg.Engine, n.cfg.Version, cl); err != nil {
 		return err
 	}
+	n.engine.Coord.Requests.ClientTimeout = cmp.Or(n.cfg.ClientTimeout, requests.DefaultClientTimeout)
 	if n.users != nil {
 		n.users.StoreGroups = n.engine.Coord.StoreGroups
 	}

@@ -24,6 +24,7 @@ import (
 const (
 	maxBytesPerClient = 16 << 20        // bytes
 	slowWithin        = 5 * time.Second // a client is seen to be slow
+	silenceTimeout    = 3 * time.Second // of the server, in place of minutes
 	goneWithin        = 5 * time.Second // a lost client's statement is gone
 	busy              = 2               // times as long on a machine that does other work beside
 )
@@ -74,6 +75,7 @@ func (st *stage) serveSlow(first, seeds uint64) error {
 	if err != nil {
 		return err
 	}
+	w.coord.Requests.SilenceTimeout = silenceTimeout
 	w.serve(front.NewServer(w.coord, "torture", nil), l)
 	before := liveHeap()
 	var clients []*client

@@ -67,7 +67,7 @@ func heap() int64 {
 // ports are a cluster with all its ports open.
 type ports struct {
 	w       *world
-	flight  *grpc.Server
+	flight  *front.Server
 	gossip  *member.Gossip
 	conns   map[string]*grpc.ClientConn // by address
 	targets []target

@@ -69,7 +69,7 @@ type world struct {
 	exchange string
 	workers  []*node
 	peers    []*worker.Peers
-	serving  []*grpc.Server
+	serving  []rpcServer
 	spills   string
 	memory   *op.Budget // of all queries on all nodes
 }
@@ -216,8 +216,14 @@ func (w *world) known(_ context.Context, address string) error {
 	return fmt.Errorf("no node is at %s", address)
 }
 
+// rpcServer is a server for nodes or for Flight SQL.
+type rpcServer interface {
+	Serve(net.Listener) error
+	Stop()
+}
+
 // serve serves until close. It ignores the error of a listener that was broken on purpose.
-func (w *world) serve(s *grpc.Server, l net.Listener) {
+func (w *world) serve(s rpcServer, l net.Listener) {
 	w.serving = append(w.serving, s)
 	go s.Serve(l)
 }

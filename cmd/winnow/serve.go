@@ -12,6 +12,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cmd/internal/configfile"
@@ -74,7 +75,8 @@ func serveCommandOf(f *serveFlags) *cobra.Command {
 	fs.IntVar(&c.MaxQueued, "max-queued", 1000, "statements that may wait for their turn; more are refused")
 	fs.DurationVar(&c.MaxRunTime, "max-run-time", 0, "how long a statement may take unless its session sets winnow.max.run.time; 0: no limit")
 	fs.IntVar(&c.HistoryDays, "history-days", 7, "how long sys.queries keeps statements; 0 keeps the latest in memory")
-	fs.DurationVar(&c.DrainTimeout, "drain-timeout", 30*time.Second, "how long SIGTERM waits for tasks under way")
+	fs.DurationVar(&c.DrainTimeout, "drain-timeout", 30*time.Second, "how long SIGTERM waits for statements and tasks under way")
+	fs.DurationVar(&c.ClientTimeout, "client-timeout", requests.DefaultClientTimeout, "how long a statement waits for a client that is silent or takes no rows")
 	return cmd
 }
 

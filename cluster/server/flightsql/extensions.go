@@ -135,7 +135,7 @@ func (c *checkedPut) Recv() (*flight.FlightData, error) {
 		c.head = nil
 		return data, nil
 	}
-	data, err := c.FlightService_DoPutServer.Recv()
+	data, err := c.receive()
 	if err != nil {
 		return nil, err
 	}
@@ -143,4 +143,21 @@ func (c *checkedPut) Recv() (*flight.FlightData, error) {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	return data, nil
+}
+
+// receive returns the next message, or an error as soon as the server cancels the call, which gRPC's own Recv would not notice.
+func (c *checkedPut) receive() (*flight.FlightData, error) {
+	var data *flight.FlightData
+	received := make(chan error, 1)
+	go func() { // ends with the call at the latest
+		var err error
+		data, err = c.FlightService_DoPutServer.Recv()
+		received <- err
+	}()
+	select {
+	case err := <-received:
+		return data, err
+	case <-c.Context().Done():
+		return nil, context.Cause(c.Context())
+	}
 }

@@ -51,6 +51,9 @@ func (s *server) ingest(cmd *flightpb.CommandStatementIngest, in *checkedPut) er
 }
 
 func (s *server) ingestRows(ctx context.Context, cmd *flightpb.CommandStatementIngest, in *checkedPut) (int64, error) {
+	if err := admit(ctx); err != nil {
+		return 0, err
+	}
 	r, err := flight.NewRecordReader(in, ipc.WithAllocator(memory.DefaultAllocator))
 	if err != nil {
 		return 0, diag.Errorf(diag.Protocol, "the rows that were sent cannot be read: %w", err)
@@ -138,7 +141,7 @@ func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIng
 		n, err := w.create(ctx, next, rows, params)
 		for _, sql := range []string{"drop table " + w.table, "alter table " + next + " rename to " + w.table} {
 			if err == nil {
-				_, err = w.run(ctx, sql, nil)
+				_, err = w.run(context.WithoutCancel(ctx), sql, nil) // a cancel between the two would leave no table
 			}
 		}
 		return n, err

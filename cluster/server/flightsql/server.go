@@ -5,8 +5,10 @@
 package flightsql
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
+	"net"
 	"sync"
 	"time"
 
@@ -16,28 +18,30 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/cluster/wire"
 )
 
-// NewServer returns a gRPC server that serves c by Flight SQL. If users is nil, there is no authentication. more are options of the server, such as its
+// Server is a gRPC server for Flight SQL.
+type Server struct{ *grpc.Server }
+
+// Serve serves the clients that l accepts until the server is stopped.
+func (s *Server) Serve(l net.Listener) error { return s.Server.Serve(heardListener{l}) }
+
+// NewServer returns a server that serves c by Flight SQL. If users is nil, there is no authentication. more are options of the server, such as its
 // certificate.
-func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...grpc.ServerOption) *grpc.Server {
-	s := &server{coord: c, users: users, sessions: map[string]*session{}}
+func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...grpc.ServerOption) *Server {
+	s := &server{coord: c, users: users, silence: cmp.Or(c.Requests.SilenceTimeout, c.Requests.ClientTimeout), sessions: map[string]*session{}}
 	s.registerInfo(version)
+	// The calls of a client that answers no ping end after the timeout; see afterSilence. Its connection stays, so that it can learn why.
+	pings := keepalive.ServerParameters{Time: pingEvery(s.silence), Timeout: s.silence + requests.KeepError}
 	g := grpc.NewServer(append(append(wire.Guard(), more...), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream), grpc.StatsHandler(s),
 		grpc.MaxRecvMsgSize(maxClientMessage), grpc.MaxSendMsgSize(wire.MaxMessage),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingEvery, Timeout: pingTimeout}), wire.Pings())...)
+		grpc.KeepaliveParams(pings), wire.Pings())...)
 	flight.RegisterFlightServiceServer(g, &extensions{FlightServer: flightsql.NewFlightServer(s), server: s})
-	return g
+	return &Server{g}
 }
-
-// The server sends a ping to a client that is silent for pingEvery. If the client does not respond within pingTimeout, it is gone, even if its
-// connection was never closed, and its statements end. Its session stays, so that the client can return.
-const (
-	pingEvery   = time.Second
-	pingTimeout = 3 * time.Second
-)
 
 // maxClientMessage is the largest message a client may send, in bytes.
 const maxClientMessage = 16 << 20
@@ -45,8 +49,9 @@ const maxClientMessage = 16 << 20
 // server is the Flight SQL service.
 type server struct {
 	flightsql.BaseServer
-	coord *coord.Coordinator
-	users *auth.Users // nil without authentication
+	coord   *coord.Coordinator
+	users   *auth.Users   // nil without authentication
+	silence time.Duration // how long a client may leave pings unanswered
 
 	mu       sync.Mutex
 	sessions map[string]*session // those of tokens, by their keys

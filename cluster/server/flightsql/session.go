@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/stats"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/render"
@@ -151,10 +152,12 @@ func (s *server) HandleRPC(context.Context, stats.RPCStats) {}
 // call is one RPC and its session.
 type call struct {
 	session       *session
-	sent          string // the token that the client sent, or ""
-	ownCredential bool   // the client sends its own credential with each call, which our token must not replace
-	access        string // that credential, if it is a token
-	headersSent   bool   // the response needs no further session headers
+	request       *requests.Request
+	gone          <-chan struct{} // closed when the client can no longer get a response
+	sent          string          // the token that the client sent, or ""
+	ownCredential bool            // the client sends its own credential with each call, which our token must not replace
+	access        string          // that credential, if it is a token
+	headersSent   bool            // the response needs no further session headers
 
 	mu    sync.Mutex
 	stats winnowpb.Stats // with the warnings of the statements that the call has run
@@ -231,13 +234,34 @@ func (c *call) headers() metadata.MD {
 // session returns the session of a call.
 func (s *server) session(ctx context.Context) *session { return ctx.Value(callKey{}).(*call).session }
 
+// admit returns an error if the call of ctx may not run statements. A draining server still serves other calls: the client of a write that has been
+// committed fetches its ticket and its warnings, and must not take a refusal for the failure of the write.
+func admit(ctx context.Context) error { return ctx.Value(callKey{}).(*call).request.Admit() }
+
+// handle runs the handler of c as a request, with a context that has c.
+func (s *server) handle(parent context.Context, c *call, handler func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(context.WithValue(parent, callKey{}, c))
+	defer cancel(nil)
+	c.request, c.gone = s.coord.Requests.Open(cancel), parent.Done()
+	defer c.request.End()
+	afterSilence(ctx, s.silence+pingEvery(s.silence), func() { c.request.Abandon(silentError(s.silence)) })
+	err := handler(ctx)
+	if err != nil && ctx.Err() != nil && parent.Err() == nil { // the server has cancelled it, and Arrow's readers do not pass the cause on
+		return statusError(context.Cause(ctx), "")
+	}
+	return err
+}
+
 // unary and stream are interceptors. They find the session of each call, and return its token to the client.
-func (s *server) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+func (s *server) unary(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (res any, err error) {
 	c, err := s.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	res, err := next(context.WithValue(ctx, callKey{}, c), req)
+	err = s.handle(ctx, c, func(ctx context.Context) (err error) {
+		res, err = next(ctx, req)
+		return err
+	})
 	grpc.SetHeader(ctx, c.headers()) // fails only for a client that has gone
 	grpc.SetTrailer(ctx, c.trailers())
 	return res, err
@@ -248,8 +272,9 @@ func (s *server) stream(srv any, stream grpc.ServerStream, _ *grpc.StreamServerI
 	if err != nil {
 		return err
 	}
-	t := &sessionStream{ServerStream: stream, ctx: context.WithValue(stream.Context(), callKey{}, c), call: c}
-	err = next(srv, t)
+	err = s.handle(stream.Context(), c, func(ctx context.Context) error {
+		return next(srv, &sessionStream{ServerStream: stream, ctx: ctx, call: c})
+	})
 	stream.SetHeader(c.headers()) // fails only for a client that has gone, or has all headers
 	stream.SetTrailer(c.trailers())
 	return err

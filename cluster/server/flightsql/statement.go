@@ -156,6 +156,9 @@ func (ss *session) query(ctx context.Context, sql string, params arrow.Record) (
 }
 
 func (a *queryRows) run(ctx context.Context) (err error) {
+	if err := admit(ctx); err != nil {
+		return err
+	}
 	var values []expr.Expr
 	if a.params != nil {
 		if values, err = stdarrow.Literals(a.params, a.next); err != nil {
@@ -202,29 +205,33 @@ func (a *queryRows) close(ctx context.Context) error {
 func send(ctx context.Context, rows *queryRows, raw bool, done func()) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	schema := clientSchema(rows.res.Schema, raw)
 	out := make(chan flight.StreamChunk)
+	c := ctx.Value(callKey{}).(*call)
 	go func() { // ends with the rows, or when the client has gone
 		defer close(out)
-		defer done()
-		send := func(c flight.StreamChunk) bool {
+		err := sendBatches(ctx, rows, schema, raw, func(rec arrow.Record) bool {
+			defer c.request.AwaitClient()()
 			select {
-			case out <- c:
+			case out <- flight.StreamChunk{Data: rec}:
 				return true
 			case <-ctx.Done():
 				return false
 			}
-		}
-		err := sendBatches(ctx, rows, schema, raw, func(rec arrow.Record) bool { return send(flight.StreamChunk{Data: rec}) })
+		})
 		if cerr := rows.close(ctx); err == nil {
 			err = cerr
 		}
+		done()
 		if err != nil {
-			send(flight.StreamChunk{Err: statusError(err, rows.sql)})
+			select {
+			case out <- flight.StreamChunk{Err: statusError(err, rows.sql)}:
+			case <-c.gone:
+			}
 		}
 	}()
 	return schema, out, nil
 }
 
-// sendBatches sends all rows until send returns false. It runs in a goroutine of its own, so it handles panics itself.
+// sendBatches sends all rows until send returns false, which it does when ctx has ended. It runs in a goroutine of its own, so it handles panics itself.
 func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw bool, send func(arrow.Record) bool) (err error) {
 	defer wire.Recovered(&err)
 	for {
@@ -244,7 +251,7 @@ func sendBatches(ctx context.Context, rows *queryRows, schema *arrow.Schema, raw
 				for _, rest := range parts[i:] {
 					rest.Release()
 				}
-				return nil
+				return context.Cause(ctx)
 			}
 		}
 	}
@@ -291,6 +298,9 @@ func (ss *session) execStatement(ctx context.Context, sql string, params arrow.R
 
 // execBatch runs an INSERT or CREATE TABLE AS with one row of values once for all rows of params. It returns false if sql is another statement.
 func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Record, out *outcome) (bool, error) {
+	if err := admit(ctx); err != nil {
+		return false, err
+	}
 	all, err := arrayOfRows(params)
 	if err != nil {
 		return false, err

@@ -116,6 +116,7 @@ func (c *client) serveCalls(conn net.Conn, in *bufio.Reader, f framing) {
 			}
 		}()
 		response, err := c.handleMessage(ctx, message)
+		conn.SetWriteDeadline(time.Now().Add(idleSession))
 		if err != nil || f.write(conn, response) != nil {
 			conn.Close()
 			<-next

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -61,7 +62,7 @@ func errorStatus(err error, sql string) *hiveserver2pb.TStatus {
 		}
 	}
 	status := hiveserver2pb.TStatusCode_ERROR_STATUS
-	if err == error(errNoSession) || err == error(errNoOperation) {
+	if err == error(errNoSession) || err == error(errNoOperation) || errors.Is(err, requests.ErrAbandoned) {
 		status = hiveserver2pb.TStatusCode_INVALID_HANDLE_STATUS
 	}
 	return &hiveserver2pb.TStatus{StatusCode: status, SqlState: &c.state, ErrorCode: &c.number, ErrorMessage: &text}

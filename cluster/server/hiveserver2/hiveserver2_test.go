@@ -26,6 +26,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/server/auth"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/stores/local"
@@ -467,12 +468,12 @@ func TestIdle(t *testing.T) {
 	to := overHTTP(w.address, "me", "x")
 	session, _ := openSession(t, to, nil)
 	op := execute(t, to, session, "select 'a'", false).OperationHandle
-	w.ahead.Add(int64(abandonAfter/time.Second) - 10)
+	w.ahead.Add(int64(requests.DefaultClientTimeout/time.Second) - 10)
 	w.server.sweepOnce()
 	if got := firstTexts(fetch(t, to, op, 10)); !slices.Equal(got, []string{"a"}) {
 		t.Errorf("%q", got)
 	}
-	w.ahead.Add(int64(abandonAfter/time.Second) + 10)
+	w.ahead.Add(int64(requests.DefaultClientTimeout/time.Second) + 10)
 	w.server.sweepOnce()
 	if page := fetch(t, to, op, 10); page.Status.StatusCode != pb.TStatusCode_INVALID_HANDLE_STATUS || w.open() != 1 {
 		t.Errorf("after five minutes: %v, %d sessions", page, w.open())

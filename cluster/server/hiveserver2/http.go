@@ -61,5 +61,6 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", thriftType)
+	control.SetWriteDeadline(time.Now().Add(idleSession))
 	w.Write(response) // fails if the client is gone
 }

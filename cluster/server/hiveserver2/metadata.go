@@ -28,7 +28,7 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 	if err != nil {
 		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
 	}
-	o := ss.begin(kind, "", true, c.server.cfg.Now(), func(o *operation) error {
+	o, err := c.server.begin(ss, kind, "", true, func(o *operation) error {
 		var fields []arrow.Field
 		for name := range strings.FieldsSeq(columns) {
 			t := datatype.String
@@ -53,6 +53,9 @@ func (c *client) list(h *hiveserver2pb.TSessionHandle, kind hiveserver2pb.TOpera
 		}
 		return nil
 	})
+	if err != nil {
+		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
+	}
 	<-o.ready
 	if o.err != nil {
 		o.remove()

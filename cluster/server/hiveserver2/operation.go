@@ -6,11 +6,13 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/exec/vec"
@@ -33,18 +35,21 @@ const (
 
 // operation is a statement or a metadata request, from the call that begins it to the one that closes it.
 type operation struct {
-	id      *hiveserver2pb.THandleIdentifier
-	kind    hiveserver2pb.TOperationType
-	sql     string
-	session *session
-	hasRows bool // as its handle says
-	started time.Time
-	ctx     context.Context
-	cancel  context.CancelCauseFunc
-	ready   chan struct{} // closed when rows can be fetched or the statement has ended
+	id       *hiveserver2pb.THandleIdentifier
+	kind     hiveserver2pb.TOperationType
+	sql      string
+	session  *session
+	hasRows  bool // as its handle says
+	started  time.Time
+	ctx      context.Context
+	cancel   context.CancelCauseFunc
+	request  *requests.Request // ends when the client has the end of the statement
+	complete atomic.Bool       // the statement has ended, and holds nothing but its first or last rows
+	ready    chan struct{}     // closed when rows can be fetched or the statement has ended
 
-	lastRequest time.Time // this and calls are guarded by session.mu
+	lastRequest time.Time // this, calls and abandoned are guarded by session.mu
 	calls       int       // that use it now
+	abandoned   error     // why the server has closed it
 
 	// These are set by the time that ready is closed.
 	schema  *arrow.Schema // without fields if there are no rows
@@ -62,10 +67,16 @@ type operation struct {
 	warned  []string       // all warnings so far
 }
 
-// begin registers an operation of ss that calls run in the background.
-func (ss *session) begin(kind hiveserver2pb.TOperationType, sql string, hasRows bool, now time.Time, run func(*operation) error) *operation {
+// begin registers an operation of ss that calls run in the background. A draining server refuses it.
+func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql string, hasRows bool, run func(*operation) error) (*operation, error) {
+	now := s.cfg.Now()
 	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, lastRequest: now, ready: make(chan struct{})}
 	o.ctx, o.cancel = context.WithCancelCause(context.Background())
+	o.request = s.cfg.Coordinator.Requests.Open(o.cancel)
+	if err := o.request.Admit(); err != nil {
+		o.request.End()
+		return nil, err
+	}
 	ss.mu.Lock()
 	ss.operations[keyOf(o.id)] = o
 	ss.mu.Unlock()
@@ -75,8 +86,9 @@ func (ss *session) begin(kind hiveserver2pb.TOperationType, sql string, hasRows 
 		defer o.mu.Unlock()
 		o.err = o.cause(guard(func() error { return run(o) }))
 		o.ended = time.Now()
+		o.complete.Store(o.last || o.err != nil)
 	}()
-	return o
+	return o, nil
 }
 
 // guard turns a panic into an error, because nothing else does in a goroutine.
@@ -131,6 +143,7 @@ func (o *operation) read(ctx context.Context) (arrow.Record, error) {
 		return rec, nil
 	}
 	o.last = true
+	o.complete.Store(true)
 	sum := o.result.Summary()
 	o.changed = sum.Changed
 	o.warn(sum)
@@ -169,10 +182,14 @@ func (o *operation) isReady() bool {
 
 // close ends the statement, and returns when its work has stopped.
 func (o *operation) close(why error) {
+	defer o.request.End()
 	o.cancel(why)
 	<-o.ready
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.err == nil && (!o.last || len(o.rows) > 0) { // a fetch that is under way must not look like the end of the rows
+		o.err = context.Cause(o.ctx)
+	}
 	if o.result != nil {
 		o.result.Close() // its client has all it wanted
 	}
@@ -200,6 +217,12 @@ func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set
 	defer context.AfterFunc(ctx, func() { o.cancel(errGone) })()
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	var rows, bytes int64
+	defer func() {
+		if o.err != nil || err == nil && rows == 0 { // most clients fetch until they get no rows
+			o.request.End()
+		}
+	}()
 	if o.err != nil {
 		return nil, false, o.err
 	}
@@ -212,7 +235,6 @@ func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set
 			rec.Release()
 		}
 	}()
-	var rows, bytes int64
 	for began := time.Now(); rows < limit && bytes < pageBytes; {
 		if len(o.rows) == 0 {
 			if o.last || rows > 0 && time.Since(began) > pageTime {

@@ -6,7 +6,6 @@ package hiveserver2
 
 import (
 	"bufio"
-	"context"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -22,9 +21,8 @@ import (
 const (
 	maxMessage   = 16 << 20         // bytes that a client may send at once
 	loginTimeout = 20 * time.Second // for a new connection to authenticate
-	idleSession  = 4 * time.Hour    // after which a session without a call ends
-	abandonAfter = 5 * time.Minute  // after which an unused statement over HTTP ends, because its client may be gone
-	sweepEvery   = 30 * time.Second // for these two
+	idleSession  = 4 * time.Hour    // after which a session or operation without a call ends
+	sweepEvery   = 30 * time.Second // how often the server looks for clients that are gone, at the least
 )
 
 // Config is what a Server needs.
@@ -110,26 +108,6 @@ func (s *Server) track(c net.Conn, open bool) bool {
 		delete(s.open, c)
 	}
 	return true
-}
-
-// Drain takes no new clients, and returns when no statement runs or ctx has ended.
-func (s *Server) Drain(ctx context.Context) {
-	s.mu.Lock()
-	if s.listener != nil {
-		s.listener.Close()
-	}
-	var running []*operation
-	for _, ss := range s.sessions {
-		running = append(running, ss.all()...)
-	}
-	s.mu.Unlock()
-	for _, o := range running {
-		select {
-		case <-o.ready:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // Close ends all connections, sessions and statements, and returns when nothing of them is left.

@@ -64,6 +64,11 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	if version < hiveserver2pb.TProtocolVersion_V6 {
 		return nil, nil, diag.Errorf(diag.Unsupported, "the client speaks version %d of HiveServer2's protocol; want 6 or newer, as of Hive 0.13", version+1)
 	}
+	request := c.server.cfg.Coordinator.Requests.Open(func(error) {})
+	defer request.End()
+	if err := request.Admit(); err != nil {
+		return nil, nil, err
+	}
 	user, err := c.user, error(nil)
 	if user == "" { // there was no SASL
 		if user, err = c.server.check(req.GetUsername(), req.GetPassword()); err != nil {
@@ -196,20 +201,20 @@ func (ss *session) all() []*operation {
 	return out
 }
 
-// sweep ends unused sessions, and unused statements over HTTP, until the server is closed.
+// sweep ends unused sessions and statements, until the server is closed.
 func (s *Server) sweep() {
 	for {
 		select {
 		case <-s.stop:
 			return
-		case <-time.After(sweepEvery):
+		case <-time.After(min(sweepEvery, s.cfg.Coordinator.Requests.ClientTimeout)):
 			s.sweepOnce()
 		}
 	}
 }
 
 func (s *Server) sweepOnce() {
-	now := s.cfg.Now()
+	now, gate := s.cfg.Now(), s.cfg.Coordinator.Requests
 	s.mu.Lock()
 	var all []*session
 	for _, ss := range s.sessions {
@@ -222,14 +227,28 @@ func (s *Server) sweepOnce() {
 		var gone []*operation
 		for key, o := range ss.operations {
 			idle = idle && o.isReady()
-			if ss.viaHTTP && o.calls == 0 && now.Sub(o.lastRequest) > abandonAfter {
+			if o.calls > 0 || !ss.viaHTTP && !o.isReady() { // a connection shows that the client of a running statement is there
+				o.lastRequest = now
+			}
+			unused := now.Sub(o.lastRequest)
+			if unused <= gate.ClientTimeout {
+				continue
+			}
+			o.request.End()
+			expired := unused > gate.ClientTimeout+idleSession
+			// The outcome of a write stays, so that nobody runs it twice. So do the few rows of an ended query while its client is connected.
+			stays := o.isReady() && (o.schema == nil || len(o.schema.Fields()) == 0) || !ss.viaHTTP && o.complete.Load()
+			if o.abandoned == nil && (!stays || expired) {
+				o.abandoned = gate.Abandoned()
 				gone = append(gone, o)
+			}
+			if expired {
 				delete(ss.operations, key)
 			}
 		}
 		ss.mu.Unlock()
 		for _, o := range gone {
-			o.close(errGone)
+			o.close(gate.Abandoned())
 		}
 		if idle {
 			s.end(ss, errGone)

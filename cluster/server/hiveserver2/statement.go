@@ -2,8 +2,10 @@ package hiveserver2
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
@@ -14,7 +16,7 @@ func (c *client) executeStatement(ctx context.Context, req *hiveserver2pb.TExecu
 		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
 	}
 	timeout := time.Duration(min(max(req.GetQueryTimeout(), 0), int64(time.Duration(1<<62)/time.Second))) * time.Second
-	o := ss.begin(hiveserver2pb.TOperationType_EXECUTE_STATEMENT, req.Statement, ss.conn.Session.ReturnsRows(req.Statement), c.server.cfg.Now(), func(o *operation) error {
+	o, err := c.server.begin(ss, hiveserver2pb.TOperationType_EXECUTE_STATEMENT, req.Statement, ss.conn.Session.ReturnsRows(req.Statement), func(o *operation) error {
 		restore, err := ss.conn.Session.Overlay(req.ConfOverlay)
 		if err != nil {
 			return err
@@ -22,13 +24,18 @@ func (c *client) executeStatement(ctx context.Context, req *hiveserver2pb.TExecu
 		defer restore()
 		return o.query(timeout)
 	})
+	if err != nil {
+		return &hiveserver2pb.TOperationResp{Status: errorStatus(err, "")}
+	}
 	if !req.GetRunAsync() {
 		o.wait(ctx)
 		if o.err != nil {
 			o.remove()
 			return &hiveserver2pb.TOperationResp{Status: errorStatus(o.err, o.sql)}
 		}
-		o.hasRows = len(o.schema.Fields()) > 0
+		if o.hasRows = len(o.schema.Fields()) > 0; !o.hasRows {
+			o.request.End()
+		}
 	}
 	return &hiveserver2pb.TOperationResp{Status: success(), OperationHandle: o.handle()}
 }
@@ -48,6 +55,10 @@ func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, don
 		}
 		ss.mu.Lock()
 		o := ss.operations[key]
+		if o != nil && o.abandoned != nil {
+			defer ss.mu.Unlock()
+			return nil, nil, o.abandoned
+		}
 		if o != nil {
 			o.calls++
 			o.lastRequest = c.server.cfg.Now()
@@ -99,6 +110,9 @@ func (c *client) getOperationStatus(ctx context.Context, req *hiveserver2pb.TOpe
 		out.OperationCompleted = &ended
 		if rows = o.schema != nil && len(o.schema.Fields()) > 0; !rows {
 			out.NumModifiedRows = &changed
+		}
+		if !rows || err != nil {
+			o.request.End()
 		}
 	}
 	if err != nil {
@@ -164,11 +178,15 @@ func (c *client) cancelOperation(_ context.Context, req *hiveserver2pb.TOperatio
 	}
 	defer done()
 	o.cancel(diag.Errorf(diag.Cancelled, "the client cancelled the statement"))
+	o.request.End()
 	return &hiveserver2pb.TStatusResp{Status: success()}
 }
 
 func (c *client) closeOperation(_ context.Context, req *hiveserver2pb.TOperationReq) *hiveserver2pb.TStatusResp {
 	o, done, err := c.operation(req.OperationHandle)
+	if errors.Is(err, requests.ErrAbandoned) { // it is closed already
+		return &hiveserver2pb.TStatusResp{Status: success()}
+	}
 	if err != nil {
 		return &hiveserver2pb.TStatusResp{Status: errorStatus(err, "")}
 	}

@@ -8,6 +8,8 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +19,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
@@ -36,8 +39,8 @@ import (
 const maxBody = 1 << 20
 
 // Query returns the handler of POST /v1/query. The body has SQL statements. The result is CSV or, if Accept says so, JSON lines or an Arrow stream.
-// An error within the first maxBuffered bytes has an HTTP status and a line of JSON. A later error breaks the connection, so that nobody takes half
-// a result for a complete one.
+// An error within the first maxBuffered bytes has an HTTP status and a line of JSON. After a later error that line follows the rows, and the response
+// is broken off, so that nobody takes half a result for a complete one.
 func Query(c *coord.Coordinator) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
@@ -46,14 +49,27 @@ func Query(c *coord.Coordinator) http.Handler {
 			return
 		}
 		user, _, _ := r.BasicAuth()
-		q := &request{conn: c.Connect(cmp.Or(user, "http")), out: &response{ResponseWriter: w}, body: string(body)}
+		ctx, cancel := context.WithCancelCause(tracker.WithTrace(r.Context(), r.Header.Get("traceparent")))
+		defer cancel(nil)
+		open := c.Requests.Open(cancel)
+		defer open.End()
+		q := &request{conn: c.Connect(cmp.Or(user, "http")), out: &response{ResponseWriter: w, request: open}, body: string(body)}
 		defer instance.Close(q.conn)
-		switch err := q.serve(r); {
+		if err = open.Admit(); err != nil { // a load balancer chooses a node for each new connection
+			w.Header().Set("Connection", "close")
+			w.Header().Set("Retry-After", "1")
+		} else {
+			err = q.serve(ctx, r)
+		}
+		switch {
 		case err == nil:
 		case q.out.started:
-			panic(http.ErrAbortHandler)
+			q.appendError(err)
+			abort(r, c.Requests.ClientTimeout)
 		default:
-			q.writeError(err)
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(diag.KindOf(err).HTTP())
+			w.Write(q.errorLine(err)) // fails if the client is gone
 		}
 	})
 }
@@ -63,19 +79,20 @@ type request struct {
 	conn     *coord.Conn
 	out      *response
 	body     string
-	from, to int // the running statement in body; the range is empty if body does not have it verbatim
+	arrow    bool // the response is an Arrow stream
+	from, to int  // the running statement in body; the range is empty if body does not have it verbatim
 }
 
 // serve runs the statements and sends their results.
-func (q *request) serve(r *http.Request) error {
+func (q *request) serve(ctx context.Context, r *http.Request) error {
 	err := applyParameters(q.conn, r.URL.Query())
 	if err != nil {
 		return err
 	}
-	ctx := tracker.WithTrace(r.Context(), r.Header.Get("traceparent"))
 	switch accept := r.Header.Get("Accept"); {
 	case strings.Contains(accept, "arrow"):
 		q.out.Header().Set("Content-Type", "application/vnd.apache.arrow.stream")
+		q.arrow = true
 		err = q.run(ctx, q.body, q.writeArrow)
 	case strings.Contains(accept, "json"):
 		q.out.Header().Set("Content-Type", "application/x-ndjson")
@@ -114,6 +131,9 @@ func (q *request) runScript(ctx context.Context, format string) (err error) {
 			err = q.run(ctx, strings.TrimSpace(sql), write)
 		}
 	}
+	if err != nil && !q.out.started { // the error takes the place of the rows
+		return err
+	}
 	return cmp.Or(err, out.Flush())
 }
 
@@ -123,11 +143,23 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	if i := strings.Index(q.body[q.to:], sql); i >= 0 {
 		q.from, q.to = q.to+i, q.to+i+len(sql)
 	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	res, err := q.conn.Query(ctx, sql)
 	if err != nil {
 		return err
 	}
-	defer func() { err = cmp.Or(err, res.Close()) }()
+	// A cancelled statement ends at once, also while a write to the client blocks.
+	var mu sync.Mutex // guards res and closed
+	closed := false
+	closeResult := func() error {
+		mu.Lock()
+		defer mu.Unlock()
+		closed = true
+		return res.Close()
+	}
+	defer func() { err = cmp.Or(err, closeResult()) }()
 	var sent []string
 	warn := func() error {
 		before := len(sent)
@@ -141,7 +173,15 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	if err := warn(); err != nil {
 		return err
 	}
+	if len(res.Schema.Fields()) > 0 { // others have taken effect, and must not report an error
+		defer context.AfterFunc(ctx, func() { closeResult() })() // the client gets the cause instead
+	}
 	return write(res.Schema, render.Batches(ctx, func(ctx context.Context) (arrow.Record, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if closed {
+			return nil, context.Cause(ctx)
+		}
 		rec, err := res.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			err = cmp.Or(warn(), err)
@@ -168,11 +208,22 @@ func (q *request) writeArrow(schema *arrow.Schema, rows batches) error {
 	return w.Close()
 }
 
-// writeError responds with the status of err and a line of JSON.
-func (q *request) writeError(err error) {
-	w := q.out.ResponseWriter
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(diag.KindOf(err).HTTP())
+// appendError sends err as the last line of a response that has started. In an Arrow stream it is part of a message that ends too early, because
+// readers take a stream that ends between two messages for a complete one.
+func (q *request) appendError(err error) {
+	line := q.errorLine(err)
+	if q.arrow {
+		const continuation = "\xff\xff\xff\xff"
+		head := binary.LittleEndian.AppendUint32([]byte(continuation), uint32(len(line)+16)&^7)
+		line = slices.Concat(head, []byte("\n"), line)
+	}
+	if _, err := q.out.Write(line); err == nil {
+		q.out.flush() // fails if the client is gone
+	}
+}
+
+// errorLine returns err as a line of JSON.
+func (q *request) errorLine(err error) []byte {
 	var d *diag.Error
 	body := map[string]any{"error": err.Error(), "kind": diag.KindOf(err)}
 	if errors.As(err, &d) {
@@ -181,7 +232,8 @@ func (q *request) writeError(err error) {
 			body["line"], body["column"] = diag.Position(q.body, q.from+d.Span.Start)
 		}
 	}
-	writeJSON(w, body)
+	line, _ := json.Marshal(body) // strings and numbers cannot fail
+	return append(line, '\n')
 }
 
 // applyParameters gives conn the database and the settings of a request. Any other parameter is a warning, or an error if it looks like a

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"net/http"
 
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/exec/render"
 )
 
@@ -12,6 +13,7 @@ const maxBuffered = 64 << 10
 // response holds back the beginning of a response's body.
 type response struct {
 	http.ResponseWriter
+	request  *requests.Request // is abandoned if the client stops reading
 	buffered []byte
 	started  bool // the status and the headers have been sent
 }
@@ -24,6 +26,7 @@ func (r *response) Write(b []byte) (int, error) {
 	if err := r.start(); err != nil {
 		return 0, err
 	}
+	defer r.request.AwaitClient()()
 	return r.ResponseWriter.Write(b)
 }
 
@@ -33,8 +36,14 @@ func (r *response) start() error {
 		return nil
 	}
 	r.started = true
+	defer r.request.AwaitClient()()
 	_, err := r.ResponseWriter.Write(r.buffered)
 	return err
+}
+
+func (r *response) flush() error {
+	defer r.request.AwaitClient()()
+	return http.NewResponseController(r.ResponseWriter).Flush()
 }
 
 // warn adds warnings to the headers, or to the trailers if the response has started.
@@ -47,7 +56,7 @@ func (r *response) warn(warnings []string) error {
 		r.Header().Add(name, text)
 	}
 	if r.started && len(warnings) > 0 { // a short response that is not flushed is sent without trailers
-		return http.NewResponseController(r.ResponseWriter).Flush()
+		return r.flush()
 	}
 	return nil
 }

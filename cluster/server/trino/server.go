@@ -5,6 +5,7 @@
 package trino
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,11 +16,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/requests"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
@@ -32,8 +35,7 @@ const (
 	maxStatementBytes = 1 << 20          // the size limit of a statement
 	pageBytes         = 1 << 20          // the approximate size of the rows in one response
 	pollWait          = time.Second      // how long a request waits for rows
-	abandonAfter      = 5 * time.Minute  // a client that is silent for this long counts as gone
-	sweepEvery        = 30 * time.Second // how often the server looks for such clients
+	sweepEvery        = 30 * time.Second // how often the server looks for clients that are gone, at the least
 	statement         = "/v1/statement"
 )
 
@@ -58,7 +60,7 @@ func New(c *coord.Coordinator, version string, now func() time.Time) *Server {
 			select {
 			case <-s.stop:
 				return
-			case <-time.After(sweepEvery):
+			case <-time.After(min(sweepEvery, c.Requests.ClientTimeout)):
 				s.sweep()
 			}
 		}
@@ -85,22 +87,29 @@ func (s *Server) Close() {
 	s.running = map[string]*query{}
 	s.mu.Unlock()
 	for _, q := range all {
-		q.end(errors.New("the server is shutting down"))
+		q.end(diag.Errorf(diag.Unavailable, "the server is shutting down"))
 	}
 }
 
+// sweep ends the statements whose clients have requested nothing for the client timeout. It keeps their error for a client that comes back, unless
+// that client has had the last page.
 func (s *Server) sweep() {
+	timeout := s.coord.Requests.ClientTimeout
 	s.mu.Lock()
 	var gone []*query
 	for id, q := range s.running {
-		if s.now().Sub(q.lastRequest) > abandonAfter {
+		idle := s.now().Sub(q.lastRequest)
+		if idle > timeout {
 			gone = append(gone, q)
+		}
+		if idle > timeout && q.delivered.Load() || idle > timeout+requests.KeepError {
 			delete(s.running, id)
 		}
 	}
 	s.mu.Unlock()
 	for _, q := range gone {
-		q.end(errors.New("its client no longer requests rows"))
+		q.end(s.coord.Requests.Abandoned())
+		q.lastResponse.Store(nil)
 	}
 }
 
@@ -111,13 +120,17 @@ type query struct {
 	session     session
 	cancel      context.CancelCauseFunc
 	ctx         context.Context
-	lastRequest time.Time // guarded by Server.mu
+	request     *requests.Request    // ends when the client has the last page
+	lastRequest time.Time            // guarded by Server.mu
+	delivered   atomic.Bool          // the last page has been sent
+	dropped     atomic.Bool          // end has been called, so pages may be missing
+	committed   atomic.Pointer[page] // the only page of a statement without rows that has taken effect, which no cancel undoes
 
 	mu           sync.Mutex // one request at a time
 	pages        chan page
 	columns      []column
-	sent         int // the number of the page in lastResponse
-	lastResponse *response
+	sent         int                      // the number of the page in lastResponse
+	lastResponse atomic.Pointer[response] // nil once the client is gone
 }
 
 // page is a piece of the rows, or the end.
@@ -209,6 +222,15 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	}
 	q := &query{id: s.coord.Tracker.NewID(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
 	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(context.Background(), r.Header.Get("traceparent")))
+	q.request = s.coord.Requests.Open(q.cancel)
+	if err := q.request.Admit(); err != nil { // clients repeat a request after 503, and a load balancer chooses a node for each new connection
+		q.request.End()
+		q.cancel(err)
+		w.Header().Set("Connection", "close")
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
 	s.mu.Lock()
 	s.running[q.id] = q
 	s.mu.Unlock()
@@ -236,15 +258,15 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 	q := s.find(r)
 	number, err := strconv.Atoi(r.PathValue("page"))
 	if q == nil || err != nil {
-		http.Error(w, "no such statement is running", http.StatusNotFound)
+		http.Error(w, "the server does not know this statement: it has been restarted, or the statement ended long ago; run it again", http.StatusNotFound)
 		return
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	switch {
-	case number == q.sent && q.lastResponse != nil: // the client has lost the response
-		q.lastResponse.send(w)
-	case number == q.sent+1:
+	switch last := q.lastResponse.Load(); {
+	case number == q.sent && last != nil: // the client has lost the response
+		last.send(w)
+	case number == q.sent+1 || number == q.sent:
 		s.reply(w, r, q, number)
 	default:
 		http.Error(w, "the page is no longer available: the page after it has been sent", http.StatusGone)
@@ -264,8 +286,8 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number 
 	p := page{}
 	select {
 	case next, more := <-q.pages:
-		if p = next; !more {
-			p = page{done: true, err: context.Cause(q.ctx)}
+		if p = next; !more || q.dropped.Load() {
+			p = *cmp.Or(q.committed.Load(), &page{done: true, err: context.Cause(q.ctx)})
 		}
 	case <-time.After(pollWait):
 	case <-r.Context().Done():
@@ -274,15 +296,22 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number 
 		q.columns = p.columns
 	}
 	a := q.response(r, p, number)
-	q.sent, q.lastResponse = number, a
+	q.sent = number
+	q.lastResponse.Store(a)
 	a.send(w)
+	if p.done {
+		q.delivered.Store(true)
+		q.request.End()
+	}
 }
 
 // end stops the statement and releases its resources.
 func (q *query) end(cause error) {
 	q.cancel(cause)
+	q.dropped.Store(true)
 	for range q.pages { // until run has ended
 	}
+	q.request.End()
 }
 
 // run runs the statement and passes its rows on in pages.
@@ -313,6 +342,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 		if sessions.Handles(a.statement) {
 			p.columns, p.rows = []column{style.column(arrow.Field{Name: "result", Type: datatype.Bool})}, []byte("[true]")
 		}
+		q.committed.Store(&p)
 		send(p)
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -184,5 +185,31 @@ func TestWarningsOfWrites(t *testing.T) {
 	}
 	if len(a.Warnings) != 1 || !strings.Contains(a.Warnings[0].Message, "column note") {
 		t.Errorf("warnings %+v, error %+v", a.Warnings, a.Error)
+	}
+}
+
+// TestAbandoned: a statement whose client requests nothing ends, and the client learns why.
+func TestAbandoned(t *testing.T) {
+	c, _ := coordtest.New(t)
+	var ahead atomic.Int64
+	s := New(c, "test", func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
+	defer s.Close()
+	mux := http.NewServeMux()
+	s.Register(mux)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	a, _, _ := call(t, "POST", server.URL+statement, "select n, rpad('x', 1000, 'x') from unnest(sequence(1, 30000)) t (n)", nil)
+	ahead.Add(int64(c.Requests.ClientTimeout + time.Second))
+	s.sweep()
+	if running := c.Tracker.Running(); len(running) > 0 {
+		t.Errorf("%d statements run", len(running))
+	}
+	if back, _, _ := call(t, "GET", a.NextURI, "", nil); back.Error == nil || !strings.Contains(back.Error.Message, "took no rows for 5m") {
+		t.Errorf("%+v", back)
+	}
+	ahead.Add(int64(c.Requests.ClientTimeout + time.Second))
+	s.sweep()
+	if _, _, status := call(t, "GET", a.NextURI, "", nil); status != http.StatusNotFound {
+		t.Errorf("the statement is not forgotten: %d", status)
 	}
 }

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"mime"
 	"net/http"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -19,9 +21,11 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// save sends a result as a file in its present order, with only the rows that match the search. The name of the file decides the format.
+// save sends a result as a file in its present order, with only the rows that match the search. The name of the file decides the format. If the rows
+// are only a part of the result, the name of the saved file and a warning say so.
 func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {
@@ -36,10 +40,14 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
+	out, name := &attachment{ResponseWriter: w}, r.PathValue("name")
+	if why := u.incomplete(); why != "" {
+		out.params = map[string]string{"filename": strings.TrimSuffix(name, path.Ext(name)) + "-incomplete" + path.Ext(name)}
+		w.Header()[http.CanonicalHeaderKey(render.WarningHeader)] = render.HeaderWarnings(&winnowpb.Stats{Warnings: []string{"the rows are incomplete: " + why}})
+	}
 	rows := u.rows.sorted(r.Context(), v)
-	out := &attachment{ResponseWriter: w}
 	opts := render.Options{Cells: render.Cells{Zone: u.rows.zone}, Header: true, Guard: true}
-	switch path.Ext(r.PathValue("name")) {
+	switch path.Ext(name) {
 	case ".csv":
 		out.kind = "text/csv; charset=utf-8"
 		err = render.Write(out, "csv", u.rows.schema, opts, rows)
@@ -63,15 +71,16 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 // attachment records whether a part of the response has been sent.
 type attachment struct {
 	http.ResponseWriter
-	kind  string
-	begun bool
+	kind   string
+	params map[string]string // of Content-Disposition
+	begun  bool
 }
 
 func (s *attachment) Write(b []byte) (int, error) {
 	if !s.begun {
 		s.begun = true
 		s.Header().Set("Content-Type", s.kind)
-		s.Header().Set("Content-Disposition", "attachment")
+		s.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", s.params))
 	}
 	return s.ResponseWriter.Write(b)
 }

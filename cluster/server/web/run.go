@@ -113,9 +113,15 @@ func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.runs[u.id] = u
 	s.mu.Unlock()
+	request := s.cfg.Coordinator.Requests.Open(cancel)
 	go func() {
+		defer request.End()
 		defer close(u.done)
-		u.execute(ctx, s)
+		if err := request.Admit(); err != nil {
+			u.fail(ctx, err)
+		} else {
+			u.execute(ctx, s)
+		}
 		cancel(nil)
 		s.trim()
 	}()
@@ -134,36 +140,38 @@ func (u *run) wait(ctx context.Context, timeout time.Duration) {
 	}
 }
 
+// fail sets the error of the run.
+func (u *run) fail(ctx context.Context, err error) {
+	if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
+		err = cause
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.err = err
+}
+
 // execute runs the statement and stores its rows.
 func (u *run) execute(ctx context.Context, s *Server) {
-	fail := func(err error) {
-		if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
-			err = cause
-		}
-		u.mu.Lock()
-		u.err = err
-		u.mu.Unlock()
-	}
 	select {
 	case u.session.turn <- struct{}{}:
 		defer func() { <-u.session.turn }()
 	case <-ctx.Done():
-		fail(context.Cause(ctx))
+		u.fail(ctx, context.Cause(ctx))
 		return
 	}
 	if u.session.failed != nil {
-		fail(u.session.failed)
+		u.fail(ctx, u.session.failed)
 		return
 	}
 	conn := u.session.conn
 	res, err := conn.Query(ctx, u.sql)
 	if err != nil {
-		fail(err)
+		u.fail(ctx, err)
 		return
 	}
 	rows, err := newResult(s.cfg.Machine, res.Schema, conn.Session.Zone())
 	if err != nil {
-		fail(errors.Join(err, res.Close()))
+		u.fail(ctx, errors.Join(err, res.Close()))
 		return
 	}
 	u.mu.Lock()
@@ -178,7 +186,7 @@ func (u *run) execute(ctx context.Context, s *Server) {
 	u.summary = &sum
 	u.mu.Unlock()
 	if err != nil {
-		fail(err)
+		u.fail(ctx, err)
 	}
 }
 
@@ -204,6 +212,24 @@ func (u *run) storeRows(ctx context.Context, res *coord.Result) error {
 			return nil
 		}
 	}
+}
+
+// incomplete returns why the stored rows are not the whole result, or "".
+func (u *run) incomplete() string {
+	select {
+	case <-u.done:
+	default:
+		return "the statement is still running"
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	switch {
+	case u.err != nil:
+		return u.err.Error()
+	case u.cut:
+		return "the result is larger than the web UI stores"
+	}
+	return ""
 }
 
 // find returns the run with the ID of the request, or responds that it is gone.

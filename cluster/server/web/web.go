@@ -97,7 +97,15 @@ func (s *Server) Register(mux *http.ServeMux) {
 		"GET /ui/view/{name}":             s.view,
 		"POST /ui/report":                 s.report,
 	} {
-		mux.Handle(route, Guard(s.cfg.Hosts, h))
+		mux.Handle(route, Guard(s.cfg.Hosts, s.asRequest(h)))
+	}
+}
+
+// asRequest makes a drain wait for h. The drain does not cancel it: a browser that waits for a run gets the error of that run.
+func (s *Server) asRequest(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		defer s.cfg.Coordinator.Requests.Open(func(error) {}).End()
+		h(w, r)
 	}
 }
 

@@ -325,3 +325,18 @@ func TestTablesOfEachConnection(t *testing.T) {
 		}
 	}
 }
+
+func TestSavedPartSaysSo(t *testing.T) {
+	c := newClient(t)
+	for sql, incomplete := range map[string]bool{tenThousand: false, tenThousand + " where assert_true(i < 9000) is null": true} {
+		r, err := http.Get(c.at + "/ui/result/" + c.run(sql).ID + "/save/r.csv")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Body.Close()
+		named, warned := strings.Contains(r.Header.Get("Content-Disposition"), "r-incomplete.csv"), strings.Contains(r.Header.Get("Winnow-Warning"), "BAD_VALUE")
+		if named != incomplete || warned != incomplete {
+			t.Errorf("%s: %v", sql, r.Header)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+// Package requests tracks the open requests of a coordinator's clients, in all protocols, so that the node can drain and no client holds a
+// statement for ever. A request lasts until its client has the end of the answer, which can be long after the statement has computed it. The
+// package knows neither protocols nor statements.
+//
+// Read Gate first, then Request.
+package requests
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	// DefaultClientTimeout is the default of Gate.ClientTimeout.
+	DefaultClientTimeout = 5 * time.Minute
+	// KeepError is how long a server keeps the error of an abandoned statement, and its connection, for a client that may come back.
+	KeepError = time.Hour
+)
+
+var (
+	// ErrDraining refuses a statement that arrives during a drain.
+	ErrDraining = diag.Errorf(diag.Unavailable, "the server is shutting down and takes no new statements").
+			WithHint("nothing has run; send the statement again, to another coordinator or after the restart")
+	// ErrAbandoned is in the chain of the error of a statement whose client has paused for too long.
+	ErrAbandoned = errors.New("the server has ended the statement")
+)
+
+// Gate has the open requests of one coordinator. Its methods may be called from several goroutines.
+type Gate struct {
+	// ClientTimeout is how long a statement waits for a client that is silent or takes no rows. It is set before the first request.
+	ClientTimeout time.Duration
+	// SilenceTimeout replaces it for a client that answers no pings, unless it is 0.
+	SilenceTimeout time.Duration
+
+	mu       sync.Mutex
+	open     map[*Request]struct{}
+	draining bool
+	lastEnd  time.Time     // of the requests that were opened before the drain
+	idle     chan struct{} // gets a value when the last open request ends
+}
+
+// NewGate returns a gate that admits statements.
+func NewGate() *Gate {
+	return &Gate{ClientTimeout: DefaultClientTimeout, open: map[*Request]struct{}{}, idle: make(chan struct{}, 1)}
+}
+
+// Request is work that a drain waits for.
+type Request struct {
+	gate   *Gate
+	cancel context.CancelCauseFunc
+	late   bool // it was opened during the drain
+}
+
+// Open registers a request, also during a drain. The caller ends it. cancel stops its work, and the client must get the cause as its error.
+func (g *Gate) Open(cancel context.CancelCauseFunc) *Request {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	r := &Request{gate: g, cancel: cancel, late: g.draining}
+	g.open[r] = struct{}{}
+	return r
+}
+
+// Admit returns ErrDraining if r may not run statements. A request that was opened before the drain may run any number of them.
+func (r *Request) Admit() error {
+	if r.late {
+		return ErrDraining
+	}
+	return nil
+}
+
+// End notes that the client has its answer or is gone. Further calls do nothing.
+func (r *Request) End() {
+	g := r.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if _, open := g.open[r]; !open {
+		return
+	}
+	delete(g.open, r)
+	if !r.late {
+		g.lastEnd = time.Now()
+	}
+	if len(g.open) == 0 {
+		select {
+		case g.idle <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Abandon cancels r because its client seems to be gone. A drain no longer waits for it.
+func (r *Request) Abandon(cause error) {
+	r.cancel(cause)
+	r.End()
+}
+
+// AwaitClient abandons r unless stop is called within the client timeout. It is for a send that blocks until the client reads.
+func (r *Request) AwaitClient() (stop func() bool) {
+	return time.AfterFunc(r.gate.ClientTimeout, func() { r.Abandon(r.gate.Abandoned()) }).Stop
+}
+
+// Abandoned returns the error of a statement whose client has taken no rows for the client timeout.
+func (g *Gate) Abandoned() error {
+	return diag.Errorf(diag.Timeout, "%w, because its client took no rows for %s", ErrAbandoned, g.ClientTimeout).
+		WithHint("run it again and read its rows without such a pause, or raise --client-timeout of the server")
+}
+
+// StartDrain makes Admit refuse the requests that are opened from now on.
+func (g *Gate) StartDrain() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.draining = true
+}
+
+// Wait returns true when no request is open, and false if ctx ends before. It returns no sooner than linger after the end of the last request that
+// was opened before the drain: clients come back at once for warnings, to close a statement, or for a response that they have lost.
+func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {
+	for {
+		g.mu.Lock()
+		open, left := len(g.open), linger-time.Since(g.lastEnd)
+		g.mu.Unlock()
+		var lingered <-chan time.Time
+		if open == 0 {
+			if left <= 0 || ctx.Err() != nil {
+				return true
+			}
+			lingered = time.After(left)
+		} else if ctx.Err() != nil {
+			return false
+		}
+		select {
+		case <-g.idle:
+		case <-lingered:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Cancel cancels the open requests, and returns their number. They stay open until their clients have the error.
+func (g *Gate) Cancel(cause error) int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for r := range g.open {
+		r.cancel(cause)
+	}
+	return len(g.open)
+}

@@ -1,0 +1,80 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// maxLinger is how long a draining node waits for the last calls of clients whose statements have ended; see requests.Gate.Wait. With a short
+// drain timeout it is a tenth of that.
+const maxLinger = time.Second
+
+// Drain makes the node report not ready and refuse new statements. It waits until the clients of all protocols have their answers and scheduled
+// queries have ended, and then for the worker. Statements that outlast Config.DrainTimeout are cancelled, and their clients get a moment to read why.
+func (n *Node) Drain() {
+	gate := n.engine.Coord.Requests
+	gate.StartDrain()
+	n.draining.Store(true)
+	n.log.Info("draining")
+	ctx, cancel := context.WithTimeout(context.Background(), n.cfg.DrainTimeout)
+	defer cancel()
+	if err := n.gossip.Drain(); err != nil {
+		n.log.Warn("notify the other nodes of draining", "err", err)
+	}
+	linger := min(maxLinger, n.cfg.DrainTimeout/10)
+	if !gate.Wait(ctx, linger) {
+		cut := gate.Cancel(diag.Errorf(diag.Unavailable, "the server is shutting down, and the statement has not ended within its --drain-timeout of %s", n.cfg.DrainTimeout).
+			WithHint("run it again, on another coordinator or after the restart"))
+		n.log.Warn("the drain timeout has passed: the remaining statements are cancelled", "requests", cut)
+		told, cancel := context.WithTimeout(context.Background(), 2*maxLinger)
+		defer cancel()
+		gate.Wait(told, max(linger, maxLinger/10))
+	}
+	n.worker.Drain(ctx) // not earlier, because it runs the tasks of this node's statements
+	n.flush(ctx)
+}
+
+// flush sends what the servers still have in their buffers, and closes their connections. It waits for maxLinger, and for Flight SQL, which can
+// have a whole batch there, also until ctx ends.
+func (n *Node) flush(ctx context.Context) {
+	brief, cancel := context.WithTimeout(context.Background(), maxLinger)
+	defer cancel()
+	flushed := make(chan struct{})
+	go func() { // ends with Close at the latest
+		defer close(flushed)
+		var servers sync.WaitGroup
+		if n.flight != nil {
+			servers.Go(n.flight.GracefulStop)
+		}
+		n.http.Shutdown(brief) // Close ends the connections that are left
+		servers.Wait()
+	}()
+	for _, limit := range []context.Context{brief, ctx} {
+		select {
+		case <-flushed:
+		case <-limit.Done():
+		}
+	}
+}
+
+// ownMembers is the cluster as the statements of a node see it. While the node drains, other coordinators give its worker no more tasks, but its own
+// statements still do: it may be the only worker.
+type ownMembers struct {
+	*member.Gossip
+	node *Node
+}
+
+// Workers implements member.Members.
+func (m ownMembers) Workers() []member.Worker {
+	workers := m.Gossip.Workers()
+	for i, w := range workers {
+		if w.Draining && w.Name == m.node.addresses.Name && m.node.draining.Load() {
+			workers[i].Draining = false
+		}
+	}
+	return workers
+}

@@ -1,0 +1,75 @@
+package flightsql
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/peer"
+
+	"github.com/winnowdb/winnow/cluster/requests"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// pingEvery returns how long a client may be silent before the server pings it. gRPC allows no less than a second.
+func pingEvery(timeout time.Duration) time.Duration {
+	return min(max(timeout/4, time.Second), 10*time.Second)
+}
+
+// silentError returns the error of a statement whose client has answered no ping for timeout.
+func silentError(timeout time.Duration) error {
+	return diag.Errorf(diag.Timeout, "%w, because its client was silent for %s: it was paused, or its network was cut", requests.ErrAbandoned, timeout).
+		WithHint("run it again; --client-timeout of the server sets this time")
+}
+
+// heardListener accepts connections that know when their client was last heard. gRPC's own answer to a missed ping is to close the connection,
+// which would leave a client that was only paused without the reason.
+type heardListener struct{ net.Listener }
+
+// Accept implements net.Listener.
+func (l heardListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &heardConn{Conn: c, opened: time.Now()}, nil
+}
+
+// heardConn notes the time of each read.
+type heardConn struct {
+	net.Conn
+	opened time.Time
+	heard  atomic.Int64 // nanoseconds after opened
+}
+
+// Read implements net.Conn.
+func (c *heardConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.heard.Store(int64(time.Since(c.opened)))
+	return n, err
+}
+
+// LocalAddr implements net.Conn. The address is all that gRPC shows a call of its connection.
+func (c *heardConn) LocalAddr() net.Addr { return heardAddr{c.Conn.LocalAddr(), c} }
+
+type heardAddr struct {
+	net.Addr
+	conn *heardConn
+}
+
+// afterSilence calls f if the client of a call sends nothing for limit, not even the answer to a ping, before ctx ends.
+func afterSilence(ctx context.Context, limit time.Duration, f func()) {
+	p, _ := peer.FromContext(ctx)
+	c := p.LocalAddr.(heardAddr).conn
+	go func() {
+		for left := limit; left > 0; left = limit - (time.Since(c.opened) - time.Duration(c.heard.Load())) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(left):
+			}
+		}
+		f()
+	}()
+}
