@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -313,5 +314,40 @@ func TestRealReadAhead(t *testing.T) {
 	}
 	if most.Load() < 6 {
 		t.Errorf("%d files were read at once", most.Load())
+	}
+}
+
+// TestRealLargeFolder lists a folder of several pages, whose names the name node sorts in another order, also if the connection breaks.
+func TestRealLargeFolder(t *testing.T) {
+	root := realRoot(t, New(Config{}, sys.Host("")))
+	s := New(Config{}, sys.Host(""))
+	var want []string
+	for i := range 2 * pageEntries {
+		want = append(want, fmt.Sprintf("%s%04d%s/", root, i/4, []string{"", "-x", "0", "é"}[i%4]))
+		if err := s.MakeDir(t.Context(), want[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	slices.Sort(want)
+	for _, cutAt := range []int{-1, 1} {
+		m, conns := sys.Host(""), []net.Conn{}
+		dial := m.Dial
+		m.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dial(ctx, network, address)
+			conns = append(conns, conn)
+			return conn, err
+		}
+		var got []string
+		for o, err := range New(Config{}, m).ListDir(t.Context(), root) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got = append(got, o.Path); len(got) == cutAt {
+				conns[0].Close()
+			}
+		}
+		if !slices.Equal(got, want) || (len(conns) > 1) != (cutAt > 0) {
+			t.Errorf("%d entries of %d by %d connections, sorted: %v", len(got), len(want), len(conns), slices.IsSorted(got))
+		}
 	}
 }

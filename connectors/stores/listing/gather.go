@@ -119,6 +119,7 @@ func (s *Store) listRunStart(r run) (run, error) {
 			break
 		}
 		rest = below(append(rest, page.Objects...), r.folders[0])
+		r.trees[0].grow(rest)
 	}
 	return r, s.ctx.Err()
 }

@@ -9,6 +9,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 
@@ -44,6 +45,44 @@ type tree struct {
 	ready   chan struct{}
 	objects []connectors.Object
 	err     error
+
+	mu    sync.Mutex
+	early []connectors.Object // the first objects of a folder with several pages, before ready is closed
+	grown chan struct{}       // closed when early grows; nil: nobody waits for that
+}
+
+// grow makes the first objects available before the others are listed.
+func (t *tree) grow(early []connectors.Object) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.early = early; t.grown != nil {
+		close(t.grown)
+		t.grown = nil
+	}
+}
+
+// yieldEarly yields objects as grow gets them, until the tree is ready or ctx ends. It returns their number, and false if yield did.
+func (t *tree) yieldEarly(ctx context.Context, yield func(connectors.Object, error) bool) (n int, goesOn bool) {
+	for {
+		t.mu.Lock()
+		if t.grown == nil {
+			t.grown = make(chan struct{})
+		}
+		early, grown := t.early, t.grown
+		t.mu.Unlock()
+		for ; n < len(early); n++ {
+			if !yield(early[n], nil) {
+				return n, false
+			}
+		}
+		select {
+		case <-grown:
+		case <-t.ready:
+			return n, true
+		case <-ctx.Done():
+			return n, true
+		}
+	}
 }
 
 // Expect implements connectors.Expecter.
@@ -90,10 +129,7 @@ func (t *tree) wait(ctx context.Context, folder string) ([]connectors.Object, er
 func below(objects []connectors.Object, prefix string) []connectors.Object {
 	by := func(o connectors.Object, to string) int { return strings.Compare(o.Path, to) }
 	from, _ := slices.BinarySearchFunc(objects, prefix, by)
-	n := 0
-	for n < len(objects)-from && strings.HasPrefix(objects[from+n].Path, prefix) {
-		n++
-	}
+	n := sort.Search(len(objects)-from, func(i int) bool { return !strings.HasPrefix(objects[from+i].Path, prefix) })
 	return objects[from : from+n]
 }
 
@@ -105,6 +141,12 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 		return s.list(ctx, prefix)
 	}
 	return func(yield func(connectors.Object, error) bool) {
+		yielded, goesOn := 0, true
+		if of == folder {
+			if yielded, goesOn = t.yieldEarly(ctx, yield); !goesOn {
+				return
+			}
+		}
 		objects, err := t.wait(ctx, folder)
 		if err != nil {
 			yield(connectors.Object{}, err)
@@ -115,7 +157,7 @@ func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[connectors.Ob
 				return
 			}
 		}
-		for _, o := range objects {
+		for _, o := range objects[yielded:] {
 			if !yield(o, nil) {
 				return
 			}
