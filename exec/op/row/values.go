@@ -3,9 +3,11 @@ package row
 import (
 	"context"
 	"io"
+	"math"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/expr"
@@ -29,21 +31,25 @@ func NewValues(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		return nil, err
 	}
 	v := &values{env: env, schema: schema}
-	made := map[*winnowpb.Expr]expr.Expr{} // cells can share a literal
+	var above []*winnowpb.Expr
 	for _, r := range n.GetValues().Rows {
 		es := make([]expr.Expr, len(r.Values))
 		for i, p := range r.Values {
-			if es[i] = made[p]; es[i] != nil {
-				continue
-			}
-			if es[i], err = expr.FromProto(p); err != nil {
+			if i < len(above) && sameLiteral(p, above[i]) { // common in system tables, and a literal is slow to make
+				es[i] = v.rows[len(v.rows)-1][i]
+			} else if es[i], err = expr.FromProto(p); err != nil {
 				return nil, err
 			}
-			made[p] = es[i]
 		}
+		above = r.Values
 		v.rows = append(v.rows, es)
 	}
 	return v, nil
+}
+
+// sameLiteral reports whether a and b are the same literal. proto.Equal takes -0.0 for 0.0, so the sign is compared too.
+func sameLiteral(a, b *winnowpb.Expr) bool {
+	return a.GetLiteral() != nil && proto.Equal(a, b) && math.Signbit(a.GetLiteral().GetFloating()) == math.Signbit(b.GetLiteral().GetFloating())
 }
 
 func (v *values) Schema() *arrow.Schema { return v.schema }
