@@ -102,3 +102,4 @@ check reproducible "$bin" 'integration reproducible' 'two builds are identical (
 check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow"' 'a server survives in 512 MiB (creates a cgroup as root)'
 check web_ui_load_time "$browser" 'integration web_ui_load_time' 'measures how long the web UI takes to load'
 check security_overhead "$bin" 'integration security_overhead "$scratch"' 'measures the CPU cost of TLS, authentication and privileges'
+check fair_latency "$bin" 'integration fair_latency "$scratch"' 'measures how much a heavy scan slows the small queries of 100 clients'

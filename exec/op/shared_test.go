@@ -1,0 +1,51 @@
+package op
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/winnowdb/winnow/exec/slots"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// TestSharedWaitsWithoutSlot has one slot for a task that makes a value and for one that waits for it. If the first panics, the second gets an
+// error.
+func TestSharedWaitsWithoutSlot(t *testing.T) {
+	for _, panics := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			pool, shared, input := slots.NewPool(1), NewShared(), make(chan struct{})
+			maker, waiter := pool.Slot("ann", "q"), pool.Slot("ann", "q")
+			acquire := func(s *slots.Slot) {
+				if err := s.Acquire(t.Context()); err != nil {
+					t.Error(err)
+				}
+			}
+			go func() {
+				defer maker.Release()
+				defer func() {
+					if caught := recover(); (caught != nil) != panics {
+						t.Errorf("the maker caught %v", caught)
+					}
+				}()
+				acquire(maker)
+				value, err := shared.Do(maker, "key", func() (any, error) {
+					if maker.Without(func() { <-input }); panics {
+						panic("broken")
+					}
+					return 7, nil
+				})
+				if value != 7 || err != nil {
+					t.Errorf("the maker got %v, %v", value, err)
+				}
+			}()
+			synctest.Wait()
+			acquire(waiter)
+			defer waiter.Release()
+			close(input)
+			value, err := shared.Do(waiter, "key", nil)
+			if panics && diag.KindOf(err) != diag.Internal || !panics && (value != 7 || err != nil) {
+				t.Errorf("the waiter got %v, %v", value, err)
+			}
+		})
+	}
+}
