@@ -18,6 +18,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -185,7 +186,7 @@ func (r *remoteRows) Schema() *arrow.Schema { return r.schema }
 func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
 	for r.reader != nil {
 		if r.reader.Next() {
-			return dispatch.Relabel(r.reader.Record(), r.schema), nil
+			return datatype.RelabelRecord(r.reader.Record(), r.schema), nil
 		}
 		if err := r.reader.Err(); err != nil && !errors.Is(err, io.EOF) {
 			return nil, fromStatus(err)

@@ -61,6 +61,6 @@ func (s *statement) systemTables() systables.Reader {
 	c := s.conn.coord
 	return systables.Reader{
 		Host: s, Statement: s.syntax, Session: s.conn.Session, Values: s.Session, Source: s.Source, Tracker: c.Tracker, Policy: c.cfg.Rights,
-		Schedules: c.cfg.Schedules, Machine: c.cfg.Machine, Members: c.cfg.Members, Runner: c.cfg.Runner, Memory: c.cfg.Memory,
+		Schedules: c.cfg.Schedules, Machine: c.cfg.Machine, Members: c.cfg.Members, Remote: c.cfg.Remote, Memory: c.cfg.Memory,
 	}
 }

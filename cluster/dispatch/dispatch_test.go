@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"github.com/winnowdb/winnow/cluster/exchange"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -72,84 +73,30 @@ func (c counted) Close() error {
 	return c.File.Close()
 }
 
-func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
-	var open atomic.Int64
-	budget := op.NewBudget(4096)
-	k := &outputStore{machine: machine(t, &open), budget: budget}
-	x := newExchange(1, k)
-	var want [2][]int64
-	for task := range 10 {
-		o := k.output()
-		for i := range int64(40) {
-			n := int64(task)*100 + i
-			rec := record(n)
-			if err := o.add(uint32(n%2), rec); err != nil {
-				t.Fatal(err)
-			}
-			rec.Release()
-			if task%3 != 2 {
-				want[n%2] = append(want[n%2], n)
-			}
-		}
-		if task%3 == 2 {
-			o.release() // an attempt that failed
-			continue
-		}
-		if err := x.commit(0, o); err != nil {
-			t.Fatal(err)
-		}
-	}
-	x.finish(0, nil)
-	if budget.Used() > 4096/outputPart {
-		t.Errorf("%d bytes are in memory of a budget of 4096", budget.Used())
-	}
-	if k.spilled() == 0 || open.Load() != 1 {
-		t.Errorf("spilled %d bytes to %d files, want one file", k.spilled(), open.Load())
-	}
-	for range 2 { // a task that is run again reads the same
-		for p := range want {
-			in, err := x.Open(context.Background(), 0, uint32(p), numbers, false)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := valuesOf(t, in[0]); !slices.Equal(got, want[p]) {
-				t.Errorf("partition %d: got %d values, want %d", p, len(got), len(want[p]))
-			}
-		}
-	}
-	if err := x.release(); err != nil {
-		t.Fatal(err)
-	}
-	if budget.Used() != 0 || open.Load() != 0 {
-		t.Errorf("after the query %d bytes and %d files are left", budget.Used(), open.Load())
-	}
-}
-
 func TestSlowRootKeepsItsPlace(t *testing.T) {
 	var open atomic.Int64
 	budget := op.NewBudget(0)
-	k := &outputStore{machine: machine(t, &open), budget: budget}
-	x := newExchange(1, k)
-	x.stages[0].once = true
+	k := exchange.NewStore(machine(t, &open), budget)
+	x := newRootInputs(twoStages(1), k)
 	in, err := x.Open(context.Background(), 0, 0, numbers, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var want []int64
-	put := func(o *output) {
+	put := func(o *exchange.Output) {
 		rec := record(int64(len(want)))
 		defer rec.Release()
 		want = append(want, int64(len(want)))
-		if err := o.add(0, rec); err != nil {
+		if err := o.Add(0, rec); err != nil {
 			t.Fatal(err)
 		}
 	}
-	commit := func(o *output) {
+	commit := func(o *exchange.Output) {
 		if err := x.commit(0, o); err != nil {
 			t.Fatal(err)
 		}
 	}
-	first, underWay := k.output(), k.output()
+	first, underWay := k.NewOutput(), k.NewOutput()
 	for range 5 {
 		put(first)
 	}
@@ -168,78 +115,70 @@ func TestSlowRootKeepsItsPlace(t *testing.T) {
 	if budget.Used() != 0 {
 		t.Errorf("%d bytes are in memory", budget.Used())
 	}
-	x.finish(0, nil)
+	x.finish(0)
 	if got := valuesOf(t, in[0]); !slices.Equal(got, want[1:]) {
 		t.Errorf("got %v, want %v", got, want[1:])
 	}
-	if err := x.release(); err != nil || open.Load() != 0 {
+	if err := k.Close(); err != nil || open.Load() != 0 {
 		t.Errorf("%v, %d files are left", err, open.Load())
-	}
-}
-
-func TestFailedSpillIsALimit(t *testing.T) {
-	var open atomic.Int64
-	m := machine(t, &open)
-	m.Fault = func(point string) error {
-		if point == "exchange.write" {
-			return errors.New("no space left on device")
-		}
-		return nil
-	}
-	k := &outputStore{machine: m, budget: op.NewBudget(1)}
-	rec := record(1)
-	defer rec.Release()
-	if err := k.output().add(0, rec); diag.KindOf(err) != diag.Limit {
-		t.Errorf("got %v, want LIMIT", err)
 	}
 }
 
 // script is a Runner: attempts of stage 0 do what run says, the root gives on what it reads.
 type script struct {
-	run func(ctx context.Context, w member.Worker, t *winnowpb.Task, emit worker.Emit) error
+	run func(ctx context.Context, t *winnowpb.Task, emit worker.Emit) error
 }
 
-func (s script) Run(ctx context.Context, w member.Worker, t *winnowpb.Task, q *Local, emit worker.Emit) (*winnowpb.Stats, error) {
+func (s script) Run(ctx context.Context, t *winnowpb.Task, q *Local, emit worker.Emit) error {
 	if t.Stage.Id == 0 {
-		return &winnowpb.Stats{}, s.run(ctx, w, t, emit)
+		return s.run(ctx, t, emit)
 	}
 	in, err := q.Inputs.Open(ctx, 0, 0, numbers, false)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for {
 		rec, err := in[0].Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return &winnowpb.Stats{}, nil
+			return nil
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		err = emit(0, rec)
 		rec.Release()
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
 }
 
-func query(t *testing.T, tasks uint32, attempts uint32, workers int, memory int64, run func(context.Context, member.Worker, *winnowpb.Task, worker.Emit) error) *Query {
+// twoStages returns a plan whose root reads a stage of that many tasks.
+func twoStages(tasks uint32) *winnowpb.Plan {
+	return &winnowpb.Plan{Stages: []*winnowpb.Stage{{Id: 0, Root: &winnowpb.Node{}, Tasks: tasks}, {Id: 1, Root: reading(0), Tasks: 1}}}
+}
+
+// reading returns a union of the outputs of stages.
+func reading(stages ...uint32) *winnowpb.Node {
+	n := &winnowpb.Node{Op: &winnowpb.Node_Union{Union: &winnowpb.Union{}}}
+	for _, s := range stages {
+		n.Inputs = append(n.Inputs, &winnowpb.Node{Op: &winnowpb.Node_Exchange{Exchange: &winnowpb.Exchange{Stage: s}}})
+	}
+	return n
+}
+
+func query(t *testing.T, tasks uint32, attempts uint32, workers int, memory int64, run func(context.Context, *winnowpb.Task, worker.Emit) error) *Query {
 	var open atomic.Int64
 	t.Cleanup(func() {
 		if n := open.Load(); n != 0 {
 			t.Errorf("%d spill files are left", n)
 		}
 	})
-	exchange := &winnowpb.Node{Op: &winnowpb.Node_Exchange{Exchange: &winnowpb.Exchange{Stage: 0}}}
-	plan := &winnowpb.Plan{Stages: []*winnowpb.Stage{
-		{Id: 0, Root: &winnowpb.Node{}, Tasks: tasks},
-		{Id: 1, Root: exchange, Tasks: 1},
-	}}
 	var members member.Fixed
 	for i := range workers {
-		members = append(members, member.Worker{Name: string(rune('a' + i)), Address: "x", Slots: 1})
+		members = append(members, member.Worker{Name: string(rune('a' + i)), Slots: 1})
 	}
-	return New(plan, Config{
+	return New(twoStages(tasks), Config{
 		Machine: machine(t, &open), Members: members, Runner: script{run}, MaxAttempts: attempts, MemoryBytes: memory, NoWorkers: time.Second,
 	})
 }
@@ -262,12 +201,12 @@ func put(emit worker.Emit, n int64) error {
 }
 
 func TestLostAttemptsNeverDoubleRows(t *testing.T) {
-	lostOnce := func(_ context.Context, w member.Worker, task *winnowpb.Task, emit worker.Emit) error {
+	lostOnce := func(_ context.Context, task *winnowpb.Task, emit worker.Emit) error {
 		if err := put(emit, int64(task.Index)); err != nil {
 			return err
 		}
-		if task.Attempt == 0 {
-			return diag.Errorf(diag.Lost, "worker %s was killed", w.Name)
+		if task.Attempt == 0 && task.Index%10 == 0 {
+			return diag.Errorf(diag.Lost, "the worker was killed")
 		}
 		return nil
 	}
@@ -289,7 +228,7 @@ func TestLostAttemptsNeverDoubleRows(t *testing.T) {
 func TestTwoAttemptsOfOneTaskCountOnce(t *testing.T) {
 	var slow sync.WaitGroup
 	slow.Add(1)
-	got, err := all(t, query(t, 4, 50, 2, 0, func(ctx context.Context, _ member.Worker, task *winnowpb.Task, emit worker.Emit) error {
+	got, err := all(t, query(t, 4, 50, 2, 0, func(ctx context.Context, task *winnowpb.Task, emit worker.Emit) error {
 		if err := put(emit, int64(task.Index)); err != nil {
 			return err
 		}
@@ -311,7 +250,7 @@ func TestSlowReaderHoldsTheTasksBack(t *testing.T) {
 	var begun atomic.Int64
 	big := record(make([]int64, rows)...)
 	defer big.Release()
-	q := query(t, tasks, 1, 1, 64<<20, func(_ context.Context, _ member.Worker, _ *winnowpb.Task, emit worker.Emit) error {
+	q := query(t, tasks, 1, 1, 64<<20, func(_ context.Context, _ *winnowpb.Task, emit worker.Emit) error {
 		begun.Add(1)
 		return emit(0, big)
 	})
@@ -327,7 +266,7 @@ func TestSlowReaderHoldsTheTasksBack(t *testing.T) {
 	if err != nil || begun.Load() != tasks {
 		t.Errorf("%d tasks, %v", begun.Load(), err)
 	}
-	if used := q.local.Budget.Used(); used != 0 {
+	if used := q.budget.Used(); used != 0 {
 		t.Errorf("%d bytes are still taken", used)
 	}
 }
@@ -335,7 +274,7 @@ func TestSlowReaderHoldsTheTasksBack(t *testing.T) {
 func TestRootThatHasEnoughStopsTheRest(t *testing.T) {
 	var begun atomic.Int64
 	enough := errors.New("enough")
-	q := query(t, 10_000, 1, 1, 0, func(_ context.Context, _ member.Worker, task *winnowpb.Task, emit worker.Emit) error {
+	q := query(t, 10_000, 1, 1, 0, func(_ context.Context, task *winnowpb.Task, emit worker.Emit) error {
 		begun.Add(1)
 		time.Sleep(100 * time.Microsecond)
 		return put(emit, int64(task.Index))

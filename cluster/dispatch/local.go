@@ -5,34 +5,47 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// InProcess is a Runner that runs every task in this process. It encodes and decodes messages too, so that a single node runs the same code as a
-// cluster.
+// Runner runs one attempt of a task in this process, and passes its output to emit. It returns when the attempt has ended.
+type Runner interface {
+	Run(ctx context.Context, t *winnowpb.Task, l *Local, emit worker.Emit) error
+}
+
+// Local has what an attempt in this process needs besides its task.
+type Local struct {
+	Inputs   op.Inputs
+	Shared   *op.Shared
+	Budget   *op.Budget
+	Counters *op.Counters
+	// Root: it is the root task, which takes no slot, since it waits for all others.
+	Root bool
+}
+
+// InProcess is the Runner of an engine. It encodes and decodes the message of each task, so that a single node runs the same code as a cluster.
 type InProcess struct{ Base op.Env }
 
-// Run runs the task. The root task, for which w is the zero value, takes no slot, since it waits for all others.
-func (r InProcess) Run(ctx context.Context, w member.Worker, t *winnowpb.Task, q *Local, emit worker.Emit) (*winnowpb.Stats, error) {
+// Run implements Runner.
+func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit worker.Emit) error {
 	b, err := proto.Marshal(t)
 	if err != nil {
-		return nil, diag.Errorf(diag.Internal, "encode task: %w", err)
+		return diag.Errorf(diag.Internal, "encode task: %w", err)
 	}
 	task := &winnowpb.Task{}
 	if err := proto.Unmarshal(b, task); err != nil {
-		return nil, diag.Errorf(diag.Internal, "decode task: %w", err)
+		return diag.Errorf(diag.Internal, "decode task: %w", err)
 	}
-	if w == (member.Worker{}) {
+	if l.Root {
 		r.Base.Slots = nil
 	}
-	env, err := worker.NewEnv(ctx, r.Base, task, q.Inputs, q.Shared, q.Budget)
+	env, err := worker.NewEnv(ctx, r.Base, task, l.Inputs, l.Shared, l.Budget)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	err = worker.Run(ctx, env, emit)
-	return env.Counters.Snapshot(), err
+	env.Counters = l.Counters
+	return worker.Run(ctx, env, emit)
 }

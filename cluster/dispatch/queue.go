@@ -1,225 +1,254 @@
 package dispatch
 
 import (
-	"context"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/fragmentcache"
-	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// taskState is the state of a task: it waits, runs in one or more attempts, or is done.
-type taskState struct {
-	stage    *winnowpb.Stage
-	index    uint32
-	skip     *skipping.Scan // has made the splits; nil if there are none
-	splits   []*winnowpb.Split
-	cached   *fragmentcache.Task // nil if its output cannot be cached
-	holds    []skipping.Coverage // the rows that its filters keep, as far as that was known before it ran
-	reads    uint64              // see readsOf
-	owner    *taker              // nil: any worker takes it
-	queued   time.Time
-	inputs   map[uint32]uint32 // see Task.InputTasks
-	attempts uint32
-	running  []*attempt
-	done     bool
-	cancel   context.CancelFunc // stops every attempt
-	ctx      context.Context
+// actor carries out the decisions of a queue. Its methods are called with the queue locked, and do not block.
+type actor interface {
+	// start starts an attempt, whose end is reported by win and then finish, or by lose.
+	start(*attempt)
+	// stop asks an attempt to end, because another one has won.
+	stop(*attempt)
+	// full reports whether no more tasks of a stage shall start for now.
+	full(stage uint32) bool
+	// fillLater has fill called after a time.
+	fillLater(time.Duration)
+	// inputOf describes where the outputs of the tasks are.
+	inputOf(*stageState) *winnowpb.Input
+	// fail ends the query.
+	fail(error)
 }
 
-// attempt is one run of a task on one worker.
-type attempt struct {
-	task   *taskState
-	number uint32
-	worker string
-	taker  *taker // nil if the worker accepts no tasks
-	since  time.Time
-}
-
-// queue assigns tasks to free slots. Tasks of earlier stages come first, and affinity chooses among those of one stage.
+// queue decides which task of a query runs where and when. Each worker gets as many tasks as it has slots; its own pool then shares the slots
+// between queries. Tasks of earlier stages come first, and affinity chooses among those of one stage. The work for a task does not depend on the
+// number of tasks, and hardly on that of workers.
 type queue struct {
-	mu      sync.Mutex
-	workers affinity
-	waiting [][]*taskState // by stage
-	running []*taskState
-	took    []time.Duration // of finished attempts, for the median
-	changed chan struct{}
-	now     func() time.Time
-	full    func(stage uint32) bool // whether no more tasks of a stage shall begin for now
+	actor       actor
+	now         func() time.Time
+	stages      []*stageState
+	maxAttempts uint32
+
+	mu       sync.Mutex
+	closed   bool
+	takers   []*taker // all workers that the query has seen
+	usable   owners
+	turn     int    // the index of the usable worker that is offered the next task without an owner
+	running  int    // attempts
+	lastID   uint32 // of attempts and outputs
+	losses   int    // how often outputs were lost
+	fillDue  bool   // fillLater has been called
+	excluded error  // the last failure because of which a worker gets no more tasks
 }
 
-func newQueue(stages int, now func() time.Time, full func(stage uint32) bool) *queue {
-	return &queue{waiting: make([][]*taskState, stages), changed: make(chan struct{}), now: now, full: full}
+func newQueue(stages []*stageState, maxAttempts uint32, now func() time.Time, a actor) *queue {
+	return &queue{actor: a, now: now, stages: stages, maxAttempts: maxAttempts}
 }
 
-// signal wakes the goroutines that wait for a task.
-func (q *queue) signal() {
+// close makes the queue start no more attempts.
+func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.wake()
+	q.closed = true
 }
 
-func (q *queue) wake() {
-	close(q.changed)
-	q.changed = make(chan struct{})
-}
-
+// add adds a task, and starts it if a slot is free.
 func (q *queue) add(it *taskState) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	it.owner, it.queued = q.workers.owner(it), q.now()
-	q.waiting[it.stage.Id] = append(q.waiting[it.stage.Id], it)
-	q.wake()
+	s := it.stage
+	s.tasks, s.uncommitted, s.open = append(s.tasks, it), s.uncommitted+1, s.open+1
+	it.queued = q.now()
+	owner := q.usable.of(it)
+	s.waiting.push(owner, it)
+	if owner != nil {
+		if q.offer(owner); s.waiting.count > 0 && q.running < q.usable.slots {
+			q.fillLater()
+		}
+		return
+	}
+	for i := 0; i < len(q.usable.all) && len(s.waiting.anywhere) == 1; i++ { // if others wait, no slot is free
+		q.offer(q.nextInTurn())
+	}
 }
 
-// speculateAfter is the least time after which a second copy of a task may start. The task must also have taken twice the median time.
-const speculateAfter = time.Second
+// addDone adds a task whose output is known, and returns an ID for that output. commit follows.
+func (q *queue) addDone(it *taskState) uint32 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	s := it.stage
+	s.tasks, s.uncommitted, s.open = append(s.tasks, it), s.uncommitted+1, s.open+1
+	it.done = true
+	q.lastID++
+	return q.lastID
+}
 
-// next waits for a task for worker; nil when ctx ends. copies allows second attempts of tasks that are
-// slow elsewhere.
-func (q *queue) next(ctx context.Context, worker string) *attempt {
-	for {
-		if ctx.Err() != nil {
-			return nil // even if there is more to do: nobody wants it
-		}
-		q.mu.Lock()
-		a := q.take(worker)
-		changed, wait := q.changed, speculateAfter/2
-		if q.passedOver() {
-			wait = patience / 2
-		}
-		q.mu.Unlock()
-		if a != nil {
-			return a
-		}
-		select {
-		case <-changed:
-		case <-time.After(wait):
-		case <-ctx.Done():
-			return nil
+// seal says that all tasks of s have been added.
+func (q *queue) seal(s *stageState) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if s.sealed = true; s.uncommitted == 0 {
+		close(s.whole)
+	}
+}
+
+func (q *queue) nextInTurn() *taker {
+	q.turn = (q.turn + 1) % len(q.usable.all)
+	return q.usable.all[q.turn]
+}
+
+// fill starts waiting tasks on all free slots.
+func (q *queue) fill() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.fillDue = false
+	q.fillLocked()
+}
+
+// fillLocked gives each worker one task at a time, so that a few tasks spread over the workers.
+func (q *queue) fillLocked() {
+	for started := true; started; {
+		started = false
+		for range q.usable.all {
+			started = q.offer(q.nextInTurn()) || started
 		}
 	}
 }
 
-func (q *queue) take(worker string) *attempt {
-	for stage, items := range q.waiting {
-		if len(items) == 0 || q.full(uint32(stage)) {
+func (q *queue) fillLater() {
+	if !q.fillDue {
+		q.fillDue = true
+		q.actor.fillLater(patience / 2)
+	}
+}
+
+// offer starts a waiting task on t, if t has a free slot and there is one for it. It reports whether it did.
+func (q *queue) offer(t *taker) bool {
+	if q.closed || !t.usable || len(t.attempts) >= t.slots() {
+		return false
+	}
+	for _, s := range q.stages {
+		if s.waiting.count == 0 || !s.ready() || q.actor.full(s.Id) {
 			continue
 		}
-		if i := q.workers.choose(items, worker, q.now()); i >= 0 {
-			it := items[i]
-			copy(items[1:i+1], items[:i])
-			q.waiting[stage] = items[1:]
-			q.running = append(q.running, it)
-			return q.start(it, worker)
-		}
-	}
-	for _, it := range q.running {
-		if q.slow(it, worker) {
-			return q.start(it, worker)
-		}
-	}
-	return nil
-}
-
-// passedOver reports whether a task could begin, but waits for its owner.
-func (q *queue) passedOver() bool {
-	for stage, items := range q.waiting {
-		if len(items) > 0 && !q.full(uint32(stage)) {
+		if it := s.waiting.take(t, q.now()); it != nil {
+			q.start(it, t)
 			return true
 		}
+		q.fillLater() // tasks wait for their owners
 	}
 	return false
 }
 
-// setWorkers gives the waiting tasks to the workers that are alive now.
-func (q *queue) setWorkers(alive []member.Worker) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.workers = q.workers.with(alive)
-	for _, items := range q.waiting {
-		for _, it := range items {
-			it.owner = q.workers.owner(it)
-		}
+// start starts an attempt of a task whose stage is ready.
+func (q *queue) start(it *taskState, t *taker) {
+	q.lastID++
+	a := &attempt{
+		Assignment: &winnowpb.Assignment{Id: q.lastID, Stage: it.stage.Id, Index: it.index, Attempt: it.attempts, Splits: it.splits},
+		task:       it, taker: t, since: q.now(), losses: q.losses,
 	}
-	q.wake()
-}
-
-func (q *queue) start(it *taskState, worker string) *attempt {
-	a := &attempt{task: it, number: it.attempts, worker: worker, taker: q.workers[worker], since: q.now()}
-	if a.taker != nil {
-		a.taker.running++
+	a.ReturnBytes = a.returnBytes()
+	for _, in := range it.stage.inputs {
+		if in.input == nil {
+			in.input = q.actor.inputOf(in)
+		}
+		a.inputs = append(a.inputs, in.input)
 	}
 	it.attempts++
-	it.running = append(it.running, a)
-	return a
+	it.running, t.attempts = append(it.running, a), append(t.attempts, a)
+	t.health.attempts.Add(1)
+	q.running++
+	q.actor.start(a)
 }
 
-// slow reports whether worker should run a second copy of the task: it has a single attempt, on another worker, that takes long.
-func (q *queue) slow(it *taskState, worker string) bool {
-	if len(it.running) != 1 || it.running[0].worker == worker {
-		return false
-	}
-	age := q.now().Sub(it.running[0].since)
-	return age > speculateAfter && len(q.took) > 0 && age > 2*q.median()
-}
-
-func (q *queue) median() time.Duration {
-	sorted := slices.Sorted(slices.Values(q.took))
-	return sorted[len(sorted)/2]
-}
-
-// win ends an attempt that succeeded and reports whether it is the first of its task.
-func (q *queue) win(a *attempt) bool {
+// win is called when an attempt has succeeded. It reports whether it is the first of its task, and then stops the others. rerun says that the task
+// has been committed before. commit follows if it has won, and finish in any case.
+func (q *queue) win(a *attempt) (won, rerun bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.drop(a, false)
-	if a.task.done {
-		return false
+	it := a.task
+	if !slices.Contains(it.running, a) {
+		return false, false
 	}
-	a.task.done = true
-	q.took = append(q.took, q.now().Sub(a.since))
-	q.running = slices.DeleteFunc(q.running, func(it *taskState) bool { return it == a.task })
-	return true
+	for _, other := range it.running {
+		if other != a {
+			q.actor.stop(other)
+		}
+	}
+	it.done, it.running = true, nil
+	it.stage.took.add(q.now().Sub(a.since))
+	return true, it.committed
 }
 
-// lose ends an attempt that failed; again puts the task back into the queue unless another attempt is running. lose
-// reports whether another attempt has already completed the task.
-func (q *queue) lose(a *attempt, again bool) (done bool) {
+// commit lets other tasks read the output of a task that is done.
+func (q *queue) commit(it *taskState, output place) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.drop(a, again)
-	if !a.task.done && again && len(a.task.running) == 0 {
-		q.running = slices.DeleteFunc(q.running, func(it *taskState) bool { return it == a.task })
-		stage := a.task.stage.Id
-		a.task.owner = q.workers.owner(a.task)
-		q.waiting[stage] = append([]*taskState{a.task}, q.waiting[stage]...)
-		q.wake()
+	s := it.stage
+	it.output, s.input = output, nil
+	s.open--
+	if output.link != nil {
+		output.link.holds = append(output.link.holds, it)
 	}
-	return a.task.done
+	if it.committed {
+		if s.open == 0 {
+			q.fillLocked()
+		}
+		return
+	}
+	it.committed, s.bytes = true, s.bytes+output.bytes
+	if s.uncommitted--; s.uncommitted == 0 && s.sealed {
+		close(s.whole)
+	}
 }
 
-// drop ends an attempt. lost says that its worker has failed.
-func (q *queue) drop(a *attempt, lost bool) {
-	if a.taker != nil {
-		a.taker.running--
-		a.taker.lost = lost
+// finish frees the slot of an attempt that has succeeded. returned is the size of the output that its worker has returned.
+func (q *queue) finish(a *attempt, returned int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	a.taker.pause = 0
+	q.release(a, returned)
+	q.offer(a.taker)
+}
+
+// release removes an attempt from its worker.
+func (q *queue) release(a *attempt, returned int64) {
+	t := a.taker
+	t.attempts = slices.DeleteFunc(t.attempts, func(b *attempt) bool { return b == a })
+	t.health.attempts.Add(-1)
+	q.running--
+	a.task.stage.allowance += a.taken - min(a.taken, returned)
+}
+
+// outputBytes returns the size of the outputs of s.
+func (q *queue) outputBytes(s *stageState) int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return s.bytes
+}
+
+// underWay returns the stored bytes and the rows that tasks have read which are not counted yet.
+func (q *queue) underWay() (bytes, rows int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, t := range q.takers {
+		for _, a := range t.attempts {
+			if it := a.task; !it.committed && len(it.running) > 0 && it.running[0] == a {
+				b, r := a.progress()
+				bytes, rows = bytes+b, rows+r
+			}
+		}
 	}
-	a.task.running = slices.DeleteFunc(a.task.running, func(b *attempt) bool { return b == a })
+	return bytes, rows
 }
 
 // idle reports whether no task waits or runs.
 func (q *queue) idle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, items := range q.waiting {
-		if len(items) > 0 {
-			return false
-		}
-	}
-	return len(q.running) == 0
+	return !slices.ContainsFunc(q.stages, func(s *stageState) bool { return s.open > 0 })
 }

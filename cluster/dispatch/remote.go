@@ -2,90 +2,136 @@ package dispatch
 
 import (
 	"context"
-	"errors"
-	"io"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
+	"github.com/winnowdb/winnow/cluster/exchange"
 	"github.com/winnowdb/winnow/cluster/member"
-	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Remote is a Runner that sends tasks to their workers. Tasks without an address run in this process.
+// Remote is how the queries of a coordinator reach workers in other processes, and what they have learnt about them. A nil *Remote has no workers.
 type Remote struct {
-	Here  InProcess
-	Peers *worker.Peers
+	// Address is that of this node's RPC service. A worker at this address is this process.
+	Address string
+	// Report is called with what is wrong with a worker, or with "" when a silent one answers again. It is set before the first query.
+	Report func(worker, trouble string)
+
+	exchange *exchange.Service
+	client   func(address string) (winnowpb.WorkerServiceClient, error)
+
+	mu      sync.Mutex
+	healths map[[2]string]*health // by name and address
 }
 
-// Run runs the task on w.
-func (r Remote) Run(ctx context.Context, w member.Worker, t *winnowpb.Task, q *Local, emit worker.Emit) (*winnowpb.Stats, error) {
-	if w.Address == "" {
-		return r.Here.Run(ctx, w, t, q, emit)
+// NewRemote returns the Remote of the node whose RPC service is at address.
+func NewRemote(address string, peers *worker.Peers) *Remote {
+	client := func(address string) (winnowpb.WorkerServiceClient, error) {
+		conn, err := peers.Conn(address)
+		return winnowpb.NewWorkerServiceClient(conn), err
 	}
-	conn, err := r.Peers.Conn(w.Address)
+	return &Remote{Address: address, Report: func(string, string) {}, exchange: peers.Exchange, client: client, healths: map[[2]string]*health{}}
+}
+
+// isHere reports whether w is this process.
+func (r *Remote) isHere(w member.Worker) bool {
+	return r == nil || w.Address == "" || w.Address == r.Address
+}
+
+// storeName returns a name for outputs of a query that no other store in the cluster has.
+func (r *Remote) storeName(queryID string) string {
+	return fmt.Sprintf("%s/%x", queryID, rand.Uint64())
+}
+
+// health is what all queries know about a worker.
+type health struct {
+	name, address string
+	attempts      atomic.Int64 // that it runs or queues for them
+	silent        atomic.Bool  // it has stopped to answer, and gets no tasks until it does again
+	probing       atomic.Bool
+}
+
+func (r *Remote) healthOf(w member.Worker) *health {
+	if r == nil {
+		return &health{}
+	}
+	r.mu.Lock()
+	h := r.healths[[2]string{w.Name, w.Address}]
+	if h == nil {
+		h = &health{name: w.Name, address: w.Address}
+		r.healths[[2]string{w.Name, w.Address}] = h
+	}
+	r.mu.Unlock()
+	r.probe(h)
+	return h
+}
+
+// forgetOthers drops the health of workers that are not alive, once there are many of them.
+func (r *Remote) forgetOthers(alive []member.Worker) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.healths) <= 2*len(alive)+16 {
+		return
+	}
+	kept := map[[2]string]*health{}
+	for _, w := range alive {
+		if h := r.healths[[2]string{w.Name, w.Address}]; h != nil {
+			kept[[2]string{w.Name, w.Address}] = h
+		}
+	}
+	r.healths = kept
+}
+
+// fellSilent records that a worker has stopped to answer.
+func (r *Remote) fellSilent(h *health) {
+	if h.silent.CompareAndSwap(false, true) {
+		r.Report(h.name, "it does not answer at "+h.address+", so its tasks run elsewhere")
+	}
+}
+
+// answered records a sign of life of a worker.
+func (r *Remote) answered(h *health) {
+	if h.silent.Load() && h.silent.CompareAndSwap(true, false) {
+		r.Report(h.name, "")
+	}
+}
+
+// probeTime is how long a silent worker has to answer one probe.
+const probeTime = 2 * time.Second
+
+// probe asks a silent worker in the background whether it is back.
+func (r *Remote) probe(h *health) {
+	if !h.silent.Load() || !h.probing.CompareAndSwap(false, true) {
+		return
+	}
+	go func() {
+		defer h.probing.Store(false)
+		ctx, cancel := context.WithTimeout(context.Background(), probeTime)
+		defer cancel()
+		if _, err := r.info(ctx, h.address); err == nil {
+			r.answered(h)
+		}
+	}()
+}
+
+func (r *Remote) info(ctx context.Context, address string) (*winnowpb.InfoReply, error) {
+	c, err := r.client(address)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	stream, err := winnowpb.NewWorkerServiceClient(conn).Run(ctx, t)
-	if err != nil {
-		return nil, lost(ctx, w, err)
-	}
-	var batches int64
-	for {
-		reply, err := stream.Recv()
-		if err != nil {
-			return nil, lost(ctx, w, err)
-		}
-		switch {
-		case reply.GetBatch() != nil:
-			batches++
-			rec, err := wire.Decode(reply.GetBatch())
-			if err != nil {
-				return nil, err
-			}
-			err = emit(reply.GetBatch().Partition, rec)
-			rec.Release()
-			if err != nil {
-				return nil, err
-			}
-		case reply.GetDone() != nil:
-			d := reply.GetDone()
-			if d.Fault == nil && d.Batches != batches {
-				return nil, diag.Errorf(diag.Lost, "worker %s sent %d batches and %d came", w.Name, d.Batches, batches)
-			}
-			return d.Stats, wire.Error(d.Fault)
-		}
-	}
+	return c.Info(ctx, &winnowpb.InfoRequest{})
 }
 
 // MemoryUsed returns how many bytes queries hold on the node whose RPC service is at address. ok is false if it does not tell, as one of an earlier
 // version.
-func (r Remote) MemoryUsed(ctx context.Context, address string) (bytes int64, ok bool) {
-	conn, err := r.Peers.Conn(address)
-	if err != nil {
-		return 0, false
-	}
-	info, err := winnowpb.NewWorkerServiceClient(conn).Info(ctx, &winnowpb.InfoRequest{})
+func (r *Remote) MemoryUsed(ctx context.Context, address string) (bytes int64, ok bool) {
+	info, err := r.info(ctx, address)
 	return info.GetMemoryUsed(), err == nil && info.MemoryUsed != nil
-}
-
-// lost returns an error of kind Lost if err means that the worker is gone, and not that the task was cancelled or the request was refused.
-func lost(ctx context.Context, w member.Worker, err error) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if errors.Is(err, io.EOF) {
-		return diag.Errorf(diag.Lost, "worker %s ended a task without an answer", w.Name)
-	}
-	switch status.Code(err) {
-	case codes.Unimplemented, codes.InvalidArgument, codes.ResourceExhausted:
-		return diag.Errorf(diag.Protocol, "worker %s: %w", w.Name, err)
-	}
-	return diag.Errorf(diag.Lost, "worker %s: %w", w.Name, err)
 }

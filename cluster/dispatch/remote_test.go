@@ -56,7 +56,7 @@ func TestMemoryUsed(t *testing.T) {
 		{"earlier version", serve(earlier{}), 0, false},
 		{"lost", lost.Addr().String(), 0, false},
 	} {
-		got, ok := dispatch.Remote{Peers: peers}.MemoryUsed(t.Context(), test.address)
+		got, ok := dispatch.NewRemote("", peers).MemoryUsed(t.Context(), test.address)
 		if got != test.want || ok != test.ok {
 			t.Errorf("%s: %d, %v; want %d, %v", test.name, got, ok, test.want, test.ok)
 		}

@@ -1,7 +1,9 @@
 package dispatch
 
 import (
+	"github.com/winnowdb/winnow/cluster/exchange"
 	"github.com/winnowdb/winnow/cluster/fragmentcache"
+	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -28,37 +30,59 @@ func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error)
 	batches, stats := it.cached.Get(holds)
 	if stats == nil {
 		it.holds = holds
+		if q.cfg.Remote != nil {
+			it.cacheBytes = it.cached.Most() + encodingBytes*int64(max(1, it.stage.Output.GetPartitions()))
+		}
 		return false, nil
 	}
-	out := q.x.kept.output()
+	out := q.store.NewOutput()
 	for _, b := range batches {
 		if err == nil {
-			err = out.add(b.Partition, b.Rows)
+			err = out.Add(b.Partition, b.Rows)
 		}
 		b.Rows.Release()
 	}
+	stats.Nodes = []*winnowpb.NodeStats{{Node: it.stage.Root.Id, Reused: 1}}
+	if err == nil {
+		err = q.count(it, stats, 0)
+	}
 	if err != nil {
-		out.release()
+		out.Release()
 		return false, err
 	}
-	stats.Nodes = []*winnowpb.NodeStats{{Node: it.stage.Root.Id, Reused: 1}}
-	return true, q.commit(it, out, stats)
+	return true, q.commit(it, q.q.addDone(it), out)
 }
+
+// encodingBytes is about how much larger a batch becomes when it is encoded.
+const encodingBytes = 2 << 10
 
 // keepOutput stores the output of the winning attempt of a task in the fragment cache, if that is worth it. The summaries that the task has
 // returned are stored by now, and may show that more filters hold than before it ran.
-func (it *taskState) keepOutput(out *output, stats *winnowpb.Stats) (err error) {
-	if it.cached == nil || stats == nil || !it.cached.Wants(stats, out.bytes) {
+func (it *taskState) keepOutput(out *exchange.Output, stats *winnowpb.Stats) (err error) {
+	if it.cached == nil || out.Spilled() > 0 { // then memory is short
+		return nil
+	}
+	partitions := out.Partitions()
+	if !it.cached.Wants(stats, out.Bytes()/2-encodingBytes*int64(len(partitions))) { // far too large to be worth decoding
 		return nil
 	}
 	var batches []fragmentcache.Batch
-	for partition, part := range out.parts {
-		for _, b := range part {
-			if b.rec == nil {
-				return nil // it was spilled, so memory is short
+	var bytes int64
+	for _, partition := range partitions {
+		for i := 0; ; i++ {
+			rec, err := out.Record(partition, i)
+			if err != nil {
+				return err
 			}
-			batches = append(batches, fragmentcache.Batch{Partition: partition, Rows: b.rec})
+			if rec == nil {
+				break
+			}
+			defer rec.Release()
+			batches, bytes = append(batches, fragmentcache.Batch{Partition: partition, Rows: rec}), bytes+vec.Size(rec)
 		}
+	}
+	if !it.cached.Wants(stats, bytes) {
+		return nil
 	}
 	holds := it.holds
 	if len(stats.Summaries) > 0 {

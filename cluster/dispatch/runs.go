@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/winnowdb/winnow/cluster/history"
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -17,7 +16,7 @@ import (
 const maxRuns = 1000
 
 // begin records an attempt and returns its index for end.
-func (q *Query) begin(w member.Worker, a *attempt) int {
+func (q *Query) begin(a *attempt) int {
 	now := q.cfg.Machine.Now()
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -25,13 +24,14 @@ func (q *Query) begin(w member.Worker, a *attempt) int {
 		return -1
 	}
 	q.runs = append(q.runs, history.Task{
-		Stage: a.task.stage.Id, Index: a.task.index, Attempt: a.number, Worker: w.Name, State: history.Running, Started: now,
+		Stage: a.Stage, Index: a.Index, Attempt: a.Attempt, Worker: a.taker.Name, State: history.Running, Started: now,
 	})
 	return len(q.runs) - 1
 }
 
-func (q *Query) end(run int, splits []*winnowpb.Split, stats *winnowpb.Stats, err error) {
-	now := q.cfg.Machine.Now()
+// end records how an attempt has ended. stats is nil if its worker was lost.
+func (q *Query) end(a *attempt, stats *winnowpb.Stats, err error) {
+	now, run, splits := q.cfg.Machine.Now(), a.run, a.Splits
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if stats != nil && len(splits) > 0 && len(splits[0].Files) > 0 {

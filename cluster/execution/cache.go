@@ -12,6 +12,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/resultcache"
 	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -63,7 +64,7 @@ func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	}
 	schema := Schema(p.Logical)
 	for i, plain := range rows {
-		rows[i] = dispatch.Relabel(plain, schema)
+		rows[i] = datatype.RelabelRecord(plain, schema)
 		plain.Release()
 	}
 	out := inMemory(schema, rows, withParts(p, dispatch.Progress{Stats: a.Stats()}).Stats)

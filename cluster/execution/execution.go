@@ -37,11 +37,11 @@ type Cluster struct {
 	Machine          *sys.Machine
 	Members          member.Members
 	Runner           dispatch.Runner
-	ExchangeAddress  string        // where other workers fetch the outputs of stages; "" if all workers are in this process
-	MemoryBytes      int64         // of one query in one process; 0: no limit
-	Memory           *op.Budget    // of all queries in this process; nil: no limit
-	AllowTransform   bool          // whether TRANSFORM may be planned; workers hold the list of commands
-	NoWorkers        time.Duration // how long a query waits for a worker; 0: 10 seconds
+	Remote           *dispatch.Remote // reaches the workers in other processes; nil: there are none
+	MemoryBytes      int64            // of one query in one process; 0: no limit
+	Memory           *op.Budget       // of all queries in this process; nil: no limit
+	AllowTransform   bool             // whether TRANSFORM may be planned; workers hold the list of commands
+	NoWorkers        time.Duration    // how long a query waits for a worker; 0: 10 seconds
 	Splits           splits.Config
 	BroadcastBytes   int64            // the largest table that a join sends to all workers; 0: by MemoryBytes
 	BatchRows        int64            // 0: default

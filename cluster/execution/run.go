@@ -113,8 +113,8 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
 	q := dispatch.New(p.Plan, dispatch.Config{
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
-		ExchangeAddress: s.executor.ExchangeAddress, BatchRows: s.executor.BatchRows, Splits: s.Splits(), Listed: listed,
-		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner,
+		BatchRows: s.executor.BatchRows, Splits: s.Splits(), Listed: listed,
+		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
 		NoWorkers: s.executor.NoWorkers, MaxAttempts: uint32(min(settings.Attempts.Get(s.Session.Settings), math.MaxUint32)),
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read:  s.Tracked.CountRead,

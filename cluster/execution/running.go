@@ -11,6 +11,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/connectors/stores/listing"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -153,13 +154,13 @@ func (r *runningRows) Next(ctx context.Context) (arrow.Record, error) {
 		rec := r.held[0]
 		r.held = r.held[1:]
 		defer rec.Release()
-		return dispatch.Relabel(rec, r.schema), nil
+		return datatype.RelabelRecord(rec, r.schema), nil
 	}
 	select {
 	case rec, ok := <-r.rows:
 		if ok {
 			defer rec.Release()
-			return dispatch.Relabel(rec, r.schema), nil
+			return datatype.RelabelRecord(rec, r.schema), nil
 		}
 		if err := r.wait(); err != nil {
 			return nil, err

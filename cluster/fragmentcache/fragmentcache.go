@@ -13,6 +13,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/skipping"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -27,6 +28,8 @@ const (
 	smallOutput     = 4 << 10
 	// The outputs of one stage take at most this part of the cache.
 	stagePart = 8
+	// compressionRatio is the assumed ratio of a file that has not been read yet. Logs reach it.
+	compressionRatio = 16
 	// mostOpen is the number of entries that a stage keeps open for reading, and for writing.
 	mostOpen = 16
 )
@@ -114,12 +117,29 @@ func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	if len(stats.Warnings) > 0 && property.OnBadFile.Get(t.source.spec.Properties) != "error" {
 		return false
 	}
-	input := max(stats.BytesDecoded, storedBytes(t.split))
+	return bytes <= t.most(max(stats.BytesDecoded, storedBytes(t.split)))
+}
+
+// Most returns the size of the largest output that is likely to be worth keeping, before the task has run.
+func (t *Task) Most() int64 {
+	s := t.stage
+	s.writing.Lock()
+	room := s.cache.Limit()/stagePart - s.written
+	s.writing.Unlock()
+	input := storedBytes(t.split)
+	if textfile.HasCompressedName(t.split.Files[0].Path) {
+		input *= compressionRatio
+	}
+	return min(t.most(input), room)
+}
+
+// most returns the size of the largest output that is kept of a task that has read that many bytes of text.
+func (t *Task) most(input int64) int64 {
 	most := min(input/outputPart, largestOutput, t.stage.cache.Limit()/stagePart)
 	if scan.IsPlainLocal(t.split.Files[0]) && !t.split.Caching.GetAgain() {
 		most = min(most, max(input/firstOutputPart, smallOutput))
 	}
-	return bytes <= most
+	return most
 }
 
 func storedBytes(split *winnowpb.Split) (n int64) {

@@ -88,9 +88,10 @@ type Engine struct {
 
 // Cluster describes the other nodes of an engine, and the users of its server. The zero value is an engine of its own.
 type Cluster struct {
-	Members  member.Members
-	Runner   func(dispatch.InProcess) dispatch.Runner
-	Exchange string // address at which other nodes fetch the outputs of stages
+	Members member.Members
+	Remote  *dispatch.Remote // reaches the members that are not this process
+	// Runner, if it is set, returns what runs the tasks in this process. Tests use it to change their environment.
+	Runner func(dispatch.InProcess) dispatch.Runner
 
 	Running, Queued int           // most statements that run, and that wait; 0: the coordinator's defaults
 	RunTime         time.Duration // the default limit of a statement's run time; 0: none
@@ -178,7 +179,10 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		cfg.ResultCacheBytes = -1
 	}
 	if cl.Members != nil {
-		cfg.Members, cfg.Runner, cfg.ExchangeAddress = cl.Members, cl.Runner(here), cl.Exchange
+		cfg.Members, cfg.Remote = cl.Members, cl.Remote
+	}
+	if cl.Runner != nil {
+		cfg.Runner = cl.Runner(here)
 	}
 	senders, err := scheduler.SendersFromEnv(m.Dial)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/cluster/member"
@@ -48,7 +47,6 @@ func TestRulesOff(t *testing.T) {
 	}
 	two := enginetest.ConnectTo(t, enginetest.Open(t, enginetest.Config(dir), instance.Cluster{
 		Members: member.Fixed{{Name: "a", Slots: 1}, {Name: "b", Slots: 1}},
-		Runner:  func(here dispatch.InProcess) dispatch.Runner { return here },
 	}))
 	for i, sql := range queries {
 		if got := enginetest.SortedRows(t, two, sql); got != want[i] {

@@ -39,8 +39,9 @@ type GossipConfig struct {
 	Slots     int
 	Memory    int64 // bytes that queries may hold on this node
 	Version   string
-	// Protocol is the version of the RPC between nodes: a node of another one is refused when it joins, and gets no tasks.
-	Protocol int
+	// Protocol is the version of the RPC between nodes. A node gets no tasks unless Compatible accepts both versions; nil accepts equal ones.
+	Protocol   int
+	Compatible func(a, b int) bool
 	// Keys returns the keys that encrypt gossip. The first one is used for sending. It is called again every few seconds. nil: gossip is not
 	// encrypted.
 	Keys func() [][]byte
@@ -62,7 +63,8 @@ type Node struct {
 	Protocol int    `json:"p"`
 	Draining bool   `json:"d,omitempty"` // it takes no more tasks, or none yet
 	Born     int64  `json:"b,omitempty"` // Unix milliseconds of its start: the later of two of one name counts
-	// Trouble says why this node gives the other node no tasks or, for this node itself, why no worker can run tasks. It is not gossiped.
+	// Trouble says why this node gives the other node no tasks or, for this node itself, why no worker can run tasks. In the result of Status it
+	// may also be what queries have reported of a worker. It is not gossiped.
 	Trouble string `json:"trouble,omitempty"`
 }
 
@@ -71,16 +73,17 @@ type Node struct {
 // The name of a node in gossip includes its address. So a node that returns at another address is a new member at once, and need not wait until the
 // old one counts as dead.
 type Gossip struct {
-	list      *memberlist.Memberlist
-	transport memberlist.NodeAwareTransport
-	at        netip.AddrPort // where others reach this node
-	loopback  bool           // this node is on loopback, and so must be all others
-	peers     []string       // as --join has them; names are looked up anew each time
-	log       *slog.Logger
-	now       func() time.Time
-	stop      context.CancelFunc
-	stopped   sync.WaitGroup
-	differs   chan netip.AddrPort // a member that sees another cluster than this node
+	list       *memberlist.Memberlist
+	transport  memberlist.NodeAwareTransport
+	at         netip.AddrPort // where others reach this node
+	loopback   bool           // this node is on loopback, and so must be all others
+	peers      []string       // as --join has them; names are looked up anew each time
+	log        *slog.Logger
+	now        func() time.Time
+	compatible func(a, b int) bool
+	stop       context.CancelFunc
+	stopped    sync.WaitGroup
+	differs    chan netip.AddrPort // a member that sees another cluster than this node
 
 	mu         sync.Mutex // never held while memberlist is called: it calls back
 	self       Node
@@ -88,7 +91,8 @@ type Gossip struct {
 	changed    chan struct{}
 	clocks     map[string]time.Duration // how far this node's clock is ahead of others', if it is much
 	search     search
-	lastWorker *entry // that was lost or has left
+	reports    map[string]report // by the names of workers
+	lastWorker *entry            // that was lost or has left
 	lastSeen   time.Time
 
 	secret   bool          // gossip is encrypted: a member counts once it has proved that it has the key
@@ -118,13 +122,16 @@ func Join(cfg GossipConfig) (*Gossip, error) {
 			Name: cfg.Name, Role: cfg.Role, RPC: cfg.RPC, Flight: cfg.Flight, Slots: cfg.Slots, Memory: cfg.Memory, Version: cfg.Version, Protocol: cfg.Protocol,
 			Draining: true,
 		},
-		at: cfg.Advertise, peers: cfg.Join, log: cfg.Log, now: cfg.Now, differs: make(chan netip.AddrPort, 1),
+		at: cfg.Advertise, peers: cfg.Join, log: cfg.Log, now: cfg.Now, compatible: cfg.Compatible, reports: map[string]report{}, differs: make(chan netip.AddrPort, 1),
 		secret: cfg.Keys != nil, unproved: make(chan struct{}, 1),
 		members: map[string]*entry{}, changed: make(chan struct{}), clocks: map[string]time.Duration{},
 		search: search{knownAs: map[netip.AddrPort]time.Time{}, failed: map[string]error{}},
 	}
 	if g.now == nil {
 		g.now = time.Now
+	}
+	if g.compatible == nil {
+		g.compatible = func(a, b int) bool { return a == b }
 	}
 	g.self.Born = g.now().UnixMilli()
 	port := uint16(opened.GetAutoBindPort())
@@ -289,7 +296,7 @@ func (g *Gossip) setDraining(draining bool) {
 
 // Status returns all nodes, and says for each whether it can run tasks.
 func (g *Gossip) Status() []Node {
-	nodes := g.Nodes()
+	nodes := g.withReports(g.Nodes())
 	if g.self.Role == RoleWorker || slices.ContainsFunc(g.Workers(), func(w Worker) bool { return !w.Draining }) {
 		return nodes
 	}

@@ -1,15 +1,15 @@
 package member
 
 import (
-	"errors"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/memberlist"
-
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 func config(name string, protocol int, join ...string) GossipConfig {
@@ -19,30 +19,52 @@ func config(name string, protocol int, join ...string) GossipConfig {
 	}
 }
 
-// TestOtherProtocol: a node of another protocol is refused when it joins, with both versions named; one that came
-// in all the same gets no tasks.
+// TestOtherProtocol: nodes of any protocol may join. Only compatible ones get tasks, and the status of the others names both versions.
 func TestOtherProtocol(t *testing.T) {
-	a, err := Join(config("a", 2))
+	cfg := config("a", 2)
+	cfg.Compatible = func(a, b int) bool { return a-b <= 1 && b-a <= 1 }
+	a, err := Join(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer a.Leave()
-	b, err := Join(config("b", 3, a.Address()))
-	if err == nil {
-		b.Leave()
-		t.Fatal("a node of protocol 3 joined one of protocol 2")
+	b, err := Join(config("b", 4, a.Address()))
+	if err != nil {
+		t.Fatal(err)
 	}
-	var d *diag.Error
-	if !errors.As(err, &d) || d.Kind != diag.Conflict || !strings.Contains(d.Msg, "va, protocol 2") || !strings.Contains(d.Msg, "vb, protocol 3") {
-		t.Errorf("refused with %v", err)
+	defer b.Leave()
+	if nodes := b.Status(); len(nodes) != 2 || !strings.Contains(nodes[0].Trouble, "va, protocol 2") || !strings.Contains(nodes[0].Trouble, "vb, protocol 4") {
+		t.Errorf("the status is %+v", nodes)
 	}
 	a.NotifyUpdate(&memberlist.Node{Name: "old", Meta: []byte(`{"r":"worker","a":"127.0.0.1:2","s":1,"v":"v0","p":1}`)})
+	var names []string
 	for _, w := range a.Workers() {
-		if w.Name == "old" {
-			t.Error("a worker of another protocol is among those that get tasks")
-		}
+		names = append(names, w.Name)
 	}
-	if len(a.Nodes()) < 2 || len(a.Workers()) != 1 {
-		t.Errorf("%d nodes, workers %v", len(a.Nodes()), a.Workers())
+	if !slices.Equal(names, []string{"a", "old"}) {
+		t.Errorf("the workers are %v", names)
+	}
+}
+
+// TestReports: what queries report of a worker shows in its status for a while, and does not keep tasks from it.
+func TestReports(t *testing.T) {
+	var later atomic.Int64
+	cfg := config("a", 1)
+	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(later.Load())) }
+	g, err := Join(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer g.Leave()
+	for _, step := range []struct {
+		report string
+		wait   time.Duration
+		want   string
+	}{{"silent", 0, "silent"}, {"", 0, ""}, {"full", reportShown / 2, "full"}, {"full", reportShown + time.Second, ""}} {
+		g.Report("a", step.report)
+		later.Add(int64(step.wait))
+		if got := g.Status()[0].Trouble; got != step.want || len(g.Workers()) != 1 {
+			t.Errorf("%+v: the trouble is %q, with %d workers", step, got, len(g.Workers()))
+		}
 	}
 }

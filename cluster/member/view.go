@@ -95,7 +95,8 @@ func clockText(other string, off time.Duration) string {
 	return fmt.Sprintf("the clock of this machine is %s ahead of that of node %q", off, other)
 }
 
-// fits refuses this node if the cluster that it has joined cannot have it.
+// fits refuses this node if the cluster that it has joined cannot have it. Nodes of any version may join, or a cluster could not be upgraded
+// node by node.
 func (g *Gossip) fits() error {
 	g.mu.Lock()
 	var clocks error
@@ -116,9 +117,6 @@ func (g *Gossip) fits() error {
 	}
 	for _, m := range others {
 		switch {
-		case m.Protocol != g.self.Protocol:
-			return diag.Errorf(diag.Conflict, "node %q at %s is winnow %s, protocol %d, and this one is winnow %s, protocol %d",
-				m.Name, m.at, m.Version, m.Protocol, g.self.Version, g.self.Protocol).WithHint("run the same version on all nodes")
 		case m.at.Addr().IsLoopback() != g.at.Addr().IsLoopback():
 			return diag.Errorf(diag.Config, "node %q listens on %s and this one on %s: one of them is for its own machine only", m.Name, m.at, g.at).
 				WithHint("start the node that is on loopback with --gossip 0.0.0.0:7946 --rpc 0.0.0.0:7947")
@@ -139,8 +137,8 @@ func (g *Gossip) reachable(m *entry) error {
 
 // trouble returns the reason why this node gives m no tasks, or "".
 func (g *Gossip) trouble(m *entry) string {
-	if m.Protocol != g.self.Protocol {
-		return fmt.Sprintf("it is winnow %s, protocol %d, and this node is winnow %s, protocol %d: run one version on all nodes",
+	if !g.compatible(m.Protocol, g.self.Protocol) {
+		return fmt.Sprintf("it is winnow %s, protocol %d, and this node is winnow %s, protocol %d: these cannot work together, so upgrade the older one",
 			m.Version, m.Protocol, g.self.Version, g.self.Protocol)
 	}
 	if err := g.reachable(m); err != nil && m.Role != RoleCoordinator {

@@ -129,7 +129,7 @@ func (n *Node) start() error {
 	if text := n.cfg.Engine.TooMuch(); text != "" {
 		n.log.Warn(text)
 	}
-	options := append(wire.Guard(), grpc.MaxRecvMsgSize(wire.MaxMessage), grpc.MaxSendMsgSize(wire.MaxMessage), wire.Pings())
+	options := append(wire.Guard(), grpc.MaxRecvMsgSize(wire.MaxMessage), grpc.MaxSendMsgSize(wire.MaxMessage), wire.Pings(), wire.Watching())
 	key, err := n.cfg.Security.key()
 	if err != nil {
 		return err
@@ -151,7 +151,8 @@ func (n *Node) start() error {
 	}
 	n.gossip, err = member.Join(member.GossipConfig{
 		Name: n.addresses.Name, Bind: n.listeners.gossip, Advertise: at.gossip, Join: n.cfg.Join, Role: n.cfg.Role, RPC: n.addresses.RPC,
-		Flight: n.addresses.Flight, Slots: n.cfg.Engine.TaskSlots(), Memory: instance.QueriesMemory(), Version: n.cfg.Version, Protocol: worker.Protocol, Keys: gossipKeys, Log: n.log,
+		Flight: n.addresses.Flight, Slots: n.cfg.Engine.TaskSlots(), Memory: instance.QueriesMemory(), Version: n.cfg.Version,
+		Protocol: worker.Protocol, Compatible: worker.Compatible, Keys: gossipKeys, Log: n.log,
 	})
 	if err != nil {
 		return err

@@ -21,10 +21,11 @@ import (
 // openEngine sets up authentication, authorization and the audit log, and opens the engine with them.
 func (n *Node) openEngine() (err error) {
 	sec := n.cfg.Security
+	remote := dispatch.NewRemote(n.addresses.RPC, n.peers)
+	remote.Report = n.gossip.Report
 	cl := instance.Cluster{
-		Members:  ownMembers{n.gossip, n},
-		Runner:   func(here dispatch.InProcess) dispatch.Runner { return dispatch.Remote{Here: here, Peers: n.peers} },
-		Exchange: n.addresses.RPC, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
+		Members: ownMembers{n.gossip, n},
+		Remote:  remote, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
 		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
 	}
 	if cl.Quota, err = sec.quota(); err != nil {
@@ -78,13 +79,14 @@ func (n *Node) startServices() (err error) {
 		slots = 0
 	}
 	n.worker = worker.NewServer(n.engine.Base, n.addresses.Name, n.cfg.Version, slots, n.peers)
-	winnowpb.RegisterWorkerServiceServer(n.rpc, n.worker)
-	winnowpb.RegisterWorkerServiceServer(n.localRPC, n.worker)
+	n.worker.Log = n.log
+	for _, server := range []*grpc.Server{n.rpc, n.localRPC} {
+		winnowpb.RegisterWorkerServiceServer(server, n.worker)
+		winnowpb.RegisterExchangeServiceServer(server, n.peers.Exchange)
+	}
 	if n.cfg.Role == member.RoleWorker {
 		return nil
 	}
-	winnowpb.RegisterExchangeServiceServer(n.rpc, dispatch.ExchangeServer{Running: n.engine.Coord.Tracker.Query})
-	winnowpb.RegisterExchangeServiceServer(n.localRPC, dispatch.ExchangeServer{Running: n.engine.Coord.Tracker.Query})
 	var options []grpc.ServerOption
 	if n.tls != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(n.tls)))

@@ -113,17 +113,14 @@ func (r Reader) nodesTable(ctx context.Context) *logical.Values {
 func (r Reader) memoryUsed(ctx context.Context, nodes []member.Node) []any {
 	ctx, cancel := context.WithTimeout(ctx, memoryTimeout)
 	defer cancel()
-	remote, _ := r.Runner.(interface {
-		MemoryUsed(ctx context.Context, address string) (bytes int64, ok bool)
-	})
 	out := make([]any, len(nodes))
 	var calls sync.WaitGroup
 	for i, n := range nodes {
 		if n.RPC == "" && r.Memory != nil { // it is this process
 			out[i] = r.Memory.Used()
-		} else if n.RPC != "" && remote != nil {
+		} else if n.RPC != "" && r.Remote != nil {
 			calls.Go(func() {
-				if used, ok := remote.MemoryUsed(ctx, n.RPC); ok {
+				if used, ok := r.Remote.MemoryUsed(ctx, n.RPC); ok {
 					out[i] = used
 				}
 			})

@@ -54,8 +54,8 @@ type Reader struct {
 	Schedules scheduleddl.Store         // nil: there are no scheduled queries
 	Machine   *sys.Machine
 	Members   member.Members
-	Runner    dispatch.Runner
-	Memory    *op.Budget // of the queries in this process; nil: no limit
+	Remote    *dispatch.Remote // nil: there are no other nodes
+	Memory    *op.Budget       // of the queries in this process; nil: no limit
 }
 
 // Table returns the rows of a table that winnow makes itself; nil if there is no such table. env is the environment of the calling binder.

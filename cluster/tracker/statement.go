@@ -123,15 +123,12 @@ func (s *Statement) ReleaseSnapshot() (held bool) {
 	return release != nil
 }
 
-// planMark separates the ID of a statement from the number of its plan.
-const planMark = "."
-
 // NextPlanID returns an ID for the next plan of s. Workers use it to distinguish the data of different plans.
 func (s *Statement) NextPlanID() string {
 	s.tracker.mu.Lock()
 	defer s.tracker.mu.Unlock()
 	s.plans++
-	return fmt.Sprint(s.ID, planMark, s.plans)
+	return fmt.Sprintf("%s.%d", s.ID, s.plans)
 }
 
 // SetPlan makes s report the progress of p.

@@ -6,13 +6,11 @@ package tracker
 
 import (
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/admission"
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
@@ -109,17 +107,6 @@ func (t *Tracker) Kill(id, message string) error {
 }
 
 func notRunning(id string) error { return diag.Errorf(diag.Unknown, "no query %q is running", id) }
-
-// Query returns the query that runs the plan with this ID, or nil.
-func (t *Tracker) Query(planID string) *dispatch.Query {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	id, _, _ := strings.Cut(planID, planMark)
-	if s := t.running[id]; s != nil && s.plan != nil && s.plan.Query.ID() == planID {
-		return s.plan.Query
-	}
-	return nil
-}
 
 // Current returns the ID of the statement that a session runs, and the part of its progress that the user may see. The ID is "" if there is none.
 func (t *Tracker) Current(session *sessions.Session) (id string, p Progress) {

@@ -1,5 +1,5 @@
 // Package worker runs tasks: in the same process for the coordinator, and as a gRPC service for coordinators on other nodes. It uses neither
-// planner nor catalog: the message of a task has all that it needs.
+// planner nor catalog: the coordinator's messages have all that a task needs.
 //
 // Read Run first.
 package worker
@@ -14,6 +14,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"github.com/winnowdb/winnow/cluster/exchange"
 	"github.com/winnowdb/winnow/exec"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
@@ -129,6 +130,9 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	env.Task, env.Inputs, env.Shared, env.Budget = task, inputs, shared, budget
 	env.Counters = op.NewCounters()
 	env.Slot = base.Slots.Slot(task.Session.User, task.QueryId)
+	if in, ok := inputs.(*exchange.Inputs); ok {
+		in.Slot = env.Slot
+	}
 	if task.BatchRows > 0 {
 		env.BatchRows = int(task.BatchRows)
 	}
@@ -149,6 +153,15 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 		Warn: func(text string) { env.Counters.Add(&winnowpb.Stats{Warnings: []string{text}}) },
 	}
 	return &env, nil
+}
+
+// NewTask returns the task of an attempt. common has the fields that all tasks of the query share.
+func NewTask(common *winnowpb.Task, stage *winnowpb.Stage, a *winnowpb.Assignment) *winnowpb.Task {
+	return &winnowpb.Task{
+		QueryId: common.QueryId, Session: common.Session, MemoryBytes: common.MemoryBytes, BatchRows: common.BatchRows,
+		AllowTransform: common.AllowTransform, Stage: stage, Index: a.Index, Attempt: a.Attempt, Splits: a.Splits,
+		AttemptId: fmt.Sprintf("%s-%d-%d-%d", common.QueryId, stage.Id, a.Index, a.Attempt),
+	}
 }
 
 // Name identifies a task in messages and logs.

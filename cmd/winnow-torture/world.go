@@ -152,6 +152,7 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 		},
 	}
 	var exchange net.Listener
+	var peers *worker.Peers
 	if s.workers > 0 {
 		if exchange, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 			return nil, err
@@ -160,7 +161,8 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 			return nil, err
 		}
 		w.exchange = exchange.Addr().String()
-		cfg.Runner, cfg.ExchangeAddress = dispatch.Remote{Here: here, Peers: w.newPeers(m)}, w.exchange
+		peers = w.newPeers(m)
+		cfg.Remote = dispatch.NewRemote(w.exchange, peers)
 	}
 	if s.configure != nil {
 		s.configure(&cfg)
@@ -168,7 +170,7 @@ func newWorld(out *fence, dir string, s settings) (*world, error) {
 	w.coord, w.set = coord.New(cfg), set
 	if exchange != nil {
 		rpc := s.rpc()
-		winnowpb.RegisterExchangeServiceServer(rpc, dispatch.ExchangeServer{Running: w.coord.Tracker.Query})
+		winnowpb.RegisterExchangeServiceServer(rpc, peers.Exchange)
 		w.serve(rpc, exchange)
 	}
 	w.conn = w.coord.Connect("torture")
@@ -186,7 +188,9 @@ func (w *world) start(s settings) (member.Fixed, error) {
 		m := w.machine(s, i+1)
 		n := &node{Listener: l, server: s.rpc()}
 		name := fmt.Sprintf("w%d", i+1)
-		winnowpb.RegisterWorkerServiceServer(n.server, worker.NewServer(w.base(s, m, s.set(m)), name, "torture", 1, w.newPeers(m)))
+		peers := w.newPeers(m)
+		winnowpb.RegisterWorkerServiceServer(n.server, worker.NewServer(w.base(s, m, s.set(m)), name, "torture", 1, peers))
+		winnowpb.RegisterExchangeServiceServer(n.server, peers.Exchange)
 		w.serve(n.server, n)
 		w.workers = append(w.workers, n)
 		members = append(members, member.Worker{Name: name, Address: l.Addr().String(), Slots: 1})

@@ -109,3 +109,18 @@ func Nulls(mem memory.Allocator, t arrow.DataType, n int) arrow.Array {
 	}
 	return Finish(b, t)
 }
+
+// RelabelRecord returns rec with the types of schema, which have the same representation. If schema is nil, the types stay. The caller releases the
+// result.
+func RelabelRecord(rec arrow.Record, schema *arrow.Schema) arrow.Record {
+	if schema == nil || rec.Schema().Equal(schema) {
+		rec.Retain()
+		return rec
+	}
+	cols := make([]arrow.Array, rec.NumCols())
+	for i := range cols {
+		cols[i] = Relabel(rec.Column(i), schema.Field(i).Type)
+		defer cols[i].Release()
+	}
+	return array.NewRecord(schema, cols, rec.NumRows())
+}

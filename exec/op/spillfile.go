@@ -6,25 +6,13 @@ import (
 	"io"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/datatype"
-	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
-
-// relabel changes the types of rec to those of schema, which must have the same representation.
-func relabel(rec arrow.Record, schema *arrow.Schema) arrow.Record {
-	cols := make([]arrow.Array, rec.NumCols())
-	for i := range cols {
-		cols[i] = datatype.Relabel(rec.Column(i), schema.Field(i).Type)
-	}
-	defer vec.ReleaseAll(cols)
-	return array.NewRecord(schema, cols, rec.NumRows())
-}
 
 // SpillFile holds batches on disk. It is written once and then read as an operator.
 type SpillFile struct {
@@ -64,9 +52,16 @@ func (c *counting) Write(b []byte) (int, error) {
 
 // SpillError returns the user's error for err, which came up while a spill file was written or read.
 func SpillError(err error) error {
-	return diag.Errorf(diag.Limit, "rows do not fit in memory, and spilling them failed: %w", err).
+	return diag.Errorf(diag.Limit, "rows do not fit in memory, and spilling them failed: %w", spillFailure{err}).
 		WithHint("free space in the spill folder (--spill-dir), or " + MoreMemory)
 }
+
+type spillFailure struct{ error }
+
+func (f spillFailure) Unwrap() error { return f.error }
+
+// IsSpillError reports whether err was made by SpillError in this process. The task may succeed on a machine with another disk.
+func IsSpillError(err error) bool { return errors.As(err, new(spillFailure)) }
 
 // Write appends rec. The caller still owns rec.
 func (r *SpillFile) Write(rec arrow.Record) error {
@@ -74,7 +69,7 @@ func (r *SpillFile) Write(rec arrow.Record) error {
 	if err := r.env.Machine.Fault("spill.write"); err != nil {
 		return SpillError(err)
 	}
-	plain := relabel(rec, datatype.PlainSchema(r.schema))
+	plain := datatype.RelabelRecord(rec, datatype.PlainSchema(r.schema))
 	defer plain.Release()
 	before := r.size
 	if err := r.writer.Write(plain); err != nil {
@@ -132,7 +127,7 @@ func (r *SpillFile) Next(ctx context.Context) (arrow.Record, error) {
 		}
 		return nil, io.EOF
 	}
-	return relabel(r.reader.Record(), r.schema), nil
+	return datatype.RelabelRecord(r.reader.Record(), r.schema), nil
 }
 
 // Close removes the file.

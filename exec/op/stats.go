@@ -12,6 +12,8 @@ import (
 type Counters struct {
 	mu    sync.Mutex
 	stats *winnowpb.Stats
+	// openBytes and openRows have been read from a file whose statistics have not been added yet.
+	openBytes, openRows int64
 }
 
 // NewCounters returns counters at zero.
@@ -23,6 +25,23 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	defer c.mu.Unlock()
 	MergeStats(c.stats, s)
 	c.stats.Summaries = append(c.stats.Summaries, s.Summaries...)
+	if s.BytesRead > 0 || s.RowsRead > 0 {
+		c.openBytes, c.openRows = 0, 0
+	}
+}
+
+// Reading says how much has been read from the file that is open. It counts only for Progress, until bytes or rows are added.
+func (c *Counters) Reading(bytes, rows int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.openBytes, c.openRows = bytes, rows
+}
+
+// Progress returns the stored bytes and the rows that have been read so far.
+func (c *Counters) Progress() (bytes, rows int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stats.BytesRead + c.openBytes, c.stats.RowsRead + c.openRows
 }
 
 // Snapshot returns a copy of the statistics.

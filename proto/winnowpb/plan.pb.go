@@ -2218,21 +2218,19 @@ func (x *FileRange) GetTime() *TimeRange {
 
 // Task is one run of a stage.
 type Task struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	QueryId         string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
-	Stage           *Stage                 `protobuf:"bytes,2,opt,name=stage,proto3" json:"stage,omitempty"`
-	Index           uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // which task of the stage; with HASH inputs also the partition that it reads
-	Attempt         uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Splits          []*Split               `protobuf:"bytes,5,rep,name=splits,proto3" json:"splits,omitempty"`
-	Session         *Session               `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"`
-	MemoryBytes     int64                  `protobuf:"varint,7,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
-	ExchangeAddress string                 `protobuf:"bytes,8,opt,name=exchange_address,json=exchangeAddress,proto3" json:"exchange_address,omitempty"` // where Exchange nodes fetch rows; "" is the same process
-	BatchRows       int64                  `protobuf:"varint,9,opt,name=batch_rows,json=batchRows,proto3" json:"batch_rows,omitempty"`                  // 0: default
-	AllowTransform  bool                   `protobuf:"varint,10,opt,name=allow_transform,json=allowTransform,proto3" json:"allow_transform,omitempty"`
-	AttemptId       string                 `protobuf:"bytes,11,opt,name=attempt_id,json=attemptId,proto3" json:"attempt_id,omitempty"`                                                                                // unique; part of the names of files that Write writes
-	InputTasks      map[uint32]uint32      `protobuf:"bytes,12,rep,name=input_tasks,json=inputTasks,proto3" json:"input_tasks,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // number of tasks of each stage that this one reads
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	QueryId        string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
+	Stage          *Stage                 `protobuf:"bytes,2,opt,name=stage,proto3" json:"stage,omitempty"`
+	Index          uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // which task of the stage; with HASH inputs also the partition that it reads
+	Attempt        uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Splits         []*Split               `protobuf:"bytes,5,rep,name=splits,proto3" json:"splits,omitempty"`
+	Session        *Session               `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"`
+	MemoryBytes    int64                  `protobuf:"varint,7,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	BatchRows      int64                  `protobuf:"varint,9,opt,name=batch_rows,json=batchRows,proto3" json:"batch_rows,omitempty"` // 0: default
+	AllowTransform bool                   `protobuf:"varint,10,opt,name=allow_transform,json=allowTransform,proto3" json:"allow_transform,omitempty"`
+	AttemptId      string                 `protobuf:"bytes,11,opt,name=attempt_id,json=attemptId,proto3" json:"attempt_id,omitempty"` // unique; part of the names of files that Write writes
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -2314,13 +2312,6 @@ func (x *Task) GetMemoryBytes() int64 {
 	return 0
 }
 
-func (x *Task) GetExchangeAddress() string {
-	if x != nil {
-		return x.ExchangeAddress
-	}
-	return ""
-}
-
 func (x *Task) GetBatchRows() int64 {
 	if x != nil {
 		return x.BatchRows
@@ -2340,13 +2331,6 @@ func (x *Task) GetAttemptId() string {
 		return x.AttemptId
 	}
 	return ""
-}
-
-func (x *Task) GetInputTasks() map[uint32]uint32 {
-	if x != nil {
-		return x.InputTasks
-	}
-	return nil
 }
 
 // Node is an operator with its inputs.
@@ -5066,7 +5050,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5078,7 +5062,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5118,7 +5102,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5130,7 +5114,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[59]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5311,7 +5295,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x04pack\x18\t \x01(\x06R\x04pack\x12\x1c\n" +
 	"\tsummarize\x18\n" +
 	" \x01(\bR\tsummarize\x12(\n" +
-	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\"\x87\x04\n" +
+	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\"\xe7\x02\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12&\n" +
 	"\x05stage\x18\x02 \x01(\v2\x10.winnow.v1.StageR\x05stage\x12\x14\n" +
@@ -5319,19 +5303,13 @@ const file_plan_proto_rawDesc = "" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12(\n" +
 	"\x06splits\x18\x05 \x03(\v2\x10.winnow.v1.SplitR\x06splits\x12,\n" +
 	"\asession\x18\x06 \x01(\v2\x12.winnow.v1.SessionR\asession\x12!\n" +
-	"\fmemory_bytes\x18\a \x01(\x03R\vmemoryBytes\x12)\n" +
-	"\x10exchange_address\x18\b \x01(\tR\x0fexchangeAddress\x12\x1d\n" +
+	"\fmemory_bytes\x18\a \x01(\x03R\vmemoryBytes\x12\x1d\n" +
 	"\n" +
 	"batch_rows\x18\t \x01(\x03R\tbatchRows\x12'\n" +
 	"\x0fallow_transform\x18\n" +
 	" \x01(\bR\x0eallowTransform\x12\x1d\n" +
 	"\n" +
-	"attempt_id\x18\v \x01(\tR\tattemptId\x12@\n" +
-	"\vinput_tasks\x18\f \x03(\v2\x1f.winnow.v1.Task.InputTasksEntryR\n" +
-	"inputTasks\x1a=\n" +
-	"\x0fInputTasksEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x8d\b\n" +
+	"attempt_id\x18\v \x01(\tR\tattemptIdJ\x04\b\b\x10\tJ\x04\b\f\x10\r\"\x8d\b\n" +
 	"\x04Node\x12'\n" +
 	"\x06inputs\x18\x01 \x03(\v2\x0f.winnow.v1.NodeR\x06inputs\x12(\n" +
 	"\x06schema\x18\x02 \x03(\v2\x10.winnow.v1.FieldR\x06schema\x12\x0e\n" +
@@ -5662,7 +5640,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
@@ -5728,17 +5706,16 @@ var file_plan_proto_goTypes = []any{
 	(*BadValues)(nil),        // 61: winnow.v1.BadValues
 	(*NodeStats)(nil),        // 62: winnow.v1.NodeStats
 	nil,                      // 63: winnow.v1.Session.SettingsEntry
-	nil,                      // 64: winnow.v1.Task.InputTasksEntry
-	nil,                      // 65: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 66: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 67: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 68: winnow.v1.Frame.Bound
-	nil,                      // 69: winnow.v1.Transform.InFormatEntry
-	nil,                      // 70: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 71: winnow.v1.Write.PropertiesEntry
-	nil,                      // 72: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 73: winnow.v1.Stats.BadTextsEntry
-	nil,                      // 74: winnow.v1.Stats.FilesRuledOutEntry
+	nil,                      // 64: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 65: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 66: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 67: winnow.v1.Frame.Bound
+	nil,                      // 68: winnow.v1.Transform.InFormatEntry
+	nil,                      // 69: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 70: winnow.v1.Write.PropertiesEntry
+	nil,                      // 71: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 72: winnow.v1.Stats.BadTextsEntry
+	nil,                      // 73: winnow.v1.Stats.FilesRuledOutEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -5775,89 +5752,88 @@ var file_plan_proto_depIdxs = []int32{
 	18,  // 31: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
 	26,  // 32: winnow.v1.Task.splits:type_name -> winnow.v1.Split
 	16,  // 33: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	64,  // 34: winnow.v1.Task.input_tasks:type_name -> winnow.v1.Task.InputTasksEntry
-	32,  // 35: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	9,   // 36: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	33,  // 37: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	36,  // 38: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	38,  // 39: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	39,  // 40: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	40,  // 41: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	43,  // 42: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	45,  // 43: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	46,  // 44: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	47,  // 45: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	50,  // 46: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	53,  // 47: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	55,  // 48: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	56,  // 49: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	57,  // 50: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	42,  // 51: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	35,  // 52: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	51,  // 53: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	52,  // 54: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	54,  // 55: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	65,  // 56: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	9,   // 57: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	9,   // 58: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	34,  // 59: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	10,  // 60: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	23,  // 61: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	2,   // 62: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	66,  // 63: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	37,  // 64: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	10,  // 65: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	10,  // 66: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	10,  // 67: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	3,   // 68: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	10,  // 69: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	41,  // 70: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	10,  // 71: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	10,  // 72: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	10,  // 73: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	10,  // 74: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	67,  // 75: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	40,  // 76: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	4,   // 77: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	10,  // 78: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	10,  // 79: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	10,  // 80: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	10,  // 81: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	44,  // 82: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	10,  // 83: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	44,  // 84: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	48,  // 85: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	5,   // 86: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	10,  // 87: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	49,  // 88: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	10,  // 89: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	6,   // 90: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	68,  // 91: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	68,  // 92: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	7,   // 93: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	10,  // 94: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	10,  // 95: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	10,  // 96: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	69,  // 97: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	70,  // 98: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	44,  // 99: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	71,  // 100: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	9,   // 101: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	72,  // 102: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	58,  // 103: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	61,  // 104: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	62,  // 105: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	73,  // 106: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	29,  // 107: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	60,  // 108: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	74,  // 109: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	8,   // 110: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 111: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	112, // [112:112] is the sub-list for method output_type
-	112, // [112:112] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	32,  // 34: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	9,   // 35: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	33,  // 36: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	36,  // 37: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	38,  // 38: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	39,  // 39: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	40,  // 40: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	43,  // 41: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	45,  // 42: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	46,  // 43: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	47,  // 44: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	50,  // 45: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	53,  // 46: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	55,  // 47: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	56,  // 48: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	57,  // 49: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	42,  // 50: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	35,  // 51: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	51,  // 52: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	52,  // 53: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	54,  // 54: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	64,  // 55: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	9,   // 56: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	9,   // 57: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	34,  // 58: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	10,  // 59: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	23,  // 60: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	2,   // 61: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	65,  // 62: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	37,  // 63: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	10,  // 64: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	10,  // 65: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	10,  // 66: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	3,   // 67: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	10,  // 68: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	41,  // 69: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	10,  // 70: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	10,  // 71: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	10,  // 72: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	10,  // 73: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	66,  // 74: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	40,  // 75: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	4,   // 76: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	10,  // 77: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	10,  // 78: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	10,  // 79: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	10,  // 80: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	44,  // 81: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	10,  // 82: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	44,  // 83: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	48,  // 84: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	5,   // 85: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	10,  // 86: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	49,  // 87: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	10,  // 88: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	6,   // 89: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	67,  // 90: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	67,  // 91: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	7,   // 92: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	10,  // 93: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	10,  // 94: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	10,  // 95: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	68,  // 96: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	69,  // 97: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	44,  // 98: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	70,  // 99: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	9,   // 100: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	71,  // 101: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	58,  // 102: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	61,  // 103: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	62,  // 104: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	72,  // 105: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	29,  // 106: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	60,  // 107: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	73,  // 108: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	8,   // 109: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 110: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	111, // [111:111] is the sub-list for method output_type
+	111, // [111:111] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5906,7 +5882,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   66,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,32 +84,32 @@ func (x *Batch) GetRows() int64 {
 	return 0
 }
 
-type RunReply struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Types that are valid to be assigned to Kind:
-	//
-	//	*RunReply_Batch
-	//	*RunReply_Done
-	//	*RunReply_Progress
-	Kind          isRunReply_Kind `protobuf_oneof:"kind"`
+// WorkRequest is a message of the coordinator. The worker handles its fields in this order.
+type WorkRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Opening       *Opening               `protobuf:"bytes,1,opt,name=opening,proto3" json:"opening,omitempty"` // in the first message
+	Stage         *Stage                 `protobuf:"bytes,2,opt,name=stage,proto3" json:"stage,omitempty"`     // before the first task of that stage
+	Inputs        []*Input               `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`   // before the first task that reads them, and again when they have moved
+	Run           *Assignment            `protobuf:"bytes,4,opt,name=run,proto3" json:"run,omitempty"`
+	Cancel        *uint32                `protobuf:"varint,5,opt,name=cancel,proto3,oneof" json:"cancel,omitempty"` // the ID of an attempt that is to be stopped, and whose output is to be dropped
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RunReply) Reset() {
-	*x = RunReply{}
+func (x *WorkRequest) Reset() {
+	*x = WorkRequest{}
 	mi := &file_worker_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RunReply) String() string {
+func (x *WorkRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RunReply) ProtoMessage() {}
+func (*WorkRequest) ProtoMessage() {}
 
-func (x *RunReply) ProtoReflect() protoreflect.Message {
+func (x *WorkRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_worker_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -121,80 +121,406 @@ func (x *RunReply) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RunReply.ProtoReflect.Descriptor instead.
-func (*RunReply) Descriptor() ([]byte, []int) {
+// Deprecated: Use WorkRequest.ProtoReflect.Descriptor instead.
+func (*WorkRequest) Descriptor() ([]byte, []int) {
 	return file_worker_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *RunReply) GetKind() isRunReply_Kind {
+func (x *WorkRequest) GetOpening() *Opening {
 	if x != nil {
-		return x.Kind
+		return x.Opening
 	}
 	return nil
 }
 
-func (x *RunReply) GetBatch() *Batch {
+func (x *WorkRequest) GetStage() *Stage {
 	if x != nil {
-		if x, ok := x.Kind.(*RunReply_Batch); ok {
-			return x.Batch
+		return x.Stage
+	}
+	return nil
+}
+
+func (x *WorkRequest) GetInputs() []*Input {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *WorkRequest) GetRun() *Assignment {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *WorkRequest) GetCancel() uint32 {
+	if x != nil && x.Cancel != nil {
+		return *x.Cancel
+	}
+	return 0
+}
+
+// Opening has what all tasks of a query have in common.
+type Opening struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`      // of the coordinator
+	Task          *Task                  `protobuf:"bytes,2,opt,name=task,proto3" json:"task,omitempty"`               // without the fields that differ between tasks
+	Store         string                 `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`             // the name under which the worker serves the outputs that it keeps
+	Coordinator   *Holder                `protobuf:"bytes,4,opt,name=coordinator,proto3" json:"coordinator,omitempty"` // forwards the outputs of holders that the worker cannot reach
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Opening) Reset() {
+	*x = Opening{}
+	mi := &file_worker_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Opening) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Opening) ProtoMessage() {}
+
+func (x *Opening) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
 		}
+		return ms
 	}
-	return nil
+	return mi.MessageOf(x)
 }
 
-func (x *RunReply) GetDone() *Done {
+// Deprecated: Use Opening.ProtoReflect.Descriptor instead.
+func (*Opening) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Opening) GetProtocol() uint32 {
 	if x != nil {
-		if x, ok := x.Kind.(*RunReply_Done); ok {
-			return x.Done
-		}
+		return x.Protocol
 	}
-	return nil
+	return 0
 }
 
-func (x *RunReply) GetProgress() *Progress {
+func (x *Opening) GetTask() *Task {
 	if x != nil {
-		if x, ok := x.Kind.(*RunReply_Progress); ok {
-			return x.Progress
-		}
+		return x.Task
 	}
 	return nil
 }
 
-type isRunReply_Kind interface {
-	isRunReply_Kind()
+func (x *Opening) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
 }
 
-type RunReply_Batch struct {
-	Batch *Batch `protobuf:"bytes,1,opt,name=batch,proto3,oneof"`
+func (x *Opening) GetCoordinator() *Holder {
+	if x != nil {
+		return x.Coordinator
+	}
+	return nil
 }
 
-type RunReply_Done struct {
-	Done *Done `protobuf:"bytes,2,opt,name=done,proto3,oneof"`
+// Assignment is one attempt to run a task.
+type Assignment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint32                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // of the attempt and of its output; unique in the query
+	Stage         uint32                 `protobuf:"varint,2,opt,name=stage,proto3" json:"stage,omitempty"`
+	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Splits        []*Split               `protobuf:"bytes,5,rep,name=splits,proto3" json:"splits,omitempty"`
+	ReturnBytes   *int64                 `protobuf:"varint,6,opt,name=return_bytes,json=returnBytes,proto3,oneof" json:"return_bytes,omitempty"` // the worker keeps an output that is larger, and returns any other; unset: it returns any output
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
-type RunReply_Progress struct {
-	Progress *Progress `protobuf:"bytes,3,opt,name=progress,proto3,oneof"`
+func (x *Assignment) Reset() {
+	*x = Assignment{}
+	mi := &file_worker_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
 }
 
-func (*RunReply_Batch) isRunReply_Kind() {}
+func (x *Assignment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
 
-func (*RunReply_Done) isRunReply_Kind() {}
+func (*Assignment) ProtoMessage() {}
 
-func (*RunReply_Progress) isRunReply_Kind() {}
+func (x *Assignment) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
 
-// Done ends a task. It has the task's counters or its error.
+// Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
+func (*Assignment) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Assignment) GetId() uint32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Assignment) GetStage() uint32 {
+	if x != nil {
+		return x.Stage
+	}
+	return 0
+}
+
+func (x *Assignment) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Assignment) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *Assignment) GetSplits() []*Split {
+	if x != nil {
+		return x.Splits
+	}
+	return nil
+}
+
+func (x *Assignment) GetReturnBytes() int64 {
+	if x != nil && x.ReturnBytes != nil {
+		return *x.ReturnBytes
+	}
+	return 0
+}
+
+// Input says where the outputs of the tasks of a stage are. Empty outputs are left out.
+type Input struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stage         uint32                 `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
+	Holders       []*Holder              `protobuf:"bytes,2,rep,name=holders,proto3" json:"holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Input) Reset() {
+	*x = Input{}
+	mi := &file_worker_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Input) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Input) ProtoMessage() {}
+
+func (x *Input) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Input.ProtoReflect.Descriptor instead.
+func (*Input) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Input) GetStage() uint32 {
+	if x != nil {
+		return x.Stage
+	}
+	return 0
+}
+
+func (x *Input) GetHolders() []*Holder {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+// Holder is a node that has outputs of a query.
+type Holder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Store         string                 `protobuf:"bytes,2,opt,name=store,proto3" json:"store,omitempty"`
+	Outputs       []uint32               `protobuf:"varint,3,rep,packed,name=outputs,proto3" json:"outputs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Holder) Reset() {
+	*x = Holder{}
+	mi := &file_worker_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Holder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Holder) ProtoMessage() {}
+
+func (x *Holder) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Holder.ProtoReflect.Descriptor instead.
+func (*Holder) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Holder) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Holder) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *Holder) GetOutputs() []uint32 {
+	if x != nil {
+		return x.Outputs
+	}
+	return nil
+}
+
+// WorkReply is a message of the worker. It sends at least two in each second, so that the coordinator notices when it hangs.
+type WorkReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"` // the ID of the attempt that batches and done are about
+	Batches       []*Batch               `protobuf:"bytes,2,rep,name=batches,proto3" json:"batches,omitempty"`  // valid only after done
+	Done          *Done                  `protobuf:"bytes,3,opt,name=done,proto3" json:"done,omitempty"`
+	Progress      []*Progress            `protobuf:"bytes,4,rep,name=progress,proto3" json:"progress,omitempty"`
+	Draining      bool                   `protobuf:"varint,5,opt,name=draining,proto3" json:"draining,omitempty"` // the worker wants to stop, and waits until the stream ends
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkReply) Reset() {
+	*x = WorkReply{}
+	mi := &file_worker_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkReply) ProtoMessage() {}
+
+func (x *WorkReply) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkReply.ProtoReflect.Descriptor instead.
+func (*WorkReply) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *WorkReply) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *WorkReply) GetBatches() []*Batch {
+	if x != nil {
+		return x.Batches
+	}
+	return nil
+}
+
+func (x *WorkReply) GetDone() *Done {
+	if x != nil {
+		return x.Done
+	}
+	return nil
+}
+
+func (x *WorkReply) GetProgress() []*Progress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+func (x *WorkReply) GetDraining() bool {
+	if x != nil {
+		return x.Draining
+	}
+	return false
+}
+
+// Done ends an attempt. It has the task's counters or its error.
 type Done struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stats         *Stats                 `protobuf:"bytes,1,opt,name=stats,proto3" json:"stats,omitempty"`
-	Fault         *Fault                 `protobuf:"bytes,2,opt,name=fault,proto3" json:"fault,omitempty"`      // unset: success
-	Batches       int64                  `protobuf:"varint,3,opt,name=batches,proto3" json:"batches,omitempty"` // number of batches sent, which the receiver checks
+	Fault         *Fault                 `protobuf:"bytes,2,opt,name=fault,proto3" json:"fault,omitempty"`                           // unset: success
+	Batches       int64                  `protobuf:"varint,3,opt,name=batches,proto3" json:"batches,omitempty"`                      // number of batches returned, which the receiver checks
+	KeptBytes     int64                  `protobuf:"varint,4,opt,name=kept_bytes,json=keptBytes,proto3" json:"kept_bytes,omitempty"` // size of the output, if the worker has kept it
+	Elsewhere     bool                   `protobuf:"varint,5,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"`                  // the fault is this worker's, so the task may succeed on another one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_worker_proto_msgTypes[2]
+	mi := &file_worker_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +532,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[2]
+	mi := &file_worker_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +545,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{2}
+	return file_worker_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Done) GetStats() *Stats {
@@ -243,17 +569,33 @@ func (x *Done) GetBatches() int64 {
 	return 0
 }
 
-// Progress is sent about every 200 ms.
+func (x *Done) GetKeptBytes() int64 {
+	if x != nil {
+		return x.KeptBytes
+	}
+	return 0
+}
+
+func (x *Done) GetElsewhere() bool {
+	if x != nil {
+		return x.Elsewhere
+	}
+	return false
+}
+
+// Progress says how much a running attempt has read.
 type Progress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stats         *Stats                 `protobuf:"bytes,1,opt,name=stats,proto3" json:"stats,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	BytesRead     int64                  `protobuf:"varint,2,opt,name=bytes_read,json=bytesRead,proto3" json:"bytes_read,omitempty"` // as stored
+	RowsRead      int64                  `protobuf:"varint,3,opt,name=rows_read,json=rowsRead,proto3" json:"rows_read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +607,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,14 +620,28 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{3}
+	return file_worker_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *Progress) GetStats() *Stats {
+func (x *Progress) GetAttempt() uint32 {
 	if x != nil {
-		return x.Stats
+		return x.Attempt
 	}
-	return nil
+	return 0
+}
+
+func (x *Progress) GetBytesRead() int64 {
+	if x != nil {
+		return x.BytesRead
+	}
+	return 0
+}
+
+func (x *Progress) GetRowsRead() int64 {
+	if x != nil {
+		return x.RowsRead
+	}
+	return 0
 }
 
 // Fault is a diag.Error in a message.
@@ -303,7 +659,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +671,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +684,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{4}
+	return file_worker_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Fault) GetKind() string {
@@ -385,7 +741,7 @@ type Misfit struct {
 
 func (x *Misfit) Reset() {
 	*x = Misfit{}
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -397,7 +753,7 @@ func (x *Misfit) String() string {
 func (*Misfit) ProtoMessage() {}
 
 func (x *Misfit) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -410,7 +766,7 @@ func (x *Misfit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Misfit.ProtoReflect.Descriptor instead.
 func (*Misfit) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{5}
+	return file_worker_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Misfit) GetLocation() string {
@@ -436,17 +792,19 @@ func (x *Misfit) GetRecords() []byte {
 
 type FetchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	QueryId       string                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
-	Stage         uint32                 `protobuf:"varint,2,opt,name=stage,proto3" json:"stage,omitempty"`
-	Partition     uint32                 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
-	Task          *uint32                `protobuf:"varint,4,opt,name=task,proto3,oneof" json:"task,omitempty"` // its position in the order of commits; unset: all tasks, one after the other
+	Store         string                 `protobuf:"bytes,1,opt,name=store,proto3" json:"store,omitempty"`
+	Outputs       []uint32               `protobuf:"varint,2,rep,packed,name=outputs,proto3" json:"outputs,omitempty"`
+	Partition     *uint32                `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"` // unset: all
+	Skip          int64                  `protobuf:"varint,4,opt,name=skip,proto3" json:"skip,omitempty"`                 // number of batches that the reader has already
+	Forward       string                 `protobuf:"bytes,5,opt,name=forward,proto3" json:"forward,omitempty"`            // asks a coordinator for the outputs in this store of a worker
+	Why           string                 `protobuf:"bytes,6,opt,name=why,proto3" json:"why,omitempty"`                    // why the reader does not fetch them from that worker
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +816,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,35 +829,93 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{6}
+	return file_worker_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *FetchRequest) GetQueryId() string {
+func (x *FetchRequest) GetStore() string {
 	if x != nil {
-		return x.QueryId
+		return x.Store
 	}
 	return ""
 }
 
-func (x *FetchRequest) GetStage() uint32 {
+func (x *FetchRequest) GetOutputs() []uint32 {
 	if x != nil {
-		return x.Stage
+		return x.Outputs
 	}
-	return 0
+	return nil
 }
 
 func (x *FetchRequest) GetPartition() uint32 {
-	if x != nil {
-		return x.Partition
+	if x != nil && x.Partition != nil {
+		return *x.Partition
 	}
 	return 0
 }
 
-func (x *FetchRequest) GetTask() uint32 {
-	if x != nil && x.Task != nil {
-		return *x.Task
+func (x *FetchRequest) GetSkip() int64 {
+	if x != nil {
+		return x.Skip
 	}
 	return 0
+}
+
+func (x *FetchRequest) GetForward() string {
+	if x != nil {
+		return x.Forward
+	}
+	return ""
+}
+
+func (x *FetchRequest) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+type FetchReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Batches       []*Batch               `protobuf:"bytes,1,rep,name=batches,proto3" json:"batches,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FetchReply) Reset() {
+	*x = FetchReply{}
+	mi := &file_worker_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchReply) ProtoMessage() {}
+
+func (x *FetchReply) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchReply.ProtoReflect.Descriptor instead.
+func (*FetchReply) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *FetchReply) GetBatches() []*Batch {
+	if x != nil {
+		return x.Batches
+	}
+	return nil
 }
 
 type InfoRequest struct {
@@ -510,7 +926,7 @@ type InfoRequest struct {
 
 func (x *InfoRequest) Reset() {
 	*x = InfoRequest{}
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +938,7 @@ func (x *InfoRequest) String() string {
 func (*InfoRequest) ProtoMessage() {}
 
 func (x *InfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +951,7 @@ func (x *InfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoRequest.ProtoReflect.Descriptor instead.
 func (*InfoRequest) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{7}
+	return file_worker_proto_rawDescGZIP(), []int{13}
 }
 
 type InfoReply struct {
@@ -552,7 +968,7 @@ type InfoReply struct {
 
 func (x *InfoReply) Reset() {
 	*x = InfoReply{}
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +980,7 @@ func (x *InfoReply) String() string {
 func (*InfoReply) ProtoMessage() {}
 
 func (x *InfoReply) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +993,7 @@ func (x *InfoReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoReply.ProtoReflect.Descriptor instead.
 func (*InfoReply) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{8}
+	return file_worker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *InfoReply) GetName() string {
@@ -631,18 +1047,53 @@ const file_worker_proto_rawDesc = "" +
 	"\x05Batch\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03ipc\x18\x02 \x01(\fR\x03ipc\x12\x12\n" +
-	"\x04rows\x18\x03 \x01(\x03R\x04rows\"\x96\x01\n" +
-	"\bRunReply\x12(\n" +
-	"\x05batch\x18\x01 \x01(\v2\x10.winnow.v1.BatchH\x00R\x05batch\x12%\n" +
-	"\x04done\x18\x02 \x01(\v2\x0f.winnow.v1.DoneH\x00R\x04done\x121\n" +
-	"\bprogress\x18\x03 \x01(\v2\x13.winnow.v1.ProgressH\x00R\bprogressB\x06\n" +
-	"\x04kind\"p\n" +
+	"\x04rows\x18\x03 \x01(\x03R\x04rows\"\xde\x01\n" +
+	"\vWorkRequest\x12,\n" +
+	"\aopening\x18\x01 \x01(\v2\x12.winnow.v1.OpeningR\aopening\x12&\n" +
+	"\x05stage\x18\x02 \x01(\v2\x10.winnow.v1.StageR\x05stage\x12(\n" +
+	"\x06inputs\x18\x03 \x03(\v2\x10.winnow.v1.InputR\x06inputs\x12'\n" +
+	"\x03run\x18\x04 \x01(\v2\x15.winnow.v1.AssignmentR\x03run\x12\x1b\n" +
+	"\x06cancel\x18\x05 \x01(\rH\x00R\x06cancel\x88\x01\x01B\t\n" +
+	"\a_cancel\"\x95\x01\n" +
+	"\aOpening\x12\x1a\n" +
+	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12#\n" +
+	"\x04task\x18\x02 \x01(\v2\x0f.winnow.v1.TaskR\x04task\x12\x14\n" +
+	"\x05store\x18\x03 \x01(\tR\x05store\x123\n" +
+	"\vcoordinator\x18\x04 \x01(\v2\x11.winnow.v1.HolderR\vcoordinator\"\xc5\x01\n" +
+	"\n" +
+	"Assignment\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\rR\x02id\x12\x14\n" +
+	"\x05stage\x18\x02 \x01(\rR\x05stage\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\rR\x05index\x12\x18\n" +
+	"\aattempt\x18\x04 \x01(\rR\aattempt\x12(\n" +
+	"\x06splits\x18\x05 \x03(\v2\x10.winnow.v1.SplitR\x06splits\x12&\n" +
+	"\freturn_bytes\x18\x06 \x01(\x03H\x00R\vreturnBytes\x88\x01\x01B\x0f\n" +
+	"\r_return_bytes\"J\n" +
+	"\x05Input\x12\x14\n" +
+	"\x05stage\x18\x01 \x01(\rR\x05stage\x12+\n" +
+	"\aholders\x18\x02 \x03(\v2\x11.winnow.v1.HolderR\aholders\"R\n" +
+	"\x06Holder\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05store\x18\x02 \x01(\tR\x05store\x12\x18\n" +
+	"\aoutputs\x18\x03 \x03(\rR\aoutputs\"\xc3\x01\n" +
+	"\tWorkReply\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\rR\aattempt\x12*\n" +
+	"\abatches\x18\x02 \x03(\v2\x10.winnow.v1.BatchR\abatches\x12#\n" +
+	"\x04done\x18\x03 \x01(\v2\x0f.winnow.v1.DoneR\x04done\x12/\n" +
+	"\bprogress\x18\x04 \x03(\v2\x13.winnow.v1.ProgressR\bprogress\x12\x1a\n" +
+	"\bdraining\x18\x05 \x01(\bR\bdraining\"\xad\x01\n" +
 	"\x04Done\x12&\n" +
 	"\x05stats\x18\x01 \x01(\v2\x10.winnow.v1.StatsR\x05stats\x12&\n" +
 	"\x05fault\x18\x02 \x01(\v2\x10.winnow.v1.FaultR\x05fault\x12\x18\n" +
-	"\abatches\x18\x03 \x01(\x03R\abatches\"2\n" +
-	"\bProgress\x12&\n" +
-	"\x05stats\x18\x01 \x01(\v2\x10.winnow.v1.StatsR\x05stats\"\xae\x01\n" +
+	"\abatches\x18\x03 \x01(\x03R\abatches\x12\x1d\n" +
+	"\n" +
+	"kept_bytes\x18\x04 \x01(\x03R\tkeptBytes\x12\x1c\n" +
+	"\telsewhere\x18\x05 \x01(\bR\telsewhere\"`\n" +
+	"\bProgress\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x1d\n" +
+	"\n" +
+	"bytes_read\x18\x02 \x01(\x03R\tbytesRead\x12\x1b\n" +
+	"\trows_read\x18\x03 \x01(\x03R\browsRead\"\xae\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -654,13 +1105,19 @@ const file_worker_proto_rawDesc = "" +
 	"\x06Misfit\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\x7f\n" +
-	"\fFetchRequest\x12\x19\n" +
-	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12\x14\n" +
-	"\x05stage\x18\x02 \x01(\rR\x05stage\x12\x1c\n" +
-	"\tpartition\x18\x03 \x01(\rR\tpartition\x12\x17\n" +
-	"\x04task\x18\x04 \x01(\rH\x00R\x04task\x88\x01\x01B\a\n" +
-	"\x05_task\"\r\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xaf\x01\n" +
+	"\fFetchRequest\x12\x14\n" +
+	"\x05store\x18\x01 \x01(\tR\x05store\x12\x18\n" +
+	"\aoutputs\x18\x02 \x03(\rR\aoutputs\x12!\n" +
+	"\tpartition\x18\x03 \x01(\rH\x00R\tpartition\x88\x01\x01\x12\x12\n" +
+	"\x04skip\x18\x04 \x01(\x03R\x04skip\x12\x18\n" +
+	"\aforward\x18\x05 \x01(\tR\aforward\x12\x10\n" +
+	"\x03why\x18\x06 \x01(\tR\x03whyB\f\n" +
+	"\n" +
+	"_partition\"8\n" +
+	"\n" +
+	"FetchReply\x12*\n" +
+	"\abatches\x18\x01 \x03(\v2\x10.winnow.v1.BatchR\abatches\"\r\n" +
 	"\vInfoRequest\"\xbd\x01\n" +
 	"\tInfoReply\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
@@ -670,12 +1127,12 @@ const file_worker_proto_rawDesc = "" +
 	"\bdraining\x18\x05 \x01(\bR\bdraining\x12$\n" +
 	"\vmemory_used\x18\x06 \x01(\x03H\x00R\n" +
 	"memoryUsed\x88\x01\x01B\x0e\n" +
-	"\f_memory_used2t\n" +
-	"\rWorkerService\x12-\n" +
-	"\x03Run\x12\x0f.winnow.v1.Task\x1a\x13.winnow.v1.RunReply0\x01\x124\n" +
-	"\x04Info\x12\x16.winnow.v1.InfoRequest\x1a\x14.winnow.v1.InfoReply2G\n" +
-	"\x0fExchangeService\x124\n" +
-	"\x05Fetch\x12\x17.winnow.v1.FetchRequest\x1a\x10.winnow.v1.Batch0\x01B+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
+	"\f_memory_used2\x7f\n" +
+	"\rWorkerService\x128\n" +
+	"\x04Work\x12\x16.winnow.v1.WorkRequest\x1a\x14.winnow.v1.WorkReply(\x010\x01\x124\n" +
+	"\x04Info\x12\x16.winnow.v1.InfoRequest\x1a\x14.winnow.v1.InfoReply2L\n" +
+	"\x0fExchangeService\x129\n" +
+	"\x05Fetch\x12\x17.winnow.v1.FetchRequest\x1a\x15.winnow.v1.FetchReply0\x01B+Z)github.com/winnowdb/winnow/proto/winnowpbb\x06proto3"
 
 var (
 	file_worker_proto_rawDescOnce sync.Once
@@ -689,39 +1146,55 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_worker_proto_goTypes = []any{
 	(*Batch)(nil),        // 0: winnow.v1.Batch
-	(*RunReply)(nil),     // 1: winnow.v1.RunReply
-	(*Done)(nil),         // 2: winnow.v1.Done
-	(*Progress)(nil),     // 3: winnow.v1.Progress
-	(*Fault)(nil),        // 4: winnow.v1.Fault
-	(*Misfit)(nil),       // 5: winnow.v1.Misfit
-	(*FetchRequest)(nil), // 6: winnow.v1.FetchRequest
-	(*InfoRequest)(nil),  // 7: winnow.v1.InfoRequest
-	(*InfoReply)(nil),    // 8: winnow.v1.InfoReply
-	(*Stats)(nil),        // 9: winnow.v1.Stats
-	(*Task)(nil),         // 10: winnow.v1.Task
+	(*WorkRequest)(nil),  // 1: winnow.v1.WorkRequest
+	(*Opening)(nil),      // 2: winnow.v1.Opening
+	(*Assignment)(nil),   // 3: winnow.v1.Assignment
+	(*Input)(nil),        // 4: winnow.v1.Input
+	(*Holder)(nil),       // 5: winnow.v1.Holder
+	(*WorkReply)(nil),    // 6: winnow.v1.WorkReply
+	(*Done)(nil),         // 7: winnow.v1.Done
+	(*Progress)(nil),     // 8: winnow.v1.Progress
+	(*Fault)(nil),        // 9: winnow.v1.Fault
+	(*Misfit)(nil),       // 10: winnow.v1.Misfit
+	(*FetchRequest)(nil), // 11: winnow.v1.FetchRequest
+	(*FetchReply)(nil),   // 12: winnow.v1.FetchReply
+	(*InfoRequest)(nil),  // 13: winnow.v1.InfoRequest
+	(*InfoReply)(nil),    // 14: winnow.v1.InfoReply
+	(*Stage)(nil),        // 15: winnow.v1.Stage
+	(*Task)(nil),         // 16: winnow.v1.Task
+	(*Split)(nil),        // 17: winnow.v1.Split
+	(*Stats)(nil),        // 18: winnow.v1.Stats
 }
 var file_worker_proto_depIdxs = []int32{
-	0,  // 0: winnow.v1.RunReply.batch:type_name -> winnow.v1.Batch
-	2,  // 1: winnow.v1.RunReply.done:type_name -> winnow.v1.Done
-	3,  // 2: winnow.v1.RunReply.progress:type_name -> winnow.v1.Progress
-	9,  // 3: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
-	4,  // 4: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
-	9,  // 5: winnow.v1.Progress.stats:type_name -> winnow.v1.Stats
-	5,  // 6: winnow.v1.Fault.misfit:type_name -> winnow.v1.Misfit
-	10, // 7: winnow.v1.WorkerService.Run:input_type -> winnow.v1.Task
-	7,  // 8: winnow.v1.WorkerService.Info:input_type -> winnow.v1.InfoRequest
-	6,  // 9: winnow.v1.ExchangeService.Fetch:input_type -> winnow.v1.FetchRequest
-	1,  // 10: winnow.v1.WorkerService.Run:output_type -> winnow.v1.RunReply
-	8,  // 11: winnow.v1.WorkerService.Info:output_type -> winnow.v1.InfoReply
-	0,  // 12: winnow.v1.ExchangeService.Fetch:output_type -> winnow.v1.Batch
-	10, // [10:13] is the sub-list for method output_type
-	7,  // [7:10] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	2,  // 0: winnow.v1.WorkRequest.opening:type_name -> winnow.v1.Opening
+	15, // 1: winnow.v1.WorkRequest.stage:type_name -> winnow.v1.Stage
+	4,  // 2: winnow.v1.WorkRequest.inputs:type_name -> winnow.v1.Input
+	3,  // 3: winnow.v1.WorkRequest.run:type_name -> winnow.v1.Assignment
+	16, // 4: winnow.v1.Opening.task:type_name -> winnow.v1.Task
+	5,  // 5: winnow.v1.Opening.coordinator:type_name -> winnow.v1.Holder
+	17, // 6: winnow.v1.Assignment.splits:type_name -> winnow.v1.Split
+	5,  // 7: winnow.v1.Input.holders:type_name -> winnow.v1.Holder
+	0,  // 8: winnow.v1.WorkReply.batches:type_name -> winnow.v1.Batch
+	7,  // 9: winnow.v1.WorkReply.done:type_name -> winnow.v1.Done
+	8,  // 10: winnow.v1.WorkReply.progress:type_name -> winnow.v1.Progress
+	18, // 11: winnow.v1.Done.stats:type_name -> winnow.v1.Stats
+	9,  // 12: winnow.v1.Done.fault:type_name -> winnow.v1.Fault
+	10, // 13: winnow.v1.Fault.misfit:type_name -> winnow.v1.Misfit
+	0,  // 14: winnow.v1.FetchReply.batches:type_name -> winnow.v1.Batch
+	1,  // 15: winnow.v1.WorkerService.Work:input_type -> winnow.v1.WorkRequest
+	13, // 16: winnow.v1.WorkerService.Info:input_type -> winnow.v1.InfoRequest
+	11, // 17: winnow.v1.ExchangeService.Fetch:input_type -> winnow.v1.FetchRequest
+	6,  // 18: winnow.v1.WorkerService.Work:output_type -> winnow.v1.WorkReply
+	14, // 19: winnow.v1.WorkerService.Info:output_type -> winnow.v1.InfoReply
+	12, // 20: winnow.v1.ExchangeService.Fetch:output_type -> winnow.v1.FetchReply
+	18, // [18:21] is the sub-list for method output_type
+	15, // [15:18] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -730,20 +1203,17 @@ func file_worker_proto_init() {
 		return
 	}
 	file_plan_proto_init()
-	file_worker_proto_msgTypes[1].OneofWrappers = []any{
-		(*RunReply_Batch)(nil),
-		(*RunReply_Done)(nil),
-		(*RunReply_Progress)(nil),
-	}
-	file_worker_proto_msgTypes[6].OneofWrappers = []any{}
-	file_worker_proto_msgTypes[8].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[1].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[3].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[11].OneofWrappers = []any{}
+	file_worker_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -21,7 +21,7 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	WorkerService_Run_FullMethodName  = "/winnow.v1.WorkerService/Run"
+	WorkerService_Work_FullMethodName = "/winnow.v1.WorkerService/Work"
 	WorkerService_Info_FullMethodName = "/winnow.v1.WorkerService/Info"
 )
 
@@ -31,9 +31,8 @@ const (
 //
 // Worker runs tasks.
 type WorkerServiceClient interface {
-	// Run runs one task. It returns the task's output as Arrow IPC messages with the number of the output
-	// partition, then one Done. The output is valid only after Done.
-	Run(ctx context.Context, in *Task, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RunReply], error)
+	// Work runs the tasks of one query on one worker. The worker keeps their outputs and their shared state until the stream ends.
+	Work(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WorkRequest, WorkReply], error)
 	// Info describes the worker.
 	Info(ctx context.Context, in *InfoRequest, opts ...grpc.CallOption) (*InfoReply, error)
 }
@@ -46,24 +45,18 @@ func NewWorkerServiceClient(cc grpc.ClientConnInterface) WorkerServiceClient {
 	return &workerServiceClient{cc}
 }
 
-func (c *workerServiceClient) Run(ctx context.Context, in *Task, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RunReply], error) {
+func (c *workerServiceClient) Work(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WorkRequest, WorkReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &WorkerService_ServiceDesc.Streams[0], WorkerService_Run_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &WorkerService_ServiceDesc.Streams[0], WorkerService_Work_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	x := &grpc.GenericClientStream[Task, RunReply]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
+	x := &grpc.GenericClientStream[WorkRequest, WorkReply]{ClientStream: stream}
 	return x, nil
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type WorkerService_RunClient = grpc.ServerStreamingClient[RunReply]
+type WorkerService_WorkClient = grpc.BidiStreamingClient[WorkRequest, WorkReply]
 
 func (c *workerServiceClient) Info(ctx context.Context, in *InfoRequest, opts ...grpc.CallOption) (*InfoReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -81,9 +74,8 @@ func (c *workerServiceClient) Info(ctx context.Context, in *InfoRequest, opts ..
 //
 // Worker runs tasks.
 type WorkerServiceServer interface {
-	// Run runs one task. It returns the task's output as Arrow IPC messages with the number of the output
-	// partition, then one Done. The output is valid only after Done.
-	Run(*Task, grpc.ServerStreamingServer[RunReply]) error
+	// Work runs the tasks of one query on one worker. The worker keeps their outputs and their shared state until the stream ends.
+	Work(grpc.BidiStreamingServer[WorkRequest, WorkReply]) error
 	// Info describes the worker.
 	Info(context.Context, *InfoRequest) (*InfoReply, error)
 	mustEmbedUnimplementedWorkerServiceServer()
@@ -96,8 +88,8 @@ type WorkerServiceServer interface {
 // pointer dereference when methods are called.
 type UnimplementedWorkerServiceServer struct{}
 
-func (UnimplementedWorkerServiceServer) Run(*Task, grpc.ServerStreamingServer[RunReply]) error {
-	return status.Error(codes.Unimplemented, "method Run not implemented")
+func (UnimplementedWorkerServiceServer) Work(grpc.BidiStreamingServer[WorkRequest, WorkReply]) error {
+	return status.Error(codes.Unimplemented, "method Work not implemented")
 }
 func (UnimplementedWorkerServiceServer) Info(context.Context, *InfoRequest) (*InfoReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Info not implemented")
@@ -123,16 +115,12 @@ func RegisterWorkerServiceServer(s grpc.ServiceRegistrar, srv WorkerServiceServe
 	s.RegisterService(&WorkerService_ServiceDesc, srv)
 }
 
-func _WorkerService_Run_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(Task)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(WorkerServiceServer).Run(m, &grpc.GenericServerStream[Task, RunReply]{ServerStream: stream})
+func _WorkerService_Work_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(WorkerServiceServer).Work(&grpc.GenericServerStream[WorkRequest, WorkReply]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type WorkerService_RunServer = grpc.ServerStreamingServer[RunReply]
+type WorkerService_WorkServer = grpc.BidiStreamingServer[WorkRequest, WorkReply]
 
 func _WorkerService_Info_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(InfoRequest)
@@ -166,9 +154,10 @@ var WorkerService_ServiceDesc = grpc.ServiceDesc{
 	},
 	Streams: []grpc.StreamDesc{
 		{
-			StreamName:    "Run",
-			Handler:       _WorkerService_Run_Handler,
+			StreamName:    "Work",
+			Handler:       _WorkerService_Work_Handler,
 			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "worker.proto",
@@ -182,10 +171,10 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Exchange is the coordinator's service from which tasks on other nodes read stage outputs.
+// Exchange is the service of every node from which tasks on other nodes read stage outputs.
 type ExchangeServiceClient interface {
-	// Fetch returns the output of the committed tasks of a stage, or of one of them, for one partition.
-	Fetch(ctx context.Context, in *FetchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Batch], error)
+	// Fetch returns the batches of some outputs, always in the same order.
+	Fetch(ctx context.Context, in *FetchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchReply], error)
 }
 
 type exchangeServiceClient struct {
@@ -196,13 +185,13 @@ func NewExchangeServiceClient(cc grpc.ClientConnInterface) ExchangeServiceClient
 	return &exchangeServiceClient{cc}
 }
 
-func (c *exchangeServiceClient) Fetch(ctx context.Context, in *FetchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Batch], error) {
+func (c *exchangeServiceClient) Fetch(ctx context.Context, in *FetchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchReply], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &ExchangeService_ServiceDesc.Streams[0], ExchangeService_Fetch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	x := &grpc.GenericClientStream[FetchRequest, Batch]{ClientStream: stream}
+	x := &grpc.GenericClientStream[FetchRequest, FetchReply]{ClientStream: stream}
 	if err := x.ClientStream.SendMsg(in); err != nil {
 		return nil, err
 	}
@@ -213,16 +202,16 @@ func (c *exchangeServiceClient) Fetch(ctx context.Context, in *FetchRequest, opt
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type ExchangeService_FetchClient = grpc.ServerStreamingClient[Batch]
+type ExchangeService_FetchClient = grpc.ServerStreamingClient[FetchReply]
 
 // ExchangeServiceServer is the server API for ExchangeService service.
 // All implementations must embed UnimplementedExchangeServiceServer
 // for forward compatibility.
 //
-// Exchange is the coordinator's service from which tasks on other nodes read stage outputs.
+// Exchange is the service of every node from which tasks on other nodes read stage outputs.
 type ExchangeServiceServer interface {
-	// Fetch returns the output of the committed tasks of a stage, or of one of them, for one partition.
-	Fetch(*FetchRequest, grpc.ServerStreamingServer[Batch]) error
+	// Fetch returns the batches of some outputs, always in the same order.
+	Fetch(*FetchRequest, grpc.ServerStreamingServer[FetchReply]) error
 	mustEmbedUnimplementedExchangeServiceServer()
 }
 
@@ -233,7 +222,7 @@ type ExchangeServiceServer interface {
 // pointer dereference when methods are called.
 type UnimplementedExchangeServiceServer struct{}
 
-func (UnimplementedExchangeServiceServer) Fetch(*FetchRequest, grpc.ServerStreamingServer[Batch]) error {
+func (UnimplementedExchangeServiceServer) Fetch(*FetchRequest, grpc.ServerStreamingServer[FetchReply]) error {
 	return status.Error(codes.Unimplemented, "method Fetch not implemented")
 }
 func (UnimplementedExchangeServiceServer) mustEmbedUnimplementedExchangeServiceServer() {}
@@ -262,11 +251,11 @@ func _ExchangeService_Fetch_Handler(srv interface{}, stream grpc.ServerStream) e
 	if err := stream.RecvMsg(m); err != nil {
 		return err
 	}
-	return srv.(ExchangeServiceServer).Fetch(m, &grpc.GenericServerStream[FetchRequest, Batch]{ServerStream: stream})
+	return srv.(ExchangeServiceServer).Fetch(m, &grpc.GenericServerStream[FetchRequest, FetchReply]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type ExchangeService_FetchServer = grpc.ServerStreamingServer[Batch]
+type ExchangeService_FetchServer = grpc.ServerStreamingServer[FetchReply]
 
 // ExchangeService_ServiceDesc is the grpc.ServiceDesc for ExchangeService service.
 // It's only intended for direct use with grpc.RegisterService,

@@ -3,7 +3,6 @@ package flightsql
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/cluster/server/metadata"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
@@ -21,7 +20,7 @@ func clientSchema(s *arrow.Schema, raw bool) *arrow.Schema {
 // clientRecord converts rec to schema, one of clientSchema's. The caller releases it.
 func clientRecord(rec arrow.Record, schema *arrow.Schema, raw bool) arrow.Record {
 	if raw {
-		return dispatch.Relabel(rec, schema)
+		return datatype.RelabelRecord(rec, schema)
 	}
 	return stdarrow.Record(rec, schema)
 }

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/winnowdb/winnow/cluster/dispatch"
 	"github.com/winnowdb/winnow/exec/arrowipc"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -75,5 +75,5 @@ func decodeRecord(b []byte) (arrow.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dispatch.Relabel(rec, schema), nil
+	return datatype.RelabelRecord(rec, schema), nil
 }

@@ -1,0 +1,205 @@
+package dispatch
+
+import (
+	"context"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/exchange"
+	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/cluster/worker"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// start implements actor.
+func (q *Query) start(a *attempt) {
+	a.run = q.begin(a)
+	if t := a.taker; !t.here {
+		if t.link == nil {
+			t.link = q.newLink(t)
+		}
+		a.link = t.link
+		a.link.run(a)
+		return
+	}
+	var ctx context.Context
+	ctx, a.cancel = context.WithCancel(q.tasks)
+	a.counters = op.NewCounters()
+	q.attempts.Go(func() { q.runHere(ctx, a) })
+}
+
+// stop implements actor.
+func (q *Query) stop(a *attempt) {
+	if a.link != nil {
+		a.link.stop(a)
+	} else {
+		a.cancel()
+	}
+}
+
+// full implements actor.
+func (q *Query) full(stage uint32) bool { return q.x.full(stage) }
+
+// fillLater implements actor.
+func (q *Query) fillLater(d time.Duration) { time.AfterFunc(d, q.q.fill) }
+
+// inputOf implements actor.
+func (q *Query) inputOf(s *stageState) *winnowpb.Input {
+	in, holders := &winnowpb.Input{Stage: s.Id}, map[*link]*winnowpb.Holder{}
+	for _, it := range s.tasks {
+		if it.output.bytes == 0 {
+			continue
+		}
+		l := it.output.link
+		h := holders[l]
+		if h == nil {
+			if h = q.holder(); l != nil {
+				h = &winnowpb.Holder{Address: l.taker.Address, Store: l.store}
+			}
+			holders[l], in.Holders = h, append(in.Holders, h)
+		}
+		h.Outputs = append(h.Outputs, it.output.id)
+	}
+	return in
+}
+
+// holder describes this process as a holder of outputs.
+func (q *Query) holder() *winnowpb.Holder {
+	if q.cfg.Remote == nil {
+		return &winnowpb.Holder{}
+	}
+	return &winnowpb.Holder{Address: q.cfg.Remote.Address, Store: q.storeName}
+}
+
+// runHere runs an attempt in this process. Its output is not encoded unless another node fetches it.
+func (q *Query) runHere(ctx context.Context, a *attempt) {
+	defer a.cancel()
+	inputs := &exchange.Inputs{Stages: a.inputs, Store: q.store, StoreName: q.storeName}
+	if r := q.cfg.Remote; r != nil {
+		inputs.Service, inputs.Coordinator, inputs.Node = r.exchange, q.holder(), a.taker.Name
+	}
+	out, local := q.store.NewOutput(), &Local{Inputs: inputs, Shared: q.shared, Budget: q.budget, Counters: a.counters}
+	err := q.cfg.Runner.Run(ctx, worker.NewTask(q.common, a.task.stage.message, a.Assignment), local, out.Add)
+	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err)})
+}
+
+// result is how an attempt has ended.
+type result struct {
+	out       *exchange.Output // what has reached this process
+	kept      int64            // the size of the output if its worker has kept it
+	stats     *winnowpb.Stats
+	err       error
+	elsewhere bool // err is the worker's fault
+}
+
+// ended commits the output of an attempt if it is the first to succeed, or handles its failure.
+func (q *Query) ended(a *attempt, r result) {
+	q.end(a, r.stats, r.err)
+	if r.err == nil {
+		r.err = q.cfg.Machine.Fault("task.commit")
+	}
+	if r.err != nil {
+		r.out.Release()
+	}
+	if r.err != nil && diag.KindOf(r.err) != diag.BadFile {
+		if q.tasks.Err() != nil {
+			q.q.close()
+		}
+		b, err := q.blame(a.taker, r)
+		q.q.lose(a, b, err)
+		return
+	}
+	returned := r.out.Bytes()
+	if won, rerun := q.q.win(a); !won {
+		r.out.Release()
+	} else if err := q.won(a, r, rerun); err != nil {
+		q.q.close()
+		q.fail(err)
+	}
+	q.q.finish(a, returned)
+}
+
+// blame returns whose fault a failure on t is, and the error for the user if the query ends with it.
+func (q *Query) blame(t *taker, r result) (blame, error) {
+	switch kind := diag.KindOf(r.err); {
+	case r.elsewhere && q.cfg.Remote == nil:
+		return blameWorker, r.err
+	case r.elsewhere:
+		q.cfg.Remote.Report(t.Name, "a task has failed there: "+messageOf(r.err))
+		return blameWorker, onWorker(t, r.err)
+	case kind == diag.Lost, kind == diag.Unavailable && t.Address != "":
+		return blameLost, r.err
+	}
+	return blameTask, r.err
+}
+
+// onWorker returns err with the name of the worker in its message.
+func onWorker(t *taker, err error) error {
+	fault := wire.Fault(err)
+	fault.Message = "on worker " + t.Name + ": " + fault.Message
+	return wire.Error(fault)
+}
+
+// won commits the winning attempt of a task. That includes one that has found a damaged file: it counts as empty, so that the query goes on to find
+// the other damaged files.
+func (q *Query) won(a *attempt, r result, rerun bool) error {
+	it := a.task
+	if it.endExpecting != nil {
+		it.endExpecting()
+	}
+	if r.err != nil {
+		if err := q.damage.add(r.err); err != nil {
+			return err
+		}
+		q.q.commit(it, place{})
+		return nil
+	}
+	if !rerun {
+		it.keepSummaries(r.stats)
+		err := q.count(it, r.stats, storedBytes(it.splits))
+		if err == nil && q.cfg.Read != nil {
+			err = q.cfg.Read(r.stats.GetBytesRead())
+		}
+		if err == nil && r.kept == 0 {
+			err = it.keepOutput(r.out, r.stats)
+		}
+		if err != nil {
+			r.out.Release()
+			return err
+		}
+	}
+	if r.kept > 0 {
+		r.out.Release()
+		q.q.commit(it, place{link: a.link, id: a.Id, bytes: r.kept})
+		return nil
+	}
+	return q.commit(it, a.Id, r.out)
+}
+
+// count adds the counters of a task, which has read splits of that many stored bytes. The error says that the query has read too much.
+func (q *Query) count(it *taskState, stats *winnowpb.Stats, bytes int64) (err error) {
+	q.note(func(p *Progress) {
+		p.SplitsDone, p.BytesDone = p.SplitsDone+len(it.splits), p.BytesDone+bytes
+		op.MergeStats(p.Stats, stats)
+		if q.cfg.MaxScanBytes > 0 && q.cfg.ScannedBefore+p.Stats.BytesDecoded > q.cfg.MaxScanBytes {
+			err = scan.TooManyBytes(q.cfg.MaxScanBytes)
+		}
+	})
+	return err
+}
+
+// commit passes the output of a task, which is in this process, to its readers.
+func (q *Query) commit(it *taskState, id uint32, out *exchange.Output) error {
+	at := place{id: id, bytes: out.Bytes()}
+	if len(out.Partitions()) > 0 {
+		at.bytes = max(at.bytes, 1) // rows without columns have no size
+		q.store.Publish(id, out)
+		if err := q.x.commit(it.stage.Id, out); err != nil {
+			return err
+		}
+	}
+	q.q.commit(it, at)
+	return nil
+}

@@ -1,0 +1,101 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// lateAfter is the least time after which a task gets a second copy.
+	lateAfter = time.Second
+	// slowestRate is the number of bytes in a second below which a task is late, if no other task of its stage has ended.
+	slowestRate = 4 << 20
+)
+
+// recentTimes has the times of the last attempts of a stage that have won.
+type recentTimes struct {
+	times []time.Duration
+	next  int
+}
+
+func (r *recentTimes) add(d time.Duration) {
+	const kept = 64
+	if len(r.times) < kept {
+		r.times = append(r.times, d)
+		return
+	}
+	r.times[r.next], r.next = d, (r.next+1)%kept
+}
+
+func (r *recentTimes) median() time.Duration {
+	if len(r.times) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(r.times))[len(r.times)/2]
+}
+
+// review follows what has changed with time: workers that have rested, have fallen silent or answer again, and tasks that are late.
+func (q *queue) review() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.refresh()
+	free := slices.DeleteFunc(slices.Clone(q.usable.all), func(t *taker) bool { return len(t.attempts) >= t.slots() })
+	if len(free) == 0 || len(q.takers) == 1 || q.closed {
+		return
+	}
+	idle := slices.DeleteFunc(slices.Clone(free), (*taker).busy)
+	medians, now := map[*stageState]time.Duration{}, q.now()
+	for _, t := range q.takers {
+		for _, a := range t.attempts {
+			it := a.task
+			if len(it.running) == 0 || it.running[0] != a || !it.stage.ready() {
+				continue
+			}
+			if !slices.ContainsFunc(it.running, func(a *attempt) bool { return !a.taker.health.silent.Load() }) {
+				free = q.copyTask(it, free, false)
+			} else if len(it.running) == 1 && len(idle) > 0 && late(a, now, medians) {
+				idle = q.copyTask(it, idle, true)
+			}
+		}
+	}
+}
+
+// busy reports whether the queries of this coordinator keep all slots of t busy. A copy of a task that is only late would add to the overload that
+// makes it late.
+func (t *taker) busy() bool { return int(t.health.attempts.Load()) >= t.slots() }
+
+// late reports whether a takes much longer than the other tasks of its stage, or than its size explains.
+func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool {
+	s, age := a.task.stage, now.Sub(a.since)
+	if age <= lateAfter {
+		return false
+	}
+	median, known := medians[s]
+	if !known {
+		median = s.took.median()
+		medians[s] = median
+	}
+	if median > 0 {
+		return age > 2*median
+	}
+	bytes := storedBytes(a.Splits)
+	for _, in := range s.inputs {
+		bytes += in.bytes / int64(max(1, s.Tasks))
+	}
+	return !s.outside && (age-lateAfter).Seconds() > float64(bytes)/slowestRate
+}
+
+// copyTask starts another attempt of a task on one of the candidates, and returns those that may still have room. onlyIdle excludes busy ones.
+func (q *queue) copyTask(it *taskState, candidates []*taker, onlyIdle bool) []*taker {
+	for len(candidates) > 0 && len(candidates[0].attempts) >= candidates[0].slots() {
+		candidates = candidates[1:]
+	}
+	for _, t := range candidates {
+		runsIt := slices.ContainsFunc(it.running, func(a *attempt) bool { return a.taker == t })
+		if !runsIt && len(t.attempts) < t.slots() && !(onlyIdle && t.busy()) {
+			q.start(it, t)
+			break
+		}
+	}
+	return candidates
+}

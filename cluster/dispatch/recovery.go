@@ -1,0 +1,146 @@
+package dispatch
+
+import (
+	"slices"
+)
+
+// blame says whose fault a failure is.
+type blame int
+
+const (
+	blameTask   blame = iota // the task would fail anywhere
+	blameLost                // the worker, or one whose output it read, is lost, maybe only for a moment
+	blameWorker              // the worker cannot run the tasks of this query, as with a full disk
+)
+
+// lose ends an attempt that has failed or was stopped. Its task runs again unless it is done, or the query has to fail with err.
+func (q *queue) lose(a *attempt, b blame, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.loseLocked(a, b, err)
+	q.refresh()
+}
+
+func (q *queue) loseLocked(a *attempt, b blame, err error) {
+	q.release(a, 0)
+	it := a.task
+	if q.closed || !slices.Contains(it.running, a) {
+		return
+	}
+	it.running = slices.DeleteFunc(it.running, func(other *attempt) bool { return other == a })
+	switch {
+	case b == blameWorker:
+		q.exclude(a.taker, err)
+	case b == blameLost && a.losses == q.losses: // else its input may be what was lost
+		q.rest(a.taker)
+	}
+	if it.failures++; b == blameTask || it.failures >= q.maxAttempts {
+		q.fail(err)
+	} else if len(it.running) == 0 {
+		it.queued = q.now()
+		it.stage.waiting.push(nil, it)
+	}
+}
+
+// exclude gives t no more tasks. The query fails with err if no other worker is alive.
+func (q *queue) exclude(t *taker, err error) {
+	t.excluded, q.excluded = true, err
+	if !slices.ContainsFunc(q.takers, func(t *taker) bool { return !t.gone && !t.excluded }) {
+		q.fail(err)
+	}
+}
+
+// fail ends the query, and starts no more attempts.
+func (q *queue) fail(err error) {
+	q.closed = true
+	q.actor.fail(err)
+}
+
+// detach makes sure that a link that has ended gets no more attempts.
+func (q *queue) detach(l *link) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.detachLocked(l)
+}
+
+func (q *queue) detachLocked(l *link) {
+	if t := l.taker; t.link == l {
+		t.link = nil
+		q.rest(t)
+		q.refresh()
+	}
+}
+
+// loseLink ends the attempts of a link that has ended with err and is detached, and forgets the outputs that its worker has kept. Their tasks run
+// again if they are needed.
+func (q *queue) loseLink(l *link, attempts []*attempt, b blame, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if b == blameWorker && !q.closed {
+		q.exclude(l.taker, err)
+	}
+	for _, a := range attempts {
+		q.loseLocked(a, b, err)
+	}
+	if q.closed {
+		return
+	}
+	for _, it := range l.holds {
+		it.done, it.output, it.stage.input = false, place{}, nil
+		it.stage.lost = append(it.stage.lost, it)
+	}
+	if len(l.holds) > 0 {
+		l.holds = nil
+		q.losses++
+		q.rerun(err)
+	}
+	q.refresh()
+}
+
+// rerun queues the tasks whose outputs are lost and needed. These may need lost outputs of earlier stages in turn.
+func (q *queue) rerun(cause error) {
+	for _, s := range slices.Backward(q.stages) {
+		if len(s.lost) == 0 || !s.needed() {
+			continue
+		}
+		for _, it := range s.lost {
+			if it.failures++; it.failures >= q.maxAttempts {
+				q.fail(cause)
+			}
+			it.queued = q.now()
+			s.waiting.push(nil, it)
+		}
+		s.open, s.lost = s.open+len(s.lost), nil
+	}
+}
+
+// toHandOver returns the tasks whose outputs the worker of l keeps and a task may still read, with the IDs of these outputs. If there are none and
+// nothing runs there, it detaches l from its worker and returns done.
+func (q *queue) toHandOver(l *link) (outputs map[uint32]*taskState, done bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	outputs = map[uint32]*taskState{}
+	for _, it := range l.holds {
+		if it.stage.needed() {
+			outputs[it.output.id] = it
+		}
+	}
+	if len(outputs) == 0 && len(l.taker.attempts) == 0 {
+		q.detachLocked(l)
+		return nil, true
+	}
+	return outputs, false
+}
+
+// handedOver records that this process now has the outputs with these IDs, which the worker of l has kept.
+func (q *queue) handedOver(l *link, outputs map[uint32]*taskState) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	l.holds = slices.DeleteFunc(l.holds, func(it *taskState) bool {
+		if outputs[it.output.id] == nil {
+			return false
+		}
+		it.output.link, it.stage.input = nil, nil
+		return true
+	})
+}

@@ -1,0 +1,221 @@
+package dispatch
+
+import (
+	"context"
+	"io"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/exchange"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// rootInputs implements op.Inputs for the root task, which reads the outputs of a stage while its tasks are being committed. These outputs are all
+// in this process, so the client never gets rows of an output that is lost later.
+type rootInputs struct {
+	store   *exchange.Store
+	drained func() // called when a stage that was full is so no more
+
+	reading sync.Mutex // held while an output that only the root reads is changed; before mu
+	mu      sync.Mutex
+	stages  []rootInput
+	isSlow  bool // the reader of the result is slow
+}
+
+// rootInput has the outputs of one stage.
+type rootInput struct {
+	read bool // by the root
+	once bool // by nothing else, so that each batch is released when it has been read
+
+	committed []*exchange.Output // in the order of commits, without empty ones
+	whole     bool               // no more will come
+	changed   chan struct{}      // closed at the next change
+
+	// streamed: the root reads outputs once, as soon as they are committed. unread is the number of bytes that it has not read yet.
+	streamed bool
+	unread   int64
+	wasFull  bool // tasks have been held back
+}
+
+// maxUnread limits the bytes of a stage that wait for the root. Beyond it no more tasks of the stage start, so that a slow client slows the scan
+// down and its result does not fill memory and disk.
+const maxUnread = 64 << 20
+
+func newRootInputs(plan *winnowpb.Plan, store *exchange.Store) *rootInputs {
+	x := &rootInputs{store: store, drained: func() {}, stages: make([]rootInput, len(plan.Stages))}
+	for stage, by := range readers(plan) {
+		if int(by[len(by)-1]) == len(plan.Stages)-1 {
+			x.stages[stage] = rootInput{read: true, once: len(by) == 1, changed: make(chan struct{})}
+		}
+	}
+	return x
+}
+
+// update changes a stage that the root reads under the lock, and wakes its readers.
+func (x *rootInputs) update(stage uint32, f func(*rootInput)) {
+	s := &x.stages[stage]
+	if !s.read {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f(s)
+	close(s.changed)
+	s.changed = make(chan struct{})
+}
+
+// commit passes a published output to the root, if that reads its stage.
+func (x *rootInputs) commit(stage uint32, o *exchange.Output) (err error) {
+	x.update(stage, func(s *rootInput) {
+		if s.streamed && x.isSlow {
+			if err = o.Spill(); err != nil {
+				return
+			}
+		}
+		s.committed = append(s.committed, o)
+		s.unread += o.Bytes()
+	})
+	return err
+}
+
+// finish says that all tasks of the stage are committed.
+func (x *rootInputs) finish(stage uint32) { x.update(stage, func(s *rootInput) { s.whole = true }) }
+
+// slow moves the batches that wait for the root to disk, and all later ones, because the reader of the result is slow.
+func (x *rootInputs) slow() error {
+	x.reading.Lock()
+	defer x.reading.Unlock()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.isSlow = true
+	x.store.UseDisk()
+	for i := range x.stages {
+		s := &x.stages[i]
+		if !s.streamed {
+			continue
+		}
+		for _, o := range s.committed {
+			before := o.Bytes()
+			err := o.Spill()
+			s.unread += o.Bytes() - before
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// at waits for output i of stage, in the order of commits, and returns it; nil if there are fewer outputs.
+func (x *rootInputs) at(ctx context.Context, stage uint32, i int) (*exchange.Output, error) {
+	for {
+		x.mu.Lock()
+		s := x.stages[stage]
+		x.mu.Unlock()
+		switch {
+		case i < len(s.committed):
+			return s.committed[i], nil
+		case s.whole:
+			return nil, nil
+		}
+		select {
+		case <-s.changed:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// full reports whether enough of stage waits for the root.
+func (x *rootInputs) full(stage uint32) bool {
+	s := &x.stages[stage]
+	if !s.once {
+		return false
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	full := s.streamed && s.unread > maxUnread
+	s.wasFull = s.wasFull || full
+	return full
+}
+
+// pop removes the next batch from an output that only the root reads, and returns it; nil if there is none.
+func (x *rootInputs) pop(stage, partition uint32, o *exchange.Output) (arrow.Record, error) {
+	x.reading.Lock()
+	defer x.reading.Unlock()
+	had := o.Bytes()
+	rec, err := o.Pop(partition)
+	x.mu.Lock()
+	s := &x.stages[stage]
+	s.unread -= had - o.Bytes()
+	drained := s.wasFull && s.unread <= maxUnread
+	s.wasFull = s.wasFull && !drained
+	x.mu.Unlock()
+	if drained {
+		x.drained()
+	}
+	return rec, err
+}
+
+// Open implements op.Inputs.
+func (x *rootInputs) Open(ctx context.Context, stage, partition uint32, schema *arrow.Schema, whole bool) ([]op.Operator, error) {
+	if !whole {
+		x.mu.Lock()
+		s := &x.stages[stage]
+		s.streamed = s.once
+		x.mu.Unlock()
+		return []op.Operator{&rootReader{x: x, stage: stage, partition: partition, schema: schema, last: -1}}, nil
+	}
+	var out []op.Operator
+	for i := 0; ; i++ {
+		if o, err := x.at(ctx, stage, i); o == nil {
+			return out, err
+		}
+		out = append(out, &rootReader{x: x, stage: stage, partition: partition, schema: schema, output: i, last: i})
+	}
+}
+
+// rootReader returns the batches of a stage, from the output with the index output to that with the index last, or to the end if last is -1.
+type rootReader struct {
+	x                *rootInputs
+	stage, partition uint32
+	schema           *arrow.Schema
+	output, last     int
+	batch            int
+}
+
+func (r *rootReader) Schema() *arrow.Schema { return r.schema }
+func (r *rootReader) Close() error          { return nil }
+
+func (r *rootReader) Next(ctx context.Context) (arrow.Record, error) {
+	for ; r.last < 0 || r.output <= r.last; r.output, r.batch = r.output+1, 0 {
+		o, err := r.x.at(ctx, r.stage, r.output)
+		if err != nil {
+			return nil, err
+		}
+		if o == nil {
+			break
+		}
+		rec, err := r.read(o)
+		if err != nil {
+			return nil, err
+		}
+		if rec != nil {
+			defer rec.Release()
+			return datatype.RelabelRecord(rec, r.schema), nil
+		}
+	}
+	return nil, io.EOF
+}
+
+// read returns the next batch of o; nil if there is none.
+func (r *rootReader) read(o *exchange.Output) (arrow.Record, error) {
+	if r.x.stages[r.stage].once {
+		return r.x.pop(r.stage, r.partition, o)
+	}
+	r.batch++
+	return o.Record(r.partition, r.batch-1)
+}

@@ -1,0 +1,75 @@
+package dispatch
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/member"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// tickEvery is the time between two looks at the workers and the running tasks. Times of silence are counted in ticks, so that a pause of this
+// process does not count against its workers.
+const tickEvery = 250 * time.Millisecond
+
+// followMembers tells the queue which workers are alive, and returns a channel that is closed when that changes.
+func (q *Query) followMembers() <-chan struct{} {
+	changed, alive := q.cfg.Members.Changed(), q.cfg.Members.Workers()
+	r := q.cfg.Remote
+	r.forgetOthers(alive)
+	gone := q.q.setWorkers(alive, func(t *taker, w member.Worker) { t.here, t.health = r.isHere(w), r.healthOf(w) })
+	for _, l := range gone {
+		l.end(diag.Errorf(diag.Lost, "worker %s has left the cluster", l.taker.Name))
+	}
+	return changed
+}
+
+// supervise watches the workers until no more tasks are needed, or the query fails.
+func (q *Query) supervise(changed <-chan struct{}) error {
+	tick := time.NewTicker(tickEvery)
+	defer tick.Stop()
+	var stranded time.Duration // for how long tasks have had no worker
+	for {
+		select {
+		case <-changed:
+			changed = q.followMembers()
+		case <-tick.C:
+			workers, links := q.q.workers()
+			for _, l := range links {
+				l.tick()
+			}
+			for _, t := range workers {
+				q.cfg.Remote.probe(t.health)
+			}
+			q.q.review()
+			none, excluded := q.q.stranded()
+			if stranded += tickEvery; !none {
+				stranded = 0
+			} else if stranded >= q.cfg.NoWorkers && !q.q.idle() && !slices.ContainsFunc(links, (*link).working) {
+				return cmp.Or(excluded, q.noWorker(workers))
+			}
+		case err := <-q.failures:
+			return err
+		case <-q.tasks.Done():
+			return nil
+		}
+	}
+}
+
+// noWorker returns the error of a query that has waited long enough for a worker.
+func (q *Query) noWorker(seen []*taker) error {
+	var names, why []string
+	for _, t := range seen {
+		if !slices.Contains(names, t.Name) {
+			names = append(names, t.Name)
+		}
+		if t.health.silent.Load() {
+			why = append(why, t.Name+" does not answer at "+t.Address)
+		}
+	}
+	why = append(why, q.cfg.Members.WhyNone())
+	return diag.Errorf(diag.Unavailable, "no worker is alive: %s", strings.Join(why, "; ")).
+		WithHint("last seen: %s", cmp.Or(strings.Join(names, ", "), "none since the query began"))
+}

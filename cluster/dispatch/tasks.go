@@ -1,0 +1,136 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/fragmentcache"
+	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// stageState is the state of a stage other than the root. The fields after whole are guarded by the queue's mutex.
+type stageState struct {
+	*winnowpb.Stage
+	message         *winnowpb.Stage // as its tasks get it
+	inputs, readers []*stageState   // without the root
+	returned        bool            // workers return all its outputs: see mustReturn
+	outside         bool            // its tasks call services or commands, so their time does not follow from their size
+	whole           chan struct{}   // closed when it is sealed, and each of its tasks has been committed once
+
+	tasks       []*taskState
+	sealed      bool // no more tasks are added
+	uncommitted int  // tasks that have never been committed
+	open        int  // tasks that wait or run
+	lost        []*taskState
+	waiting     waitingTasks
+	bytes       int64           // of the outputs, as first committed
+	allowance   int64           // see smallOutputs
+	input       *winnowpb.Input // where the outputs are; nil: not known since they last moved
+	took        recentTimes
+}
+
+// newStages returns the states of all stages but the root. remote says whether tasks can run in other processes.
+func newStages(plan *winnowpb.Plan, remote bool) []*stageState {
+	stages := make([]*stageState, max(len(plan.Stages)-1, 0))
+	for i := range stages {
+		s := plan.Stages[i]
+		stages[i] = &stageState{Stage: s, message: withoutScans(s), whole: make(chan struct{}), allowance: smallOutputs}
+		if remote {
+			stages[i].returned, stages[i].outside = mustReturn(s), callsOutside(s.Root)
+		}
+	}
+	for id, by := range readers(plan) {
+		for _, reader := range slices.Compact(by) {
+			if int(reader) == len(stages) {
+				stages[id].returned = true
+				continue
+			}
+			stages[id].readers = append(stages[id].readers, stages[reader])
+			stages[reader].inputs = append(stages[reader].inputs, stages[id])
+		}
+	}
+	return stages
+}
+
+// wait waits until s is whole.
+func (s *stageState) wait(ctx context.Context) error {
+	select {
+	case <-s.whole:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// ready reports whether the tasks of s can start: all outputs that they read exist.
+func (s *stageState) ready() bool {
+	for _, in := range s.inputs {
+		if in.open > 0 || len(in.lost) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// needed reports whether a task may still read the outputs of s.
+func (s *stageState) needed() bool {
+	return slices.ContainsFunc(s.readers, func(r *stageState) bool { return !r.sealed || r.open > 0 })
+}
+
+// taskState is the state of a task: it waits, runs in one or more attempts, or is done. It waits again if its output is lost and needed.
+type taskState struct {
+	stage        *stageState
+	skip         *skipping.Scan // has made the splits; nil if there are none
+	splits       []*winnowpb.Split
+	cached       *fragmentcache.Task // nil if its output cannot be cached
+	cacheBytes   int64               // the largest output that the fragment cache is likely to want, as encoded
+	holds        []skipping.Coverage // the rows that its filters keep, as far as that was known before it ran
+	reads        uint64              // see readsOf
+	endExpecting context.CancelFunc  // withdraws the announcement of its files; nil: there is none
+	index        uint32
+
+	// The rest is guarded by the queue's mutex.
+	attempts, failures uint32
+	done               bool // an attempt has won
+	committed          bool // it has been done before, and is counted
+	queued             time.Time
+	running            []*attempt
+	output             place
+}
+
+// place says where the output of a task is.
+type place struct {
+	link  *link // of the worker that keeps it; nil: it is in this process
+	bytes int64 // 0: it is empty, and is nowhere
+	id    uint32
+}
+
+// attempt is one run of a task on one worker.
+type attempt struct {
+	*winnowpb.Assignment
+	task   *taskState
+	taker  *taker
+	inputs []*winnowpb.Input
+	since  time.Time
+	losses int   // the queue's count when it began
+	taken  int64 // of the stage's allowance
+	run    int   // its index among the query's runs
+
+	// An attempt in this process has cancel and counters. One elsewhere has link, and the progress that its worker has reported.
+	cancel      context.CancelFunc
+	counters    *op.Counters
+	link        *link
+	bytes, rows atomic.Int64
+}
+
+// progress returns the stored bytes and the rows that a has read.
+func (a *attempt) progress() (bytes, rows int64) {
+	if a.counters != nil {
+		return a.counters.Progress()
+	}
+	return a.bytes.Load(), a.rows.Load()
+}

@@ -1,0 +1,73 @@
+package exchange
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+const (
+	// directPatience is how long a worker may be silent before its outputs are fetched through the coordinator. That is safe at any time, and
+	// costs only the coordinator's bandwidth.
+	directPatience = 2 * time.Second
+	// detourTime is how long a worker that was silent is not tried again, so that only one query waits for it.
+	detourTime = 30 * time.Second
+)
+
+// detour says why and until when the outputs of a node are fetched through coordinators.
+type detour struct {
+	why   string
+	until time.Time
+}
+
+// fetch passes the batches that h has for a partition to send. If h fails, the coordinator sends the remaining ones: it may reach h, or have taken
+// over its outputs. If it fails too, it knows that they are lost.
+func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, partition uint32, reader string, send func([]*winnowpb.Batch) error) error {
+	req := &winnowpb.FetchRequest{Store: h.Store, Outputs: h.Outputs, Partition: &partition}
+	if h.Store == coordinator.GetStore() {
+		return s.read(ctx, h.Address, req, false, send)
+	}
+	var received int64
+	silent := false // a connection that fails at once needs no detour
+	why := s.detourOf(h.Address)
+	if why == "" {
+		err := s.read(ctx, h.Address, req, true, func(batches []*winnowpb.Batch) error {
+			received += int64(len(batches))
+			return send(batches)
+		})
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		if u := (unreachable{}); errors.As(err, &u) {
+			silent, why = errors.Is(u, errSilent), "node "+reader+" cannot fetch from it: "+u.Error()
+		}
+	}
+	req = &winnowpb.FetchRequest{Store: coordinator.GetStore(), Forward: h.Store, Outputs: h.Outputs, Partition: &partition, Skip: received, Why: why}
+	err := s.read(ctx, coordinator.GetAddress(), req, false, send)
+	if err == nil && silent {
+		s.addDetour(h.Address, why)
+	}
+	return err
+}
+
+// detourOf returns why the node at address is not asked directly, or "".
+func (s *Service) detourOf(address string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if d, ok := s.detours[address]; ok && time.Now().Before(d.until) {
+		return d.why
+	}
+	return ""
+}
+
+// addDetour records that the node at address cannot be reached.
+func (s *Service) addDetour(address, why string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	maps.DeleteFunc(s.detours, func(_ string, d detour) bool { return now.After(d.until) })
+	s.detours[address] = detour{why, now.Add(detourTime)}
+}

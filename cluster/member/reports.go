@@ -1,0 +1,53 @@
+package member
+
+import (
+	"maps"
+	"time"
+)
+
+// report is what queries have last found wrong with a worker.
+type report struct {
+	trouble    string
+	at, logged time.Time
+}
+
+// A report is shown for reportShown after it was last made, and is logged at most once in reportLogged.
+const (
+	reportShown  = 5 * time.Minute
+	reportLogged = time.Minute
+)
+
+// Report records and logs what a query has found wrong with a worker. With "" it records that the worker answers again.
+func (g *Gossip) Report(worker, trouble string) {
+	now := g.now()
+	g.mu.Lock()
+	maps.DeleteFunc(g.reports, func(_ string, r report) bool { return now.Sub(r.at) > reportShown })
+	r := g.reports[worker]
+	due := now.Sub(r.logged) >= reportLogged
+	if r.trouble, r.at = trouble, now; due {
+		r.logged = now
+	}
+	if g.reports[worker] = r; trouble == "" {
+		delete(g.reports, worker)
+	}
+	g.mu.Unlock()
+	switch {
+	case trouble == "":
+		g.log.Info("a worker answers again", "node", worker)
+	case due:
+		g.log.Warn("a worker has trouble", "node", worker, "why", trouble)
+	}
+}
+
+// withReports sets the trouble of the nodes for which there is a recent report since their start.
+func (g *Gossip) withReports(nodes []Node) []Node {
+	now := g.now()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i, n := range nodes {
+		if r, ok := g.reports[n.Name]; ok && n.Trouble == "" && now.Sub(r.at) <= reportShown && r.at.UnixMilli() >= n.Born {
+			nodes[i].Trouble = r.trouble
+		}
+	}
+	return nodes
+}
