@@ -1,11 +1,21 @@
 package worker
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/hashtable"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -45,5 +55,45 @@ func TestUnknownPart(t *testing.T) {
 		if err := unknownPart(c.req); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: got %v, want %q", c.req, err, c.want)
 		}
+	}
+}
+
+// TestProtocolIsPinned fails when something changes that nodes of neighbouring versions rely on. Read "The protocol between nodes" in
+// CONTRIBUTING.md before you change the digests.
+func TestProtocolIsPinned(t *testing.T) {
+	const protocol, messages, partitioning = 10, "9436e40974574d74", "5c4b43097f74c23e"
+	h := sha256.New()
+	for _, file := range []protoreflect.FileDescriptor{winnowpb.File_plan_proto, winnowpb.File_worker_proto} {
+		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.Write(b)
+	}
+	if got := fmt.Sprintf("%.8x", h.Sum(nil)); got != messages || Protocol != protocol {
+		t.Errorf("protocol %d has the messages %s; pinned are %d and %s", Protocol, got, protocol, messages)
+	}
+
+	h.Reset()
+	var all []arrow.Array
+	for _, c := range [][2]string{
+		{"boolean", `[true, false, null]`}, {"int", `[1, -7, null]`}, {"bigint", `[1, -7, null]`}, {"double", `[1.5, -0.0, null]`},
+		{"decimal(20,2)", `["1.25", "-7", null]`}, {"string", `["", "a text of more than sixteen bytes", null]`}, {"date", `[1, 20000, null]`},
+		{"array<string>", `[["a", null], [], null]`},
+	} {
+		kind, err := datatype.Parse(c[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		col, _, err := array.FromJSON(memory.DefaultAllocator, kind, strings.NewReader(c[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer col.Release()
+		all = append(all, col)
+		fmt.Fprint(h, new(hashtable.Keys).Hash([]arrow.Array{col}, col.Len()), new(hashtable.Keys).Hash(all, col.Len()))
+	}
+	if got := fmt.Sprintf("%.8x", h.Sum(nil)); got != partitioning {
+		t.Errorf("the hashes of keys have the digest %s; pinned is %s", got, partitioning)
 	}
 }

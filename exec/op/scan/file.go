@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op"
@@ -194,13 +195,18 @@ func (s *scan) closeFile() {
 	s.reportFile(f)
 }
 
+// reportProgress tells how far the open file has been read, because a compressed one can take minutes.
+func (s *scan) reportProgress() {
+	if f := s.file; f != nil && f.cached == nil {
+		s.env.Counters.Reading(f.raw.total.Load()+s.mappedBytes(f), f.found.Rows)
+	}
+}
+
 // closeStored closes a range that was read from its store, and completes its findings.
 func (s *scan) closeStored(f *openFile) {
-	if f.mapped != nil {
-		f.raw.total += int64(f.mapped.used(s.reader))
-	}
+	mapped := s.mappedBytes(f)
 	f.close()
-	f.stats.BytesRead = f.raw.total
+	f.stats.BytesRead = f.raw.total.Load() + mapped
 	if f.found.StartsFile {
 		f.stats.Files = 1
 	}
@@ -312,9 +318,9 @@ type rangeReader struct {
 	store  connectors.Store
 	object connectors.Object
 	cur    io.ReadCloser
-	off    int64 // offset of the next byte
-	want   int64 // end of the current request
-	total  int64
+	off    int64        // offset of the next byte
+	want   int64        // end of the current request
+	total  atomic.Int64 // bytes read
 }
 
 // seek continues at start. The bytes up to end are requested at once.
@@ -350,7 +356,7 @@ func (r *rangeReader) read(p []byte) (int, error) {
 		}
 		n, err := r.cur.Read(p)
 		r.off += int64(n)
-		r.total += int64(n)
+		r.total.Add(int64(n))
 		if err == io.EOF {
 			short := r.off < r.want
 			if err = r.Close(); err == nil && short {

@@ -31,15 +31,19 @@ func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) err
 	if m == nil {
 		return s.begin(f, src, rng)
 	}
-	f.mapped, f.raw.total = &mappedRange{m, rng.Offset}, 0
+	f.mapped = &mappedRange{m, rng.Offset}
+	f.raw.total.Store(0)
 	f.raw.seek(end, end)
 	rng.First = m.Bytes()
 	return s.begin(f, f.raw, rng)
 }
 
-// used returns how many bytes of m the reader has passed.
-func (m *mappedRange) used(r *textfile.Reader) int {
-	return int(min(r.Offset()-m.start, int64(len(m.Bytes()))))
+// mappedBytes returns how many bytes of the mapping of f, the open file, the reader has passed; 0 if it has none.
+func (s *scan) mappedBytes(f *openFile) int64 {
+	if f.mapped == nil {
+		return 0
+	}
+	return min(s.reader.Offset()-f.mapped.start, int64(len(f.mapped.Bytes())))
 }
 
 // mappedChunks is the number of chunks after which a mapped file is checked for changes.

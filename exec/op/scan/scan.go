@@ -274,6 +274,7 @@ func (s *scan) fill(ctx context.Context) error {
 		if err := s.step(ctx); err != nil {
 			return err
 		}
+		s.reportProgress()
 	}
 	return nil
 }
@@ -289,7 +290,7 @@ func (s *scan) step(ctx context.Context) error {
 	var ended, err error
 	if m := s.file.mapped; m == nil {
 		ended, err = s.decodeNext()
-	} else if changed := m.Use(m.used(s.reader), func() { ended, err = s.decodeSeveral() }); changed != nil {
+	} else if changed := m.Use(int(s.mappedBytes(s.file)), func() { ended, err = s.decodeSeveral() }); changed != nil {
 		return s.file.located(changed)
 	}
 	if ended != nil {
