@@ -56,6 +56,9 @@ func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.W
 			q.takers = append(q.takers, t)
 		}
 		t.gone, t.draining, t.workerSlots = false, w.Draining, w.Slots
+		if w.Draining && t.link != nil {
+			t.link.draining.Store(true)
+		}
 	}
 	for _, t := range q.takers {
 		if t.gone && t.link != nil {

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -34,7 +33,7 @@ func (n *Node) Drain() {
 		defer cancel()
 		gate.Wait(told, max(linger, maxLinger/10))
 	}
-	n.worker.Drain(ctx) // not earlier, because it runs the tasks of this node's statements
+	n.worker.Drain(ctx)
 	n.flush(ctx)
 }
 
@@ -59,22 +58,4 @@ func (n *Node) flush(ctx context.Context) {
 		case <-limit.Done():
 		}
 	}
-}
-
-// ownMembers is the cluster as the statements of a node see it. While the node drains, other coordinators give its worker no more tasks, but its own
-// statements still do: it may be the only worker.
-type ownMembers struct {
-	*member.Gossip
-	node *Node
-}
-
-// Workers implements member.Members.
-func (m ownMembers) Workers() []member.Worker {
-	workers := m.Gossip.Workers()
-	for i, w := range workers {
-		if w.Draining && w.Name == m.node.addresses.Name && m.node.draining.Load() {
-			workers[i].Draining = false
-		}
-	}
-	return workers
 }

@@ -24,7 +24,7 @@ func (n *Node) openEngine() (err error) {
 	remote := dispatch.NewRemote(n.addresses.RPC, n.peers)
 	remote.Report = n.gossip.Report
 	cl := instance.Cluster{
-		Members: ownMembers{n.gossip, n},
+		Members: n.gossip,
 		Remote:  remote, Running: n.cfg.MaxRunning, Queued: n.cfg.MaxQueued, RunTime: n.cfg.MaxRunTime,
 		History: n.history, Ended: n.ended, Paths: sec.AllowPaths,
 	}
