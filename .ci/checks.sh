@@ -24,6 +24,7 @@ stage timed
 check cluster_recovery "$hosts" 'integration cluster_recovery' 'a cluster forms again after kills, a move and a network partition'
 check authentication "$hosts program:openssl" 'integration authentication' 'nodes without the key and wrong credentials are refused'
 check cluster_heals "$hosts" 'fault cluster_heals' 'workers get tasks again within 10 s after a restart'
+check interrupted_results "$bin clients:trino program:curl" 'use_clients; fault interrupted_results' 'interrupted results are whole or have their error'
 check s3_mock "$bin" 'fault s3_mock' 'an S3 that is strict, slow or far away'
 check glue "$hosts venv:aws" 'use_venv aws; integration glue 1100' 'a Glue catalog that throttles, loses responses and has an outage'
 check cluster_kills "$bin" 'integration cluster_kills "$scratch"' 'killed workers change no result'
@@ -37,6 +38,7 @@ check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
 check sessions "$bin clients:base program:openssl" 'suite sessions' 'the cases of statements that go test does not run'
+check torture_shuffles $torture 'torture broken-shuffles 300' 'shuffles survive killed, frozen and cut-off workers'
 check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'
 check torture_replaced $torture 'torture replaced-objects 50' 'an object that is replaced during a read is never mixed'
 check torture_messages $torture 'torture malformed-messages 20000' 'a server survives random bytes on its ports'

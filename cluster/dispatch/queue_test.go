@@ -26,7 +26,7 @@ type bench struct {
 
 func newBench(t *testing.T, plan *winnowpb.Plan, slots int, workers ...string) *bench {
 	b := &bench{t: t, clock: time.Unix(1, 0)}
-	b.queue = newQueue(newStages(plan, true), 50, func() time.Time { return b.clock }, benchActor{b})
+	b.queue = newQueue(newStages(plan, &Remote{}), 50, func() time.Time { return b.clock }, benchActor{b})
 	b.alive(slots, workers...)
 	return b
 }

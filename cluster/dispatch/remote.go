@@ -20,6 +20,8 @@ type Remote struct {
 	Address string
 	// Report is called with what is wrong with a worker, or with "" when a silent one answers again. It is set before the first query.
 	Report func(worker, trouble string)
+	// KeepSmall makes workers keep small outputs too. It is for tests of shuffles with few rows.
+	KeepSmall bool
 
 	exchange *exchange.Service
 	client   func(address string) (winnowpb.WorkerServiceClient, error)

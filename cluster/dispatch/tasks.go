@@ -33,14 +33,18 @@ type stageState struct {
 	took        recentTimes
 }
 
-// newStages returns the states of all stages but the root. remote says whether tasks can run in other processes.
-func newStages(plan *winnowpb.Plan, remote bool) []*stageState {
+// newStages returns the states of all stages but the root. remote is nil if all tasks run in this process.
+func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 	stages := make([]*stageState, max(len(plan.Stages)-1, 0))
 	for i := range stages {
 		s := plan.Stages[i]
-		stages[i] = &stageState{Stage: s, message: withoutScans(s), whole: make(chan struct{}), allowance: smallOutputs}
-		if remote {
-			stages[i].returned, stages[i].outside = mustReturn(s), callsOutside(s.Root)
+		stages[i] = &stageState{Stage: s, message: withoutScans(s), whole: make(chan struct{})}
+		if remote == nil {
+			continue
+		}
+		stages[i].returned, stages[i].outside = mustReturn(s), callsOutside(s.Root)
+		if !remote.KeepSmall {
+			stages[i].allowance = smallOutputs
 		}
 	}
 	for id, by := range readers(plan) {

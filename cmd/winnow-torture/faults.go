@@ -19,6 +19,7 @@ import (
 type stage struct {
 	out  *fence
 	dir  string
+	rows []row
 	want [][]string
 	r    result
 }
@@ -38,23 +39,28 @@ func newStage(out *fence, dir string) *stage {
 		st.r.say("set up: %v", err)
 		return st
 	}
-	st.want = expectedResults(all)
+	st.rows, st.want = all, expectedResults(all)
 	return st
 }
 
 // judge counts one result. allowed reports whether an error is acceptable.
 func (st *stage) judge(i int, got []string, err error, seed uint64, allowed func(error) bool) {
+	st.compare(knownQueries[i].sql, st.want[i], got, err, seed, allowed)
+}
+
+// compare is judge for any query, which what describes.
+func (st *stage) compare(what string, want, got []string, err error, seed uint64, allowed func(error) bool) {
 	st.r.Runs++
 	switch {
 	case errors.Is(err, errHung):
 		st.r.Hung++
-		st.r.say("seed %d: %s: hung", seed, knownQueries[i].sql)
+		st.r.say("seed %d: %s: hung", seed, what)
 	case err != nil && !allowed(err):
 		st.r.Failed++
-		st.r.say("seed %d: %s: %v", seed, knownQueries[i].sql, err)
-	case err == nil && !slices.Equal(got, st.want[i]):
+		st.r.say("seed %d: %s: %v", seed, what, err)
+	case err == nil && !slices.Equal(got, want):
 		st.r.Wrong++
-		st.r.say("seed %d: %s: %d rows, want %d: %.300v", seed, knownQueries[i].sql, len(got), len(st.want[i]), got)
+		st.r.say("seed %d: %s: %d rows, want %d: %.300v", seed, what, len(got), len(want), got)
 	}
 }
 

@@ -28,6 +28,7 @@ var faultTests = []faultTest{
 	{"same-result", "the result does not depend on workers, splits, batches or memory", sameResult},
 	{"split-boundaries", "no byte is lost or read twice at a split, a line end, a header or a gzip member", splitBoundaries},
 	{"killed-workers", "no row is lost when a worker is killed at any moment; the control has no retries", killedWorkers},
+	{"broken-shuffles", "no row of a shuffle is lost or doubled when workers are killed, frozen, cut off or drained, or a disk is full", brokenShuffles},
 	{"broken-s3-reads", "a broken read of S3 resumes where it broke; the control does not resume", brokenS3Reads},
 	{"replaced-objects", "the versions of an object that is replaced during a read are never mixed; the control requests no version", replacedObjects},
 	{"resource-leaks", "a query that ends early by LIMIT, error, close or cancel leaves nothing open", resourceLeaks},

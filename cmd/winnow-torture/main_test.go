@@ -16,7 +16,7 @@ func TestMain(m *testing.M) {
 // TestFaultInjection runs each test with a few seeds. The long runs are left to the command.
 func TestFaultInjection(t *testing.T) {
 	seeds := map[string]uint64{
-		"same-result": 3, "split-boundaries": 2, "killed-workers": 8, "broken-s3-reads": 2, "replaced-objects": 12, "resource-leaks": 12,
+		"same-result": 3, "split-boundaries": 2, "killed-workers": 8, "broken-shuffles": 9, "broken-s3-reads": 2, "replaced-objects": 12, "resource-leaks": 12,
 		"slow-clients": 4, "cancelled-queries": 12, "malformed-messages": 500, "malformed-statements": 1000, "unreadable-rows": 2,
 		"killed-writes": 8, "killed-schedulers": 2, "history": 10, "caches": 60, "fault-points": 2,
 	}

@@ -56,6 +56,8 @@ type settings struct {
 	configure func(*coord.Config)          // has the last word on the coordinator; may be nil
 	// fault sees every named fault point; node is 0 for the coordinator, then the workers from 1.
 	fault func(node int, point string) error
+	// network carries the connections between the nodes, and can fail; nil: they are direct.
+	network *network
 }
 
 // world is an engine, or a coordinator and its workers, in this process.
@@ -77,6 +79,7 @@ type world struct {
 // node is a worker that can be killed like by SIGKILL: its connections break and it no longer responds.
 type node struct {
 	server *grpc.Server
+	worker *worker.Server
 	mu     sync.Mutex
 	dead   bool
 	conns  []net.Conn
@@ -122,6 +125,9 @@ func (w *world) machine(s settings, number int) *sys.Machine {
 	m := w.out.machine(w.spills)
 	if s.fault != nil {
 		m.Fault = func(point string) error { return s.fault(number, point) }
+	}
+	if s.network != nil {
+		m.Dial = s.network.dialer(number, w.numberOf, m.Dial)
 	}
 	return m
 }
@@ -189,7 +195,8 @@ func (w *world) start(s settings) (member.Fixed, error) {
 		n := &node{Listener: l, server: s.rpc()}
 		name := fmt.Sprintf("w%d", i+1)
 		peers := w.newPeers(m)
-		winnowpb.RegisterWorkerServiceServer(n.server, worker.NewServer(w.base(s, m, s.set(m)), name, "torture", 1, peers))
+		n.worker = worker.NewServer(w.base(s, m, s.set(m)), name, "torture", 1, peers)
+		winnowpb.RegisterWorkerServiceServer(n.server, n.worker)
 		winnowpb.RegisterExchangeServiceServer(n.server, peers.Exchange)
 		w.serve(n.server, n)
 		w.workers = append(w.workers, n)
@@ -224,6 +231,11 @@ func (w *world) known(_ context.Context, address string) error {
 type rpcServer interface {
 	Serve(net.Listener) error
 	Stop()
+}
+
+// numberOf returns the number of the node at address, as settings.fault gets it.
+func (w *world) numberOf(address string) int {
+	return 1 + slices.IndexFunc(w.workers, func(n *node) bool { return n.Addr().String() == address })
 }
 
 // serve serves until close. It ignores the error of a listener that was broken on purpose.

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"net"
+	"sync"
+	"syscall"
+)
+
+// network is between the nodes of a world. The way between two nodes can be cut, so that nothing arrives until it is mended, or broken, so that
+// connections fail at once.
+type network struct {
+	written func() // is called before each write
+
+	mu      sync.Mutex
+	changed *sync.Cond
+	state   map[way]wayState
+	conns   []*wayConn
+}
+
+// way is a pair of numbers of nodes, the lower one first.
+type way [2]int
+
+func wayOf(a, b int) way { return way{min(a, b), max(a, b)} }
+
+type wayState int
+
+const (
+	wayOpen wayState = iota
+	wayCut
+	wayBroken
+)
+
+func newNetwork(written func()) *network {
+	n := &network{written: written, state: map[way]wayState{}}
+	n.changed = sync.NewCond(&n.mu)
+	return n
+}
+
+// set changes the ways between the node a and the others.
+func (n *network) set(state wayState, a int, others ...int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, b := range others {
+		n.state[wayOf(a, b)] = state
+	}
+	for _, c := range n.conns {
+		if n.state[c.way] == wayBroken {
+			breakOff([]net.Conn{c.Conn})
+		}
+	}
+	n.changed.Broadcast()
+}
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dialer returns how the node from connects to others. Each connection passes the network once, at the end that has opened it.
+func (n *network) dialer(from int, numberOf func(address string) int, dial dialFunc) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		c := &wayConn{Conn: conn, network: n, way: wayOf(from, numberOf(address))}
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if n.state[c.way] == wayBroken {
+			conn.Close()
+			return nil, syscall.ECONNREFUSED
+		}
+		n.conns = append(n.conns, c)
+		return c, nil
+	}
+}
+
+// wayConn is a connection through a network.
+type wayConn struct {
+	net.Conn
+	network *network
+	way     way
+	closed  bool // guarded by the network's mutex
+}
+
+// wait waits while the way is cut.
+func (c *wayConn) wait() {
+	c.network.mu.Lock()
+	defer c.network.mu.Unlock()
+	for c.network.state[c.way] == wayCut && !c.closed {
+		c.network.changed.Wait()
+	}
+}
+
+func (c *wayConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.wait()
+	return n, err
+}
+
+func (c *wayConn) Write(b []byte) (int, error) {
+	c.network.written()
+	c.wait()
+	return c.Conn.Write(b)
+}
+
+func (c *wayConn) Close() error {
+	c.network.mu.Lock()
+	c.closed = true
+	c.network.changed.Broadcast()
+	c.network.mu.Unlock()
+	return c.Conn.Close()
+}
