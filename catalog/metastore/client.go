@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -45,7 +46,7 @@ type client struct {
 	cfg     HiveConfig
 	slots   chan struct{} // one for each connection in use
 
-	lateTime, probeTime time.Duration
+	dialTime, lateTime, probeTime time.Duration // the constants, unless a test shortens them
 
 	mu    sync.Mutex
 	idle  []*connection
@@ -91,7 +92,7 @@ func servers(uris string) ([]string, error) {
 func newClient(at []string, cfg HiveConfig, m *sys.Machine) *client {
 	return &client{
 		servers: at, machine: m, cfg: cfg, service: m.Outside.Of("metastore", strings.Join(at, ",")),
-		slots: make(chan struct{}, mostConnections), lacks: map[string]bool{}, lateTime: lateTime, probeTime: probeTime,
+		slots: make(chan struct{}, mostConnections), lacks: map[string]bool{}, dialTime: dialTime, lateTime: lateTime, probeTime: probeTime,
 	}
 }
 
@@ -184,8 +185,12 @@ func garbage(err error) bool {
 	if errors.As(err, &other) {
 		return true
 	}
-	var p thrift.TProtocolException
-	return errors.As(err, &p) && slices.Contains([]int{thrift.BAD_VERSION, thrift.INVALID_DATA, thrift.NEGATIVE_SIZE, thrift.SIZE_LIMIT}, p.TypeId())
+	var p thrift.TProtocolException // errors of the connection have the same methods, and their own numbers
+	return !timedOut(err) && errors.As(err, &p) && slices.Contains([]int{thrift.BAD_VERSION, thrift.INVALID_DATA, thrift.NEGATIVE_SIZE, thrift.SIZE_LIMIT}, p.TypeId())
+}
+
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // connect returns an idle connection if one will do, else a new one to the first server that accepts it.
@@ -216,7 +221,7 @@ func (c *client) dial(ctx context.Context, server int) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	ctx, cancel := context.WithTimeout(ctx, c.dialTime)
 	defer cancel()
 	raw, err := c.machine.Dial(ctx, "tcp", c.servers[server])
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -25,7 +25,7 @@ var errHangs = errors.New("neither a call nor a test of the connection has got a
 // failure returns err, the reason why a call has no answer, if it counts for the breaker. A refused login and garbage do not: they come at once, and
 // their messages say what to correct.
 func failure(err error) error {
-	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Unavailable || garbage(err) {
+	if d := (*diag.Error)(nil); errors.As(err, &d) && d.Kind != diag.Unavailable || garbage(err) && !errors.Is(err, io.EOF) {
 		return nil
 	}
 	return err
@@ -78,7 +78,7 @@ func (c *client) probe(ctx context.Context, server int) error {
 				return nil
 			}
 		}
-		if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, os.ErrDeadlineExceeded) {
+		if !timedOut(err) {
 			return err
 		}
 	}

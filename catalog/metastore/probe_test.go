@@ -3,6 +3,8 @@ package metastore
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -75,7 +77,7 @@ func TestHangingMetastore(t *testing.T) {
 		}
 		h = hive{&client{
 			servers: h.servers, machine: h.machine, service: h.service, slots: h.slots, idle: h.idle,
-			lateTime: time.Millisecond, probeTime: 20 * time.Millisecond,
+			dialTime: dialTime, lateTime: time.Millisecond, probeTime: 20 * time.Millisecond,
 		}}
 		server.Hold(t, calls...)
 		if _, err := h.TableNames(t.Context(), "default"); diag.KindOf(err) != diag.Unavailable || !errors.Is(err, errHangs) {
@@ -156,4 +158,30 @@ func TestOthersDoNotWait(t *testing.T) {
 	}
 	service.answers <- func() error { return nil }
 	eventually(t, "the database is seen", func() bool { return !away() })
+}
+
+// TestSilentConnections: a server that accepts connections, and then closes them or says nothing, opens the breaker.
+func TestSilentConnections(t *testing.T) {
+	for _, closes := range []bool{false, true} {
+		h := impatient(t, "thrift://127.0.0.1:1", time.Hour, time.Minute)
+		h.dialTime = 10 * time.Millisecond
+		h.machine.Dial = func(context.Context, string, string) (net.Conn, error) {
+			conn, server := net.Pipe()
+			go func() {
+				defer server.Close()
+				if server.Read(make([]byte, 1000)); !closes {
+					io.Copy(io.Discard, server)
+				}
+			}()
+			return conn, nil
+		}
+		for range 5 {
+			if _, err := h.TableNames(t.Context(), "default"); err == nil || !closes && diag.KindOf(err) != diag.Unavailable {
+				t.Fatal(err)
+			}
+		}
+		if st := h.service.Status(); st.State != "open" {
+			t.Errorf("closes %v: %+v", closes, st)
+		}
+	}
 }
