@@ -22,6 +22,7 @@ type Server struct {
 
 	mu         sync.Mutex
 	listener   net.Listener
+	down       bool
 	open       map[net.Conn]bool
 	databases  map[string]*hmspb.Database
 	tables     map[string]*hmspb.Table
@@ -74,7 +75,7 @@ func (s *Server) Up(t testing.TB) {
 	}
 	s.address = l.Addr().String()
 	s.mu.Lock()
-	s.listener = l
+	s.listener, s.down = l, false
 	s.mu.Unlock()
 	s.answers.Go(func() {
 		for {
@@ -83,7 +84,9 @@ func (s *Server) Up(t testing.TB) {
 				return
 			}
 			s.mu.Lock()
-			s.open[conn] = true
+			if s.open[conn] = true; s.down { // it was accepted just before
+				conn.Close()
+			}
 			s.mu.Unlock()
 			s.answers.Go(func() { s.serve(conn) })
 		}
@@ -93,6 +96,7 @@ func (s *Server) Up(t testing.TB) {
 // Down ends the server and all its connections, as a kill does. What it knows stays.
 func (s *Server) Down() {
 	s.mu.Lock()
+	s.down = true
 	s.listener.Close()
 	for conn := range s.open {
 		conn.Close()
