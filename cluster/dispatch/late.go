@@ -8,8 +8,10 @@ import (
 const (
 	// lateAfter is the least time after which a task gets a second copy.
 	lateAfter = time.Second
-	// slowestRate is the number of bytes in a second below which a task is late, if no other task of its stage has ended.
-	slowestRate = 4 << 20
+	// slowestRate is the number of stored bytes in a second below which a task is late, if no other task of its stage has ended. Since not all
+	// scans report their progress at once, a task is taken to have read at least the part assumedPart of its input.
+	slowestRate = 1 << 20
+	assumedPart = 4
 )
 
 // recentTimes has the times of the last attempts of a stage that have won.
@@ -64,7 +66,7 @@ func (q *queue) review() {
 // makes it late.
 func (t *taker) busy() bool { return int(t.health.attempts.Load()) >= t.slots() }
 
-// late reports whether a takes much longer than the other tasks of its stage, or than its size explains.
+// late reports whether a takes much longer than the other tasks of its stage, or than its progress explains.
 func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool {
 	s, age := a.task.stage, now.Sub(a.since)
 	if age <= lateAfter {
@@ -82,7 +84,8 @@ func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool
 	for _, in := range s.inputs {
 		bytes += in.bytes / int64(max(1, s.Tasks))
 	}
-	return !s.outside && (age-lateAfter).Seconds() > float64(bytes)/slowestRate
+	read, _ := a.progress()
+	return !s.outside && (age-lateAfter).Seconds() > float64(max(read, bytes/assumedPart))/slowestRate
 }
 
 // copyTask starts another attempt of a task on one of the candidates, and returns those that may still have room. onlyIdle excludes busy ones.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -39,8 +40,12 @@ type link struct {
 	posted   chan struct{} // has a value if outbox may have messages
 	attempts map[uint32]*arrival
 
-	handling    atomic.Bool  // a message is being handled, so the next one may have arrived
-	quiet       atomic.Int32 // ticks since the last message
+	// Only tick uses these.
+	quiet int   // ticks since the last sign of life of the worker
+	signs int64 // the number of those at the last tick
+
+	handling    atomic.Bool // a message is being handled, so the next one may have arrived
+	gone        atomic.Bool // gossip says that the worker has left
 	draining    atomic.Bool
 	handingOver atomic.Bool
 }
@@ -52,9 +57,12 @@ type arrival struct {
 	batches int64
 }
 
-// A worker that has been quiet for silentTicks gets no more tasks, and its tasks get copies. After lostTicks it counts as lost.
+// A worker that has been quiet for probeTicks is probed, since a large message may only take long. After silentTicks it gets no more tasks, and its
+// tasks get copies. After lostTicks it counts as lost, or already after silentTicks if gossip agrees. Gossip alone can be wrong about a busy worker,
+// which would cost all its outputs.
 const (
-	silentTicks = 5
+	probeTicks  = 2
+	silentTicks = 4
 	lostTicks   = 24
 )
 
@@ -114,13 +122,19 @@ func (l *link) working() bool {
 
 // tick notices that the worker is silent, and takes over the outputs of one that drains.
 func (l *link) tick() {
-	if !l.handling.Load() {
-		switch quiet := l.quiet.Add(1); {
-		case quiet >= lostTicks:
-			l.end(diag.Errorf(diag.Lost, "worker %s has not answered for %s", l.taker.Name, lostTicks*tickEvery))
-		case quiet >= silentTicks:
-			l.q.cfg.Remote.fellSilent(l.taker.health)
-		}
+	remote, h := l.q.cfg.Remote, l.taker.health
+	if signs := h.signs.Load(); signs != l.signs || l.handling.Load() {
+		l.quiet, l.signs = 0, signs
+	} else {
+		l.quiet++
+	}
+	switch {
+	case l.quiet >= lostTicks, l.quiet >= silentTicks && l.gone.Load():
+		l.end(diag.Errorf(diag.Lost, "worker %s has not answered for %s", l.taker.Name, time.Duration(l.quiet)*tickEvery))
+	case l.quiet >= silentTicks:
+		remote.fellSilent(h)
+	case l.quiet >= probeTicks:
+		remote.probe(h)
 	}
 	if l.draining.Load() && l.handingOver.CompareAndSwap(false, true) {
 		l.q.attempts.Go(l.handOver)
@@ -179,7 +193,6 @@ func (l *link) receive() error {
 			return l.broken(err)
 		}
 		l.handling.Store(true)
-		l.quiet.Store(0)
 		l.q.cfg.Remote.answered(l.taker.health)
 		if err := l.handle(reply); err != nil {
 			return err

@@ -31,12 +31,12 @@ func newBench(t *testing.T, plan *winnowpb.Plan, slots int, workers ...string) *
 	return b
 }
 
-func (b *bench) alive(slots int, workers ...string) []*link {
+func (b *bench) alive(slots int, workers ...string) {
 	var alive []member.Worker
 	for _, name := range workers {
 		alive = append(alive, member.Worker{Name: name, Slots: slots})
 	}
-	return b.setWorkers(alive, func(t *taker, _ member.Worker) { t.health = &health{} })
+	b.setWorkers(alive, func(t *taker, _ member.Worker) { t.health = &health{} })
 }
 
 // benchActor checks that no attempt starts without all its inputs.
@@ -202,7 +202,7 @@ func TestOneWorkerTakesTasksInOrder(t *testing.T) {
 func TestSecondCopies(t *testing.T) {
 	for _, c := range []struct {
 		name         string
-		bytes        int64
+		bytes, read  int64
 		after        time.Duration
 		silent, busy bool
 		copied       bool
@@ -210,12 +210,15 @@ func TestSecondCopies(t *testing.T) {
 		{name: "small and in time", bytes: 1 << 20, after: time.Second},
 		{name: "small and late", bytes: 1 << 20, after: 2 * time.Second, copied: true},
 		{name: "large", bytes: 1 << 30, after: time.Minute},
+		{name: "large and slow, but moving", bytes: 1 << 30, read: 1 << 30, after: 10 * time.Minute},
+		{name: "large and stuck", bytes: 1 << 30, read: 1 << 20, after: 10 * time.Minute, copied: true},
 		{name: "late, but the other worker is busy", bytes: 1 << 20, after: time.Minute, busy: true},
 		{name: "on a silent worker", bytes: 1 << 30, silent: true, busy: true, copied: true},
 	} {
 		b := newBench(t, twoStages(0), 1, "a", "b")
 		b.add(&taskState{stage: b.stages[0], splits: []*winnowpb.Split{{Files: []*winnowpb.FileRange{{Length: c.bytes}}}}})
 		first := b.started[0]
+		first.bytes.Store(c.read)
 		first.taker.health.silent.Store(c.silent)
 		for _, w := range b.takers {
 			if w != first.taker && c.busy {

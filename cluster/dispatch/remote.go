@@ -53,6 +53,7 @@ func (r *Remote) storeName(queryID string) string {
 type health struct {
 	name, address string
 	attempts      atomic.Int64 // that it runs or queues for them
+	signs         atomic.Int64 // of life: the messages that have come from it
 	silent        atomic.Bool  // it has stopped to answer, and gets no tasks until it does again
 	probing       atomic.Bool
 }
@@ -68,7 +69,7 @@ func (r *Remote) healthOf(w member.Worker) *health {
 		r.healths[[2]string{w.Name, w.Address}] = h
 	}
 	r.mu.Unlock()
-	r.probe(h)
+	r.probeIfSilent(h)
 	return h
 }
 
@@ -100,17 +101,23 @@ func (r *Remote) fellSilent(h *health) {
 
 // answered records a sign of life of a worker.
 func (r *Remote) answered(h *health) {
-	if h.silent.Load() && h.silent.CompareAndSwap(true, false) {
+	if h.signs.Add(1); h.silent.Load() && h.silent.CompareAndSwap(true, false) {
 		r.Report(h.name, "")
 	}
 }
 
-// probeTime is how long a silent worker has to answer one probe.
+// probeTime is how long a worker has to answer one probe.
 const probeTime = 2 * time.Second
 
-// probe asks a silent worker in the background whether it is back.
+func (r *Remote) probeIfSilent(h *health) {
+	if h.silent.Load() {
+		r.probe(h)
+	}
+}
+
+// probe asks a worker in the background for a sign of life.
 func (r *Remote) probe(h *health) {
-	if !h.silent.Load() || !h.probing.CompareAndSwap(false, true) {
+	if !h.probing.CompareAndSwap(false, true) {
 		return
 	}
 	go func() {

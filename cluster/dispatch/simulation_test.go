@@ -54,6 +54,10 @@ func (w simulatedWorker) Work(ctx context.Context, _ ...grpc.CallOption) (winnow
 	return &simulatedStream{simulatedWorker: w, ctx: ctx, done: make(chan uint32, w.sim.slots), heartbeat: time.NewTicker(400 * time.Millisecond)}, nil
 }
 
+func (simulatedWorker) Info(context.Context, *winnowpb.InfoRequest, ...grpc.CallOption) (*winnowpb.InfoReply, error) {
+	return &winnowpb.InfoReply{}, nil
+}
+
 type simulatedStream struct {
 	grpc.ClientStream
 	simulatedWorker

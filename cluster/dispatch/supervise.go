@@ -19,10 +19,7 @@ func (q *Query) followMembers() <-chan struct{} {
 	changed, alive := q.cfg.Members.Changed(), q.cfg.Members.Workers()
 	r := q.cfg.Remote
 	r.forgetOthers(alive)
-	gone := q.q.setWorkers(alive, func(t *taker, w member.Worker) { t.here, t.health = r.isHere(w), r.healthOf(w) })
-	for _, l := range gone {
-		l.end(diag.Errorf(diag.Lost, "worker %s has left the cluster", l.taker.Name))
-	}
+	q.q.setWorkers(alive, func(t *taker, w member.Worker) { t.here, t.health = r.isHere(w), r.healthOf(w) })
 	return changed
 }
 
@@ -41,7 +38,7 @@ func (q *Query) supervise(changed <-chan struct{}) error {
 				l.tick()
 			}
 			for _, t := range workers {
-				q.cfg.Remote.probe(t.health)
+				q.cfg.Remote.probeIfSilent(t.health)
 			}
 			q.q.review()
 			none, excluded := q.q.stranded()

@@ -39,9 +39,9 @@ func (t *taker) available() bool {
 	return !t.gone && !t.excluded && (t.here || !draining) && !t.health.silent.Load()
 }
 
-// setWorkers follows a change of the workers that are alive, and returns the links to those that are gone. describe sets here and health of a new
-// one. A worker that was restarted at another address is a new one.
-func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.Worker)) (gone []*link) {
+// setWorkers follows a change of the workers that are alive. describe sets here and health of a new one. A worker that was restarted at another
+// address is a new one.
+func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.Worker)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	known := make(map[[2]string]*taker, len(q.takers))
@@ -56,20 +56,17 @@ func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.W
 			q.takers = append(q.takers, t)
 		}
 		t.gone, t.draining, t.workerSlots = false, w.Draining, w.Slots
-		if w.Draining && t.link != nil {
-			t.link.draining.Store(true)
-		}
 	}
 	for _, t := range q.takers {
-		if t.gone && t.link != nil {
-			gone = append(gone, t.link)
+		if l := t.link; l != nil {
+			l.gone.Store(t.gone)
+			l.draining.CompareAndSwap(false, t.draining)
 		}
 	}
 	if len(known) == 0 && len(alive) > 0 {
 		q.turn = rand.IntN(len(alive)) // the single tasks of different queries go to different workers
 	}
 	q.refresh()
-	return gone
 }
 
 // refresh finds the workers that get tasks now, gives them the waiting tasks, and fills their slots.

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// directPatience is how long a worker may be silent before its outputs are fetched through the coordinator. That is safe at any time, and
-	// costs only the coordinator's bandwidth.
-	directPatience = 2 * time.Second
+	// directPatience is how long a worker may send nothing, and then how long it has to answer a probe, before its outputs are fetched through the
+	// coordinator. That is safe at any time, and costs only the coordinator's bandwidth.
+	directPatience = time.Second
 	// detourTime is how long a worker that was silent is not tried again, so that only one query waits for it.
 	detourTime = 30 * time.Second
 )

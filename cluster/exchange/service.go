@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"sync"
 	"time"
 
@@ -135,9 +136,20 @@ type unreachable struct{ error }
 
 func (u unreachable) Unwrap() error { return u.error }
 
-var errSilent = errors.New("no data for " + directPatience.String())
+var errSilent = errors.New("it does not answer")
 
-// read is Read for whole messages. If it is impatient, it gives up when the node has sent nothing for directPatience.
+// answers reports whether the node at the other end of conn answers in time. It refuses the request, which names no store.
+func answers(ctx context.Context, conn *grpc.ClientConn) bool {
+	ctx, cancel := context.WithTimeout(ctx, directPatience)
+	defer cancel()
+	stream, err := winnowpb.NewExchangeServiceClient(conn).Fetch(ctx, &winnowpb.FetchRequest{})
+	if err == nil {
+		_, err = stream.Recv()
+	}
+	return wire.FromStatus(err) != nil
+}
+
+// read is Read for whole messages. If it is impatient, it gives up when the node has sent nothing for directPatience and does not answer a probe.
 func (s *Service) read(outer context.Context, address string, req *winnowpb.FetchRequest, impatient bool, send func([]*winnowpb.Batch) error) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
@@ -152,14 +164,21 @@ func (s *Service) read(outer context.Context, address string, req *winnowpb.Fetc
 		}
 		return diag.Errorf(diag.Lost, "fetch the output of a task from %s: %w", address, unreachable{err})
 	}
-	var timer *time.Timer
-	if impatient {
-		timer = time.AfterFunc(directPatience, cancel)
-		defer timer.Stop()
-	}
 	conn, err := s.conn(address)
 	if err != nil {
 		return failed(err)
+	}
+	var timer *time.Timer
+	if impatient {
+		timer = time.AfterFunc(math.MaxInt64, func() {
+			if answers(ctx, conn) {
+				timer.Reset(directPatience)
+			} else {
+				cancel()
+			}
+		})
+		timer.Reset(directPatience) // only now may the function read timer
+		defer timer.Stop()
 	}
 	stream, err := winnowpb.NewExchangeServiceClient(conn).Fetch(ctx, req)
 	if err != nil {

@@ -3,6 +3,7 @@ package tracker
 import (
 	"errors"
 	"io"
+	"sync"
 
 	"github.com/winnowdb/winnow/planner"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -39,16 +40,12 @@ func (s *Statement) Redact(err error) error {
 
 // RedactAll returns messages about the statement without their secrets.
 func (s *Statement) RedactAll(texts ...string) []string {
-	var k redact.Known
+	secrets := sync.OnceValue(s.Secrets)
 	out := make([]string, len(texts))
 	for i, t := range texts {
-		if t == "" {
-			continue
+		if t != "" {
+			out[i] = secrets().Text(t)
 		}
-		if k == nil {
-			k = s.Secrets()
-		}
-		out[i] = k.Text(t)
 	}
 	return out
 }

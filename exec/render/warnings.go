@@ -60,12 +60,11 @@ func notices(stats *winnowpb.Stats) []notice {
 		out = append(out, n)
 	}
 	for _, b := range stats.GetBad() {
-		if slices.ContainsFunc(stats.Warnings, func(w string) bool {
-			if b.Column == "" {
-				return strings.Contains(w, " records of "+b.File+" ")
-			}
-			return strings.Contains(w, "value") && strings.Contains(w, " of "+b.Column+" in "+b.File+" ")
-		}) {
+		place, kind := " of "+b.Column+" in "+b.File+" ", "value"
+		if b.Column == "" {
+			place, kind = " records of "+b.File+" ", ""
+		}
+		if slices.ContainsFunc(stats.Warnings, func(w string) bool { return strings.Contains(w, place) && strings.Contains(w, kind) }) {
 			continue // it shows a value or record too
 		}
 		what := "corrupt rows"
