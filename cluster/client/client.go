@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
@@ -18,6 +18,9 @@ import (
 type Client interface {
 	// Query runs one statement. args are the values of its ? marks. The error is a *diag.Error.
 	Query(ctx context.Context, sql string, args ...any) (Rows, error)
+	// Progress returns how far the running statement is, as far as the user may see it. It may be called while Query or Rows.Next waits. It returns
+	// false if no statement runs, or if the server does not tell.
+	Progress(ctx context.Context) (tracker.Progress, bool)
 	// State returns the present state of the session, or the zero value if the server does not respond.
 	State() State
 	// SetVar sets a variable for ${name}.
@@ -37,7 +40,6 @@ type Rows interface {
 	Schema() *arrow.Schema
 	// Next returns the next batch, which the caller releases; io.EOF ends.
 	Next(ctx context.Context) (arrow.Record, error)
-	Progress() dispatch.Progress
 	Summary() coord.Summary
 	Close() error
 }

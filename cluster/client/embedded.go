@@ -46,7 +46,10 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 }
 
 // Progress returns how far the running statement is.
-func (e Embedded) Progress() tracker.Progress { return e.Conn.Progress() }
+func (e Embedded) Progress(context.Context) (tracker.Progress, bool) {
+	id, p := e.Conn.Current()
+	return p, id != ""
+}
 
 // Price returns which files sql would read. It leaves no entry in the history.
 func (e Embedded) Price(ctx context.Context, sql string) ([]scans.Estimate, error) {

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/stdarrow"
@@ -32,6 +32,8 @@ const (
 	ActionSummary = "winnow.summary"
 	// ActionState returns the session's State, as JSON.
 	ActionState = "winnow.state"
+	// ActionProgress returns the tracker.Progress of the session's running statement as JSON, or null.
+	ActionProgress = "winnow.progress"
 	// ActionVar sets a variable. Its body is name=value.
 	ActionVar = "winnow.var"
 )
@@ -133,6 +135,18 @@ func (c *Remote) execute(ctx context.Context, sql string, params arrow.Record) (
 	return prepared.Execute(ctx)
 }
 
+// Progress asks the server how far the running statement is. Older servers refuse the question.
+func (c *Remote) Progress(ctx context.Context) (tracker.Progress, bool) {
+	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
+	defer cancel()
+	var p *tracker.Progress
+	b, err := c.action(ctx, ActionProgress, nil)
+	if err != nil || json.Unmarshal(b, &p) != nil || p == nil { // the statement itself reports a lost server
+		return tracker.Progress{}, false
+	}
+	return *p, true
+}
+
 // State returns the state of the session, or the zero value if the server does not respond.
 func (c *Remote) State() (state State) {
 	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
@@ -201,9 +215,6 @@ func (r *remoteRows) Next(context.Context) (arrow.Record, error) {
 	r.complete = true
 	return nil, io.EOF
 }
-
-// Progress returns nothing: the server does not report it.
-func (r *remoteRows) Progress() dispatch.Progress { return dispatch.Progress{Stats: &winnowpb.Stats{}} }
 
 // Summary requests the statistics of the statement from the server, which has them once it has sent all rows.
 func (r *remoteRows) Summary() coord.Summary {

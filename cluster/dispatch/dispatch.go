@@ -93,15 +93,6 @@ type Query struct {
 	readBy   map[string]int64           // bytes by the scheme of their store
 }
 
-// Progress is how far a query is.
-type Progress struct {
-	SplitsTotal, SplitsDone int
-	// BytesTotal is the stored size of the splits that tasks have to read, and BytesDone how much of it is behind them.
-	BytesTotal, BytesDone int64
-	Listing               bool // more splits may come
-	Stats                 *winnowpb.Stats
-}
-
 // New prepares a run of plan.
 func New(plan *winnowpb.Plan, cfg Config) *Query {
 	q := &Query{
@@ -111,7 +102,7 @@ func New(plan *winnowpb.Plan, cfg Config) *Query {
 		},
 		budget: cfg.Memory.Query(cfg.MemoryBytes), shared: op.NewShared(),
 		pinned: newVersions(plan), damage: damage{now: cfg.Machine.Now}, failures: make(chan error, 1),
-		progress: Progress{Stats: &winnowpb.Stats{}},
+		progress: firstProgress(plan, cfg.Listed),
 		listed:   map[uint32]*splits.Listing{}, links: map[string]*link{}, readBy: map[string]int64{},
 	}
 	q.store = exchange.NewStore(cfg.Machine, q.budget)
@@ -229,8 +220,9 @@ func (q *Query) Progress() Progress {
 	p.Stats = &winnowpb.Stats{}
 	op.MergeStats(p.Stats, q.progress.Stats)
 	q.mu.Unlock()
-	bytes, rows := q.q.underWay()
-	p.Stats.BytesRead, p.Stats.RowsRead, p.BytesDone = p.Stats.BytesRead+bytes, p.Stats.RowsRead+rows, min(p.BytesDone+bytes, p.BytesTotal)
+	running, splits := q.q.underWay()
+	p.Stats.BytesRead, p.Stats.RowsRead = p.Stats.BytesRead+running.BytesRead, p.Stats.RowsRead+running.RowsRead
+	p.SplitsRunning, p.BytesDone = splits, min(p.BytesDone+running.BytesDone, p.BytesTotal)
 	p.Stats.SpilledBytes += q.store.Spilled()
 	p.Stats.PeakMemory = max(p.Stats.PeakMemory, q.budget.Peak())
 	for _, file := range slices.Sorted(maps.Keys(p.Stats.BadTexts)) {

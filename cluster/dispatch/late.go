@@ -84,7 +84,7 @@ func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool
 	for _, in := range s.inputs {
 		bytes += in.bytes / int64(max(1, s.Tasks))
 	}
-	read, _ := a.progress()
+	read := a.progress().BytesRead
 	return !s.outside && (age-lateAfter).Seconds() > float64(max(read, bytes/assumedPart))/slowestRate
 }
 

@@ -249,8 +249,7 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 	l.mu.Lock()
 	for _, p := range reply.Progress {
 		if a := l.attempts[p.Attempt]; a != nil {
-			a.bytes.Store(p.BytesRead)
-			a.rows.Store(p.RowsRead)
+			a.reported.Store(p)
 		}
 	}
 	a := l.attempts[reply.Attempt]

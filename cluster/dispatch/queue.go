@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -231,19 +232,20 @@ func (q *queue) outputBytes(s *stageState) int64 {
 	return s.bytes
 }
 
-// underWay returns the stored bytes and the rows that tasks have read which are not counted yet.
-func (q *queue) underWay() (bytes, rows int64) {
+// underWay returns how far the running tasks are that are not counted yet, and the number of their splits.
+func (q *queue) underWay() (sum op.Progress, splits int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, t := range q.takers {
 		for _, a := range t.attempts {
 			if it := a.task; !it.committed && len(it.running) > 0 && it.running[0] == a {
-				b, r := a.progress()
-				bytes, rows = bytes+b, rows+r
+				p := a.progress()
+				sum.BytesRead, sum.RowsRead, sum.BytesDone = sum.BytesRead+p.BytesRead, sum.RowsRead+p.RowsRead, sum.BytesDone+p.BytesDone
+				splits += len(it.splits)
 			}
 		}
 	}
-	return bytes, rows
+	return sum, splits
 }
 
 // idle reports whether no task waits or runs.

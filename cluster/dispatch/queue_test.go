@@ -218,7 +218,7 @@ func TestSecondCopies(t *testing.T) {
 		b := newBench(t, twoStages(0), 1, "a", "b")
 		b.add(&taskState{stage: b.stages[0], splits: []*winnowpb.Split{{Files: []*winnowpb.FileRange{{Length: c.bytes}}}}})
 		first := b.started[0]
-		first.bytes.Store(c.read)
+		first.reported.Store(&winnowpb.Progress{BytesRead: c.read})
 		first.taker.health.silent.Store(c.silent)
 		for _, w := range b.takers {
 			if w != first.taker && c.busy {

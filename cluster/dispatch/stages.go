@@ -48,7 +48,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 	least := q.leastTaskBytes(s)
 	scans := scanNodes(s.Root, map[uint32]*winnowpb.Scan{})
 	for _, src := range s.Scans {
-		q.note(func(p *Progress) { p.Listing = true })
+		q.note((*Progress).beginListing)
 		pending.ahead = q.readsAll(s, scans[src.ScanId])
 		var err error
 		if pending.skip, err = q.skipper(ctx, s.Stage, src); err != nil {
@@ -100,7 +100,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 			return err
 		}
 		q.note(func(p *Progress) {
-			p.Listing = false
+			p.endListing(q.cfg.Listed[src.ScanId])
 			q.listed[src.ScanId] = l
 		})
 	}

@@ -125,16 +125,17 @@ type attempt struct {
 	run    int   // its index among the query's runs
 
 	// An attempt in this process has cancel and counters. One elsewhere has link, and the progress that its worker has reported.
-	cancel      context.CancelFunc
-	counters    *op.Counters
-	link        *link
-	bytes, rows atomic.Int64
+	cancel   context.CancelFunc
+	counters *op.Counters
+	link     *link
+	reported atomic.Pointer[winnowpb.Progress]
 }
 
-// progress returns the stored bytes and the rows that a has read.
-func (a *attempt) progress() (bytes, rows int64) {
+// progress returns how far a is.
+func (a *attempt) progress() op.Progress {
 	if a.counters != nil {
 		return a.counters.Progress()
 	}
-	return a.bytes.Load(), a.rows.Load()
+	p := a.reported.Load()
+	return op.Progress{BytesRead: p.GetBytesRead(), RowsRead: p.GetRowsRead(), BytesDone: p.GetBytesDone()}
 }

@@ -121,11 +121,12 @@ type Statement struct {
 
 	admittedEarly bool // Arrive has taken the slot, so the quota of bytes is still to be checked
 
-	hidden    bool // see HideStatistics
-	planned   bool // planning has begun, so the names are bound
-	continues bool // the statement goes on after its plan has run
-	analyzing bool // the plan runs only to build statistics
-	isPart    bool // this is a copy of the statement that runs a part of its plan first, with the same listings
+	hidden      bool // see HideStatistics
+	planned     bool // planning has begun, so the names are bound
+	continues   bool // the statement goes on after its plan has run
+	analyzing   bool // the plan runs only to build statistics
+	preliminary bool // the rows of the plan are needed to make another one
+	isPart      bool // this is a copy of the statement that runs a part of its plan first, with the same listings
 }
 
 // NewStatement returns the state for the plans of one statement.

@@ -33,9 +33,9 @@ func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Litera
 	if s.Tracked == nil {
 		return nil, diag.Errorf(diag.Unsupported, "%w", ErrMustRun)
 	}
-	continues := s.continues
-	s.continues = true
-	defer func() { s.continues = continues }()
+	continues, preliminary := s.continues, s.preliminary
+	s.continues, s.preliminary = true, true
+	defer func() { s.continues, s.preliminary = continues, preliminary }()
 	r, err := s.execute(ctx, n)
 	if err != nil {
 		return nil, err

@@ -122,7 +122,7 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 	})
 	remote := s.remote
 	s.Tracked.SetPlan(&tracker.Plan{
-		Planned: p, Query: q, Engine: remote.Identity,
+		Planned: p, Query: q, Engine: remote.Identity, Preliminary: s.preliminary || s.isPart,
 		Progress: func() dispatch.Progress { return withParts(p, remote.Count(q.Progress())) },
 	})
 	return q

@@ -46,11 +46,12 @@ type Statement struct {
 	ReadBy     map[string]int64 `json:"read_by,omitempty"` // Bytes by the scheme of the store: file, s3, hdfs
 	Files      int64            `json:"files,omitempty"`
 	Partitions int              `json:"partitions,omitempty"`
-	Of         int              `json:"of,omitempty"`      // partitions of the tables; -1: not known
-	Splits     int              `json:"splits,omitempty"`  // tasks that read files
-	Done       int              `json:"done,omitempty"`    // of them
-	Spilled    int64            `json:"spilled,omitempty"` // bytes
-	Peak       int64            `json:"peak,omitempty"`    // the most bytes of memory that its operators held at once in one process
+	Of         int              `json:"of,omitempty"`       // partitions of the tables; -1: not known
+	Splits     int              `json:"splits,omitempty"`   // tasks that read files
+	Done       int              `json:"done,omitempty"`     // of them
+	Fraction   float64          `json:"progress,omitempty"` // of the statement that is done
+	Spilled    int64            `json:"spilled,omitempty"`  // bytes
+	Peak       int64            `json:"peak,omitempty"`     // the most bytes of memory that its operators held at once in one process
 	BadRows    int64            `json:"bad_rows,omitempty"`
 	BadValues  int64            `json:"bad_values,omitempty"`
 	BadTexts   int64            `json:"bad_texts,omitempty"` // that are not UTF-8

@@ -5,10 +5,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
@@ -46,5 +49,65 @@ func TestRepairShowsProgress(t *testing.T) {
 	enginetest.SortedRows(t, conn, repair)
 	if got := enginetest.SortedRows(t, other, "select listed from sys.queries where state = 'finished' and query = '"+repair+"'"); strings.TrimSpace(got) != "4" {
 		t.Errorf("the history has %q", got)
+	}
+}
+
+// TestFractionInsideFile looks at the fraction of a statement before each read of its one large file.
+func TestFractionInsideFile(t *testing.T) {
+	dir := coordtest.LargeFile(t)
+	c, m := coordtest.New(t)
+	conn, other := c.Connect("u"), c.Connect("u")
+	defer instance.Close(conn)
+	defer instance.Close(other)
+	for _, sql := range []string{
+		"set winnow.cache=false",
+		"create external table packed (s string) location '" + dir + "'",
+		"create external table checked (s string) location '" + dir + "' tblproperties ('on_bad_file'='skip')",
+		"create table columnar stored as parquet as select s from packed",
+		"create table small stored as textfile as select 1023 as n",
+	} {
+		enginetest.SortedRows(t, conn, sql)
+	}
+	for _, sql := range []string{
+		"select max(s) from packed",
+		"select min(s) from checked",
+		"select max(s) from columnar",
+		"select count(*) from packed join small on length(s) = n",
+		"select count(*) from checked where s = (select min(upper(s)) from packed)",
+	} {
+		var mu sync.Mutex
+		var seen []float64
+		m.Fault = func(point string) error {
+			if point == "scan.read" {
+				mu.Lock()
+				defer mu.Unlock()
+				seen = append(seen, conn.Progress().Fraction)
+			}
+			return nil
+		}
+		enginetest.SortedRows(t, conn, sql)
+		has := func(from, to float64) bool {
+			return slices.ContainsFunc(seen, func(f float64) bool { return from < f && f < to })
+		}
+		if !slices.IsSorted(seen) || !has(0, 0.5) || !has(0.5, tracker.MaxFraction) || has(tracker.MaxFraction, 2) {
+			t.Errorf("%s: the fractions are %.2f", sql, slices.Compact(seen))
+		}
+	}
+
+	paused, resume := coordtest.PauseInFile(t, c, m)
+	const sql, look = "select min(s) from packed", "select progress = 1, progress > 0 from sys.queries where query = 'select min(s) from packed'"
+	ended := make(chan error)
+	go func() {
+		_, _, err := enginetest.Rows(conn, sql)
+		ended <- err
+	}()
+	<-paused
+	during := enginetest.SortedRows(t, other, look)
+	resume()
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	if after := enginetest.SortedRows(t, other, look); strings.TrimSpace(during) != "false | true" || strings.TrimSpace(after) != "true | true" {
+		t.Errorf("sys.queries has %q, and then %q", during, after)
 	}
 }

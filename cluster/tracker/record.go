@@ -25,6 +25,9 @@ func (t *Tracker) record(s *Statement, err error) {
 	s.pending.End(func() *history.Statement {
 		h := t.describe(s, end)
 		h.State, h.Kind, h.Error = dispatch.Outcome(err)
+		if h.State == history.Finished {
+			h.Fraction = 1
+		}
 		h.Error = cut(s.RedactAll(h.Error)[0], longestError)
 		if t.opts.Ended != nil {
 			t.opts.Ended(h)
@@ -54,7 +57,7 @@ func (t *Tracker) describe(s *Statement, now time.Time) *history.Statement {
 	h.Engine, h.EngineID = plan.Engine()
 	p := plan.Progress()
 	st := p.Stats
-	h.Splits, h.Done = p.SplitsTotal, p.SplitsDone
+	h.Splits, h.Done, h.Fraction = p.SplitsTotal, p.SplitsDone, s.advance(plan, p)
 	h.CPU, h.RowsRead, h.Bytes, h.Files = time.Duration(st.CpuNanos), st.RowsRead, st.BytesRead, st.Files
 	h.Spilled, h.Peak, h.Avoided = st.SpilledBytes, st.PeakMemory, history.AvoidedOf(st)
 	h.BadRows, h.BadValues, h.BadTexts, h.Warnings = st.BadRows, st.BadValues, st.BadUtf8, st.Warnings

@@ -3,6 +3,7 @@ package tracker
 import (
 	"context"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,13 +44,14 @@ type Statement struct {
 	counters progress.Counters
 
 	// Tracker.mu guards these.
-	plan     *Plan  // the last one that was started; nil: none
-	plans    int    // number of plans that were started
-	admitted bool   // it has a slot
-	queued   bool   // it waits for a slot
-	arrived  bool   // it counts in Tracker.arrived
-	counted  bool   // it counts towards the quota of running queries
-	release  func() // allows the files of its snapshot to be removed; nil: it holds none
+	plan     *Plan   // the last one that was started; nil: none
+	plans    int     // number of plans that were started
+	admitted bool    // it has a slot
+	queued   bool    // it waits for a slot
+	arrived  bool    // it counts in Tracker.arrived
+	counted  bool    // it counts towards the quota of running queries
+	release  func()  // allows the files of its snapshot to be removed; nil: it holds none
+	fraction float64 // the largest Progress.Fraction that was reported
 }
 
 // Plan is a running plan of a statement.
@@ -59,6 +61,10 @@ type Plan struct {
 	Progress func() dispatch.Progress
 	// Engine returns the name of the other engine that computes the rows, and its ID of the query; "" if there is none.
 	Engine func() (name, id string)
+	// Preliminary: its rows are needed to make another plan of the statement.
+	Preliminary bool
+
+	ramp ramp // guarded by Tracker.mu
 }
 
 // Begin registers a statement. The context that it returns ends when End is called or the statement is cancelled.
@@ -135,7 +141,7 @@ func (s *Statement) NextPlanID() string {
 func (s *Statement) SetPlan(p *Plan) {
 	s.tracker.mu.Lock()
 	defer s.tracker.mu.Unlock()
-	s.plan = p
+	s.plan, p.ramp = p, ramp{from: s.fraction, unlisted: math.MaxInt}
 }
 
 func (s *Statement) currentPlan() *Plan {
@@ -148,6 +154,10 @@ func (s *Statement) currentPlan() *Plan {
 type Progress struct {
 	dispatch.Progress
 	progress.Counts
+	// Fraction is the part of the statement that is done, as all clients show it. It never falls, and is at most MaxFraction.
+	Fraction float64
+	// Provisional: there is more input of unknown size, so Fraction says nothing about the time left.
+	Provisional bool
 }
 
 // Progress returns how far s is.
@@ -155,6 +165,7 @@ func (s *Statement) Progress() Progress {
 	out := Progress{Counts: s.counters.Counts()}
 	if p := s.currentPlan(); p != nil {
 		out.Progress = p.Progress()
+		out.Fraction, out.Provisional = s.advance(p, out.Progress), p.Preliminary || out.Unlisted > 0
 	}
 	return out
 }

@@ -269,8 +269,8 @@ func (q *query) beat() {
 		reply := &winnowpb.WorkReply{}
 		q.mu.Lock()
 		for id, a := range q.running {
-			bytes, rows := a.counters.Progress()
-			reply.Progress = append(reply.Progress, &winnowpb.Progress{Attempt: id, BytesRead: bytes, RowsRead: rows})
+			p := a.counters.Progress()
+			reply.Progress = append(reply.Progress, &winnowpb.Progress{Attempt: id, BytesRead: p.BytesRead, RowsRead: p.RowsRead, BytesDone: p.BytesDone})
 		}
 		q.mu.Unlock()
 		if q.send(reply) != nil {

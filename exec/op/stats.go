@@ -12,8 +12,15 @@ import (
 type Counters struct {
 	mu    sync.Mutex
 	stats *winnowpb.Stats
-	// openBytes and openRows have been read from a file whose statistics have not been added yet.
-	openBytes, openRows int64
+	open  Progress // in the range whose statistics have not been added yet
+	done  int64    // the length of the ranges that are finished
+}
+
+// Progress is how far a task is.
+type Progress struct {
+	BytesRead, RowsRead int64 // the bytes are counted as stored
+	// BytesDone is how much of the length of its ranges is behind it. Unlike BytesRead it includes what was cached or not needed.
+	BytesDone int64
 }
 
 // NewCounters returns counters at zero.
@@ -26,22 +33,29 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	MergeStats(c.stats, s)
 	c.stats.Summaries = append(c.stats.Summaries, s.Summaries...)
 	if s.BytesRead > 0 || s.RowsRead > 0 {
-		c.openBytes, c.openRows = 0, 0
+		c.open.BytesRead, c.open.RowsRead = 0, 0
 	}
 }
 
-// Reading says how much has been read from the file that is open. It counts only for Progress, until bytes or rows are added.
-func (c *Counters) Reading(bytes, rows int64) {
+// Reading says how far the open range has been read. Its bytes and rows count only for Progress, until bytes or rows are added.
+func (c *Counters) Reading(p Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.openBytes, c.openRows = bytes, rows
+	c.open = p
 }
 
-// Progress returns the stored bytes and the rows that have been read so far.
-func (c *Counters) Progress() (bytes, rows int64) {
+// RangeDone says that a range of this length is finished.
+func (c *Counters) RangeDone(length int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.stats.BytesRead + c.openBytes, c.stats.RowsRead + c.openRows
+	c.done, c.open.BytesDone = c.done+length, 0
+}
+
+// Progress returns how far the task is.
+func (c *Counters) Progress() Progress {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return Progress{c.stats.BytesRead + c.open.BytesRead, c.stats.RowsRead + c.open.RowsRead, c.done + c.open.BytesDone}
 }
 
 // Snapshot returns a copy of the statistics.

@@ -88,6 +88,9 @@ func readAt(src Source, off int64, b []byte) error {
 // Rows returns the number of rows of the file.
 func (f *File) Rows() int64 { return f.meta.NumRows }
 
+// GroupRows returns the number of rows in row group g.
+func (f *File) GroupRows(g int) int64 { return f.meta.RowGroups[g].NumRows }
+
 // Columns returns the columns as a table would have them: names in lower case, and the types that hold all values.
 func (f *File) Columns() []arrow.Field {
 	out := make([]arrow.Field, len(f.fields))

@@ -9,11 +9,12 @@
 package winnowpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -589,6 +590,7 @@ type Progress struct {
 	Attempt       uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	BytesRead     int64                  `protobuf:"varint,2,opt,name=bytes_read,json=bytesRead,proto3" json:"bytes_read,omitempty"` // as stored
 	RowsRead      int64                  `protobuf:"varint,3,opt,name=rows_read,json=rowsRead,proto3" json:"rows_read,omitempty"`
+	BytesDone     int64                  `protobuf:"varint,4,opt,name=bytes_done,json=bytesDone,proto3" json:"bytes_done,omitempty"` // of the ranges of its splits, whether they had to be read or not
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -640,6 +642,13 @@ func (x *Progress) GetBytesRead() int64 {
 func (x *Progress) GetRowsRead() int64 {
 	if x != nil {
 		return x.RowsRead
+	}
+	return 0
+}
+
+func (x *Progress) GetBytesDone() int64 {
+	if x != nil {
+		return x.BytesDone
 	}
 	return 0
 }
@@ -1088,12 +1097,14 @@ const file_worker_proto_rawDesc = "" +
 	"\abatches\x18\x03 \x01(\x03R\abatches\x12\x1d\n" +
 	"\n" +
 	"kept_bytes\x18\x04 \x01(\x03R\tkeptBytes\x12\x1c\n" +
-	"\telsewhere\x18\x05 \x01(\bR\telsewhere\"`\n" +
+	"\telsewhere\x18\x05 \x01(\bR\telsewhere\"\x7f\n" +
 	"\bProgress\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\rR\aattempt\x12\x1d\n" +
 	"\n" +
 	"bytes_read\x18\x02 \x01(\x03R\tbytesRead\x12\x1b\n" +
-	"\trows_read\x18\x03 \x01(\x03R\browsRead\"\xae\x01\n" +
+	"\trows_read\x18\x03 \x01(\x03R\browsRead\x12\x1d\n" +
+	"\n" +
+	"bytes_done\x18\x04 \x01(\x03R\tbytesDone\"\xae\x01\n" +
 	"\x05Fault\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +

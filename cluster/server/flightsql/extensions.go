@@ -17,6 +17,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/exec/arrowipc"
 	"github.com/winnowdb/winnow/proto/flightpb"
+	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
 // extensions adds requests to Arrow's Flight SQL server that it does not support: the token handshake, session actions, bulk writes, and a check of the
@@ -65,6 +66,17 @@ func (f *extensions) DoAction(cmd *flight.Action, stream flight.FlightService_Do
 		return sendJSON(stream, last)
 	case client.ActionState:
 		return sendJSON(stream, client.StateOf(ss.conn))
+	case client.ActionProgress:
+		id, p := ss.conn.Current()
+		if id == "" {
+			return sendJSON(stream, nil)
+		}
+		if st := p.Stats; st != nil { // the lists can be long, and come with the summary
+			p.Stats = &winnowpb.Stats{
+				BytesRead: st.BytesRead, RowsRead: st.RowsRead, BytesSkipped: st.BytesSkipped, BytesCached: st.BytesCached, BytesReused: st.BytesReused,
+			}
+		}
+		return sendJSON(stream, p)
 	case client.ActionVar:
 		name, value, _ := strings.Cut(string(cmd.Body), "=")
 		ss.conn.Session.SetVar(name, value)

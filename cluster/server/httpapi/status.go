@@ -25,6 +25,7 @@ type runningQuery struct {
 	Splits    int       `json:"splits"`
 	Done      int       `json:"splits_done"`
 	BytesRead int64     `json:"bytes_read"`
+	Fraction  float64   `json:"progress"`
 	progress.Counts
 }
 
@@ -57,7 +58,7 @@ func running(c *coord.Coordinator, user string, all bool) []runningQuery {
 		if all {
 			p = r.Progress()
 		}
-		q := runningQuery{ID: r.ID, User: r.User, SQL: r.SQL(), Started: r.Started, Splits: p.SplitsTotal, Done: p.SplitsDone, Counts: p.Counts}
+		q := runningQuery{ID: r.ID, User: r.User, SQL: r.SQL(), Started: r.Started, Splits: p.SplitsTotal, Done: p.SplitsDone, Fraction: p.Fraction, Counts: p.Counts}
 		if p.Stats != nil {
 			q.BytesRead = p.Stats.BytesRead
 		}

@@ -118,6 +118,8 @@ func (s *Server) sweep() {
 type query struct {
 	id          string
 	session     session
+	started     time.Time
+	conn        atomic.Pointer[coord.Conn] // nil until the session is set up
 	cancel      context.CancelCauseFunc
 	ctx         context.Context
 	request     *requests.Request    // ends when the client has the last page
@@ -129,6 +131,7 @@ type query struct {
 	mu           sync.Mutex // one request at a time
 	pages        chan page
 	columns      []column
+	stats        stats                    // as last sent
 	sent         int                      // the number of the page in lastResponse
 	lastResponse atomic.Pointer[response] // nil once the client is gone
 }
@@ -144,6 +147,7 @@ type page struct {
 	changed int64
 	update  string
 	summary coord.Summary
+	splits  int // that the statement has read; only in the last page
 }
 
 // response is the JSON of each response.
@@ -178,27 +182,6 @@ type warningCode struct {
 	Name string `json:"name"`
 }
 
-type stats struct {
-	State              string  `json:"state"`
-	Queued             bool    `json:"queued"`
-	Scheduled          bool    `json:"scheduled"`
-	Nodes              int     `json:"nodes"`
-	TotalSplits        int     `json:"totalSplits"`
-	QueuedSplits       int     `json:"queuedSplits"`
-	RunningSplits      int     `json:"runningSplits"`
-	CompletedSplits    int     `json:"completedSplits"`
-	CPUTimeMillis      int64   `json:"cpuTimeMillis"`
-	WallTimeMillis     int64   `json:"wallTimeMillis"`
-	QueuedTimeMillis   int64   `json:"queuedTimeMillis"`
-	ElapsedTimeMillis  int64   `json:"elapsedTimeMillis"`
-	ProcessedRows      int64   `json:"processedRows"`
-	ProcessedBytes     int64   `json:"processedBytes"`
-	PhysicalInputBytes int64   `json:"physicalInputBytes"`
-	PeakMemoryBytes    int64   `json:"peakMemoryBytes"`
-	SpilledBytes       int64   `json:"spilledBytes"`
-	ProgressPercentage float64 `json:"progressPercentage"`
-}
-
 func write(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	json.NewEncoder(w).Encode(v) // fails if the client is gone
@@ -220,7 +203,7 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 		return
 	}
-	q := &query{id: s.coord.Tracker.NewID(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
+	q := &query{id: s.coord.Tracker.NewID(), started: s.now(), lastRequest: s.now(), session: ses, pages: make(chan page, 2)}
 	q.ctx, q.cancel = context.WithCancelCause(tracker.WithTrace(context.Background(), r.Header.Get("traceparent")))
 	q.request = s.coord.Requests.Open(q.cancel)
 	if err := q.request.Admit(); err != nil { // clients repeat a request after 503, and a load balancer chooses a node for each new connection
@@ -295,6 +278,7 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, q *query, number 
 	if p.columns != nil {
 		q.columns = p.columns
 	}
+	q.updateStats(p, s.now())
 	a := q.response(r, p, number)
 	q.sent = number
 	q.lastResponse.Store(a)
@@ -319,6 +303,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 	defer close(q.pages)
 	conn, base := q.session.connect(q.ctx, c)
 	defer conn.Close(context.Background()) // there are no temporary tables
+	q.conn.Store(conn)
 	send := func(p page) bool {
 		select {
 		case q.pages <- p:
@@ -356,7 +341,7 @@ func (q *query) run(c *coord.Coordinator, sql string) {
 		rec, err := res.Next(q.ctx)
 		p.summary = res.Summary()
 		if err != nil {
-			p.done = true
+			p.done, p.splits = true, res.Progress().SplitsDone
 			if !errors.Is(err, io.EOF) {
 				p.err, p.text = err, a.text
 			}
@@ -398,19 +383,13 @@ func (q *query) response(r *http.Request, p page, number int) *response {
 	if len(p.rows) > 0 {
 		a.Data = json.RawMessage("[" + string(p.rows) + "]")
 	}
-	sum := p.summary
-	a.Stats = stats{State: "RUNNING", Scheduled: true, Nodes: 1, ElapsedTimeMillis: sum.Elapsed.Milliseconds(), WallTimeMillis: sum.Elapsed.Milliseconds()}
-	if sum.Stats != nil {
-		a.Stats.ProcessedRows, a.Stats.ProcessedBytes, a.Stats.SpilledBytes = sum.Stats.RowsRead, sum.Stats.BytesRead, sum.Stats.SpilledBytes
-		a.Stats.PhysicalInputBytes = sum.Stats.BytesRead
-		a.Stats.ProcessedBytes += sum.Stats.BytesCached + sum.Stats.BytesReused // ProcessedRows has their rows
-	}
+	a.Stats = q.stats
 	switch {
 	case p.err != nil:
 		a.Stats.State, a.Error, a.Data, a.Columns = "FAILED", queryErrorOf(p.text, p.err), nil, nil
 	case p.done:
 		a.Stats.State, a.Stats.ProgressPercentage = "FINISHED", 100
-		for i, text := range render.Warnings(sum.Stats) { // JDBC keeps one warning for each code
+		for i, text := range render.Warnings(p.summary.Stats) { // JDBC keeps one warning for each code
 			a.Warnings = append(a.Warnings, warning{warningCode{i + 1, "WINNOW_WARNING"}, text})
 		}
 		if p.update != "" && p.update != "EMPTY" {

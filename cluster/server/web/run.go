@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/history"
 	"github.com/winnowdb/winnow/cluster/sessions"
+	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/progress"
@@ -47,28 +48,31 @@ type run struct {
 	done    chan struct{} // closed when it has ended
 	last    *time.Timer   // drops it when it is no longer requested
 
-	mu      sync.Mutex
-	used    time.Time
-	query   string  // the coordinator's ID of it
-	rows    *result // nil before there are any columns
-	err     error
-	cut     bool // there are more rows than are stored
-	begun   time.Time
-	summary *coord.Summary
+	mu       sync.Mutex
+	used     time.Time
+	query    string  // the coordinator's ID of it
+	rows     *result // nil before there are any columns
+	err      error
+	cut      bool // there are more rows than are stored
+	begun    time.Time
+	summary  *coord.Summary
+	hasTurn  bool             // the statement that its session runs is this one
+	progress tracker.Progress // the last that was seen
 }
 
 // status describes a run to the web UI.
 type status struct {
-	ID      string   `json:"id"`
-	Query   string   `json:"query,omitempty"`
-	State   string   `json:"state"` // running, done, failed or cancelled
-	Columns []column `json:"columns"`
-	Rows    int64    `json:"rows"`
-	Cut     bool     `json:"cut,omitempty"`
-	Seconds float64  `json:"seconds"`
-	Splits  int      `json:"splits"` // tasks that read files
-	Done    int      `json:"done"`   // of them
-	Listing bool     `json:"listing,omitempty"`
+	ID       string   `json:"id"`
+	Query    string   `json:"query,omitempty"`
+	State    string   `json:"state"` // running, done, failed or cancelled
+	Columns  []column `json:"columns"`
+	Rows     int64    `json:"rows"`
+	Cut      bool     `json:"cut,omitempty"`
+	Seconds  float64  `json:"seconds"`
+	Splits   int      `json:"splits"` // tasks that read files
+	Done     int      `json:"done"`   // of them
+	Listing  bool     `json:"listing,omitempty"`
+	Fraction float64  `json:"progress"` // of the statement that is done
 	progress.Counts
 	Bytes   int64          `json:"bytes"` // read, as stored
 	Records int64          `json:"records"`
@@ -163,6 +167,8 @@ func (u *run) execute(ctx context.Context, s *Server) {
 		u.fail(ctx, u.session.failed)
 		return
 	}
+	u.setTurn(true)
+	defer u.setTurn(false)
 	conn := u.session.conn
 	res, err := conn.Query(ctx, u.sql)
 	if err != nil {
@@ -188,6 +194,12 @@ func (u *run) execute(ctx context.Context, s *Server) {
 	if err != nil {
 		u.fail(ctx, err)
 	}
+}
+
+func (u *run) setTurn(has bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.hasTurn = has
 }
 
 // storeRows stores the rows of res until they end or a limit is reached.
@@ -286,19 +298,20 @@ func (u *run) status(now time.Time) status {
 		st.Session = u.session.conn.Session.State().Redacted() // browsers keep it
 	default:
 	}
-	id, progress := "", &winnowpb.Stats{}
-	if st.State == "running" {
-		// A run that waits for its turn in the session has no running statement.
-		if query, p := u.session.conn.Current(); query != "" {
-			id, st.Splits, st.Done, st.Listing = query, p.SplitsTotal, p.SplitsDone, p.Listing
-			st.Counts = p.Counts
-			if p.Stats != nil {
-				progress = p.Stats
-			}
-		}
-	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	id, progress := "", &winnowpb.Stats{}
+	if u.hasTurn {
+		if query, p := u.session.conn.Current(); query != "" {
+			id, u.progress = query, p
+		}
+	}
+	if p := u.progress; st.State == "running" {
+		st.Splits, st.Done, st.Listing, st.Counts = p.SplitsTotal, p.SplitsDone, p.Listing, p.Counts
+		if p.Stats != nil {
+			progress = p.Stats
+		}
+	}
 	if st.Query = u.query; st.Query == "" {
 		st.Query = id
 	}
@@ -312,6 +325,9 @@ func (u *run) status(now time.Time) status {
 			st.State = "cancelled"
 		}
 		st.Error = u.errorInfo()
+	}
+	if st.Fraction = u.progress.Fraction; st.State == "done" {
+		st.Fraction = 1
 	}
 	if u.summary != nil {
 		progress = u.summary.Stats

@@ -38,7 +38,12 @@ func newClientWith(t *testing.T, cfg Config, policy *privileges.Policy, change .
 			cfg.Rights = func() *privileges.Policy { return policy }
 		}
 	})...)
-	s, err := New(Config{Coordinator: c, Machine: m, User: "tester", Authenticated: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
+	return serve(t, Config{Coordinator: c, Machine: m, User: "tester", Authenticated: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
+}
+
+// serve returns the client of a new server.
+func serve(t *testing.T, cfg Config) client {
+	s, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

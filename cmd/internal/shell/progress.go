@@ -1,32 +1,29 @@
 package shell
 
 import (
+	"context"
 	"fmt"
 	"io"
-	"math"
-	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/tracker"
 )
 
 // progress draws one line on standard error for statements that take longer than half a second.
 type progress struct {
-	once sync.Once
-	quit chan struct{}
-	done chan struct{}
+	cancel context.CancelFunc
+	done   chan struct{}
 }
-
-// progressor tells how far a statement is.
-type progressor interface{ Progress() tracker.Progress }
 
 const (
 	progressAfter = 500 * time.Millisecond
 	progressEvery = 200 * time.Millisecond
 )
 
-func (s *Shell) startProgress(now func() tracker.Progress) *progress {
-	p := &progress{quit: make(chan struct{}), done: make(chan struct{})}
+func (s *Shell) startProgress(ctx context.Context) *progress {
+	ctx, cancel := context.WithCancel(ctx)
+	p := &progress{cancel: cancel, done: make(chan struct{})}
 	show := s.opts.Progress == "always" || (s.opts.Progress != "never" && isTerminal(s.opts.Err))
 	if s.opts.Quiet || !show {
 		close(p.done)
@@ -34,63 +31,90 @@ func (s *Shell) startProgress(now func() tracker.Progress) *progress {
 	}
 	go func() { // ends with stop
 		defer close(p.done)
-		p.draw(s.opts.Err, now)
+		drawProgress(ctx, s.opts.Err, s.opts.Client)
 	}()
 	return p
 }
 
 // stop clears the line and waits for the drawer.
 func (p *progress) stop() {
-	p.once.Do(func() { close(p.quit) })
+	p.cancel()
 	<-p.done
 }
 
-func (p *progress) draw(w io.Writer, now func() tracker.Progress) {
+// drawProgress shows how far the statement of c is until ctx ends.
+func drawProgress(ctx context.Context, w io.Writer, c client.Client) {
 	start := time.Now()
 	select {
-	case <-p.quit:
+	case <-ctx.Done():
 		return
 	case <-time.After(progressAfter):
 	}
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
-	left := time.Duration(math.MaxInt64)
+	var line progressLine
 	for {
-		pr := now()
-		elapsed := time.Since(start)
-		line := elapsed.Round(100 * time.Millisecond).String()
-		if pr.Stats != nil {
-			line += fmt.Sprintf("  splits %d/%d", pr.SplitsDone, pr.SplitsTotal)
+		if p, ok := c.Progress(ctx); ok {
+			line.Progress = p
 		}
-		if pr.Listing {
-			line += "+"
-		}
-		if st := pr.Stats; st != nil {
-			line += fmt.Sprintf("  %s  %d rows  %s/s", BytesText(st.BytesRead), st.RowsRead, BytesText(int64(float64(st.BytesRead)/elapsed.Seconds())))
-			if n := st.BytesSkipped + st.BytesCached + st.BytesReused; n > 0 {
-				line += "  " + BytesText(n) + " skipped or cached"
-			}
-		}
-		if pr.Listed > 0 && pr.SplitsTotal == 0 {
-			line += fmt.Sprintf("  %d files and folders listed", pr.Listed)
-		}
-		if pr.PartitionsSent > 0 {
-			line += fmt.Sprintf("  %d partitions sent", pr.PartitionsSent)
-		}
-		if pr.SplitsDone > 0 && !pr.Listing && pr.SplitsTotal > pr.SplitsDone {
-			// The estimate never rises, because one that jumps up and down is useless.
-			left = min(left, time.Duration(float64(elapsed)/float64(pr.SplitsDone)*float64(pr.SplitsTotal-pr.SplitsDone)))
-			line += "  " + left.Round(time.Second).String() + " left"
-		}
-		fmt.Fprint(w, "\r\x1b[K"+line)
+		fmt.Fprint(w, "\r\x1b[K"+line.text(time.Since(start)))
 		select {
-		case <-p.quit:
+		case <-ctx.Done():
 			fmt.Fprint(w, "\r\x1b[K")
 			return
 		case <-tick.C:
 		}
 	}
 }
+
+// progressLine has the last progress that is known of a statement.
+type progressLine struct {
+	tracker.Progress
+	left time.Duration // the last estimate; 0: there has been none
+	// The estimate counts from the last moment at which the fraction was provisional.
+	since time.Duration
+	from  float64
+}
+
+// text returns the line of a statement that has run for this long.
+func (l *progressLine) text(elapsed time.Duration) string {
+	line := elapsed.Round(100 * time.Millisecond).String()
+	if l.Fraction > 0 {
+		line += fmt.Sprintf("  %d%%", int(100*l.Fraction))
+	}
+	if l.Stats != nil {
+		line += fmt.Sprintf("  splits %d/%d", l.SplitsDone, l.SplitsTotal)
+	}
+	if l.Listing {
+		line += "+"
+	}
+	if st := l.Stats; st != nil {
+		line += fmt.Sprintf("  %s  %d rows  %s/s", BytesText(st.BytesRead), st.RowsRead, BytesText(int64(float64(st.BytesRead)/elapsed.Seconds())))
+		if n := st.BytesSkipped + st.BytesCached + st.BytesReused; n > 0 {
+			line += "  " + BytesText(n) + " skipped or cached"
+		}
+	}
+	if l.Listed > 0 && l.SplitsTotal == 0 {
+		line += fmt.Sprintf("  %d files and folders listed", l.Listed)
+	}
+	if l.PartitionsSent > 0 {
+		line += fmt.Sprintf("  %d partitions sent", l.PartitionsSent)
+	}
+	if l.Provisional {
+		l.since, l.from, l.left = elapsed, l.Fraction, 0
+	}
+	if done := l.Fraction - l.from; done >= leastForEstimate && l.Fraction < tracker.MaxFraction {
+		// The estimate never rises, because one that jumps up and down is useless.
+		if left := time.Duration(float64(elapsed-l.since) * (1 - l.Fraction) / done); l.left == 0 || left < l.left {
+			l.left = left
+		}
+		line += "  " + l.left.Round(time.Second).String() + " left"
+	}
+	return line
+}
+
+// leastForEstimate is the gain of the fraction after which the time left is shown. Before it, what was read ahead makes the estimate too short.
+const leastForEstimate = 0.01
 
 // BytesText writes a number of bytes for people: 1.5 GB.
 func BytesText(n int64) string {

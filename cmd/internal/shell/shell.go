@@ -22,7 +22,6 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
-	"github.com/winnowdb/winnow/cluster/tracker"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -152,11 +151,8 @@ func (s *Shell) Statement(ctx context.Context, sql string) error {
 }
 
 func (s *Shell) answer(ctx context.Context, sql string) (err error) {
-	var bar *progress
-	if early, ok := s.opts.Client.(progressor); ok { // a query by path, or a write, does its work before Query returns
-		bar = s.startProgress(early.Progress)
-		defer bar.stop()
-	}
+	bar := s.startProgress(ctx) // a query by path, or a write, does its work before Query returns
+	defer bar.stop()
 	rows, err := s.opts.Client.Query(ctx, sql)
 	if err != nil {
 		return err
@@ -166,9 +162,6 @@ func (s *Shell) answer(ctx context.Context, sql string) (err error) {
 			err = cerr
 		}
 	}()
-	if bar == nil {
-		bar = s.startProgress(func() tracker.Progress { return tracker.Progress{Progress: rows.Progress()} })
-	}
 	err = s.print(ctx, rows, bar)
 	bar.stop()
 	if err != nil {

@@ -28,6 +28,7 @@ type openFile struct {
 	mapped *mappedRange // nil if all bytes come from raw
 	ahead  *readAhead   // decompresses input ahead on an idle core; nil: none
 	stop   context.CancelFunc
+	twice  bool // it is read once for damage, and then for its rows
 
 	found       *winnowpb.Findings
 	warnings    sync.Mutex // guards found.Warnings, which the reader ahead also changes
@@ -124,6 +125,9 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	return s.begin(f, f.text(), records)
 }
 
+// checkedAtOnce is how many bytes of text are checked for damage between two reports of progress.
+const checkedAtOnce = 1 << 20
+
 // openWhole opens the text of a file from its start.
 func (s *scan) openWhole(f *openFile) (err error) {
 	if f.input, err = s.table.OpenInput(f.rng.Path, f.raw, f.warn); err != nil {
@@ -133,8 +137,10 @@ func (s *scan) openWhole(f *openFile) (err error) {
 		return nil
 	}
 	// Read to the end first, so that no record of a damaged file is returned.
-	_, err = io.Copy(io.Discard, f.input)
-	if err == nil {
+	for f.twice = true; err == nil; s.reportProgress(f) {
+		_, err = io.CopyN(io.Discard, f.input, checkedAtOnce)
+	}
+	if err == io.EOF {
 		f.input.Close()
 		f.raw.seek(0, f.rng.Size)
 		f.input, err = s.table.OpenInput(f.rng.Path, f.raw, func(string) {})
@@ -193,13 +199,7 @@ func (s *scan) closeFile() {
 	s.endLearning()
 	s.file = nil
 	s.reportFile(f)
-}
-
-// reportProgress tells how far the open file has been read, because a compressed one can take minutes.
-func (s *scan) reportProgress() {
-	if f := s.file; f != nil && f.cached == nil {
-		s.env.Counters.Reading(f.raw.total.Load()+s.mappedBytes(f), f.found.Rows)
-	}
+	s.env.Counters.RangeDone(f.rng.Length)
 }
 
 // closeStored closes a range that was read from its store, and completes its findings.

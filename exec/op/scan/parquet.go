@@ -48,6 +48,8 @@ type parquetRange struct {
 	timed  bool // the times of the row group's rows are to be checked
 	stats  *winnowpb.Stats
 	stop   context.CancelFunc
+
+	total, skipped int64 // rows of all its row groups, and of those that were left out
 }
 
 func newParquetScan(s *scan) (op.Operator, error) {
@@ -114,6 +116,7 @@ func (p *parquetScan) Next(ctx context.Context) (arrow.Record, error) {
 		}
 		rng := p.open.rng
 		rec, err := p.nextBatch()
+		p.reportProgress()
 		switch {
 		case errors.Is(err, parquet.ErrTooLong):
 			err = nil
@@ -208,6 +211,7 @@ func (p *parquetScan) nextGroup() error {
 		g := r.groups[0]
 		r.timed = p.checkGroupTimes(g)
 		if r.groups = r.groups[1:]; !p.mayHave(r.file, g) {
+			r.skipped += r.file.GroupRows(g)
 			continue
 		}
 		for _, f := range p.rowFilters {
@@ -343,6 +347,9 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 		return err
 	}
 	p.open = &parquetRange{rng: rng, file: f, groups: f.Groups(rng.Offset, rng.Offset+rng.Length), rows: rows, stats: stats, stop: stop}
+	for _, g := range p.open.groups {
+		p.open.total += f.GroupRows(g)
+	}
 	return nil
 }
 
@@ -391,5 +398,6 @@ func (p *parquetScan) closeRange() error {
 	r.stats.BytesRead = r.rows.BytesRead()
 	p.times.count(r.rng, r.stats)
 	p.env.Counters.Add(r.stats)
+	p.env.Counters.RangeDone(r.rng.Length)
 	return err
 }

@@ -274,7 +274,9 @@ func (s *scan) fill(ctx context.Context) error {
 		if err := s.step(ctx); err != nil {
 			return err
 		}
-		s.reportProgress()
+		if s.file != nil {
+			s.reportProgress(s.file)
+		}
 	}
 	return nil
 }

@@ -52,6 +52,7 @@ export interface Status extends Avoided {
   splits: number;
   done: number;
   listing?: boolean;
+  progress: number; // from 0 to 1
   listed?: number; // files and folders
   partitions_sent?: number; // to a metastore
   bytes: number;
@@ -145,6 +146,7 @@ export interface Query extends Avoided {
   of?: number; // partitions of its tables; -1: not known
   splits?: number; // tasks that read files
   done?: number; // of them
+  progress?: number; // from 0 to 1
   listed?: number; // files and folders
   partitions_sent?: number; // to a metastore
   spilled?: number;

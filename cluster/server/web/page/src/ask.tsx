@@ -161,7 +161,7 @@ function Cost({ price, onRepair }: { price: Price; onRepair: (f: Fault) => void 
 }
 
 function Going({ status: s }: { status: Status }) {
-  const part = s.splits && !s.listing ? s.done / s.splits : 0;
+  const part = s.progress;
   return (
     <span class="row" role="status">
       <b>{duration(s.seconds)}</b>

@@ -58,8 +58,8 @@ function Detail({ id, live }: { id: string; live: boolean }) {
   const { value: q, trouble } = useAsked(() => get<Query>("ui/view/statement", { of: id }), [id, live], live ? 1 : 0);
   if (!q) return <Trouble text={trouble} />;
   const took = q.wall / 1e9;
-  const part = q.splits ? (q.done ?? 0) / q.splits : 0;
-  const left = live && part > 0.05 && part < 1 ? (took * (1 - part)) / part : 0;
+  const part = q.progress ?? 0;
+  const left = live && part > 0.05 && part < 0.99 ? (took * (1 - part)) / part : 0;
   return (
     <>
       <section aria-label="Progress">

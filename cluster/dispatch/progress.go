@@ -1,0 +1,63 @@
+package dispatch
+
+import (
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Progress is how far a query is.
+type Progress struct {
+	SplitsTotal, SplitsRunning, SplitsDone int
+	// BytesTotal is the stored size of the splits that tasks have to read, and BytesDone how much of it is behind them.
+	BytesTotal, BytesDone int64
+	Listing               bool // more splits may come
+	Stats                 *winnowpb.Stats
+	// Unlisted is the number of scans whose size is not known yet. A scan is listed when the inputs of its stage are complete, if not before the query.
+	Unlisted int
+
+	bytesAhead int64 // the size of the scans that were listed before the query, and whose tasks are not all queued
+	listings   int   // that are under way
+}
+
+// firstProgress returns the progress of a plan that has not begun. listed has the scans that were listed before.
+func firstProgress(plan *winnowpb.Plan, listed map[uint32]*splits.Listing) Progress {
+	p := Progress{Stats: &winnowpb.Stats{}}
+	for _, s := range plan.Stages {
+		for _, src := range s.Scans {
+			if l := listed[src.ScanId]; l != nil {
+				p.bytesAhead += storedBytes(l.Splits)
+			} else {
+				p.Unlisted++
+			}
+		}
+	}
+	return p
+}
+
+// beginListing notes that the tasks of a scan are being queued.
+func (p *Progress) beginListing() { p.listings, p.Listing = p.listings+1, true }
+
+// endListing notes that all tasks of a scan are in BytesTotal. known is its listing from before the query, or nil.
+func (p *Progress) endListing(known *splits.Listing) {
+	p.listings--
+	p.Listing = p.listings > 0
+	if known != nil {
+		p.bytesAhead -= storedBytes(known.Splits)
+	} else {
+		p.Unlisted--
+	}
+}
+
+// InputRead returns the part of the known input that has been read, from 0 to 1; 0 during a listing. It falls when more input becomes known, or a
+// task begins again. Users see tracker.Progress.Fraction instead.
+func (p Progress) InputRead() float64 {
+	switch total := p.BytesTotal + p.bytesAhead; {
+	case p.Listing:
+		return 0
+	case total > 0:
+		return float64(p.BytesDone) / float64(total)
+	case p.SplitsTotal > 0: // the splits of databases and other engines have no size
+		return float64(p.SplitsDone) / float64(p.SplitsTotal)
+	}
+	return 0
+}

@@ -1,0 +1,34 @@
+package tracker
+
+import "github.com/winnowdb/winnow/cluster/dispatch"
+
+// MaxFraction is the fraction of a statement that has read all its input and has not ended.
+const MaxFraction = 0.99
+
+// ramp maps the part of a plan's known input that has been read to the fraction of its statement.
+type ramp struct {
+	from, to float64 // the fractions for none and for all of it
+	unlisted int     // the number of scans of unknown size for which the ramp was made
+}
+
+// advance returns the fraction of s, now that its plan has come as far as p. While more input of unknown size is to come, the known input stands for
+// half of what is left.
+func (s *Statement) advance(plan *Plan, p dispatch.Progress) float64 {
+	s.tracker.mu.Lock()
+	defer s.tracker.mu.Unlock()
+	r, read := &plan.ramp, p.InputRead()
+	if p.Listing || p.Unlisted > r.unlisted { // the input is growing, or another caller has seen a later state
+		return s.fraction
+	}
+	if p.Unlisted < r.unlisted {
+		r.unlisted, r.to = p.Unlisted, 1
+		if plan.Preliminary || p.Unlisted > 0 {
+			r.to = (s.fraction + 1) / 2
+		}
+		if read < 1 { // if the fraction is ahead, it goes on from where it is, and more slowly
+			r.from = max(r.from, r.to-(r.to-s.fraction)/(1-read))
+		}
+	}
+	s.fraction = max(s.fraction, min(r.from+(r.to-r.from)*read, MaxFraction))
+	return s.fraction
+}

@@ -1,0 +1,40 @@
+package scan
+
+import "github.com/winnowdb/winnow/exec/op"
+
+// reportProgress tells how far f has been read, because one file can take minutes.
+func (s *scan) reportProgress(f *openFile) {
+	p := op.Progress{RowsRead: f.found.Rows}
+	if f.cached != nil {
+		p.BytesDone = partOf(f.rng.Length, f.found.Rows, f.cached.found.Rows)
+		s.env.Counters.Reading(p)
+		return
+	}
+	whole := f.rng.Length
+	if f.input != nil && (f.input.Compression != "" || f.input.Undivided) { // the first range reads all of the file
+		whole = f.rng.Size
+	}
+	if f.twice {
+		whole *= 2
+	}
+	p.BytesRead = f.raw.total.Load() + s.mappedBytes(f)
+	p.BytesDone = partOf(f.rng.Length, p.BytesRead, whole)
+	s.env.Counters.Reading(p)
+}
+
+// reportProgress tells how far the open range has been read. Its rows are the measure, because most of its bytes may belong to other columns.
+func (p *parquetScan) reportProgress() {
+	r := p.open
+	p.env.Counters.Reading(op.Progress{
+		BytesRead: r.rows.BytesRead(), RowsRead: r.stats.RowsRead,
+		BytesDone: partOf(r.rng.Length, r.stats.RowsRead+r.skipped, r.total),
+	})
+}
+
+// partOf returns done/whole of length, and at most length.
+func partOf(length, done, whole int64) int64 {
+	if done >= whole {
+		return length
+	}
+	return int64(float64(length) * float64(done) / float64(whole))
+}
