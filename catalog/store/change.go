@@ -113,7 +113,10 @@ func (c *change) finish() error {
 }
 
 // Apply commits the changes together with the files of w.
-func (s *Store) Apply(_ context.Context, w *catalog.Write, changes ...catalog.Change) error {
+func (s *Store) Apply(ctx context.Context, w *catalog.Write, changes ...catalog.Change) error {
+	if _, err := s.awaitUpgrade(ctx); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.renew(); err != nil {

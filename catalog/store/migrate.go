@@ -25,11 +25,15 @@ const (
 	firstData       = "data"
 )
 
-// backUp copies a file in an older format to a name that ends with the number of the format. The caller has locked the file.
-func (s *Store) backUp(db *bbolt.DB) error {
+// prepareUpgrade copies a file in an older format to a name that ends with the number of the format, or refuses to upgrade it. The caller has
+// locked the file.
+func (s *Store) prepareUpgrade(db *bbolt.DB) error {
 	return db.View(func(tx *bbolt.Tx) error {
 		now, err := stateOf(tx)
 		if err != nil || now.format == 0 || now.format == format {
+			return err
+		}
+		if err := s.heldBack(now.format); err != nil {
 			return err
 		}
 		name := fmt.Sprint(s.path, ".", now.format)

@@ -50,7 +50,10 @@ func (s *Store) Schedules(_ context.Context, f func(schedule.State) error) error
 }
 
 // ChangeSchedules commits the changes of f, or none if f returns an error.
-func (s *Store) ChangeSchedules(_ context.Context, f func(schedule.State) error) error {
+func (s *Store) ChangeSchedules(ctx context.Context, f func(schedule.State) error) error {
+	if _, err := s.awaitUpgrade(ctx); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.update(func(c *change) error {

@@ -32,6 +32,10 @@ const lockWait = 10 * time.Second
 // Store is the catalog of one warehouse. It may be used by several goroutines and processes. Its fault points are "catalog.begin",
 // "catalog.change", "catalog.changed" and "catalog.tidy".
 type Store struct {
+	// Earlier, if set, returns the name of a running node that has an earlier version and may use the warehouse, or "". The format of the catalog
+	// is not upgraded while there is one. It is set before the Store is used.
+	Earlier func() string
+
 	path      string // of the file
 	warehouse string
 	machine   *sys.Machine
@@ -128,7 +132,7 @@ func (s *Store) update(f func(*change) error) error {
 	var c *change
 	var refused error // the error of f
 	err = s.with(false, func(db *bbolt.DB) error {
-		if err := s.backUp(db); err != nil {
+		if err := s.prepareUpgrade(db); err != nil {
 			return err
 		}
 		return db.Update(func(tx *bbolt.Tx) error {

@@ -21,8 +21,9 @@ func (s *Store) Tidy(ctx context.Context, k catalog.Keeper) error {
 	untidy := s.untidy || exists(filepath.Join(s.warehouse, connectors.WritingFolder))
 	exported := s.exported
 	s.exported = false
+	f := s.state.format
 	s.mu.Unlock()
-	if !untidy && !exported {
+	if !untidy && !exported || s.heldBack(f) != nil {
 		return nil
 	}
 	alone, err := s.locks.take(tidyByte)  // one process is enough

@@ -30,7 +30,12 @@ type intent struct {
 }
 
 // Begin returns a write for a statement that uses the snapshot seen.
-func (s *Store) Begin(_ context.Context, seen *catalog.Snapshot) (*catalog.Write, error) {
+func (s *Store) Begin(ctx context.Context, seen *catalog.Snapshot) (*catalog.Write, error) {
+	if waited, err := s.awaitUpgrade(ctx); err != nil {
+		return nil, err
+	} else if waited { // the earlier version has not recorded its commits since seen for the check of conflicts
+		return nil, catalog.ErrStale
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f, err := os.OpenFile(s.path, os.O_RDWR, 0); err == nil {

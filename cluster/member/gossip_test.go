@@ -46,6 +46,22 @@ func TestOtherProtocol(t *testing.T) {
 	}
 }
 
+// TestEarlierCoordinator: only a node that has a catalog and an older protocol counts, and only until it leaves.
+func TestEarlierCoordinator(t *testing.T) {
+	g := start(t, config("a", 2))
+	defer g.Leave()
+	g.NotifyUpdate(&memberlist.Node{Name: "worker", Meta: []byte(`{"r":"worker","a":"127.0.0.1:2","p":1}`)})
+	g.NotifyUpdate(&memberlist.Node{Name: "equal", Meta: []byte(`{"r":"coordinator","a":"127.0.0.1:3","p":2}`)})
+	old := &memberlist.Node{Name: "old", Meta: []byte(`{"r":"both","a":"127.0.0.1:4","p":1,"d":true}`)}
+	before := g.EarlierCoordinator()
+	g.NotifyUpdate(old)
+	during := g.EarlierCoordinator()
+	g.NotifyLeave(old)
+	if after := g.EarlierCoordinator(); before != "" || during != "old" || after != "" {
+		t.Errorf("the earlier coordinators are %q, %q and %q", before, during, after)
+	}
+}
+
 // TestReports: what queries report of a worker shows in its status for a while, and does not keep tasks from it.
 func TestReports(t *testing.T) {
 	var later atomic.Int64

@@ -39,6 +39,19 @@ func (g *Gossip) WhyNone() string {
 	return cmp.Or(strings.Join(why, "; "), "none has joined") + "; start one with: winnow serve --role worker --join " + g.at.String()
 }
 
+// EarlierCoordinator returns the name of a coordinator whose protocol is older than this node's, or "". A member counts before it has proved that it
+// has the key, so that the answer is right as soon as this node has joined.
+func (g *Gossip) EarlierCoordinator() string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, m := range g.members {
+		if m.Role != RoleWorker && m.Protocol < g.self.Protocol {
+			return m.Name
+		}
+	}
+	return ""
+}
+
 // tellWorkers logs that a coordinator has no workers, and that it has some again.
 func (g *Gossip) tellWorkers() {
 	if g.self.Role == RoleWorker {

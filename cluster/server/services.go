@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -56,11 +57,24 @@ func (n *Node) openEngine() (err error) {
 	if n.engine, err = instance.Open(n.cfg.Engine, n.cfg.Version, cl); err != nil {
 		return err
 	}
+	n.engine.Catalog.Earlier = n.earlierCoordinator()
 	n.engine.Coord.Requests.ClientTimeout = cmp.Or(n.cfg.ClientTimeout, requests.DefaultClientTimeout)
 	if n.users != nil {
 		n.users.StoreGroups = n.engine.Coord.StoreGroups
 	}
 	return nil
+}
+
+// earlierCoordinator returns the function for Store.Earlier. It logs once for each node that holds changes back.
+func (n *Node) earlierCoordinator() func() string {
+	var logged sync.Map
+	return func() string {
+		name := n.gossip.EarlierCoordinator()
+		if _, again := logged.LoadOrStore(name, true); name != "" && !again {
+			n.log.Warn("changes of the catalog wait until a coordinator of an earlier version has stopped, because they upgrade its format", "node", name)
+		}
+		return name
+	}
 }
 
 // startServices opens the engine, and starts what the node's role needs apart from HTTP.
