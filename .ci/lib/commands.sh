@@ -6,7 +6,7 @@
 
 # integration and fault run a script of the folder of that name, with $python if that is set.
 integration() { "${python:-python3}" ".ci/integration/$1.py" "$winnow" "${@:2}"; }
-fault() { "${python:-python3}" ".ci/faults/$1.py" "$winnow"; }
+fault() { "${python:-python3}" ".ci/faults/$1.py" "$winnow" "${@:2}"; }
 suite() { python3 ".ci/suites/$1.py" "$winnow"; }
 torture() { "$work/winnow-torture" -p "$1" -seeds "$2"; }
 
@@ -51,6 +51,12 @@ random_tests() {
 arm64_kernels() {
   GOARCH=arm64 go test -c -o "$scratch/textscan" ./exec/textscan
   (cd exec/textscan && qemu-aarch64 "$scratch/textscan")
+}
+
+# upgrade_from COMMIT is skipped in a clone without that commit.
+upgrade_from() {
+  has_commit "$1" || { echo "the history of this clone does not have commit $1"; return 77; }
+  fault rolling_restart "$(earlier "$1")"
 }
 
 # offload ENGINE SERVER starts an engine once, with a script of .ci/servers, for all tests that need it.

@@ -27,6 +27,10 @@ tool() { echo "$tools/$1-$(digest "${go_tools[$1]}" "$(go env GOVERSION)")/$1"; 
 # venv NAME prints the bin folder of a Python environment.
 venv() { echo "$tools/$1-$(digest "${python_packages[$1]}" "$(python3 --version)")/bin"; }
 
+# earlier COMMIT prints the path of winnow as of that commit.
+earlier() { echo "$tools/winnow-$1/winnow"; }
+has_commit() { git rev-parse --quiet --verify "$1^{commit}" >/dev/null 2>&1; }
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo --non-interactive "$@"; fi; }
 
 # need KIND NAME prepares what checks.sh writes as KIND:NAME.
@@ -35,6 +39,16 @@ need() { "need_$1" "$2"; }
 need_build() {
   if [ "$1" = winnow ] && [ -n "${WINNOW_BINARY:-}" ]; then return; fi
   go build -ldflags=-w -o "$work/$1" "./cmd/$1"
+}
+
+need_commit() {
+  local path
+  path=$(earlier "$1")
+  if [ -x "$path" ] || ! has_commit "$1"; then return; fi
+  mkdir -p "$work/commit-$1"
+  git archive "$1" | tar -x -C "$work/commit-$1"
+  go build -C "$work/commit-$1" -buildvcs=false -ldflags=-w -o "$path.new" ./cmd/winnow
+  mv "$path.new" "$path"
 }
 
 need_tool() {

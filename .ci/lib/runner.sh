@@ -108,7 +108,7 @@ prepare_needs() {
   while read -r need; do
     case $need in
       '') ;;
-      build:* | tool:* | server:s3 | bench:generator) go+=("$need") ;;
+      build:* | commit:* | tool:* | server:s3 | bench:generator) go+=("$need") ;;
       venv:* | bench:tpc) python+=("$need") ;;
       program:*) system+=("$need") ;;
       *) servers+=("$need") ;;
