@@ -127,7 +127,7 @@ func (q *Query) blame(t *taker, r result) (blame, error) {
 	case r.elsewhere && q.cfg.Remote == nil:
 		return blameWorker, r.err
 	case r.elsewhere:
-		q.cfg.Remote.Report(t.Name, "a task has failed there: "+messageOf(r.err))
+		q.cfg.Remote.Report(t.Name, worker.Trouble(r.err))
 		return blameWorker, onWorker(t, r.err)
 	case kind == diag.Lost, kind == diag.Unavailable && t.Address != "":
 		return blameLost, r.err

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/hashtable"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -54,6 +57,27 @@ func TestUnknownPart(t *testing.T) {
 	} {
 		if err := unknownPart(c.req); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: got %v, want %q", c.req, err, c.want)
+		}
+	}
+}
+
+// TestOwnFailures: under a newer coordinator an error of the plan is the worker's, and an error of the data is not. Its trouble quotes no query.
+func TestOwnFailures(t *testing.T) {
+	for _, c := range []struct {
+		err         error
+		same, newer bool
+	}{
+		{nil, false, false},
+		{op.SpillError(errors.New("no space left")), true, true},
+		{diag.Errorf(diag.Unknown, "no function secret"), false, true},
+		{diag.Errorf(diag.BadValue, "secret is not a number"), false, false},
+		{diag.Errorf(diag.Limit, "the value secret is too long"), false, false},
+	} {
+		for protocol, want := range map[uint32]bool{Protocol: c.same, Protocol + 1: c.newer} {
+			own := (&query{opening: &winnowpb.Opening{Protocol: protocol}}).isOwn(c.err)
+			if own != want || own && strings.Contains(Trouble(c.err), "secret") {
+				t.Errorf("%v under protocol %d: own: %v, trouble: %s", c.err, protocol, own, Trouble(c.err))
+			}
 		}
 	}
 }

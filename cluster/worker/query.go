@@ -106,8 +106,17 @@ func (h holder) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 // logFailure logs the first failure of the query that is this worker's.
 func (q *query) logFailure(err error) {
 	q.logged.Do(func() {
-		q.server.Log.Warn("a task has failed on this node, and may run on another one", "query", q.opening.Task.QueryId, "err", err)
+		q.server.Log.Warn("a task has failed on this node, and may run on another one", "query", q.opening.Task.QueryId, "why", Trouble(err))
 	})
+}
+
+// Trouble describes a failure that is a worker's own, for logs and the list of nodes. It quotes only the errors of disks, because others may quote
+// the query.
+func Trouble(err error) string {
+	if kind := diag.KindOf(err); kind != diag.Limit {
+		return fmt.Sprintf("it has refused a task with %s, probably because its version is older than the coordinator's", kind)
+	}
+	return "a task has failed there: " + wire.Fault(err).Message
 }
 
 // handle carries out a message of the coordinator. It does not wait for tasks.
@@ -183,14 +192,11 @@ func (q *query) start(a *winnowpb.Assignment) error {
 // isOwn reports whether err may be a failure of this worker, and not of the task. A newer coordinator may plan what this version refuses, such as
 // a new function.
 func (q *query) isOwn(err error) bool {
-	if op.IsSpillError(err) {
-		return true
-	}
 	switch diag.KindOf(err) {
-	case "", diag.Lost, diag.Unavailable, diag.BadFile, diag.Changed:
-		return false
+	case diag.Unknown, diag.Type, diag.Unsupported, diag.Config, diag.Protocol:
+		return q.opening.Protocol > Protocol
 	}
-	return q.opening.Protocol > Protocol
+	return op.IsSpillError(err)
 }
 
 // run runs a task. It keeps the output, or sends it and leaves the last batches in reply.
