@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/winnowdb/winnow/cluster/wire"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -58,17 +60,38 @@ func mustReturn(s *winnowpb.Stage) bool {
 func reproducible(n *winnowpb.Node) bool {
 	switch op := n.Op.(type) {
 	case *winnowpb.Node_Exchange, *winnowpb.Node_Values, *winnowpb.Node_Filter, *winnowpb.Node_Project, *winnowpb.Node_Join, *winnowpb.Node_Union,
-		*winnowpb.Node_Generate, *winnowpb.Node_GroupingSets, *winnowpb.Node_SetOp, *winnowpb.Node_EnforceSingleRow:
+		*winnowpb.Node_Generate, *winnowpb.Node_GroupingSets, *winnowpb.Node_EnforceSingleRow:
 		return true
+	case *winnowpb.Node_SetOp:
+		return !slices.ContainsFunc(n.Schema, hasEqualVariants)
 	case *winnowpb.Node_Scan:
 		return op.Scan.Limit == 0
 	case *winnowpb.Node_Sort:
 		return op.Sort.Limit == 0
 	case *winnowpb.Node_Aggregate:
-		phase := op.Aggregate.Phase
-		return phase == winnowpb.Aggregate_PARTIAL || phase == winnowpb.Aggregate_MERGE || !slices.ContainsFunc(op.Aggregate.Calls, dependsOnOrder)
+		if phase := op.Aggregate.Phase; phase == winnowpb.Aggregate_PARTIAL || phase == winnowpb.Aggregate_MERGE {
+			return true
+		}
+		return !slices.ContainsFunc(op.Aggregate.Calls, dependsOnOrder) && !slices.ContainsFunc(n.Schema, hasEqualVariants)
 	}
 	return false
+}
+
+// hasEqualVariants reports whether values of f can be equal and still differ for a function: 0.0 and -0.0, maps with their entries in another order,
+// or one instant in two time zones. The key of a group, a minimum and a maximum are then the variant that has arrived first.
+func hasEqualVariants(f *winnowpb.Field) bool {
+	t, err := datatype.Parse(f.Type)
+	return err != nil || typeHasEqualVariants(t)
+}
+
+func typeHasEqualVariants(t arrow.DataType) bool {
+	switch t := t.(type) {
+	case *arrow.MapType, *datatype.TimestampTZType, *datatype.TimeTZType:
+		return true
+	case arrow.NestedType:
+		return slices.ContainsFunc(t.Fields(), func(f arrow.Field) bool { return typeHasEqualVariants(f.Type) })
+	}
+	return datatype.IsFloating(t)
 }
 
 // dependsOnOrder reports whether the value of an aggregate may depend on the order of its rows, as a sum of doubles does by its rounding.
