@@ -182,7 +182,7 @@ func (p *Pool) overtaker() *Slot {
 func (p *Pool) mayOvertake(s *Slot) bool {
 	losers := 0
 	for _, h := range p.holders {
-		if !h.short() && h.pins.Load() == 0 && p.outranks(s, h) {
+		if !h.short() && p.outranks(s, h) {
 			losers++
 		}
 	}

@@ -105,15 +105,14 @@ func (s *Slot) Yield() {
 }
 
 func (s *Slot) yield() {
-	if s.pins.Load() > 0 {
-		return
-	}
 	p := s.pool
-	now, arrivals := p.now(), p.arrivals.Load()
-	if arrivals == s.seen && now-s.checked < checkEvery {
-		return
+	if s.pins.Load() == 0 { // otherwise several goroutines would write these fields
+		now, arrivals := p.now(), p.arrivals.Load()
+		if arrivals == s.seen && now-s.checked < checkEvery {
+			return
+		}
+		s.seen, s.checked = arrivals, now
 	}
-	s.seen, s.checked = arrivals, now
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.giveWay()
@@ -166,16 +165,11 @@ func (s *Slot) endWait() {
 	}
 }
 
-// Pin makes the task keep its slot until Unpin, because a child process works in its place: Yield does nothing, and Without gives the slot up only
-// after a second. Until then other goroutines of the task may use s too.
+// Pin notes that a child process works in the place of the task until Unpin, so Without gives the slot up only after a second. Until then other
+// goroutines of the task may use s too.
 func (s *Slot) Pin() {
-	if s == nil {
-		return
-	}
-	s.pool.mu.Lock()
-	defer s.pool.mu.Unlock()
-	if s.pins.Add(1) == 1 {
-		s.giveWay() // a task may have overtaken it
+	if s != nil {
+		s.pins.Add(1)
 	}
 }
 

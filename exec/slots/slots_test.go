@@ -223,21 +223,39 @@ func TestWaitingTasksGiveTheirSlots(t *testing.T) {
 	})
 }
 
-func TestPinnedTasksKeepTheirSlots(t *testing.T) {
-	for read, want := range map[time.Duration]time.Duration{500 * ms: 1500 * ms, time.Hour: time.Second + grace + pinnedGrace} {
+// TestPinnedTasksShareTheirSlots has a child process that writes often, and one that is silent.
+func TestPinnedTasksShareTheirSlots(t *testing.T) {
+	for read, want := range map[time.Duration]time.Duration{10 * ms: 10 * ms, time.Hour: pinnedGrace / 2} {
 		simulate(t, 1, func(t *testing.T, w *world) {
 			w.start("ann", "child", func(s *Slot) {
 				s.Pin()
 				defer s.Unpin()
-				w.compute(2*time.Second, new(atomic.Int64))(s)
-				s.Without(func() { time.Sleep(read) })
+				for ; w.ctx.Err() == nil; s.Yield() {
+					s.Without(func() { time.Sleep(read) })
+				}
 			})
-			time.Sleep(time.Second)
-			if took := w.run("bob", "short", func(*Slot) {}); took != want {
-				t.Errorf("beside a read of %v a task waited for %v, want %v", read, took, want)
+			time.Sleep(pinnedGrace / 2)
+			if took := w.run("bob", "short", func(*Slot) {}); took != 0 {
+				t.Errorf("beside reads of %v a short query waited for %v", read, took)
+			}
+			if waited := w.run("bob", "long", w.compute(100*ms, new(atomic.Int64))) - 100*ms; waited > want {
+				t.Errorf("beside reads of %v a longer query waited for %v, want at most %v", read, waited, want)
 			}
 		})
 	}
+}
+
+func TestPinnedTasksKeepTheirSlotsInShortWaits(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, w *world) {
+		w.start("ann", "q", func(s *Slot) {
+			s.Pin()
+			defer s.Unpin()
+			s.Without(func() { time.Sleep(time.Hour) })
+		})
+		if took := w.run("ann", "q", func(*Slot) {}); took != grace+pinnedGrace {
+			t.Errorf("the next task of the query waited for %v", took)
+		}
+	})
 }
 
 func TestCancelledTasksLeaveTheQueue(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/exec/funcs"
 	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/exec/slots"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
@@ -121,7 +122,7 @@ func (t *transform) start(ctx context.Context) error {
 	if err == nil {
 		var out io.Reader
 		if out, err = cmd.StdoutPipe(); err == nil {
-			t.lines = bufio.NewReaderSize(out, 64<<10)
+			t.lines = bufio.NewReaderSize(output{out, t.Env.Slot}, 64<<10)
 			err = cmd.Start()
 		}
 	}
@@ -138,6 +139,19 @@ func (t *transform) start(ctx context.Context) error {
 		}
 	})
 	return nil
+}
+
+// output reads what the command writes. A task that has to yield stops reading, and so the command soon waits too.
+type output struct {
+	pipe io.Reader
+	slot *slots.Slot
+}
+
+// Read implements io.Reader.
+func (o output) Read(p []byte) (n int, err error) {
+	o.slot.Yield()
+	o.slot.Without(func() { n, err = o.pipe.Read(p) })
+	return n, err
 }
 
 // feed writes the input's rows to the command. It is not an error if the command stops reading early.
@@ -276,8 +290,11 @@ func (t *transform) record(b []*array.StringBuilder, n int) (arrow.Record, error
 }
 
 func (t *transform) finish(ctx context.Context) error {
-	t.wg.Wait()
-	err := t.cmd.Wait()
+	var err error
+	t.Env.Slot.Without(func() {
+		t.wg.Wait()
+		err = t.cmd.Wait()
+	})
 	t.Env.Slot.Unpin()
 	t.stop()
 	if t.fed != nil {
