@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement passes its slot on,
-// because it is idle anyway.
+// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement passes its slot and its
+// memory on, because it is idle anyway.
 const (
 	buffered   = 4
 	slowClient = time.Second
@@ -78,8 +78,11 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 		case r.rows <- rec:
 			r.s.Tracked.Rows.Add(n)
 			return nil
-		case <-slow: // once
-			err = r.yieldSlot()
+		case <-slow:
+			if !r.s.Tracked.Pause() {
+				slow = time.After(slowClient)
+			}
+			err = r.query.Load().Slow()
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
@@ -88,12 +91,6 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 			return err
 		}
 	}
-}
-
-// yieldSlot passes the statement's slot and its memory on to others.
-func (r *runningRows) yieldSlot() error {
-	r.s.Tracked.ReleaseSlot()
-	return r.query.Load().Slow()
 }
 
 // The first rows of a query by path are held back, until they are that many bytes or the first has waited that long.

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/winnowdb/winnow/cluster/admission"
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -56,5 +57,34 @@ func TestArrive(t *testing.T) {
 	}
 	if len(tr.arrived) > 0 {
 		t.Errorf("left behind: %v", tr.arrived)
+	}
+}
+
+// TestPause: the paused statements of one user are limited, and one that ends makes room for another.
+func TestPause(t *testing.T) {
+	tr := New(Options{Running: 2}, sys.Host(t.TempDir()), func() {})
+	start := func(user string) *Statement {
+		ctx, s := tr.Begin(t.Context(), Origin{Session: sessions.New(sessions.Config{User: user})}, "select 1")
+		t.Cleanup(func() { s.End(nil) })
+		if err := s.WaitForSlot(ctx); err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	var last *Statement
+	for i := range admission.DefaultRunning {
+		if last = start("ann"); !last.Pause() || last.Admitted() {
+			t.Fatalf("statement %d keeps its slot", i)
+		}
+	}
+	surplus := start("ann")
+	if surplus.Pause() || !surplus.Admitted() {
+		t.Error("one statement too many passes its slot on")
+	}
+	if !last.Pause() || !start("bob").Pause() {
+		t.Error("a statement that is paused already, or one of another user, is refused")
+	}
+	if last.End(nil); !surplus.Pause() {
+		t.Error("a statement that has ended still counts")
 	}
 }

@@ -41,11 +41,41 @@ func (s *Statement) WaitForSlot(ctx context.Context) error {
 	return err
 }
 
-// ReleaseSlot passes the slot of s, if it has one, to the next statement.
+// ReleaseSlot passes the slot of s, if it has one, to the next statement. It is called when the plan of s has ended.
 func (s *Statement) ReleaseSlot() {
 	t := s.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	s.paused = false
+	s.leave()
+}
+
+// Pause passes the slot of s on because its client takes no rows, and reports whether s is without a slot now. A paused plan still holds rows in
+// memory and on disk, so s keeps its slot if too many statements of its user are paused.
+func (s *Statement) Pause() bool {
+	t := s.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !s.admitted {
+		return true
+	}
+	paused := 0
+	for _, other := range t.running {
+		if other.paused && other.User == s.User {
+			paused++
+		}
+	}
+	if paused >= max(t.opts.Running, admission.DefaultRunning) {
+		return false
+	}
+	s.paused = true
+	s.leave()
+	return true
+}
+
+// leave frees the slot of s and takes s out of the counts of its user. The tracker's mutex is held.
+func (s *Statement) leave() {
+	t := s.tracker
 	s.counted = false
 	if s.arrived {
 		s.arrived = false

@@ -49,6 +49,7 @@ type Statement struct {
 	admitted bool    // it has a slot
 	queued   bool    // it waits for a slot
 	arrived  bool    // it counts in Tracker.arrived
+	paused   bool    // its plan goes on without a slot
 	counted  bool    // it counts towards the quota of running queries
 	release  func()  // allows the files of its snapshot to be removed; nil: it holds none
 	fraction float64 // the largest Progress.Fraction that was reported
