@@ -19,12 +19,10 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/progress"
-	"github.com/winnowdb/winnow/proto/sortby"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Limits for results on disk. A result that reaches maxResultBytes ends there. If all results together exceed maxTotalBytes, the least recently used ones are
-// deleted.
+// Limits for results on disk. A result that reaches maxResultBytes ends there. If all results together exceed the other two, trim deletes some.
 const (
 	maxResultBytes = 1 << 30
 	maxTotalBytes  = 4 << 30
@@ -368,35 +366,6 @@ func (u *run) drop() {
 	u.mu.Unlock()
 	if rows != nil {
 		rows.close()
-	}
-}
-
-// trim deletes results until the others are within the limits.
-func (s *Server) trim() {
-	s.mu.Lock()
-	var ended []*run
-	for _, u := range s.runs {
-		select {
-		case <-u.done:
-			ended = append(ended, u)
-		default:
-		}
-	}
-	s.mu.Unlock()
-	when := func(u *run) time.Time {
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		return u.used
-	}
-	sortby.Func(ended, func(a, b *run) int { return when(b).Compare(when(a)) })
-	var size int64
-	for i, u := range ended {
-		if u.rows != nil {
-			size += u.rows.bytes()
-		}
-		if i >= maxRuns || size > maxTotalBytes {
-			s.forget(u)
-		}
 	}
 }
 

@@ -1,0 +1,70 @@
+package web
+
+import (
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/sortby"
+)
+
+// stored describes the result of a run that has ended.
+type stored struct {
+	run   *run
+	used  time.Time
+	bytes int64
+}
+
+// trim deletes results until the others are within the limits.
+func (s *Server) trim() {
+	s.mu.Lock()
+	var results []stored
+	for _, u := range s.runs {
+		select {
+		case <-u.done:
+			results = append(results, stored{run: u})
+		default:
+		}
+	}
+	s.mu.Unlock()
+	for i := range results {
+		r := &results[i]
+		r.run.mu.Lock()
+		r.used = r.run.used
+		r.run.mu.Unlock()
+		if r.run.rows != nil {
+			r.bytes = r.run.rows.bytes()
+		}
+	}
+	for _, u := range surplus(results) {
+		s.forget(u)
+	}
+}
+
+// surplus returns the runs whose results exceed the limits. Each is the least recently used one of the user who has the most, so that one user
+// does not push out the results of the others.
+func surplus(results []stored) (runs []*run) {
+	sortby.Func(results, func(a, b stored) int { return a.used.Compare(b.used) })
+	limitTo := func(limit int64, size func(stored) int64) {
+		var total int64
+		byUser := map[string]int64{}
+		for _, r := range results {
+			total += size(r)
+			byUser[r.run.user] += size(r)
+		}
+		for total > limit {
+			first := 0
+			for i, r := range results {
+				if byUser[r.run.user] > byUser[results[first].run.user] {
+					first = i
+				}
+			}
+			r := results[first]
+			total -= size(r)
+			byUser[r.run.user] -= size(r)
+			runs, results = append(runs, r.run), slices.Delete(results, first, first+1)
+		}
+	}
+	limitTo(maxTotalBytes, func(r stored) int64 { return r.bytes })
+	limitTo(maxRuns, func(stored) int64 { return 1 })
+	return runs
+}
