@@ -105,6 +105,7 @@ type Log struct {
 	buf    bytes.Buffer
 	file   *os.File
 	size   int64
+	torn   bool     // the last write has failed, so file may end within a line
 	lock   *os.File // shows other processes that this one is alive; nil before its first note
 	notes  int      // how many it has written
 	closed bool
@@ -186,8 +187,12 @@ func (l *Log) write() error {
 		}
 		l.file = f
 	}
-	n, err := l.file.Write(l.buf.Bytes())
-	l.size += int64(n)
+	lines := l.buf.Bytes()
+	if l.torn {
+		lines = append([]byte{'\n'}, lines...)
+	}
+	n, err := l.file.Write(lines)
+	l.size, l.torn = l.size+int64(n), err != nil
 	return err
 }
 

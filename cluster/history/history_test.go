@@ -151,3 +151,30 @@ func TestKilled(t *testing.T) {
 		}
 	})
 }
+
+// TestWriteAfterFailure checks that a line that was cut off, as on a full disk, does not take the next statement with it.
+func TestWriteAfterFailure(t *testing.T) {
+	l := open(t, t.TempDir())
+	defer l.Close()
+	store := func(id string) {
+		l.Add(func() *Statement { return &Statement{ID: id, Started: time.Now()} })
+		l.Flush()
+	}
+	store("a")
+	file := l.file
+	if _, err := file.WriteString(`{"id":"b","star`); err != nil {
+		t.Fatal(err)
+	}
+	readOnly, err := os.Open(file.Name())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer readOnly.Close()
+	l.file = readOnly
+	store("b")
+	l.file = file
+	store("c")
+	if got := ids(t, l); !reflect.DeepEqual(got, []string{"c", "a"}) {
+		t.Errorf("the history has %q", got)
+	}
+}
