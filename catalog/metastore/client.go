@@ -301,10 +301,13 @@ func (c *connection) run(ctx context.Context, do func(context.Context, *hmspb.Th
 	past := time.Unix(1, 0)
 	stop := context.AfterFunc(ctx, func() { c.SetDeadline(past) }) // its error means that the connection is closed
 	err := do(ctx, c.ThriftHiveMetastoreClient)
-	if !stop() {
-		return errors.Join(context.Cause(ctx), err)
+	switch {
+	case stop():
+		return err
+	case err == nil:
+		return context.Cause(ctx)
 	}
-	return err
+	return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 }
 
 // next makes the server after the one that has failed the first to be asked, and closes the idle connections to that.

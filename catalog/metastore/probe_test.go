@@ -176,7 +176,7 @@ func TestSilentConnections(t *testing.T) {
 			return conn, nil
 		}
 		for range 5 {
-			if _, err := h.TableNames(t.Context(), "default"); err == nil || !closes && diag.KindOf(err) != diag.Unavailable {
+			if _, err := h.TableNames(t.Context(), "default"); err == nil || !closes && diag.KindOf(err) != diag.Unavailable || strings.Contains(err.Error(), "\n") {
 				t.Fatal(err)
 			}
 		}
