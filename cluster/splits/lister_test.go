@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/visibility"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -136,5 +137,23 @@ func TestMarkersHideFilesOfEveryPart(t *testing.T) {
 	if got := pathsOf(l); !slices.Equal(got, want) {
 		t.Errorf("%d files instead of %d; these must not count: %q", len(got), len(want),
 			slices.DeleteFunc(slices.Clone(got), func(p string) bool { return slices.Contains(want, p) }))
+	}
+}
+
+// deniedStore refuses every listing.
+type deniedStore struct{ connectors.Store }
+
+func (deniedStore) List(_ context.Context, prefix string) iter.Seq2[connectors.Object, error] {
+	return func(yield func(connectors.Object, error) bool) {
+		yield(connectors.Object{}, diag.Errorf(diag.Denied, "open %s: permission denied", prefix))
+	}
+}
+
+// TestListingErrorBeginsWithKind checks the text that programs get from the machine mode of the shell.
+func TestListingErrorBeginsWithKind(t *testing.T) {
+	set := &connectors.Set{Stores: map[string]connectors.Store{"": deniedStore{}}}
+	_, err := Find(t.Context(), set, sourceOf("p=1"), DefaultConfig)
+	if err == nil || err.Error() != "DENIED: open /t/p=1: permission denied" {
+		t.Errorf("the error is %v", err)
 	}
 }

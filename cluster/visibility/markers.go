@@ -59,7 +59,7 @@ func pendingIn(ctx context.Context, set *connectors.Set, root string) (map[strin
 	var markers []connectors.Object
 	for o, err := range store.List(ctx, root+"/"+connectors.WritingFolder+"/") {
 		if err != nil {
-			return nil, fmt.Errorf("list %s: %w", root, err)
+			return nil, listError(root, err)
 		}
 		markers = append(markers, o)
 	}

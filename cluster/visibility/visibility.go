@@ -7,6 +7,7 @@ package visibility
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -74,7 +75,7 @@ func (f *Filter) Stream(
 	l := &listing{Filter: f, set: set, table: t, folder: strings.TrimSuffix(location, "/"), warn: warn}
 	for o, err := range store.List(ctx, location) {
 		if err != nil {
-			return fmt.Errorf("list %s: %w", location, err)
+			return listError(location, err)
 		}
 		if len(l.found) >= partFiles && o.Path > l.waitsFor {
 			if err := l.pass(ctx, each); err != nil {
@@ -84,6 +85,14 @@ func (f *Filter) Stream(
 		l.add(o)
 	}
 	return l.pass(ctx, each)
+}
+
+// listError returns the error of a listing. One with a kind names its path already, and its text must go on beginning with the kind.
+func listError(location string, err error) error {
+	if _, ok := errors.AsType[*diag.Error](err); ok {
+		return err
+	}
+	return fmt.Errorf("list %s: %w", location, err)
 }
 
 // add notes the next object of the listing.
