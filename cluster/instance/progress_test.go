@@ -8,6 +8,10 @@ import (
 	"sync"
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
+	"github.com/winnowdb/winnow/catalog/glue/gluetest"
+	"github.com/winnowdb/winnow/catalog/metastore/metastoretest"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -49,6 +53,36 @@ func TestRepairShowsProgress(t *testing.T) {
 	enginetest.SortedRows(t, conn, repair)
 	if got := enginetest.SortedRows(t, other, "select listed from sys.queries where state = 'finished' and query = '"+repair+"'"); strings.TrimSpace(got) != "4" {
 		t.Errorf("the history has %q", got)
+	}
+}
+
+// TestPartitionsSent checks that sys.queries counts the partitions that a statement has added to a metastore or dropped from it.
+func TestPartitionsSent(t *testing.T) {
+	dir := t.TempDir()
+	for _, hour := range []string{"1", "2", "3"} {
+		enginetest.Write(t, dir, txtar.File{Name: "t/hour=" + hour + "/a", Data: []byte("1\n")})
+	}
+	hive, glue := metastoretest.Start(t, false), gluetest.Start(t)
+	table := metastoretest.Text("logs", "t", "file:"+dir+"/t", []string{"a int"}, []string{"hour int"})
+	hive.AddDatabase("logs", "file:"+dir)
+	hive.AddTable(table)
+	glue.AddDatabase("logs", "file:"+dir)
+	glue.AddTable(table)
+	for _, uri := range []string{hive.URI(), glue.URI()} {
+		cfg := enginetest.Config(t.TempDir())
+		cfg.Metastore = uri
+		conn := enginetest.ConnectTo(t, enginetest.Open(t, cfg, instance.Cluster{}))
+		for _, step := range [][2]string{
+			{"msck repair table hive.logs.t", "3"},
+			{"alter table hive.logs.t drop partition (hour > 1)", "2"},
+			{"select count(*) from hive.logs.t", "0"},
+		} {
+			sql, want := step[0], step[1]
+			enginetest.SortedRows(t, conn, sql)
+			if got := enginetest.SortedRows(t, conn, "select partitions_sent from sys.queries where query = '"+sql+"'"); strings.TrimSpace(got) != want {
+				t.Errorf("%s at %s has sent %q partitions, want %s", sql, uri, got, want)
+			}
+		}
 	}
 }
 
