@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/test/bufconn"
@@ -31,15 +32,24 @@ type Peers struct {
 	own     string // this node's address, which inside leads to
 	inside  *bufconn.Listener
 	mu      sync.Mutex
-	conns   map[string]*grpc.ClientConn
+	conns   map[string]*peer // nil after Close
 }
+
+// peer is the connection to one node.
+type peer struct {
+	conn *grpc.ClientConn
+	used time.Time // when Conn last returned it
+}
+
+// forgetAfter is how long a broken connection is kept without use. Nodes that come and go at new addresses would leave many.
+const forgetAfter = 10 * time.Minute
 
 // Known returns an error unless a node of the cluster is at address.
 type Known func(ctx context.Context, address string) error
 
 // NewPeers returns a Peers without connections. It connects only to addresses that known accepts.
 func NewPeers(machine *sys.Machine, known Known) *Peers {
-	p := &Peers{machine: machine, known: known, conns: map[string]*grpc.ClientConn{}}
+	p := &Peers{machine: machine, known: known, conns: map[string]*peer{}}
 	p.Exchange = exchange.NewService(p.Conn)
 	return p
 }
@@ -71,8 +81,19 @@ var reconnect = grpc.ConnectParams{
 func (p *Peers) Conn(address string) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	now := p.machine.Now()
 	if c := p.conns[address]; c != nil {
-		return c, nil
+		c.used = now
+		return c.conn, nil
+	}
+	if p.conns == nil {
+		return nil, diag.Errorf(diag.Unavailable, "connect to %s: this node has stopped", address)
+	}
+	for at, c := range p.conns {
+		if now.Sub(c.used) > forgetAfter && c.conn.GetState() != connectivity.Ready {
+			c.conn.Close() // it fails only if it is closed already
+			delete(p.conns, at)
+		}
 	}
 	transport, dial := insecure.NewCredentials(), p.dial
 	if address == p.own && p.inside != nil {
@@ -89,7 +110,7 @@ func (p *Peers) Conn(address string) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, diag.Errorf(diag.Unavailable, "connect to %s: %w", address, err)
 	}
-	p.conns[address] = c
+	p.conns[address] = &peer{c, now}
 	return c, nil
 }
 
@@ -99,8 +120,8 @@ func (p *Peers) Close() error {
 	defer p.mu.Unlock()
 	var errs []error
 	for _, c := range p.conns {
-		errs = append(errs, c.Close())
+		errs = append(errs, c.conn.Close())
 	}
-	p.conns = map[string]*grpc.ClientConn{}
+	p.conns = nil
 	return errors.Join(errs...)
 }
