@@ -222,7 +222,8 @@ func TestLateError(t *testing.T) {
 			}
 			defer c.Close()
 			fmt.Fprintf(c, "POST /v1/query HTTP/%s\r\nHost: localhost\r\nAccept: %s\r\nContent-Length: %d\r\n\r\n%s", version, accept, len(sql), sql)
-			resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+			var sent strings.Builder
+			resp, err := http.ReadResponse(bufio.NewReader(io.TeeReader(c, &sent)), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -231,6 +232,9 @@ func TestLateError(t *testing.T) {
 			var last struct{ Kind string }
 			if json.Unmarshal([]byte(lines[len(lines)-1]), &last) != nil || last.Kind != "BAD_VALUE" || len(lines) <= 3000 || err == nil {
 				t.Errorf("HTTP/%s, %s: %d lines that end with %q, and the error %v", version, accept, len(lines), lines[len(lines)-1], err)
+			}
+			if version == "1.1" && !strings.HasSuffix(sent.String(), "\r\n1\r\n") {
+				t.Errorf("%s: the response does not end inside a chunk", accept)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func Query(c *coord.Coordinator) http.Handler {
 		case err == nil:
 		case q.out.started:
 			q.appendError(err)
-			abort(r, c.Requests.ClientTimeout)
+			abort(w, r, c.Requests.ClientTimeout)
 		default:
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(diag.KindOf(err).HTTP())
