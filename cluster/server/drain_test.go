@@ -2,12 +2,14 @@ package server
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -237,5 +239,22 @@ func TestLateError(t *testing.T) {
 				t.Errorf("%s: the response does not end inside a chunk", accept)
 			}
 		}
+	}
+}
+
+// TestTrinoClientLeavesEarly: a statement whose client has not waited for its ID does not run on until the client timeout.
+func TestTrinoClientLeavesEarly(t *testing.T) {
+	t.Parallel()
+	n, sql, _ := startHeld(t, 0)
+	ctx, leave := context.WithCancel(t.Context())
+	leave()
+	r := httptest.NewRequestWithContext(ctx, "POST", "/v1/statement", strings.NewReader(sql))
+	r.Header.Set("X-Trino-User", "ann")
+	mux := http.NewServeMux()
+	n.trino.Register(mux)
+	w := httptest.NewRecorder()
+	mux.ServeHTTP(w, r)
+	if ended := n.engine.Coord.Requests.Wait(ctx, 0); w.Code != http.StatusOK || !ended {
+		t.Errorf("status %d; the request has ended: %v", w.Code, ended)
 	}
 }

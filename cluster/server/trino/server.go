@@ -219,8 +219,11 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	s.mu.Unlock()
 	go q.run(s.coord, string(text))
 	q.mu.Lock()
-	defer q.mu.Unlock()
 	s.reply(w, r, q, 0)
+	q.mu.Unlock()
+	if r.Context().Err() != nil && !q.delivered.Load() { // without the first response a client can neither fetch rows nor cancel
+		q.end(diag.Errorf(diag.Cancelled, "the client has left before the first response"))
+	}
 }
 
 func (s *Server) find(r *http.Request) *query {

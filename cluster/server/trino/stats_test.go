@@ -38,7 +38,7 @@ func TestStatsInsideFile(t *testing.T) {
 	atOnce, cancel := context.WithCancel(t.Context()) // such a request does not wait for rows
 	cancel()
 	finish(ask(t.Context(), "POST", statement, "create external table t (s string) location '"+coordtest.LargeFile(t)+"'"))
-	a := ask(atOnce, "POST", statement, "select max(s) from t")
+	a := ask(t.Context(), "POST", statement, "select max(s) from t")
 	<-paused
 	a = ask(atOnce, "GET", a.NextURI, "")
 	if st := a.Stats; st.TotalSplits != 1 || st.RunningSplits != 1 || st.QueuedSplits != 0 || st.CompletedSplits != 0 || st.ProcessedBytes == 0 ||
