@@ -211,7 +211,10 @@ func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) e
 }
 
 // Slow is called when the reader of the result is slow. Waiting rows then move from memory to disk.
-func (q *Query) Slow() error { return q.x.slow() }
+func (q *Query) Slow() error {
+	q.shared.Shrink()
+	return q.x.slow()
+}
 
 // Progress returns a copy of the counters. They include the bytes and rows that running tasks have read.
 func (q *Query) Progress() Progress {

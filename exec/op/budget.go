@@ -148,6 +148,15 @@ func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
 	return s.mem
 }
 
+// Shrink frees the buffers that the allocator keeps for reuse, and keeps no more. It is for a query that will mostly wait.
+func (s *Shared) Shrink() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.mem != nil {
+		s.mem.StopReusing()
+	}
+}
+
 // Pool returns the free list of key: memory that one task leaves for the next. If s is nil, nothing is shared.
 func (s *Shared) Pool(key any) *sync.Pool {
 	if s == nil {

@@ -14,6 +14,7 @@ type PoolAllocator struct {
 	mu   sync.Mutex
 	free [sizesRecycled][][]byte // by class of their capacity
 	held int                     // bytes in free
+	off  bool                    // nothing is kept in free
 }
 
 // Size classes of PoolAllocator. Smaller and larger allocations go to the allocator below, and so do freed buffers beyond a limit. There are four
@@ -85,10 +86,23 @@ func (r *PoolAllocator) Free(b []byte) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.held >= heldRecycled {
+	if r.held >= heldRecycled || r.off {
 		r.mem.Free(b)
 		return
 	}
 	r.free[c] = append(r.free[c], b)
 	r.held += size
+}
+
+// StopReusing frees the buffers that wait for reuse, and all later ones at once.
+func (r *PoolAllocator) StopReusing() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for c, free := range r.free {
+		for _, b := range free {
+			r.mem.Free(b)
+		}
+		r.free[c] = nil
+	}
+	r.held, r.off = 0, true
 }

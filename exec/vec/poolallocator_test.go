@@ -44,3 +44,13 @@ func TestRecycler(t *testing.T) {
 		t.Errorf("%d bytes are held", kept)
 	}
 }
+
+func TestStopReusing(t *testing.T) {
+	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
+	r := NewPoolAllocator(mem)
+	before, after := r.Allocate(1<<16), r.Allocate(1<<16)
+	r.Free(before)
+	r.StopReusing()
+	r.Free(after)
+	mem.AssertSize(t, 0)
+}
