@@ -88,8 +88,12 @@ func (re *Regexp) plainMatch(s string) (bool, error) {
 	if slow == nil {
 		return false, ErrTooHard
 	}
-	ok, err := slow.MatchString(s)
-	return ok, hard(err)
+	var ok bool
+	err := bounded(func() (err error) {
+		ok, err = slow.MatchString(s)
+		return err
+	})
+	return ok, err
 }
 
 // plainFind is Searcher.Find. It appends the offsets to dst.
@@ -114,9 +118,13 @@ func (re *Regexp) firstMatch(dst []int, s string, fast *linearEngine, backtracki
 	if slow == nil {
 		return nil, ErrTooHard
 	}
-	m, err := slow.FindStringMatch(s)
+	var m *regexp2.Match
+	err := bounded(func() (err error) {
+		m, err = slow.FindStringMatch(s)
+		return err
+	})
 	if err != nil || m == nil {
-		return nil, hard(err)
+		return nil, err
 	}
 	return re.offsets(dst, m), nil
 }
@@ -167,18 +175,24 @@ func (re *Regexp) eachBacktracking(s string, f func(m []int) bool) error {
 		return ErrTooHard
 	}
 	var buf []int
-	start := time.Now()
-	m, err := slow.FindStringMatch(s)
-	for ; err == nil && m != nil; m, err = slow.FindNextMatch(m) {
-		buf = re.offsets(buf[:0], m)
-		if !f(buf) {
-			return nil
+	passed := 0 // matches that f has got, also in the first run
+	return bounded(func() error {
+		start := time.Now()
+		m, err := slow.FindStringMatch(s)
+		for i := 0; err == nil && m != nil; i++ {
+			if i == passed {
+				passed++
+				if buf = re.offsets(buf[:0], m); !f(buf) {
+					return nil
+				}
+			}
+			if time.Since(start) > matchTimeout { // the bound is for the whole text
+				return ErrTooHard
+			}
+			m, err = slow.FindNextMatch(m)
 		}
-		if time.Since(start) > matchTimeout { // the bound is for the whole text
-			return ErrTooHard
-		}
-	}
-	return hard(err)
+		return err
+	})
 }
 
 // offsets appends the byte range of each group of m. For a group that matched several times it is the last one.
@@ -197,10 +211,13 @@ func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
 	return dst
 }
 
-// hard turns an error of the backtracking engine, which has run out of its bound, into ErrTooHard.
-func hard(err error) error {
-	if err == nil {
-		return nil
+// bounded runs a search on the backtracking engine, and returns ErrTooHard if it runs out of its bounds twice. Time also passes while the process is
+// stopped, so one failure says nothing about the text.
+func bounded(search func() error) error {
+	for range 2 {
+		if search() == nil {
+			return nil
+		}
 	}
 	return ErrTooHard
 }

@@ -123,6 +123,21 @@ func TestHard(t *testing.T) {
 	}
 }
 
+// A search during which the process stands still for longer than the bound finds each match once.
+func TestPauseIsNotTooHard(t *testing.T) {
+	re, _ := Compile(`(\w)\1`, 0)
+	var starts []int
+	err := re.plainEach("aa bb cc", func(m []int) bool {
+		if starts = append(starts, m[0]); len(starts) == 2 {
+			time.Sleep(matchTimeout + time.Millisecond)
+		}
+		return true
+	})
+	if err != nil || !slices.Equal(starts, []int{0, 3, 6}) {
+		t.Errorf("matches at %v, error %v", starts, err)
+	}
+}
+
 func TestFlags(t *testing.T) {
 	for _, c := range []struct {
 		pattern, text string
