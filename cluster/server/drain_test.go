@@ -235,8 +235,8 @@ func TestLateError(t *testing.T) {
 			if json.Unmarshal([]byte(lines[len(lines)-1]), &last) != nil || last.Kind != "BAD_VALUE" || len(lines) <= 3000 || err == nil {
 				t.Errorf("HTTP/%s, %s: %d lines that end with %q, and the error %v", version, accept, len(lines), lines[len(lines)-1], err)
 			}
-			if version == "1.1" && !strings.HasSuffix(sent.String(), "\r\n1\r\n") {
-				t.Errorf("%s: the response does not end inside a chunk", accept)
+			if version == "1.1" && !strings.HasSuffix(sent.String(), "}\r\n1\r\n\n") {
+				t.Errorf("%s: the response does not end right after the data of a chunk", accept)
 			}
 		}
 	}

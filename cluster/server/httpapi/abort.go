@@ -19,27 +19,53 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// abort ends a response that has been flushed in such a way that its client reports an error. HTTP/1.1 then ends inside a chunk, because Python's
-// urllib takes an end between two chunks for the regular one when it reads lines. HTTP/2 resets the stream. In HTTP/1.0 a closed connection is the
-// regular end of a response, so the connection is reset instead. A reset discards what is not yet sent, so abort waits for that, at most for
-// patience.
-func abort(w http.ResponseWriter, r *http.Request, patience time.Duration) {
-	if r.ProtoAtLeast(1, 1) && r.Context().Err() == nil {
-		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil { // HTTP/2 has no such connection
-			conn.SetWriteDeadline(time.Now().Add(patience)) // all three fail only if the client is gone
-			conn.Write([]byte("1\r\n"))
-			conn.Close()
-		}
-	}
-	if conn, ok := r.Context().Value(connKey{}).(*net.TCPConn); ok && !r.ProtoAtLeast(1, 1) {
-		for end := time.Now().Add(patience); r.Context().Err() == nil && time.Now().Before(end); {
-			time.Sleep(50 * time.Millisecond)
-			if unsent(conn) == 0 {
-				break
-			}
-		}
-		conn.SetLinger(0) // both fail only if the connection is closed
-		conn.Close()
+// abort sends last, ends the response in such a way that its client reports an error, and does not return. HTTP/2 resets the stream.
+func (r *response) abort(req *http.Request, last []byte, patience time.Duration) {
+	switch {
+	case req.ProtoMajor > 1:
+		r.send(last)
+	case req.ProtoAtLeast(1, 1):
+		r.endInChunk(last, patience)
+	default:
+		r.send(last)
+		reset(req.Context(), patience)
 	}
 	panic(http.ErrAbortHandler)
+}
+
+// send writes and flushes b. It returns false if the client is gone.
+func (r *response) send(b []byte) bool {
+	_, err := r.Write(b)
+	return err == nil && r.flush() == nil
+}
+
+// endInChunk sends last, and closes the connection between the data of a chunk and the line end after it. Only there all clients notice: Python's
+// urllib takes an end between two chunks for the regular one when it reads lines, and wget an end within the data.
+func (r *response) endInChunk(last []byte, patience time.Duration) {
+	end := len(last) - 1
+	if !r.send(last[:end]) {
+		return
+	}
+	if conn, _, err := http.NewResponseController(r.ResponseWriter).Hijack(); err == nil {
+		conn.SetWriteDeadline(time.Now().Add(patience)) // all three fail only if the client is gone
+		conn.Write(append([]byte("1\r\n"), last[end]))
+		conn.Close()
+	}
+}
+
+// reset resets the connection of a request, because in HTTP/1.0 a closed connection is the regular end of a response. A reset discards what is not
+// yet sent, so it waits for that, at most for patience.
+func reset(ctx context.Context, patience time.Duration) {
+	conn, ok := ctx.Value(connKey{}).(*net.TCPConn)
+	if !ok {
+		return
+	}
+	for end := time.Now().Add(patience); ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(50 * time.Millisecond)
+		if unsent(conn) == 0 {
+			break
+		}
+	}
+	conn.SetLinger(0) // both fail only if the connection is closed
+	conn.Close()
 }

@@ -64,8 +64,7 @@ func Query(c *coord.Coordinator) http.Handler {
 		switch {
 		case err == nil:
 		case q.out.started:
-			q.appendError(err)
-			abort(w, r, c.Requests.ClientTimeout)
+			q.out.abort(r, q.lateError(err), c.Requests.ClientTimeout)
 		default:
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(diag.KindOf(err).HTTP())
@@ -208,18 +207,16 @@ func (q *request) writeArrow(schema *arrow.Schema, rows batches) error {
 	return w.Close()
 }
 
-// appendError sends err as the last line of a response that has started. In an Arrow stream it is part of a message that ends too early, because
+// lateError returns err as the last line of a response that has started. In an Arrow stream it is part of a message that ends too early, because
 // readers take a stream that ends between two messages for a complete one.
-func (q *request) appendError(err error) {
+func (q *request) lateError(err error) []byte {
 	line := q.errorLine(err)
 	if q.arrow {
 		const continuation = "\xff\xff\xff\xff"
 		head := binary.LittleEndian.AppendUint32([]byte(continuation), uint32(len(line)+16)&^7)
 		line = slices.Concat(head, []byte("\n"), line)
 	}
-	if _, err := q.out.Write(line); err == nil {
-		q.out.flush() // fails if the client is gone
-	}
+	return line
 }
 
 // errorLine returns err as a line of JSON.
