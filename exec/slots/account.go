@@ -14,6 +14,7 @@ type account struct {
 	closed  time.Duration // when its last task ended
 
 	queries group         // of a user
+	pinned  chan struct{} // of a user: has an element for each pinned task
 	total   time.Duration // of a query: all its slot time
 	tasks   []*Slot       // of a query: those that wait, in their order
 }

@@ -166,16 +166,20 @@ func (p *Pool) mustYield(s *Slot) bool {
 }
 
 // overtaker returns a waiting task that may begin before the holder whose slot it gets has come to its next Yield; nil if there is none. Some steps
-// cannot be divided, such as a sort in memory, and a short query should not wait for them.
-func (p *Pool) overtaker() *Slot {
+// cannot be divided, such as a sort in memory, and a short query should not wait for them. The user with the least slot time goes first.
+func (p *Pool) overtaker() (best *Slot) {
 	for _, user := range p.users.queue {
+		if best != nil && p.users.lead(best.user, user) <= 0 {
+			continue
+		}
 		for _, query := range user.queries.queue {
 			if s := query.tasks[0]; s.short() && p.mayOvertake(s) {
-				return s
+				best = s
+				break
 			}
 		}
 	}
-	return nil
+	return best
 }
 
 // mayOvertake reports whether enough long holders will yield to s and to the tasks that have overtaken them before.

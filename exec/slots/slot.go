@@ -15,6 +15,7 @@ type Slot struct {
 	userName, queryID string
 
 	pins    atomic.Int32
+	counted bool          // it has an element in its user's pinned
 	seen    uint64        // the pool's arrivals at the last check of Yield
 	checked time.Duration // the time of that check
 
@@ -51,6 +52,9 @@ func (s *Slot) Acquire(ctx context.Context) error {
 		p.users.sweep(p.charged)
 	}
 	s.ctx, s.user = ctx, p.users.open(s.userName, p.charged)
+	if s.user.pinned == nil {
+		s.user.pinned = make(chan struct{}, p.size)
+	}
 	s.query = s.user.queries.open(s.queryID, p.charged)
 	s.await()
 	return context.Cause(ctx)
@@ -86,6 +90,7 @@ func (s *Slot) Release() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s.user != nil {
+		s.uncount()
 		p.charge()
 		p.take(s)
 		p.users.close(s.user, p.charged)
@@ -166,16 +171,35 @@ func (s *Slot) endWait() {
 }
 
 // Pin notes that a child process works in the place of the task until Unpin, so Without gives the slot up only after a second. Until then other
-// goroutines of the task may use s too.
+// goroutines of the task may use s too. A process goes on when its task loses the slot, so Pin waits while the user has as many pinned tasks as the
+// pool has slots.
 func (s *Slot) Pin() {
-	if s != nil {
-		s.pins.Add(1)
+	if s == nil {
+		return
 	}
+	if s.pins.Load() == 0 {
+		s.Without(func() {
+			select {
+			case s.user.pinned <- struct{}{}:
+				s.counted = true
+			case <-s.ctx.Done():
+			}
+		})
+	}
+	s.pins.Add(1)
 }
 
 // Unpin ends a Pin.
 func (s *Slot) Unpin() {
-	if s != nil {
-		s.pins.Add(-1)
+	if s != nil && s.pins.Add(-1) == 0 {
+		s.uncount()
+	}
+}
+
+// uncount lets another task of the user be pinned, if s was.
+func (s *Slot) uncount() {
+	if s.counted {
+		s.counted = false
+		<-s.user.pinned
 	}
 }

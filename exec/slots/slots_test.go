@@ -258,6 +258,50 @@ func TestPinnedTasksKeepTheirSlotsInShortWaits(t *testing.T) {
 	})
 }
 
+// Silent commands lose their slots, but that does not let the same user start more of them.
+func TestCommandsOfOneUserAreLimited(t *testing.T) {
+	simulate(t, 2, func(t *testing.T, w *world) {
+		var running, ended atomic.Int32
+		command := func(s *Slot) {
+			s.Pin()
+			s.Pin() // a second command of the task waits for nobody
+			if s.userName == "ann" && running.Add(1) > 2 {
+				t.Error("ann runs more commands than there are slots")
+			}
+			s.Without(func() { time.Sleep(3 * pinnedGrace) })
+			if s.userName == "ann" {
+				running.Add(-1)
+				ended.Add(1)
+			}
+			s.Unpin()
+			s.Unpin()
+		}
+		for i := range 10 {
+			w.start("ann", fmt.Sprint(i), command)
+		}
+		if took := w.run("bob", "command", command); took > 5*pinnedGrace {
+			t.Errorf("the command of another user took %v", took)
+		}
+		if w.tasks.Wait(); ended.Load() != 10 {
+			t.Errorf("%d of 10 commands have run", ended.Load())
+		}
+	})
+}
+
+// While a holder cannot yield, the many short queries of its user do not keep that of another user from overtaking it.
+func TestUsersOvertakeFairly(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, w *world) {
+		w.start("ann", "sort", func(*Slot) { time.Sleep(time.Minute) })
+		time.Sleep(time.Second)
+		for i := range 20 {
+			w.start("ann", fmt.Sprint(i), func(*Slot) { time.Sleep(10 * ms) })
+		}
+		if took := w.run("bob", "short", func(*Slot) {}); took > 10*ms {
+			t.Errorf("bob waited for %v", took)
+		}
+	})
+}
+
 func TestCancelledTasksLeaveTheQueue(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, w *world) {
 		w.endless("ann", "q", 1)

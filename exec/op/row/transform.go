@@ -129,6 +129,9 @@ func (t *transform) start(ctx context.Context) error {
 	if err != nil {
 		stop()
 		t.Env.Slot.Unpin()
+		if errors.Is(err, context.Canceled) {
+			return context.Cause(ctx)
+		}
 		return diag.Errorf(diag.NotFound, "the command %q does not start: %w", strings.Join(t.pb.Command, " "), err)
 	}
 	t.cmd, t.stop = cmd, stop
