@@ -242,6 +242,26 @@ func TestLateError(t *testing.T) {
 	}
 }
 
+// TestResultIsNotContinued: a request for the rest of a result, as wget sends it after a late error, is refused.
+func TestResultIsNotContinued(t *testing.T) {
+	t.Parallel()
+	n, _, _ := startHeld(t, 0)
+	for part, want := range map[string]int{"bytes=0-": http.StatusOK, "bytes=70000-": http.StatusBadRequest} {
+		req, err := http.NewRequest("POST", "http://"+n.addresses.HTTP+"/v1/query", strings.NewReader("select 1"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Header.Set("Range", part)
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if resp.Body.Close(); resp.StatusCode != want {
+			t.Errorf("Range: %s has the status %d, want %d", part, resp.StatusCode, want)
+		}
+	}
+}
+
 // TestTrinoClientLeavesEarly: a statement whose client has not waited for its ID does not run on until the client timeout.
 func TestTrinoClientLeavesEarly(t *testing.T) {
 	t.Parallel()

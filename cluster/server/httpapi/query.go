@@ -84,6 +84,12 @@ type request struct {
 
 // serve runs the statements and sends their results.
 func (q *request) serve(ctx context.Context, r *http.Request) error {
+	// After a late error wget asks for the rest. It would join the results of two runs, with the error between them, and exit with 0. The status is
+	// not 416, which it takes for a complete file.
+	if part := r.Header.Get("Range"); part != "" && !strings.HasPrefix(part, "bytes=0-") {
+		return diag.Errorf(diag.BadValue, "a result that was broken off cannot be continued").
+			WithHint("its last line has the error, if there was one; send the statement again without the header Range")
+	}
 	err := applyParameters(q.conn, r.URL.Query())
 	if err != nil {
 		return err
