@@ -262,6 +262,37 @@ func TestResultIsNotContinued(t *testing.T) {
 	}
 }
 
+// TestWriteIsNotRepeated: once a request has written rows, an error does not have a status that curl --retry repeats.
+func TestWriteIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	n, held, _ := startHeld(t, 0)
+	const insert, limited = "insert into copy values (1); ", "set winnow.max.scan.bytes=1; select sum(a) from t"
+	check := func(sql, status, kind string) {
+		_, err := byHTTP(t, n, sql)
+		got := fmt.Sprint(err)
+		if !strings.HasPrefix(got, status) || !strings.Contains(got, kind) || strings.Contains(got, "have written rows") != strings.HasPrefix(sql, insert) {
+			t.Errorf("%s: %s, want %s and %s", sql, got, status, kind)
+		}
+	}
+	check(limited, "429", "LIMIT")
+	check(insert+limited, "409", "LIMIT")
+	check(insert+"select from", "400", "SYNTAX")
+	answered := make(chan struct{})
+	go func() {
+		defer close(answered)
+		check(insert+held, "409", "UNAVAILABLE")
+	}()
+	for running := ""; !strings.Contains(running, "wait.sh"); running, _ = call("GET", "http://"+n.addresses.HTTP+"/v1/queries", "") {
+		select {
+		case <-answered:
+			t.Fatal("the request has ended early")
+		case <-time.After(time.Millisecond):
+		}
+	}
+	n.Drain()
+	<-answered
+}
+
 // TestTrinoClientLeavesEarly: a statement whose client has not waited for its ID does not run on until the client timeout.
 func TestTrinoClientLeavesEarly(t *testing.T) {
 	t.Parallel()

@@ -67,7 +67,7 @@ func Query(c *coord.Coordinator) http.Handler {
 			q.out.abort(r, q.lateError(err), c.Requests.ClientTimeout)
 		default:
 			w.Header().Set("Content-Type", "application/json")
-			w.WriteHeader(diag.KindOf(err).HTTP())
+			w.WriteHeader(q.errorStatus(err))
 			w.Write(q.errorLine(err)) // fails if the client is gone
 		}
 	})
@@ -79,6 +79,7 @@ type request struct {
 	out      *response
 	body     string
 	arrow    bool // the response is an Arrow stream
+	wrote    bool // a statement has written rows
 	from, to int  // the running statement in body; the range is empty if body does not have it verbatim
 }
 
@@ -155,6 +156,7 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	if err != nil {
 		return err
 	}
+	q.wrote = q.wrote || res.Summary().Changed > 0
 	// A cancelled statement ends at once, also while a write to the client blocks.
 	var mu sync.Mutex // guards res and closed
 	closed := false
@@ -225,6 +227,15 @@ func (q *request) lateError(err error) []byte {
 	return line
 }
 
+// errorStatus returns the status for err. Clients repeat a request after 429 and 5xx by themselves, so these are not sent once rows were written.
+func (q *request) errorStatus(err error) int {
+	status := diag.KindOf(err).HTTP()
+	if q.wrote && (status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
+		return http.StatusConflict
+	}
+	return status
+}
+
 // errorLine returns err as a line of JSON.
 func (q *request) errorLine(err error) []byte {
 	var d *diag.Error
@@ -234,6 +245,9 @@ func (q *request) errorLine(err error) []byte {
 		if d.Span != (diag.Span{}) && q.from+d.Span.Start <= q.to && q.from < q.to {
 			body["line"], body["column"] = diag.Position(q.body, q.from+d.Span.Start)
 		}
+	}
+	if q.wrote {
+		body["warning"] = "earlier statements of this request have written rows; check what was committed before you send them again"
 	}
 	line, _ := json.Marshal(body) // strings and numbers cannot fail
 	return append(line, '\n')
