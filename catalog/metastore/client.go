@@ -48,10 +48,12 @@ type client struct {
 
 	dialTime, lateTime, probeTime time.Duration // the constants, unless a test shortens them
 
-	mu    sync.Mutex
-	idle  []*connection
-	first int             // index of the server that has answered last
-	lacks map[string]bool // names of calls that the servers do not know
+	mu        sync.Mutex
+	idle      []*connection
+	tested    chan struct{} // closed when the last test call of the breaker has ended
+	testBegun time.Time
+	first     int             // index of the server that has answered last
+	lacks     map[string]bool // names of calls that the servers do not know
 }
 
 // connection is one connection. It is used by one call at a time.

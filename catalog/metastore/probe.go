@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"syscall"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
@@ -31,19 +32,28 @@ func failure(err error) error {
 	return err
 }
 
-// enter begins a call, unless the breaker refuses it. After a pause the test call is a probe, for which the caller waits only briefly.
+// enter begins a call, unless the breaker refuses it. After a pause the test call is a probe, for which callers wait only briefly. A metastore that
+// has refused connections is probed without a pause, so that it is used as soon as it has restarted.
 func (c *client) enter(ctx context.Context) error {
-	if err := c.service.Enter(); err != nil || !c.service.HalfOpen() {
+	c.mu.Lock()
+	c.service.EndPauseAfter(syscall.ECONNREFUSED)
+	err, testing := c.service.Enter(), c.service.HalfOpen()
+	if err == nil && testing {
+		tested := make(chan struct{})
+		c.tested, c.testBegun = tested, time.Now()
+		go func() { // ends after probeTime for each server at the latest
+			defer close(tested)
+			c.service.Leave(c.probeAny(context.WithoutCancel(ctx)))
+		}()
+	}
+	tested, wait := c.tested, patience-time.Since(c.testBegun)
+	c.mu.Unlock()
+	if err == nil && !testing || wait <= 0 {
 		return err
 	}
-	tested := make(chan struct{})
-	go func() { // ends after probeTime for each server at the latest
-		defer close(tested)
-		c.service.Leave(c.probeAny(context.WithoutCancel(ctx)))
-	}()
 	select {
 	case <-tested:
-	case <-time.After(patience):
+	case <-time.After(wait):
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -66,6 +66,11 @@ func TestBreakerCountsOnlyCallsWithoutAnswer(t *testing.T) {
 			t.Errorf("call %d: %v", i, err)
 		}
 	}
+	server.Up(t) // it is used long before the end of the pause
+	eventually(t, "a call succeeds", func() bool {
+		_, err := h.TableNames(t.Context(), "default")
+		return err == nil
+	})
 }
 
 func TestHangingMetastore(t *testing.T) {

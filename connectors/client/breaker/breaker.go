@@ -125,6 +125,16 @@ func (s *Service) HalfOpen() bool {
 	return s.state == halfOpen
 }
 
+// EndPauseAfter lets the next call be the test call if the breaker is open and the last failure was cause. It is for failures that cost nothing to
+// test for.
+func (s *Service) EndPauseAfter(cause error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.state == open && errors.Is(s.last, cause) {
+		s.until = time.Now()
+	}
+}
+
 func (s *Service) startPause() { s.state, s.until = open, time.Now().Add(s.pause) }
 
 func (s *Service) remainingPause() time.Duration { return max(0, time.Until(s.until)) }
