@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/cluster/exchange"
+	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/cluster/wire"
 	"github.com/winnowdb/winnow/cluster/worker"
 	"github.com/winnowdb/winnow/exec/op"
@@ -158,7 +159,7 @@ func (q *Query) won(a *attempt, r result, rerun bool) error {
 	}
 	if !rerun {
 		it.keepSummaries(r.stats)
-		err := q.count(it, r.stats, storedBytes(it.splits))
+		err := q.count(it, r.stats, splits.StoredBytes(it.splits...))
 		if err == nil && q.cfg.Read != nil {
 			err = q.cfg.Read(r.stats.GetBytesRead())
 		}
@@ -193,7 +194,7 @@ func (q *Query) count(it *taskState, stats *winnowpb.Stats, bytes int64) (err er
 // commit passes the output of a task, which is in this process, to its readers.
 func (q *Query) commit(it *taskState, id uint32, out *exchange.Output) error {
 	at := place{id: id, bytes: out.Bytes()}
-	if len(out.Partitions()) > 0 {
+	if !out.Empty() {
 		at.bytes = max(at.bytes, 1) // rows without columns have no size
 		q.store.Publish(id, out)
 		if err := q.x.commit(it.stage.Id, out); err != nil {

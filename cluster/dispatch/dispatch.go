@@ -143,9 +143,6 @@ func (q *Query) Run(ctx context.Context, emit worker.Emit) (err error) {
 	if rootErr != nil && !(errors.Is(rootErr, context.Canceled) && ctx.Err() != nil) {
 		return rootErr
 	}
-	if ctx.Err() == nil {
-		return nil
-	}
 	return context.Cause(ctx)
 }
 

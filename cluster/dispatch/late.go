@@ -3,6 +3,8 @@ package dispatch
 import (
 	"slices"
 	"time"
+
+	"github.com/winnowdb/winnow/cluster/splits"
 )
 
 const (
@@ -80,7 +82,7 @@ func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool
 	if median > 0 {
 		return age > 2*median
 	}
-	bytes := storedBytes(a.Splits)
+	bytes := splits.StoredBytes(a.Splits...)
 	for _, in := range s.inputs {
 		bytes += in.bytes / int64(max(1, s.Tasks))
 	}

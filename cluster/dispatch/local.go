@@ -42,10 +42,9 @@ func (r InProcess) Run(ctx context.Context, t *winnowpb.Task, l *Local, emit wor
 	if l.Root {
 		r.Base.Slots = nil
 	}
-	env, err := worker.NewEnv(ctx, r.Base, task, l.Inputs, l.Shared, l.Budget)
+	env, err := worker.NewEnv(ctx, r.Base, task, l.Inputs, l.Shared, l.Budget, l.Counters)
 	if err != nil {
 		return err
 	}
-	env.Counters = l.Counters
 	return worker.Run(ctx, env, emit)
 }

@@ -25,7 +25,7 @@ func firstProgress(plan *winnowpb.Plan, listed map[uint32]*splits.Listing) Progr
 	for _, s := range plan.Stages {
 		for _, src := range s.Scans {
 			if l := listed[src.ScanId]; l != nil {
-				p.bytesAhead += storedBytes(l.Splits)
+				p.bytesAhead += splits.StoredBytes(l.Splits...)
 			} else {
 				p.Unlisted++
 			}
@@ -42,7 +42,7 @@ func (p *Progress) endListing(known *splits.Listing) {
 	p.listings--
 	p.Listing = p.listings > 0
 	if known != nil {
-		p.bytesAhead -= storedBytes(known.Splits)
+		p.bytesAhead -= splits.StoredBytes(known.Splits...)
 	} else {
 		p.Unlisted--
 	}

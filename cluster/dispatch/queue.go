@@ -83,7 +83,6 @@ func (q *queue) addDone(it *taskState) uint32 {
 	defer q.mu.Unlock()
 	s := it.stage
 	s.tasks, s.uncommitted, s.open = append(s.tasks, it), s.uncommitted+1, s.open+1
-	it.done = true
 	q.lastID++
 	return q.lastID
 }
@@ -180,7 +179,7 @@ func (q *queue) win(a *attempt) (won, rerun bool) {
 			q.actor.stop(other)
 		}
 	}
-	it.done, it.running = true, nil
+	it.running = nil
 	it.stage.took.add(q.now().Sub(a.since))
 	return true, it.committed
 }

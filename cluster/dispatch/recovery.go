@@ -86,7 +86,7 @@ func (q *queue) loseLink(l *link, attempts []*attempt, b blame, err error) {
 		return
 	}
 	for _, it := range l.holds {
-		it.done, it.output, it.stage.input = false, place{}, nil
+		it.output, it.stage.input = place{}, nil
 		it.stage.lost = append(it.stage.lost, it)
 	}
 	if len(l.holds) > 0 {

@@ -73,9 +73,7 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 					return err
 				}
 				l.Splits = append(l.Splits, split)
-				for _, f := range split.Files {
-					bytes += f.Length
-				}
+				bytes += splits.StoredBytes(split)
 				if task == nil {
 					pending.reads = readsOf(split) // the same whichever of its files are skipped
 				}
@@ -174,16 +172,16 @@ type pending struct {
 }
 
 // add queues a task, unless the fragment cache has its output.
-func (p *pending) add(q *Query, ctx context.Context, s *stageState, index uint32, splits []*winnowpb.Split) error {
-	it := &taskState{stage: s, index: index, splits: splits, reads: p.reads, skip: p.skip}
+func (p *pending) add(q *Query, ctx context.Context, s *stageState, index uint32, read []*winnowpb.Split) error {
+	it := &taskState{stage: s, index: index, splits: read, reads: p.reads, skip: p.skip}
 	if reused, err := q.reuse(it, p.outputs); reused || err != nil {
 		return err
 	}
-	bytes := storedBytes(splits)
+	bytes := splits.StoredBytes(read...)
 	q.note(func(p *Progress) { p.BytesTotal += bytes })
 	if p.ahead {
 		ctx, it.endExpecting = context.WithCancel(ctx)
-		for _, split := range splits {
+		for _, split := range read {
 			eachNode(s.Root, func(n *winnowpb.Node) {
 				if n.GetScan() != nil && n.GetScan().ScanId == split.ScanId {
 					scan.Expect(ctx, q.cfg.Set, q.cfg.Cache, n, split)
@@ -193,14 +191,4 @@ func (p *pending) add(q *Query, ctx context.Context, s *stageState, index uint32
 	}
 	q.q.add(it)
 	return nil
-}
-
-// storedBytes returns the length of the ranges of splits.
-func storedBytes(splits []*winnowpb.Split) (n int64) {
-	for _, split := range splits {
-		for _, f := range split.Files {
-			n += f.Length
-		}
-	}
-	return n
 }

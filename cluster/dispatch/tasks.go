@@ -39,13 +39,6 @@ func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 	for i := range stages {
 		s := plan.Stages[i]
 		stages[i] = &stageState{Stage: s, message: withoutScans(s), whole: make(chan struct{})}
-		if remote == nil {
-			continue
-		}
-		stages[i].returned, stages[i].outside = mustReturn(s), callsOutside(s.Root)
-		if !remote.KeepSmall {
-			stages[i].allowance = smallOutputs
-		}
 	}
 	for id, by := range readers(plan) {
 		for _, reader := range slices.Compact(by) {
@@ -55,6 +48,15 @@ func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 			}
 			stages[id].readers = append(stages[id].readers, stages[reader])
 			stages[reader].inputs = append(stages[reader].inputs, stages[id])
+		}
+	}
+	if remote == nil {
+		return stages
+	}
+	for _, s := range stages {
+		s.returned, s.outside = s.returned || mustReturn(s.Stage), callsOutside(s.Root)
+		if !remote.KeepSmall {
+			s.allowance = smallOutputs
 		}
 	}
 	return stages
@@ -99,8 +101,7 @@ type taskState struct {
 
 	// The rest is guarded by the queue's mutex.
 	attempts, failures uint32
-	done               bool // an attempt has won
-	committed          bool // it has been done before, and is counted
+	committed          bool // an output of it has been committed, so it is counted
 	queued             time.Time
 	running            []*attempt
 	output             place

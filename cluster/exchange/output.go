@@ -70,6 +70,9 @@ func (o *Output) append(partition uint32, b batch) {
 // Bytes returns the size of the batches. It must not be called during Pop or Spill.
 func (o *Output) Bytes() int64 { return o.bytes }
 
+// Empty reports whether no batch has been added. It is for an output that has not been published.
+func (o *Output) Empty() bool { return len(o.parts) == 0 }
+
 // Spilled returns how many bytes of o were written to the spill file.
 func (o *Output) Spilled() int64 { return o.spilled }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/winnowdb/winnow/cluster/skipping"
+	"github.com/winnowdb/winnow/cluster/splits"
 	"github.com/winnowdb/winnow/connectors/stores/diskcache"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/textfile"
@@ -117,7 +118,7 @@ func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
 	if len(stats.Warnings) > 0 && property.OnBadFile.Get(t.source.spec.Properties) != "error" {
 		return false
 	}
-	return bytes <= t.most(max(stats.BytesDecoded, storedBytes(t.split)))
+	return bytes <= t.most(max(stats.BytesDecoded, splits.StoredBytes(t.split)))
 }
 
 // Most returns the size of the largest output that is likely to be worth keeping, before the task has run.
@@ -126,7 +127,7 @@ func (t *Task) Most() int64 {
 	s.writing.Lock()
 	room := s.cache.Limit()/stagePart - s.written
 	s.writing.Unlock()
-	input := storedBytes(t.split)
+	input := splits.StoredBytes(t.split)
 	if textfile.HasCompressedName(t.split.Files[0].Path) {
 		input *= compressionRatio
 	}
@@ -140,13 +141,6 @@ func (t *Task) most(input int64) int64 {
 		most = min(most, max(input/firstOutputPart, smallOutput))
 	}
 	return most
-}
-
-func storedBytes(split *winnowpb.Split) (n int64) {
-	for _, f := range split.Files {
-		n += f.Length
-	}
-	return n
 }
 
 // Put stores the output of the task after it has ended without an error. It appears in the cache when the stage is closed, at the latest.
@@ -184,7 +178,7 @@ func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.S
 // replayed returns the counters of a task as they are when its output is reused: what it has found in its files stays, and what it has cost goes.
 func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
 	return &winnowpb.Stats{
-		FilesReused: stats.Files + stats.FilesCached, BytesReused: storedBytes(split), Splits: stats.Splits,
+		FilesReused: stats.Files + stats.FilesCached, BytesReused: splits.StoredBytes(split), Splits: stats.Splits,
 		BytesDecoded: stats.BytesDecoded, RowsRead: stats.RowsRead, RowsOut: stats.RowsOut,
 		BadRows: stats.BadRows, BadValues: stats.BadValues, ExtraFields: stats.ExtraFields, LongLines: stats.LongLines, BadUtf8: stats.BadUtf8,
 		Bad: stats.Bad, BadTexts: stats.BadTexts, Warnings: stats.Warnings, Strays: stats.Strays,

@@ -50,9 +50,7 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 		if src.SampleBytes > 0 && sent >= src.SampleBytes {
 			return errEnough
 		}
-		for _, f := range s.Files {
-			sent += f.Length
-		}
+		sent += StoredBytes(s)
 		return emit(s)
 	}}
 	err := listed(func(found part) error {
@@ -68,6 +66,16 @@ func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cf
 		return nil
 	}
 	return err
+}
+
+// StoredBytes returns the length of the ranges of splits.
+func StoredBytes(splits ...*winnowpb.Split) (n int64) {
+	for _, split := range splits {
+		for _, f := range split.Files {
+			n += f.Length
+		}
+	}
+	return n
 }
 
 // errEnough ends the listing of a sample that has its bytes.

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"github.com/winnowdb/winnow/exec/arrowipc"
@@ -49,12 +48,7 @@ func Encode(rec arrow.Record, partition uint32, send func(*winnowpb.Batch) error
 
 func encode(rec arrow.Record) ([]byte, error) {
 	schema := datatype.PlainSchema(rec.Schema())
-	cols := make([]arrow.Array, rec.NumCols())
-	for i := range cols {
-		cols[i] = datatype.Relabel(rec.Column(i), schema.Field(i).Type)
-		defer cols[i].Release()
-	}
-	plain := array.NewRecord(schema, cols, rec.NumRows())
+	plain := datatype.RelabelRecord(rec, schema)
 	defer plain.Release()
 	var buf bytes.Buffer
 	buf.Grow(int(vec.Size(rec)) + headBytes)

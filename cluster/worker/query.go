@@ -206,11 +206,10 @@ func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assign
 			err = diag.Errorf(diag.Internal, "task %s: %v\n%s", Name(task), r, debug.Stack())
 		}
 	}()
-	env, err := NewEnv(ctx, q.server.base, task, inputs, q.shared, q.budget)
+	env, err := NewEnv(ctx, q.server.base, task, inputs, q.shared, q.budget, counters)
 	if err != nil {
 		return err
 	}
-	env.Counters = counters
 	returned := exchange.Packer{Send: func(batches []*winnowpb.Batch) (err error) {
 		env.Slot.Without(func() { err = q.send(&winnowpb.WorkReply{Attempt: a.Id, Batches: batches}) })
 		return err

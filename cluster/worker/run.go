@@ -121,14 +121,14 @@ func SessionProto(s *funcs.Session) *winnowpb.Session {
 
 // NewEnv returns the environment in which task runs here. base has the parts that all tasks of a process share; inputs and shared belong to the
 // task's query.
-func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *op.Budget) (*op.Env, error) {
+func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *op.Budget, counters *op.Counters) (*op.Env, error) {
 	session, err := Session(task.Session)
 	if err != nil {
 		return nil, err
 	}
 	env := base
 	env.Task, env.Inputs, env.Shared, env.Budget = task, inputs, shared, budget
-	env.Counters = op.NewCounters()
+	env.Counters = counters
 	env.Slot = base.Slots.Slot(task.Session.User, task.QueryId)
 	if in, ok := inputs.(*exchange.Inputs); ok {
 		in.Slot = env.Slot
