@@ -12,79 +12,28 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"github.com/winnowdb/winnow/cluster/exchange"
+	"github.com/winnowdb/winnow/cluster/exchange/exchangetest"
 	"github.com/winnowdb/winnow/cluster/member"
 	"github.com/winnowdb/winnow/cluster/worker"
-	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-var numbers = arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64, Nullable: true}}, nil)
-
-func record(values ...int64) arrow.Record {
-	b := array.NewRecordBuilder(memory.DefaultAllocator, numbers)
-	defer b.Release()
-	b.Field(0).(*array.Int64Builder).AppendValues(values, nil)
-	return b.NewRecord()
-}
-
-func valuesOf(t *testing.T, in op.Operator) []int64 {
-	t.Helper()
-	var out []int64
-	for {
-		rec, err := in.Next(context.Background())
-		if errors.Is(err, io.EOF) {
-			return out
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		out = append(out, rec.Column(0).(*array.Int64).Int64Values()...)
-		rec.Release()
-	}
-}
-
-// machine counts the spill files that are open.
-func machine(t *testing.T, open *atomic.Int64) *sys.Machine {
-	m := sys.Host(t.TempDir())
-	spill := m.Spill
-	m.Spill = func() (sys.File, error) {
-		f, err := spill()
-		if err == nil {
-			open.Add(1)
-			f = counted{f, open}
-		}
-		return f, err
-	}
-	return m
-}
-
-type counted struct {
-	sys.File
-	open *atomic.Int64
-}
-
-func (c counted) Close() error {
-	c.open.Add(-1)
-	return c.File.Close()
-}
-
 func TestSlowRootKeepsItsPlace(t *testing.T) {
 	var open atomic.Int64
 	budget := op.NewBudget(0)
-	k := exchange.NewStore(machine(t, &open), budget)
+	k := exchange.NewStore(exchangetest.Machine(t, &open), budget)
 	x := newRootInputs(twoStages(1), k)
-	in, err := x.Open(context.Background(), 0, 0, numbers, false)
+	in, err := x.Open(context.Background(), 0, 0, exchangetest.Numbers, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var want []int64
 	put := func(o *exchange.Output) {
-		rec := record(int64(len(want)))
+		rec := exchangetest.Record(int64(len(want)))
 		defer rec.Release()
 		want = append(want, int64(len(want)))
 		if err := o.Add(0, rec); err != nil {
@@ -116,7 +65,7 @@ func TestSlowRootKeepsItsPlace(t *testing.T) {
 		t.Errorf("%d bytes are in memory", budget.Used())
 	}
 	x.finish(0)
-	if got := valuesOf(t, in[0]); !slices.Equal(got, want[1:]) {
+	if got := exchangetest.Values(t, in[0]); !slices.Equal(got, want[1:]) {
 		t.Errorf("got %v, want %v", got, want[1:])
 	}
 	if err := k.Close(); err != nil || open.Load() != 0 {
@@ -133,7 +82,7 @@ func (s script) Run(ctx context.Context, t *winnowpb.Task, q *Local, emit worker
 	if t.Stage.Id == 0 {
 		return s.run(ctx, t, emit)
 	}
-	in, err := q.Inputs.Open(ctx, 0, 0, numbers, false)
+	in, err := q.Inputs.Open(ctx, 0, 0, exchangetest.Numbers, false)
 	if err != nil {
 		return err
 	}
@@ -179,7 +128,7 @@ func query(t *testing.T, tasks uint32, attempts uint32, workers int, memory int6
 		members = append(members, member.Worker{Name: string(rune('a' + i)), Slots: 1})
 	}
 	return New(twoStages(tasks), Config{
-		Machine: machine(t, &open), Members: members, Runner: script{run}, MaxAttempts: attempts, MemoryBytes: memory, NoWorkers: time.Second,
+		Machine: exchangetest.Machine(t, &open), Members: members, Runner: script{run}, MaxAttempts: attempts, MemoryBytes: memory, NoWorkers: time.Second,
 	})
 }
 
@@ -195,7 +144,7 @@ func all(t *testing.T, q *Query) ([]int64, error) {
 }
 
 func put(emit worker.Emit, n int64) error {
-	rec := record(n)
+	rec := exchangetest.Record(n)
 	defer rec.Release()
 	return emit(0, rec)
 }
@@ -248,7 +197,7 @@ func TestTwoAttemptsOfOneTaskCountOnce(t *testing.T) {
 func TestSlowReaderHoldsTheTasksBack(t *testing.T) {
 	const tasks, rows = 40, 1 << 20 // 8 MiB a task
 	var begun atomic.Int64
-	big := record(make([]int64, rows)...)
+	big := exchangetest.Record(make([]int64, rows)...)
 	defer big.Release()
 	q := query(t, tasks, 1, 1, 64<<20, func(_ context.Context, _ *winnowpb.Task, emit worker.Emit) error {
 		begun.Add(1)

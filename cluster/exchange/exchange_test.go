@@ -3,80 +3,25 @@ package exchange
 import (
 	"context"
 	"errors"
-	"io"
 	"net"
 	"slices"
 	"sync/atomic"
 	"testing"
 
-	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/memory"
-
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/winnowdb/winnow/cluster/exchange/exchangetest"
 	"github.com/winnowdb/winnow/cluster/wire"
-	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-var numbers = arrow.NewSchema([]arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int64, Nullable: true}}, nil)
-
-func record(values ...int64) arrow.Record {
-	b := array.NewRecordBuilder(memory.DefaultAllocator, numbers)
-	defer b.Release()
-	b.Field(0).(*array.Int64Builder).AppendValues(values, nil)
-	return b.NewRecord()
-}
-
-func valuesOf(t *testing.T, in op.Operator) []int64 {
-	t.Helper()
-	var out []int64
-	for {
-		rec, err := in.Next(context.Background())
-		if errors.Is(err, io.EOF) {
-			return out
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		out = append(out, rec.Column(0).(*array.Int64).Int64Values()...)
-		rec.Release()
-	}
-}
-
-// machine counts the spill files that are open.
-func machine(t *testing.T, open *atomic.Int64) *sys.Machine {
-	m := sys.Host(t.TempDir())
-	spill := m.Spill
-	m.Spill = func() (sys.File, error) {
-		f, err := spill()
-		if err == nil {
-			open.Add(1)
-			f = counted{f, open}
-		}
-		return f, err
-	}
-	return m
-}
-
-type counted struct {
-	sys.File
-	open *atomic.Int64
-}
-
-func (c counted) Close() error {
-	c.open.Add(-1)
-	return c.File.Close()
-}
-
 func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 	var open atomic.Int64
 	budget := op.NewBudget(4096)
-	s := NewStore(machine(t, &open), budget)
+	s := NewStore(exchangetest.Machine(t, &open), budget)
 	holder := &winnowpb.Holder{}
 	var want [2][]int64
 	for task := range uint32(10) {
@@ -104,11 +49,11 @@ func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 	inputs := &Inputs{Stages: []*winnowpb.Input{{Holders: []*winnowpb.Holder{holder}}}, Store: s}
 	for range 2 { // a task that is run again reads the same
 		for p := range want {
-			in, err := inputs.Open(t.Context(), 0, uint32(p), numbers, false)
+			in, err := inputs.Open(t.Context(), 0, uint32(p), exchangetest.Numbers, false)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := valuesOf(t, in[0]); !slices.Equal(got, want[p]) {
+			if got := exchangetest.Values(t, in[0]); !slices.Equal(got, want[p]) {
 				t.Errorf("partition %d: got %d values, want %d", p, len(got), len(want[p]))
 			}
 		}
@@ -119,7 +64,7 @@ func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 	if budget.Used() != 0 || open.Load() != 0 {
 		t.Errorf("after the query %d bytes and %d files are left", budget.Used(), open.Load())
 	}
-	in, _ := inputs.Open(t.Context(), 0, 0, numbers, false)
+	in, _ := inputs.Open(t.Context(), 0, 0, exchangetest.Numbers, false)
 	if _, err := in[0].Next(t.Context()); diag.KindOf(err) != diag.Lost {
 		t.Errorf("reading a closed store: got %v, want LOST", err)
 	}
@@ -128,7 +73,7 @@ func TestOutputsBeyondTheBudgetAreSpilled(t *testing.T) {
 // add adds one batch to o, as a record or encoded.
 func add(t *testing.T, o *Output, partition uint32, encoded bool, values ...int64) {
 	t.Helper()
-	rec := record(values...)
+	rec := exchangetest.Record(values...)
 	defer rec.Release()
 	var err error
 	if encoded {
@@ -143,7 +88,7 @@ func add(t *testing.T, o *Output, partition uint32, encoded bool, values ...int6
 
 func TestFailedSpillIsALimit(t *testing.T) {
 	var open atomic.Int64
-	m := machine(t, &open)
+	m := exchangetest.Machine(t, &open)
 	m.Fault = func(point string) error {
 		if point == "exchange.write" {
 			return errors.New("no space left on device")
@@ -151,7 +96,7 @@ func TestFailedSpillIsALimit(t *testing.T) {
 		return nil
 	}
 	s := NewStore(m, op.NewBudget(1))
-	rec := record(1)
+	rec := exchangetest.Record(1)
 	defer rec.Release()
 	if err := s.NewOutput().Add(0, rec); diag.KindOf(err) != diag.Limit || !op.IsSpillError(err) {
 		t.Errorf("got %v, want LIMIT", err)
@@ -177,7 +122,7 @@ func (b breaking) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send fu
 func TestFetchContinuesThroughTheCoordinator(t *testing.T) {
 	const batches, rows = 7, packedBytes / 8 / 3 // two batches share a message
 	var open atomic.Int64
-	s := NewStore(machine(t, &open), op.NewBudget(0))
+	s := NewStore(exchangetest.Machine(t, &open), op.NewBudget(0))
 	defer s.Close()
 	o := s.NewOutput()
 	var want []int64
@@ -212,7 +157,7 @@ func TestFetchContinuesThroughTheCoordinator(t *testing.T) {
 		Service: service, Coordinator: &winnowpb.Holder{Store: "coordinator"},
 	}
 	read := func() op.Operator {
-		in, err := inputs.Open(t.Context(), 0, 3, numbers, false)
+		in, err := inputs.Open(t.Context(), 0, 3, exchangetest.Numbers, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -225,7 +170,7 @@ func TestFetchContinuesThroughTheCoordinator(t *testing.T) {
 	defer register("coordinator", s)()
 	for after := range batches + 1 {
 		remove := register("worker", breaking{s, after})
-		if got := valuesOf(t, read()); !slices.Equal(got, want) {
+		if got := exchangetest.Values(t, read()); !slices.Equal(got, want) {
 			t.Errorf("broken after %d batches: got %d rows, want %d", after, len(got), len(want))
 		}
 		remove()
