@@ -49,8 +49,9 @@ type Statement struct {
 	NextRun   func() *winnowpb.Run // identifies the next INSERT into a table with a storage handler
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
-	Rows   int64 // written so far
-	Handed bool  // a handler has got rows, which no error takes back
+	Rows    int64 // written so far
+	Handed  bool  // a handler has got rows, which no error takes back
+	Changed bool  // a change has taken effect, or may have although it reported an error
 
 	env   *ddl.Env // set by Run
 	read  []string // folders that its queries read; see NoteRead

@@ -25,7 +25,8 @@ func (s *Statement) Apply(ctx context.Context, changes ...catalog.Change) error 
 }
 
 // commit moves the files to their places and commits all changes.
-func (t *transaction) commit(ctx context.Context) error {
+func (t *transaction) commit(ctx context.Context) (err error) {
+	defer func() { t.s.Changed = t.s.Changed || err == nil }()
 	if err := t.checkOwners(ctx); err != nil {
 		return err
 	}
@@ -216,6 +217,7 @@ func (t *transaction) end() {
 	ctx := settings.NewContext(context.Background(), t.s.Session.Settings)
 	if t.tried { // an error can come after the catalog has stored the commit
 		committed, err := t.committed(ctx)
+		t.s.Changed = t.s.Changed || committed || err != nil
 		if err != nil {
 			t.s.warnCleanUp(errors.Join(err, t.s.Source.End(ctx, w, false, false)))
 			return

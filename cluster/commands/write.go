@@ -3,6 +3,7 @@ package commands
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -256,6 +257,8 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 		}
 	})
 	if err != nil {
+		// A handler has no transaction, so a write that was interrupted can leave rows behind.
+		s.Changed = s.Changed || node.Table.Handler != "" && diag.KindOf(err).HTTP() >= http.StatusInternalServerError
 		return files, err
 	}
 	sortby.Func(files, func(a, b written) int { return strings.Compare(a.final, b.final) })

@@ -15,9 +15,10 @@ type Conn struct {
 	// Session has the current database, settings, variables and prepared statements.
 	Session *sessions.Session
 
-	coord  *Coordinator
-	source *catalog.Layered
-	origin tracker.Origin // of the next statement
+	coord   *Coordinator
+	source  *catalog.Layered
+	origin  tracker.Origin // of the next statement
+	changed bool
 }
 
 // Connect opens a connection for user in the default database.
@@ -42,6 +43,10 @@ func (n *Conn) SetNextID(id string) { n.origin.ID = id }
 // SetQuiet hides the statements of the connection from the history and from the list of running statements. Front ends use it for their own
 // statements.
 func (n *Conn) SetQuiet() { n.origin.Quiet = true }
+
+// HasChanged reports whether a statement of the connection has changed tables, files, spreadsheets, privileges or schedules. It may have failed
+// afterwards.
+func (n *Conn) HasChanged() bool { return n.changed }
 
 // Snapshot returns the catalog as this connection sees it, temporary tables included.
 func (n *Conn) Snapshot(ctx context.Context) (*catalog.Snapshot, error) { return n.source.Load(ctx) }

@@ -90,6 +90,9 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
+		if w := s.writes; w != nil && (w.Changed || w.Handed) {
+			n.changed = true
+		}
 		if err != nil {
 			n.Session.Warn(pending...)
 		} else if !res.out.Running {

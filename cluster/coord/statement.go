@@ -64,7 +64,9 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	case *ast.Grant, *ast.GrantRole, *ast.CreateRole, *ast.DropRole, *ast.AlterQuota:
 		return s.noRows(s.commands().ChangePrivileges(ctx, st))
 	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
-		return s.noRows(s.scheduleDDL().Run(ctx, st))
+		err := s.scheduleDDL().Run(ctx, st)
+		s.conn.changed = s.conn.changed || err == nil
+		return s.noRows(err)
 	case *ast.Source:
 		return nil, diag.At(st.Span(), diag.Unsupported, "source is a command of the shell")
 	case *ast.Analyze:

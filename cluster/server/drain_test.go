@@ -267,20 +267,37 @@ func TestWriteIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	n, held, _ := startHeld(t, 0)
 	const insert, limited = "insert into copy values (1); ", "set winnow.max.scan.bytes=1; select sum(a) from t"
-	check := func(sql, status, kind string) {
+	check := func(sql, status, kind string, changed bool) {
 		_, err := byHTTP(t, n, sql)
 		got := fmt.Sprint(err)
-		if !strings.HasPrefix(got, status) || !strings.Contains(got, kind) || strings.Contains(got, "have written rows") != strings.HasPrefix(sql, insert) {
+		if !strings.HasPrefix(got, status) || !strings.Contains(got, kind) || strings.Contains(got, "have made changes") != changed {
 			t.Errorf("%s: %s, want %s and %s", sql, got, status, kind)
 		}
 	}
-	check(limited, "429", "LIMIT")
-	check(insert+limited, "409", "LIMIT")
-	check(insert+"select from", "400", "SYNTAX")
+	dir := t.TempDir()
+	enginetest.Write(t, dir, txtar.File{Name: "more", Data: []byte("2\n")})
+	for _, change := range []string{
+		"insert into copy values (1)",
+		"execute immediate 'insert into copy values (1)'",
+		"load data local inpath 'DIR/more' into table copy",
+		"unload (select 1 as a) to 'DIR/unloaded/' with (format = 'TEXTFILE')",
+		"copy (select 1 as a) to 'DIR/copied.csv'",
+		"alter table copy add columns (b int)",
+		"alter table copy replace columns (a bigint)",
+		"create scheduled query once every 1 day disabled as insert into copy values (3)",
+		"alter scheduled query once execute",
+	} {
+		check(strings.ReplaceAll(change, "DIR", dir)+"; "+limited, "409", "LIMIT", true)
+	}
+	for _, read := range []string{"", "show tables; ", "use default; select 1; ", "explain insert into copy values (1); "} {
+		check(read+limited, "429", "LIMIT", false)
+	}
+	check("set winnow.max.scan.bytes=1; insert into copy select a from t", "429", "LIMIT", false)
+	check(insert+"select from", "400", "SYNTAX", true)
 	answered := make(chan struct{})
 	go func() {
 		defer close(answered)
-		check(insert+held, "409", "UNAVAILABLE")
+		check(insert+held, "409", "UNAVAILABLE", true)
 	}()
 	for running := ""; !strings.Contains(running, "wait.sh"); running, _ = call("GET", "http://"+n.addresses.HTTP+"/v1/queries", "") {
 		select {

@@ -79,7 +79,6 @@ type request struct {
 	out      *response
 	body     string
 	arrow    bool // the response is an Arrow stream
-	wrote    bool // a statement has written rows
 	from, to int  // the running statement in body; the range is empty if body does not have it verbatim
 }
 
@@ -156,7 +155,6 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	if err != nil {
 		return err
 	}
-	q.wrote = q.wrote || res.Summary().Changed > 0
 	// A cancelled statement ends at once, also while a write to the client blocks.
 	var mu sync.Mutex // guards res and closed
 	closed := false
@@ -227,10 +225,10 @@ func (q *request) lateError(err error) []byte {
 	return line
 }
 
-// errorStatus returns the status for err. Clients repeat a request after 429 and 5xx by themselves, so these are not sent once rows were written.
+// errorStatus returns the status for err. Clients repeat a request after 429 and 5xx by themselves, so these are not sent after a change.
 func (q *request) errorStatus(err error) int {
 	status := diag.KindOf(err).HTTP()
-	if q.wrote && (status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
+	if q.conn.HasChanged() && (status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
 		return http.StatusConflict
 	}
 	return status
@@ -246,8 +244,8 @@ func (q *request) errorLine(err error) []byte {
 			body["line"], body["column"] = diag.Position(q.body, q.from+d.Span.Start)
 		}
 	}
-	if q.wrote {
-		body["warning"] = "earlier statements of this request have written rows; check what was committed before you send them again"
+	if q.conn.HasChanged() {
+		body["warning"] = "statements of this request may have made changes; check what was committed before you send them again"
 	}
 	line, _ := json.Marshal(body) // strings and numbers cannot fail
 	return append(line, '\n')
