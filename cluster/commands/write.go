@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -257,8 +256,7 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 		}
 	})
 	if err != nil {
-		// A handler has no transaction, so a write that was interrupted can leave rows behind.
-		s.Changed = s.Changed || node.Table.Handler != "" && diag.KindOf(err).HTTP() >= http.StatusInternalServerError
+		s.Changed = s.Changed || node.Table.Handler != "" // a handler has no transaction, so it may keep some rows or all
 		return files, err
 	}
 	sortby.Func(files, func(a, b written) int { return strings.Compare(a.final, b.final) })
