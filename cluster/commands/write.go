@@ -246,6 +246,8 @@ func tooMany(files []written, limit int64) error {
 
 // runWrite runs the plan, counts the rows and returns the files that were written.
 func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]written, error) {
+	// Handlers and the single file of COPY are outside the transaction, so they can keep rows whatever happens next.
+	s.Changed = s.Changed || node.Table.Handler != "" || node.File
 	var files []written
 	err := s.Execute(ctx, node, func(rec arrow.Record) {
 		text := func(col, i int) string { return strings.Clone(rec.Column(col).(*array.String).Value(i)) }
@@ -256,7 +258,6 @@ func (s *Statement) runWrite(ctx context.Context, node *logical.Write) ([]writte
 		}
 	})
 	if err != nil {
-		s.Changed = s.Changed || node.Table.Handler != "" // a handler has no transaction, so it may keep some rows or all
 		return files, err
 	}
 	sortby.Func(files, func(a, b written) int { return strings.Compare(a.final, b.final) })

@@ -295,6 +295,7 @@ func TestWriteIsNotRepeated(t *testing.T) {
 	check("set winnow.max.scan.bytes=1; insert into copy select a from t", "429", "LIMIT", false)
 	check("create external table sheet (a int) stored by 'csv' location '"+dir+"/sheet.csv'; select from", "400", "SYNTAX", true)
 	check("set winnow.max.scan.bytes=1; insert into sheet select a from t", "409", "LIMIT", true)
+	check("set winnow.max.scan.bytes=1; copy (select a from t) to '"+dir+"/late.csv'", "409", "LIMIT", true)
 	check(insert+"select from", "400", "SYNTAX", true)
 	answered := make(chan struct{})
 	go func() {
