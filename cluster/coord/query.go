@@ -90,7 +90,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		if w := s.writes; w != nil && (w.Changed || w.Handed) {
+		if s.writes != nil && s.writes.Changed {
 			n.changed = true
 		}
 		if err != nil {
