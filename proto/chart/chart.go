@@ -1,0 +1,207 @@
+// Package chart derives the description of a chart from a query result: which column is the x axis, which are drawn, the series, the panels,
+// the ticks and the title. It draws nothing. The shell, the web UI, mails and workbooks each draw this description, so they show the same.
+//
+// Read Describe and Chart first.
+package chart
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// Limits that keep a chart readable.
+const (
+	MaxSeries     = 8    // in a chart with keys, and in one panel
+	MaxPanels     = 4    // in a chart
+	MaxPoints     = 5000 // on a time or number axis, unless Options has another limit
+	MaxCategories = 20   // in a bar chart, unless Options has another limit
+)
+
+// Type is what a chart needs to know about the SQL type of a column.
+type Type int
+
+// The types of columns. All that are not numbers or times are Text.
+const (
+	Text Type = iota
+	Integer
+	Fraction
+	Date
+	Timestamp
+)
+
+// TypeOf returns the Type of an SQL type, given by its name in Hive or Trino, such as bigint or decimal(10,2).
+func TypeOf(name string) Type {
+	name = strings.ToLower(name)
+	switch name[:strings.IndexAny(name+" ", " (")] {
+	case "tinyint", "smallint", "int", "integer", "bigint":
+		return Integer
+	case "float", "real", "double", "decimal":
+		return Fraction
+	case "date":
+		return Date
+	case "timestamp":
+		return Timestamp
+	}
+	return Text
+}
+
+// Column is a column of a result.
+type Column struct {
+	Name    string
+	Type    Type
+	Percent bool // its values are shares, and 0.25 is shown as 25 %
+}
+
+// Cell is a value of a result, as the shell prints it: numbers without separators, and times such as 2024-05-01 10:00:00.
+type Cell struct {
+	Text string
+	Null bool
+}
+
+// Kind says how series are drawn.
+type Kind string
+
+// The kinds of charts.
+const (
+	Line Kind = "line" // a value with a gap on both sides is drawn as a dot
+	Bar  Kind = "bar"  // horizontal for categories, else vertical, centred on their x and at most a step wide
+)
+
+// Options overrides what Describe would choose. All fields are optional. Columns are given by name, in any case.
+type Options struct {
+	Query    string // the SQL of the result: it names columns such as _c1, and tells counts from averages
+	Title    string
+	Kind     Kind
+	X        string
+	Values   []string
+	Series   string // the column whose values make the series
+	NoSeries bool   // no column makes series
+
+	MaxPoints, MaxCategories int
+}
+
+// Chart describes a chart: panels above each other that share the x axis. Its texts have no control characters.
+type Chart struct {
+	Title  string  `json:"title"`
+	Kind   Kind    `json:"kind"`
+	X      Axis    `json:"x"`
+	Keys   []int   `json:"keys,omitempty"` // the columns whose values make the series
+	Panels []Panel `json:"panels"`
+	Note   string  `json:"note,omitempty"` // sentences on what was left out or combined, to be shown with the chart
+}
+
+// Scale says what the values of an x axis mean.
+type Scale string
+
+// The scales of an x axis.
+const (
+	Time     Scale = "time"     // seconds since 1970 of the times as they are written: format them in UTC
+	Number   Scale = "number"   // the numbers themselves
+	Category Scale = "category" // 0, 1, 2 and so on, with Labels
+)
+
+// Axis is the x axis.
+type Axis struct {
+	Scale   Scale     `json:"scale"`
+	Name    string    `json:"name"`
+	Columns []int     `json:"columns"` // several for year, month and day; none if the rows are numbered
+	Values  []float64 `json:"values"`  // ascending
+	Labels  []string  `json:"labels,omitempty"`
+	Min     float64   `json:"min"` // the ends of the axis, with room for bars; Min < Max
+	Max     float64   `json:"max"`
+	Step    float64   `json:"step"`             // the width of a bucket, or else the usual distance of values; positive
+	Months  int       `json:"months,omitempty"` // the width of a bucket of whole months
+	Clock   bool      `json:"clock,omitempty"`  // the times have no date
+}
+
+// Panel is a plot with a y axis of its own.
+type Panel struct {
+	Title   string   `json:"title"` // the names of its columns
+	Series  []Series `json:"series"`
+	Min     float64  `json:"min"` // the first and the last tick; the range includes 0, and Min < Max
+	Max     float64  `json:"max"`
+	Ticks   []Tick   `json:"ticks"`
+	Percent bool     `json:"percent,omitempty"`
+	Stacked bool     `json:"stacked,omitempty"` // bars lie on top of each other, not side by side; no value is negative
+}
+
+// Series is a line, or the bars of one colour.
+type Series struct {
+	Name   string  `json:"name"`
+	Colour string  `json:"colour"` // #rrggbb
+	Column int     `json:"column"`
+	Values Numbers `json:"values"` // one for each value of the x axis
+}
+
+// Tick is a labelled place on an axis.
+type Tick struct {
+	Value float64 `json:"value"`
+	Label string  `json:"label"`
+	Below string  `json:"below,omitempty"` // a second line on a time axis: the date or the year, at the first tick and where it changes
+}
+
+// Numbers are finite values, and NaN for gaps.
+type Numbers []float64
+
+// MarshalJSON writes gaps as null.
+func (n Numbers) MarshalJSON() ([]byte, error) {
+	out := []byte{'['}
+	for i, v := range n {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		if math.IsNaN(v) {
+			out = append(out, "null"...)
+		} else {
+			out = strconv.AppendFloat(out, v, 'g', -1, 64)
+		}
+	}
+	return append(out, ']'), nil
+}
+
+// ErrNothingToDraw is wrapped by the errors of Describe that are due to the result, and not to the options.
+var ErrNothingToDraw = errors.New("nothing to draw")
+
+// Describe returns the chart of a result. Each row has a cell for each column. The error is a reason that can be shown to the user.
+func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
+	if o.Kind != "" && o.Kind != Line && o.Kind != Bar {
+		return nil, fmt.Errorf("a chart is of the kind line or bar, not %q", o.Kind)
+	}
+	r := newResult(columns, rows, o.Query)
+	if err := r.assignRoles(o); err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 {
+		return nil, fmt.Errorf("%w: the result has no rows", ErrNothingToDraw)
+	}
+	c := &Chart{Kind: o.Kind, Keys: r.keys, Title: clean(o.Title, 120)}
+	if c.Title == "" {
+		c.Title = r.title()
+	}
+	places, err := r.layOut(c, o)
+	if err != nil {
+		return nil, err
+	}
+	drawn, err := r.gather(c, places)
+	if err != nil {
+		return nil, err
+	}
+	r.limitX(c, drawn, o)
+	c.X.setRange(c.Kind)
+	c.Panels = r.arrange(c, drawn)
+	c.Note = strings.Join(r.notes, " ")
+	return c, nil
+}
+
+// HasLegend reports whether the names of the series say more than the titles of the panels.
+func (c *Chart) HasLegend() bool {
+	for _, p := range c.Panels {
+		if len(p.Series) > 1 {
+			return true
+		}
+	}
+	return len(c.Keys) > 0
+}

@@ -1,0 +1,136 @@
+package chart
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Words in the names of columns, and functions in their expressions.
+const (
+	keyWords    = "status statuscode code id pid uid port version shard partition level severity priority year quarter month week day weekday dow hour minute"
+	scaleWords  = "year quarter month week day hour minute" // keys whose distances mean something
+	countWords  = "count cnt n num total sum requests hits errors failures events lines rows views visits calls"
+	uniqueWords = "distinct unique uniq users visitors clients"
+	gaugeWords  = "avg average mean median min max minimum maximum percentile quantile stddev variance rate ratio share pct percent percentage per " +
+		"latency duration ms millis seconds slowest fastest largest temperature usage load depth"
+	aggregateWords = "count sum avg min max median percentile stddev variance"
+)
+
+// measure says what may be done with the values of a column.
+type measure int
+
+const (
+	gauge  measure = iota // such as an average: a missing value is unknown
+	unique                // a number of distinct things: a missing value is 0, but sums mean nothing
+	amount                // other integers: probably counts or sums
+	count                 // known to be a count or a sum
+)
+
+// column is a Column with what its name and its expression tell.
+type column struct {
+	Column
+	label      string   // for people
+	words      []string // of the name
+	aggregate  bool
+	unnamed    bool
+	measure    measure
+	percentile bool
+}
+
+func newColumn(c Column, expression string) column {
+	col := column{Column: c, label: clean(c.Name, 40), words: wordsOf(c.Name)}
+	var calls []string // the words in the names of the functions
+	for rest := expression; rest != ""; {
+		n := tokenLength(rest)
+		if strings.HasPrefix(strings.TrimSpace(rest[n:]), "(") || strings.EqualFold(rest[:n], "distinct") && calls != nil {
+			calls = append(calls, wordsOf(rest[:n])...)
+		}
+		rest = rest[n:]
+	}
+	col.aggregate = hasAny(calls, aggregateWords)
+	if digits, ok := strings.CutPrefix(strings.TrimPrefix(c.Name, "_col"), "_c"); (ok || digits != c.Name) && isDigits(digits) || c.Name == "" {
+		col.unnamed, col.words = true, nil
+		col.label = [...]string{Text: "key", Integer: "value", Fraction: "value", Date: "day", Timestamp: "time"}[c.Type]
+		switch short := len(expression) <= 32 && !strings.ContainsAny(expression, `'"`); {
+		case strings.EqualFold(expression, "count(*)") || strings.EqualFold(expression, "count(1)"):
+			col.label = "count"
+		case expression != "" && short && c.Type != Date && c.Type != Timestamp:
+			col.label = clean(expression, 40)
+		case col.aggregate && hasAny(calls[:1], aggregateWords):
+			col.label = calls[0]
+		}
+	}
+	col.percentile = hasAny(calls, "percentile median") || hasAny(col.words, "median") ||
+		slices.ContainsFunc(col.words, func(w string) bool { return w[0] == 'p' && isDigits(w[1:]) })
+	switch {
+	case c.Percent || col.percentile || hasAny(calls, gaugeWords):
+	case hasAny(calls, "distinct"):
+		col.measure = unique
+	case hasAny(calls, "count sum") && (c.Type == Integer || !strings.Contains(expression, "/")):
+		col.measure = count
+	case hasAny(col.words, gaugeWords):
+	case hasAny(col.words, uniqueWords):
+		col.measure = unique
+	case hasAny(col.words, countWords) && (c.Type == Integer || hasAny(col.words, "sum total")):
+		col.measure = count
+	case c.Type == Integer && !col.namedAsKey():
+		col.measure = amount
+	}
+	return col
+}
+
+func (c *column) isNumber() bool { return c.Type == Integer || c.Type == Fraction }
+
+// endsWith reports whether the last word of the name is in a list.
+func (c *column) endsWith(list string) bool { return hasAny(c.words[max(0, len(c.words)-1):], list) }
+
+func (c *column) namedAsKey() bool {
+	return !c.aggregate && c.endsWith(keyWords) && !hasAny(c.words, "per count num "+uniqueWords)
+}
+
+// namedAsShare reports whether the name is one like error_rate. Other rates may be events per second.
+func (c *column) namedAsShare() bool {
+	return c.Type == Fraction && (c.endsWith("ratio share fraction") || c.endsWith("rate") && hasAny(c.words, "error err failure success hit miss bounce conversion"))
+}
+
+// wordsOf splits names such as error_rate and statusCode into words in lower case.
+func wordsOf(name string) []string {
+	var spaced []rune
+	previous := ' '
+	for _, r := range name {
+		if unicode.IsUpper(r) && unicode.IsLower(previous) {
+			spaced = append(spaced, ' ')
+		}
+		spaced, previous = append(spaced, unicode.ToLower(r)), r
+	}
+	return strings.FieldsFunc(string(spaced), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+func hasAny(words []string, list string) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(" "+list+" ", " "+w+" ") })
+}
+
+func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+
+// number returns the value of a cell. It is NaN for NULL, and for what is so large that sums of it could overflow.
+func (c Cell) number() float64 {
+	v, err := strconv.ParseFloat(c.Text, 64)
+	if c.Null || err != nil || math.Abs(v) > 1e300 {
+		return math.NaN()
+	}
+	return v
+}
+
+// label returns the cell as the name of a series or a category.
+func (c Cell) label() string {
+	switch {
+	case c.Null:
+		return "NULL"
+	case strings.TrimSpace(c.Text) == "":
+		return "(empty)"
+	}
+	return c.Text
+}

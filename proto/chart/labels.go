@@ -1,0 +1,113 @@
+package chart
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Label returns a value for people, as at the end of a bar: 12,345, 0.237 or 1.25 %.
+func (p *Panel) Label(v float64) string {
+	if p.Percent {
+		return figure(v*100) + " %"
+	}
+	return figure(v)
+}
+
+func figure(v float64) string {
+	switch size := math.Abs(v); {
+	case size >= 1e15 || size < 1e-6 && v != 0:
+		return strconv.FormatFloat(v, 'g', 3, 64)
+	case size >= 1000 || v == 0:
+		return separated(v)
+	case size >= 1:
+		return strconv.FormatFloat(v, 'g', 4, 64)
+	}
+	return decimals(v, 2-int(math.Floor(math.Log10(math.Abs(v)))))
+}
+
+// separated returns v as a whole number with commas.
+func separated(v float64) string {
+	s := strconv.FormatInt(int64(math.Round(v)), 10)
+	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
+		s = s[:i] + "," + s[i:]
+	}
+	return s
+}
+
+// decimals returns v with at most n digits after the point.
+func decimals(v float64, n int) string {
+	s := strconv.FormatFloat(v, 'f', max(n, 0), 64)
+	if n > 0 {
+		s = strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
+	}
+	return s
+}
+
+// short returns the label of a tick, such as 1.2k, with the digits that tell it from the ticks a step away.
+func short(v, step float64) string {
+	size := math.Abs(v)
+	if v == 0 {
+		return "0"
+	}
+	if size >= 1e18 || size < 1e-6 {
+		return strconv.FormatFloat(tidy(v), 'g', -1, 64)
+	}
+	unit := 0
+	for ; size >= 999.9999 && step >= 100; unit++ {
+		v, size, step = v/1000, size/1000, step/1000
+	}
+	return decimals(v, -int(math.Floor(math.Log10(step)+1e-9))) + [...]string{"", "k", "M", "G", "T", "P", "E"}[unit]
+}
+
+// tidy removes the error of binary arithmetic from a round number: 0.30000000000000004 becomes 0.3.
+func tidy(v float64) float64 {
+	if rounded, err := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 15, 64), 64); err == nil && v != 0 {
+		return rounded
+	}
+	return 0
+}
+
+// roundUp returns the first of 1, 2 and 5 times a power of ten that is at least v.
+func roundUp(v float64) float64 {
+	power := math.Pow(10, math.Floor(math.Log10(v)))
+	for _, m := range []float64{1, 2, 5} {
+		if v <= m*power*(1+1e-9) {
+			return m * power
+		}
+	}
+	return 10 * power
+}
+
+// clean returns s as one line of at most limit characters, without control characters, which a terminal would obey and XML forbids.
+func clean(s string, limit int) string {
+	var out []rune
+	for _, r := range s {
+		switch {
+		case len(out) == limit:
+			return string(out[:limit-1]) + "…"
+		case unicode.IsSpace(r):
+			r = ' '
+		case unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == 0xfffe || r == 0xffff:
+			r = unicode.ReplacementChar
+		}
+		out = append(out, r)
+	}
+	return string(out)
+}
+
+// list returns "a, b and c".
+func list(names []string) string {
+	if n := len(names) - 1; n > 0 {
+		return strings.Join(names[:n], ", ") + " and " + names[n]
+	}
+	return strings.Join(names, "")
+}
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return separated(float64(n)) + " " + noun
+}

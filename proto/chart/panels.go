@@ -1,0 +1,136 @@
+package chart
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/winnowdb/winnow/proto/sortby"
+)
+
+// arrange puts the series in panels, so that none lies flat beside a much larger one.
+func (r *result) arrange(c *Chart, drawn []Series) []Panel {
+	var sets [][]int // of indexes in drawn
+	if r.keys != nil && (len(r.values) > 1 || c.Kind == Bar) {
+		for i, s := range drawn {
+			if i == 0 || s.Column != drawn[i-1].Column {
+				sets = append(sets, nil)
+			}
+			sets[len(sets)-1] = append(sets[len(sets)-1], i)
+		}
+	} else {
+		sets = r.byMagnitude(drawn)
+	}
+	var panels []Panel
+	for _, set := range sets {
+		p := Panel{Series: pick(drawn, set)}
+		var columns []int
+		for _, s := range p.Series {
+			columns = append(columns, s.Column)
+		}
+		p.Title = list(r.labels(slices.Compact(columns)))
+		if len(panels) == MaxPanels {
+			r.note("Not shown: %s.", p.Title)
+			continue
+		}
+		p.Percent = r.isShare(p.Series[0].Column)
+		p.Stacked = c.Kind == Bar && r.keys != nil && len(set) > 1 && len(c.X.Values) > 1 && r.columns[columns[0]].measure >= amount &&
+			!slices.ContainsFunc(p.Series, func(s Series) bool { low, _ := s.Values.extremes(); return low < 0 })
+		p.setTicks(len(sets) > 1)
+		panels = append(panels, p)
+	}
+	return panels
+}
+
+// byMagnitude returns sets of series that can share an axis, in the order of the series.
+func (r *result) byMagnitude(drawn []Series) (sets [][]int) {
+	sizes, order := make([]float64, len(drawn)), make([]int, len(drawn))
+	for i, s := range drawn {
+		low, high := s.Values.extremes()
+		sizes[i], order[i] = max(-low, high), i
+	}
+	sortby.StableFunc(order, func(i, j int) int { return cmp.Compare(sizes[j], sizes[i]) })
+	for _, i := range order {
+		at := slices.IndexFunc(sets, func(set []int) bool {
+			largest := drawn[set[0]]
+			a, b := &r.columns[largest.Column], &r.columns[drawn[i].Column]
+			ratio := 10.0
+			switch {
+			case r.isShare(largest.Column) != r.isShare(drawn[i].Column) || (a.measure == gauge) != (b.measure == gauge):
+				return false
+			case r.keys != nil && len(sets) == 3 && set[0] == sets[2][0]:
+				return true
+			case largest.Colour == grey:
+				ratio = 2
+			case a.percentile && b.percentile && r.keys == nil:
+				ratio = 50 // they are there to be compared
+			}
+			return sizes[i] == 0 || sizes[i]*ratio >= sizes[set[0]]
+		})
+		if at < 0 {
+			at, sets = len(sets), append(sets, nil)
+		}
+		sets[at] = append(sets[at], i)
+	}
+	for _, set := range sets {
+		slices.Sort(set)
+	}
+	sortby.Func(sets, func(a, b []int) int { return a[0] - b[0] })
+	return sets
+}
+
+func (r *result) isShare(i int) bool {
+	return r.columns[i].Percent || r.columns[i].namedAsShare() && !r.any(i, func(c Cell) bool { return c.number() < 0 || c.number() > 1 })
+}
+
+// extremes returns the range of the values and 0.
+func (n Numbers) extremes() (low, high float64) {
+	for _, v := range n {
+		if !math.IsNaN(v) {
+			low, high = min(low, v), max(high, v)
+		}
+	}
+	return low, high
+}
+
+// setTicks gives the y axis its range and round ticks: fewer if the panel shares the height with others.
+func (p *Panel) setTicks(small bool) {
+	var low, high float64
+	whole := !p.Percent
+	sums := make([]float64, len(p.Series[0].Values))
+	for _, s := range p.Series {
+		for i, v := range s.Values {
+			if math.IsNaN(v) {
+				continue
+			}
+			whole = whole && v == math.Trunc(v)
+			if sums[i] += v; p.Stacked {
+				v = sums[i]
+			}
+			low, high = min(low, v), max(high, v)
+		}
+	}
+	if high-low < 1e-300 {
+		if high = 1; p.Percent {
+			high = 0.01
+		}
+	}
+	intervals := 5.0
+	if small {
+		intervals = 4
+	}
+	step := roundUp((high - low) / intervals)
+	if whole {
+		step = max(step, 1)
+	}
+	first, last := math.Floor(low/step+1e-9), math.Ceil(high/step-1e-9)
+	for n := first; n <= last; n++ {
+		v := tidy(n * step)
+		label := short(v, step)
+		if p.Percent {
+			label = short(v*100, step*100) + " %"
+		}
+		p.Ticks = append(p.Ticks, Tick{Value: v, Label: label})
+	}
+	p.Min, p.Max = p.Ticks[0].Value, p.Ticks[len(p.Ticks)-1].Value
+}

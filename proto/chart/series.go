@@ -1,0 +1,172 @@
+package chart
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/sortby"
+)
+
+// palette is that of Okabe and Ito, which colour-blind people can tell apart, with a darker yellow and a violet for black.
+var palette = [MaxSeries]string{"#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#6f4c9b", "#a39b1a", red}
+
+const (
+	red  = "#d55e00" // for errors, if there are any
+	grey = "#8c8c8c" // for the sum of the other series
+)
+
+// group is the rows that have the same keys.
+type group struct {
+	name string
+	rows []int
+	size float64
+	rest bool // it stands for all small groups
+}
+
+// gather returns a series for each group and each column that is drawn.
+func (r *result) gather(c *Chart, p placement) ([]Series, error) {
+	limit := MaxSeries
+	if r.keys != nil {
+		limit = MaxPanels
+	}
+	r.values = slices.DeleteFunc(r.values, func(i int) bool {
+		if r.any(i, func(c Cell) bool { return math.IsNaN(c.number()) }) {
+			r.note("Values of %s that are not finite numbers are left out.", r.columns[i].label)
+		}
+		for n, row := range r.rows {
+			if p.index[n] >= 0 && !math.IsNaN(row[i].number()) {
+				return false
+			}
+		}
+		r.note("%s has no numbers.", r.columns[i].label)
+		return true
+	})
+	if len(r.values) == 0 {
+		return nil, fmt.Errorf("%w: all values are NULL or not finite", ErrNothingToDraw)
+	}
+	if len(r.values) > limit {
+		r.note("Not shown: %s.", clean(list(r.labels(r.values[limit:])), 100))
+		r.values = r.values[:limit]
+	}
+	groups := r.largest(r.groups(p))
+	var drawn []Series
+	for _, column := range r.values {
+		for _, g := range groups {
+			s := Series{Name: g.name, Column: column}
+			if r.keys == nil {
+				s.Name = r.columns[column].label
+			}
+			if g.rest {
+				if s.Colour = grey; r.columns[column].measure < amount {
+					continue
+				}
+			}
+			s.Values = r.valuesOf(g, column, p, len(c.X.Values))
+			drawn = append(drawn, s)
+		}
+	}
+	colour(drawn)
+	return drawn, nil
+}
+
+// groups splits the rows by their keys. The size of a group is its peak in the first column that is drawn, so that a short burst is not lost.
+func (r *result) groups(p placement) []group {
+	var groups []group
+	indexes := map[string]int{}
+	for n, row := range r.rows {
+		if p.index[n] < 0 {
+			continue
+		}
+		id := identity(row, r.keys)
+		i, ok := indexes[id]
+		if !ok {
+			i, indexes[id] = len(groups), len(groups)
+			groups = append(groups, group{name: clean(r.text(row, r.keys), 60)})
+		}
+		groups[i].rows = append(groups[i].rows, n)
+		if v := math.Abs(row[r.values[0]].number()); v > groups[i].size {
+			groups[i].size = v
+		}
+	}
+	// The order of the rows must not decide the colours.
+	sortby.StableFunc(groups, func(a, b group) int {
+		return cmp.Or(cmp.Compare(Cell{Text: a.name}.number(), Cell{Text: b.name}.number()), strings.Compare(a.name, b.name))
+	})
+	return groups
+}
+
+// largest returns the groups that are drawn.
+func (r *result) largest(groups []group) []group {
+	if len(groups) <= MaxSeries {
+		return groups
+	}
+	const kept = 5 // fewer than MaxSeries, because lines of similar size cross each other
+	sortby.StableFunc(groups, func(a, b group) int { return cmp.Compare(b.size, a.size) })
+	rest := group{name: "other", rest: true}
+	for _, g := range groups[kept:] {
+		rest.rows = append(rest.rows, g.rows...)
+	}
+	others := "the others are left out"
+	if slices.ContainsFunc(r.values, func(i int) bool { return r.columns[i].measure >= amount }) {
+		others = `"other" is the sum of the other ` + separated(float64(len(groups)-kept))
+	}
+	r.note("The %d of %s values of %s with the highest peaks are shown; %s.", kept, separated(float64(len(groups))), list(r.labels(r.keys)), others)
+	return append(groups[:kept], rest)
+}
+
+// valuesOf returns the values of a group at each of the places of the x axis.
+func (r *result) valuesOf(g group, column int, p placement, places int) Numbers {
+	col := &r.columns[column]
+	values, seen := make(Numbers, places), make([]bool, places)
+	if col.measure == gauge || !p.buckets {
+		for i := range values {
+			values[i] = math.NaN()
+		}
+	}
+	repeated := false
+	add := g.rest || col.measure == count
+	for _, n := range g.rows {
+		i, v := p.index[n], r.rows[n][column].number()
+		repeated = repeated || seen[i]
+		switch {
+		case !seen[i] || math.IsNaN(values[i]):
+			values[i], seen[i] = v, true
+		case math.IsNaN(v):
+		case add:
+			values[i] += v
+		default:
+			values[i] = max(values[i], v)
+		}
+	}
+	if repeated && !add {
+		r.note("Where rows have the same %s, the largest %s is shown.", r.xName(), col.label)
+	} else if repeated && !g.rest {
+		r.note("Where rows have the same %s, the sum of %s is shown.", r.xName(), col.label)
+	}
+	return values
+}
+
+// colour gives the same colour to the series of one key. Red goes to the first that stands for errors.
+func colour(drawn []Series) {
+	colours := map[string]string{}
+	next := 0
+	if i := slices.IndexFunc(drawn, func(s Series) bool {
+		return hasAny(wordsOf(s.Name), "error errors failed failures 5xx") || hasAny([]string{s.Name}, "500 502 503 504")
+	}); i >= 0 {
+		colours[drawn[i].Name] = red
+	}
+	for i := range drawn {
+		s := &drawn[i]
+		if s.Colour != "" {
+			continue
+		}
+		if colours[s.Name] == "" {
+			colours[s.Name] = palette[next]
+			next++
+		}
+		s.Colour = colours[s.Name]
+	}
+}
