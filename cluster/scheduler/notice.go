@@ -213,7 +213,7 @@ func (n *Notice) write(m *mail.Msg) error {
 	if n.Table != nil {
 		text += "\n" + n.Table.Text()
 		if n.Chart != "" {
-			image, err := chart(n.Chart, n.Table)
+			image, err := drawChart(n.Chart, n.Table)
 			if err != nil {
 				return err
 			}

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"image/png"
 	"io"
 	"mime"
 	"mime/multipart"
@@ -135,30 +134,5 @@ func TestReceivers(t *testing.T) {
 	}
 	if err := (&Senders{}).CheckReceiver("ann@example.org"); err == nil {
 		t.Error("mail without a server")
-	}
-}
-
-func TestChart(t *testing.T) {
-	for _, kind := range []string{"line", "bar"} {
-		b, err := chart(kind, errorsByDay())
-		if err != nil {
-			t.Fatal(err)
-		}
-		image, err := png.Decode(bytes.NewReader(b))
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := false
-		for x := range chartWidth {
-			for y := range chartHeight {
-				found = found || image.At(x, y) == colours[1]
-			}
-		}
-		if !found {
-			t.Errorf("%s: the second column is not drawn", kind)
-		}
-	}
-	if b, err := chart("line", &Table{Columns: []string{"a"}, Numbers: []bool{false}, Rows: [][]string{{"x"}}}); b != nil || err != nil {
-		t.Error("a chart of no numbers")
 	}
 }

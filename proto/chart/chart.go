@@ -195,13 +195,3 @@ func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
 	c.Note = strings.Join(r.notes, " ")
 	return c, nil
 }
-
-// HasLegend reports whether the names of the series say more than the titles of the panels.
-func (c *Chart) HasLegend() bool {
-	for _, p := range c.Panels {
-		if len(p.Series) > 1 {
-			return true
-		}
-	}
-	return len(c.Keys) > 0
-}

@@ -1,0 +1,67 @@
+package chart
+
+import "math"
+
+// Horizontal reports whether the chart has a row of bars for each category.
+func (c *Chart) Horizontal() bool { return c.Kind == Bar && c.X.Scale == Category }
+
+// Heading returns what stands above a panel: a title, or "" if the legend or the title of the chart says the same, and whether it has a legend.
+func (c *Chart) Heading(p *Panel) (title string, legend bool) {
+	if len(c.Keys) > 0 && c.Panels[0].Title != c.Panels[len(c.Panels)-1].Title {
+		title = p.Title
+	}
+	return title, len(c.Keys) > 0 || len(c.Panels) > 1 || len(p.Series) > 1
+}
+
+// Place returns how far up a y axis of a height the value v lies.
+func (p *Panel) Place(v, height float64) float64 {
+	return max(0, min(1, (v-p.Min)/(p.Max-p.Min))) * height
+}
+
+// Lanes returns how many bars stand side by side at each x.
+func (p *Panel) Lanes() int {
+	if p.Stacked {
+		return 1
+	}
+	return len(p.Series)
+}
+
+// Piece is a bar, or a part of a stack.
+type Piece struct {
+	Series, Lane int
+	From, To     float64 // From ≤ To
+	End          float64 // the one of them that is further from 0
+	Last         bool    // nothing is stacked on it
+}
+
+// Bars returns the bars at the i-th value of the x axis.
+func (p *Panel) Bars(i int) (pieces []Piece) {
+	for n, s := range p.Series {
+		v := s.Values[i]
+		if math.IsNaN(v) {
+			continue
+		}
+		piece := Piece{Series: n, Lane: n, From: min(0, v), To: max(0, v), End: v, Last: true}
+		if p.Stacked {
+			if piece.Lane = 0; pieces != nil {
+				below := &pieces[len(pieces)-1]
+				below.Last, piece.From, piece.To, piece.End = false, below.To, below.To+v, below.To+v
+			}
+		}
+		pieces = append(pieces, piece)
+	}
+	return pieces
+}
+
+// BarRange is for bars that have their values beside them and no ticks. It returns their range, with low < high, and the width of the widest Label.
+func (p *Panel) BarRange(measure func(string) float64) (low, high, labels float64) {
+	for i := range p.Series[0].Values {
+		for _, b := range p.Bars(i) {
+			low, high, labels = min(low, b.From), max(high, b.To), max(labels, measure(p.Label(b.End)))
+		}
+	}
+	if low == high {
+		high = 1
+	}
+	return low, high, labels
+}
