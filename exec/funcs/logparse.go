@@ -7,6 +7,7 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/grok"
+	"github.com/winnowdb/winnow/exec/msgtemplate"
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -15,6 +16,7 @@ import (
 var logLines = []Scalar{
 	strict("parse_logfmt", "parse_logfmt(s): the pairs of a line such as 'level=info msg=\"a b\"' as a map; parse_logfmt('a=1 b=\"x y\"')['b'] is 'x y'", textMap, pairsKernel(true), anyText),
 	strict("parse_key_value", "parse_key_value(s, pair_delim, key_delim): the pairs of s as a map; parse_key_value('a=1;b=2', ';', '=')['b'] is '2'", textMap, pairsKernel(false), anyText, anyText, anyText),
+	strict("message_template", "message_template(s): s with its numbers, times, ids and addresses masked, to group messages by their kind; message_template('user 42 from 10.0.0.7 timed out') is 'user <*> from <*> timed out'", datatype.String, mapText(datatype.String, msgtemplate.Append), anyText),
 	{Name: "grok", Doc: "grok(s, '%{NAME:field} …'): the named parts of s by a grok pattern, as a map; grok('GET /x', '%{WORD:verb} %{NOTSPACE:path}')['path'] is '/x'", Bind: bindGrok},
 	{Name: "parse_clf", Doc: "parse_clf(s): a line of Apache's or nginx's common or combined log as a map (client, ident, user, time, method, path, protocol, status, bytes, referer, agent); parse_clf('::1 - - [x] \"GET / HTTP/1.0\" 200 5')['status'] is '200'",
 		Bind: bindNamedGroups("parse_clf", clfPattern)},
