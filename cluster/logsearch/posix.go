@@ -1,0 +1,91 @@
+package logsearch
+
+import (
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+)
+
+// interval matches the rest of a repetition such as {2,3}.
+var interval = lazyregexp.New(`^(\d+,?\d*|,\d+)\\?\}`)
+
+// fromPOSIX translates a regular expression of grep to Java's syntax. What is not valid stays so, for the compiler to report.
+func fromPOSIX(pattern string, basic bool) string {
+	var b strings.Builder
+	first := true // nothing precedes that could be repeated
+	for i := 0; i < len(pattern); i++ {
+		c, escaped, atStart := pattern[i], false, first
+		if c == '\\' && i+1 < len(pattern) {
+			i++
+			c, escaped = pattern[i], true
+		}
+		rest, operator := pattern[i+1:], escaped == basic
+		switch first = false; {
+		case c == '{' && operator && !atStart && interval().MatchString(rest):
+			bounds := interval().FindStringSubmatch(rest)
+			b.WriteString(strings.Replace("{"+bounds[1]+"}", "{,", "{0,", 1))
+			i += len(bounds[0])
+		case (c == '(' || c == '|') && operator:
+			b.WriteByte(c)
+			if first = true; c == '(' && !basic && strings.HasPrefix(rest, "?") { // a group of Java, such as (?:a)
+				b.WriteByte('?')
+				i++
+			}
+		case c == ')' && operator, (c == '+' || c == '?') && operator && !atStart, c == '*' && !escaped && !atStart:
+			b.WriteByte(c)
+		case c == '^' && !escaped && (atStart || !basic):
+			b.WriteByte(c)
+			first = true
+		case c == '$' && !escaped && (!basic || rest == "" || strings.HasPrefix(rest, `\)`) || strings.HasPrefix(rest, `\|`)):
+			b.WriteByte(c)
+		case c == '[' && !escaped:
+			i += writeBracket(&b, rest)
+		case c == '<' && escaped:
+			b.WriteString(`\b(?=\w)`)
+		case c == '>' && escaped:
+			b.WriteString(`\b(?<=\w)`)
+		case escaped || strings.IndexByte("(){}|+?*^$", c) >= 0:
+			b.WriteString(`\` + pattern[i:i+1])
+		default:
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
+}
+
+// posixClasses are the named classes as they are in a locale with UTF-8.
+var posixClasses = map[string]string{
+	"alpha": `\p{L}`, "digit": "0-9", "alnum": `\p{L}\p{Nd}`, "upper": `\p{Lu}`, "lower": `\p{Ll}`, "space": `\s`, "blank": `\t `,
+	"punct": `\p{Punct}`, "xdigit": `\p{XDigit}`, "cntrl": `\p{Cntrl}`, "print": `\P{Cc}`, "graph": `\p{L}\p{M}\p{N}\p{P}\p{S}`,
+}
+
+// writeBracket writes the bracket expression that text continues after its [, and returns the number of bytes that it has used. As in POSIX,
+// a backslash in it is a character.
+func writeBracket(b *strings.Builder, text string) int {
+	b.WriteByte('[')
+	start := 0
+	if strings.HasPrefix(text, "^") {
+		b.WriteString(`^\n`) // as grep does, a match stays within a line
+		start++
+	}
+	for i := start; i < len(text); i++ {
+		name, _, closed := strings.Cut(strings.TrimPrefix(text[i:], "[:"), ":]")
+		switch c := text[i]; {
+		case c == ']' && i > start:
+			b.WriteByte(c)
+			return i + 1
+		case strings.HasPrefix(text[i:], "[:") && closed:
+			class, known := posixClasses[name]
+			if !known {
+				class = `\p{` + name + `}`
+			}
+			b.WriteString(class)
+			i += len(name) + 3
+		case strings.IndexByte(`\[]&^`, c) >= 0, c == '-' && i == start:
+			b.WriteString(`\` + text[i:i+1])
+		default:
+			b.WriteByte(c)
+		}
+	}
+	return len(text)
+}

@@ -1,0 +1,70 @@
+package logsearch
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Search selects records.
+type Search struct {
+	Pattern      Pattern
+	Since, Until time.Time // see Table.Range
+	Where        string    // a further condition, in SQL
+}
+
+// Condition returns the SQL that is true for the records of t that s selects.
+func (s Search) Condition(t *Table) (string, error) {
+	all, err := t.Range(s.Since, s.Until)
+	if err != nil {
+		return "", err
+	}
+	if s.Where != "" {
+		all = append(all, "(\n"+s.Where+"\n)") // on lines of its own, for its comments and for error messages
+	}
+	match, err := s.Pattern.condition(t)
+	if match != "" {
+		all = append(all, match)
+	}
+	return cmp.Or(strings.Join(all, " and "), "true"), err
+}
+
+// Records returns the query for the selected records of some tables in the order of their times; those without a time come last. Its columns are
+// time, source (the name of the table), path, offset and text. Path and offset are NULL for tables without Records.
+func (s Search) Records(tables []*Table) (string, error) {
+	sql, err := s.union(tables, func(t *Table, condition string) string {
+		return "select " + t.recordColumns() + " from " + t.From + " where " + condition
+	})
+	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `time` nulls last, `source`, `changed`, `path`, `offset`", err
+}
+
+// Counts returns the query for the number of selected records in each table. Its columns are source and records.
+func (s Search) Counts(tables []*Table) (string, error) {
+	return s.union(tables, func(t *Table, condition string) string {
+		return fmt.Sprintf("select %s as `source`, count(*) as `records` from %s where %s", t.Quote(t.Name), t.From, condition)
+	})
+}
+
+// union returns the UNION ALL of a query for each table.
+func (s Search) union(tables []*Table, query func(t *Table, condition string) string) (string, error) {
+	queries := make([]string, len(tables))
+	for i, t := range tables {
+		condition, err := s.Condition(t)
+		if err != nil {
+			return "", err
+		}
+		queries[i] = query(t, condition)
+	}
+	return strings.Join(queries, "\nunion all\n"), nil
+}
+
+// recordColumns returns the select list for the columns of Records, and for changed: the time of the file, which orders rotated files.
+func (t *Table) recordColumns() string {
+	changed, path, offset := "`$file_modified_time`", "`$path`", "`$offset`"
+	if !t.Records {
+		changed, path, offset = "cast(null as timestamp)", t.asText("null"), "cast(null as bigint)"
+	}
+	return fmt.Sprintf("%s as `time`, %s as `source`, %s as `changed`, %s as `path`, %s as `offset`, %s as `text`",
+		cmp.Or(t.Time, "cast(null as timestamp)"), t.Quote(t.Name), changed, path, offset, t.Text)
+}

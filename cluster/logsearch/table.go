@@ -1,0 +1,183 @@
+// Package logsearch writes the SQL with which logs are searched: for a pattern in the text of records, within a range of time, in several
+// tables at once, and for the records around a match. winnow grep, winnow tail and the web UI use it. It learns about tables only through the
+// statements of a client, so privileges apply as to any query.
+//
+// Read Open first, then Search.
+package logsearch
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/render"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Table describes a table or a view as a log. Its expressions are SQL in the dialect of the session that opened it.
+type Table struct {
+	Name    string // for people
+	From    string // as a query names it
+	Columns []arrow.Field
+	// Time is the time of a record as a timestamp without a zone; "" if the table has none.
+	Time string
+	// Text is the text of a record: as it is in its file if Records is true, or else the values that the user may see, with tabs between them.
+	Text string
+	// Records is true if the user may read the columns $raw, $path and $offset. Views, Parquet tables and tables with masks have none.
+	Records bool
+
+	dialect dialect.Dialect
+	coarse  func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
+}
+
+// Open describes the table with this name, which is in the current database if database is "".
+func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
+	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
+	if database != "" {
+		t.Name, t.From = database+"."+name, ast.HiveName(database)+"."+t.From
+	}
+	schema, _, err := query(ctx, c, "select * from "+t.From+" where false")
+	if err != nil {
+		return nil, err
+	}
+	t.Columns = schema.Fields()
+	details, err := t.details(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if details["Location:"] != "" && !strings.Contains(strings.ToLower(details["SerDe Library:"]), "parquet") {
+		_, _, err := query(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
+		if t.Records = err == nil; err != nil && !refused(err) {
+			return nil, err
+		}
+	}
+	if t.Text = "`$raw`"; !t.Records {
+		t.Text = t.values()
+	}
+	return t, t.findTime(ctx, c, details)
+}
+
+// refused reports whether err says that a statement is not possible for this table or this user.
+func refused(err error) bool {
+	kind := diag.KindOf(err)
+	return kind == diag.Denied || kind == diag.Unknown || kind == diag.Unsupported || kind == diag.Limit
+}
+
+// details returns the lines of DESCRIBE FORMATTED below the columns by their names, and the table's properties.
+func (t *Table) details(ctx context.Context, c client.Client) (map[string]string, error) {
+	_, rows, err := query(ctx, c, "describe formatted "+t.From)
+	if err != nil && !refused(err) {
+		return nil, err
+	}
+	details := map[string]string{}
+	for _, row := range rows {
+		if key := strings.TrimSpace(row[0]); strings.HasSuffix(key, ":") {
+			details[key] = row[1]
+		} else if key == "" {
+			details[strings.ToLower(strings.TrimSpace(row[1]))] = strings.TrimSpace(row[2])
+		}
+	}
+	return details, nil
+}
+
+// values returns the expression for the values of a row as one text.
+func (t *Table) values() string {
+	texts := make([]string, len(t.Columns))
+	for i, f := range t.Columns {
+		text := ast.QuoteName(f.Name)
+		switch {
+		case datatype.IsNested(f.Type):
+			text = "to_json(" + text + ")"
+		case f.Type.ID() == arrow.BINARY && datatype.Name(f.Type) == "binary":
+			text = "from_utf8(" + text + ")"
+		case !datatype.Equal(f.Type, datatype.String):
+			text = t.asText(text)
+		}
+		texts[i] = "coalesce(" + text + ", '')"
+	}
+	return "concat_ws(chr(9), " + strings.Join(texts, ", ") + ")"
+}
+
+func (t *Table) asText(x string) string {
+	if t.dialect.PlainTexts {
+		return "cast(" + x + " as varchar)"
+	}
+	return "cast(" + x + " as string)"
+}
+
+// Quote returns text as a literal of the table's dialect in which no variable is substituted.
+func (t *Table) Quote(text string) string {
+	quote := ast.Quote
+	if t.dialect.PlainTexts {
+		quote = ast.UnicodeText
+	}
+	parts := strings.Split(text, "${")
+	if len(parts) == 1 {
+		return quote(text)
+	}
+	for i := range parts {
+		if i > 0 {
+			parts[i] = "{" + parts[i]
+		}
+		if i < len(parts)-1 {
+			parts[i] += "$"
+		}
+		parts[i] = quote(parts[i])
+	}
+	return "(" + strings.Join(parts, " || ") + ")"
+}
+
+// Tables returns the names of the tables and views of the current database.
+func Tables(ctx context.Context, c client.Client) (names []string, err error) {
+	_, rows, err := query(ctx, c, "show tables")
+	for _, row := range rows {
+		names = append(names, row[0])
+	}
+	return names, err
+}
+
+// query returns the rows of a statement as texts. NULL is "".
+func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, all [][]string, err error) {
+	rows, err := c.Query(ctx, sql)
+	if err != nil {
+		return nil, nil, unplaced(err)
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	for {
+		rec, err := rows.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return rows.Schema(), all, nil
+		}
+		if err != nil {
+			return nil, nil, unplaced(err)
+		}
+		for i := range int(rec.NumRows()) {
+			row := make([]string, rec.NumCols())
+			for j, col := range rec.Columns() {
+				if !render.IsNull(col, i) {
+					row[j] = datatype.Text(col, i)
+				}
+			}
+			all = append(all, row)
+		}
+		rec.Release()
+	}
+}
+
+// unplaced returns err without its place in a statement that the user has not written.
+func unplaced(err error) error {
+	d, ok := errors.AsType[*diag.Error](err)
+	if !ok {
+		return err
+	}
+	plain := *d
+	plain.Span = diag.Span{}
+	return &plain
+}

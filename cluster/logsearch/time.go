@@ -1,0 +1,167 @@
+package logsearch
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// timeNames are the usual names of the column with the time of a record, in the order in which they are preferred.
+var timeNames = []string{
+	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
+}
+
+// findTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
+// a usual name whose first values are times, or the first date.
+func (t *Table) findTime(ctx context.Context, c client.Client, details map[string]string) error {
+	if x, typ := t.field(details[property.TimeColumn.Key]); typ != nil {
+		t.Time = t.readings(x, typ)[0]
+		t.coarse = t.coarseCondition(x, typ, details[property.TimeExample.Key])
+		return nil
+	}
+	rank := func(f arrow.Field) int { return int(uint8(slices.Index(timeNames, strings.ToLower(f.Name)))) }
+	columns := slices.Clone(t.Columns)
+	slices.SortStableFunc(columns, func(a, b arrow.Field) int { return rank(a) - rank(b) })
+	var guesses []string
+	date := ""
+	for _, f := range columns {
+		x := ast.QuoteName(f.Name)
+		switch {
+		case isTimestamp(f.Type):
+			t.Time = t.readings(x, f.Type)[0]
+			return nil
+		case f.Type.ID() == arrow.DATE32 && date == "":
+			date = t.readings(x, f.Type)[0]
+		case slices.Contains(timeNames, strings.ToLower(f.Name)) && (datatype.IsText(f.Type) || datatype.IsNumeric(f.Type)):
+			guesses = append(guesses, t.readings(x, f.Type)...)
+		}
+	}
+	day, dayType := t.field("date")
+	if clock, clockType := t.field("time"); dayType != nil && clockType != nil && !datatype.IsNested(dayType) && !datatype.IsNested(clockType) {
+		guesses = slices.Insert(guesses, 0, fmt.Sprintf("try_cast(%s || ' ' || %s as timestamp)", t.asText(day), t.asText(clock)))
+	}
+	t.Time = date
+	return t.guess(ctx, c, guesses)
+}
+
+func isTimestamp(t arrow.DataType) bool {
+	return datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
+}
+
+// guess sets Time to the first of some expressions that is a likely time in most of the table's first rows, if there is one.
+func (t *Table) guess(ctx context.Context, c client.Client, guesses []string) error {
+	if len(guesses) == 0 {
+		return nil
+	}
+	tests := make([]string, len(guesses))
+	for i, x := range guesses {
+		tests[i] = "year(" + x + ") between 1990 and 2200"
+	}
+	_, rows, err := query(ctx, c, "select "+strings.Join(tests, ", ")+" from "+t.From+" limit 50")
+	if err != nil && !refused(err) {
+		return err
+	}
+	for i, x := range guesses {
+		likely := 0
+		for _, row := range rows {
+			if row[i] == "true" {
+				likely++
+			}
+		}
+		if 2*likely > len(rows) {
+			t.Time = x
+			break
+		}
+	}
+	return nil
+}
+
+// field returns the expression and the type of a column, or of a field such as event.time. The type is nil if the user sees none of that name.
+func (t *Table) field(name string) (string, arrow.DataType) {
+	find := func(fields []arrow.Field, name string) int {
+		return slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) })
+	}
+	path := []string{name}
+	if find(t.Columns, name) < 0 {
+		path = strings.Split(name, ".")
+	}
+	var typ arrow.DataType = arrow.StructOf(t.Columns...)
+	for i, name := range path {
+		parent, ok := typ.(*arrow.StructType)
+		if !ok || find(parent.Fields(), name) < 0 {
+			return "", nil
+		}
+		typ, path[i] = parent.Field(find(parent.Fields(), name)).Type, ast.QuoteName(name)
+	}
+	return strings.Join(path, "."), typ
+}
+
+// readings returns the expressions that may turn x into a timestamp, the most usual one first.
+func (t *Table) readings(x string, typ arrow.DataType) []string {
+	switch {
+	case datatype.IsTimestamp(typ):
+		return []string{x}
+	case datatype.IsNumeric(typ): // seconds, milliseconds, microseconds or nanoseconds
+		return []string{strings.ReplaceAll(
+			"from_unixtime_ms(try_cast(case when X < 1e11 then X * 1e3 when X < 1e14 then X * 1e0 when X < 1e17 then X / 1e3 else X / 1e6 end as bigint))", "X", x)}
+	case !datatype.IsText(typ):
+		return []string{"cast(" + x + " as timestamp)"}
+	}
+	iso := "cast(" + x + " as timestamp)"
+	if t.dialect.OwnZones {
+		iso = fmt.Sprintf("coalesce(cast(try(from_iso8601_timestamp(%s)) at time zone 'UTC' as timestamp), try_cast(%[1]s as timestamp))", x)
+	}
+	apache := fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z'))", x)
+	return []string{iso, apache}
+}
+
+// coarseCondition returns Table.coarse for a declared time column.
+func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) func(string, int64) string {
+	if datatype.IsText(typ) {
+		return func(op string, seconds int64) string {
+			return fmt.Sprintf("%s %s '%s'", x, op, time.Unix(seconds, 0).UTC().Format(time.DateOnly))
+		}
+	}
+	v, err := strconv.ParseFloat(example, 64)
+	if !datatype.IsNumeric(typ) || err != nil || v < 1e8 {
+		return nil
+	}
+	zeros := strings.Repeat("000", int(math.Log10(v/1e8))/3)
+	return func(op string, seconds int64) string { return fmt.Sprintf("%s %s %d%s", x, op, seconds, zeros) }
+}
+
+// Range returns the conditions for the records from since on and before until. Both are what a clock shows, whatever their zones; a zero time
+// sets no bound.
+func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
+	const margin = 2 * 24 * 60 * 60 // covers every time zone, and the rounding to a date
+	for _, bound := range []struct {
+		at     time.Time
+		op     string
+		margin int64
+	}{{since, ">=", -margin}, {until, "<", margin}} {
+		if bound.at.IsZero() {
+			continue
+		}
+		if t.Time == "" {
+			return nil, diag.Errorf(diag.Unknown, "%s has no column with the time of its records", t.Name).
+				WithHint("write a condition on its columns in place of the range of time")
+		}
+		conditions = append(conditions, fmt.Sprintf("%s %s timestamp '%s'", t.Time, bound.op, bound.at.Format("2006-01-02 15:04:05.999999999")))
+		if t.coarse != nil {
+			conditions = append(conditions, t.coarse(bound.op, bound.at.Unix()+bound.margin))
+		}
+	}
+	return conditions, nil
+}
