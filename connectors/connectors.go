@@ -210,6 +210,18 @@ type Replacer interface {
 	Replace(ctx context.Context, props map[string]string, rows array.RecordReader) (Added, error)
 }
 
+// Documents is a Handler whose tables are stored in documents that people open.
+type Documents interface {
+	Document(ctx context.Context, props map[string]string) (Document, error)
+}
+
+// Document says where a table is stored: in the file at Path, or in an online service at URL.
+type Document struct {
+	Path, URL   string
+	Behind      bool // rows wait to be added, because somebody has the file open
+	OtherSheets bool // the file has worksheets that are not part of the table; not known if Behind is set
+}
+
 // Misfits is a reader of rows in which some values did not have the type of their column and became NULL.
 type Misfits interface {
 	// Misfits returns the name of the sheet or file, and the values in each column that could not be converted.

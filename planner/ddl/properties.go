@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -71,6 +72,8 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		}
 		return err
 	case t.Kind == catalog.View:
+	case d == property.Formats.Declaration && reads(t, d, inSerDe):
+		return checkFormats(t, value)
 	case d != nil && reads(t, d, inSerDe):
 		return d.CheckProperty(key, value)
 	case inSerDe && d != nil && slices.Contains(property.OfLayout, d):
@@ -82,6 +85,25 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	default:
 		if why := unheeded(t, d, strings.ToLower(key), value); why != "" {
 			e.Warn(fmt.Sprintf("the table property %q has no effect: %s", key, why))
+		}
+	}
+	return nil
+}
+
+// checkFormats returns an error unless value has formats for numeric columns of t.
+func checkFormats(t *catalog.Table, value string) *diag.Error {
+	if err := property.Formats.CheckProperty(property.Formats.Key, value); err != nil {
+		return err
+	}
+	var numeric []string
+	for _, c := range t.Columns {
+		if datatype.IsNumeric(c.Type) {
+			numeric = append(numeric, strings.ToLower(c.Name))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(property.Formats.Get(map[string]string{property.Formats.Key: value}))) {
+		if !slices.Contains(numeric, name) {
+			return diag.Errorf(diag.Config, "property \"formats\" names %q, which is not a numeric column of the table", name).WithHint("%s", diag.DidYouMean(name, numeric))
 		}
 	}
 	return nil

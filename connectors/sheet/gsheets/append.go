@@ -24,7 +24,7 @@ const (
 	// A chunk is one request. Its size depends only on the rows themselves, because a repeated run must divide its rows in the same way.
 	chunkRows  = 2000
 	chunkCells = 40_000
-	chunkBytes = 1_800_000 // of the rows as JSON. Google recommends requests of at most 2 MB
+	chunkBytes = 1_800_000 // of the rows as JSON, without the formats of numbers. Google recommends requests of at most 2 MB
 	// markKey is the key of winnow's metadata entries in a spreadsheet. They can have maxMarks characters in all, so each run deletes the entries
 	// of runs that will not be repeated any more.
 	markKey  = "winnow-run"
@@ -72,6 +72,9 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 	if err != nil || n == 0 {
 		return connectors.Added{}, err
 	}
+	if err := a.chooseFormats(ctx, props, records); err != nil {
+		return connectors.Added{}, err
+	}
 	if err := a.readMarks(ctx, h.machine.Now()); err != nil {
 		return connectors.Added{}, err
 	}
@@ -94,6 +97,8 @@ type appender struct {
 	positions []int
 	width     int // columns of the rows that are sent
 	newHeader bool
+	formats   []sheet.Format // by the column of the table
+	numbers   []*cellFormat  // the same, for cells with numbers; nil: none
 	done      map[int64]bool // ids of the chunks that this run has added before
 	stale     []int64        // ids of entries to delete
 	before    int            // rows of the chunks before
@@ -261,6 +266,7 @@ func (a *appender) sendAll(ctx context.Context, records []arrow.Record) error {
 				}
 				size = 0
 			}
+			a.format(row) // after the row is measured: the formats can differ between attempts
 			a.rows, size = append(a.rows, row), size+len(text)
 		}
 	}
@@ -367,15 +373,7 @@ func (a *appender) request(id int64) batchUpdate {
 		} else if more := int64(a.width) - a.props.GridProperties.ColumnCount; more > 0 {
 			requests = append(requests, update{AppendDimension: &appendDimension{SheetID: a.props.SheetID, Dimension: "COLUMNS", Length: more}})
 		}
-		var header rowData
-		for _, c := range a.columns {
-			cell := cellDataOf(sheet.Cell{Kind: sheet.Text, Text: sheet.Clean(c.Header, maxCell)})
-			cell.Format = &cellFormat{Text: &textFormat{Bold: true}}
-			header.Values = append(header.Values, cell)
-		}
-		requests = append(requests, update{AppendCells: &appendCells{
-			SheetID: a.props.SheetID, Rows: []rowData{header}, Fields: "userEnteredValue,userEnteredFormat.textFormat.bold",
-		}})
+		requests = append(requests, a.header()...)
 	}
 	requests = append(requests, update{AppendCells: &appendCells{
 		SheetID: a.props.SheetID, Rows: a.rows, Fields: "userEnteredValue,userEnteredFormat.numberFormat",
@@ -411,9 +409,9 @@ func cellDataOf(c sheet.Cell) cellData {
 	case sheet.Bool:
 		return cellData{Value: &extendedValue{Bool: new(c.Number != 0)}}
 	case sheet.Date:
-		return cellData{Value: number, Format: format("DATE", "yyyy-mm-dd")}
+		return cellData{Value: number, Format: format("DATE", sheet.DateCode)}
 	case sheet.DateTime:
-		return cellData{Value: number, Format: format("DATE_TIME", "yyyy-mm-dd hh:mm:ss")}
+		return cellData{Value: number, Format: format("DATE_TIME", sheet.DateTimeCode)}
 	}
 	return cellData{}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/connectors/sys"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -79,18 +80,9 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 	if err != nil {
 		return nil, err
 	}
-	id, name := trimmed(props, property.SpreadsheetID), trimmed(props, property.SpreadsheetName)
-	if id == "" && name == "" {
-		return nil, diag.Errorf(diag.Config, "the table's properties name no spreadsheet").WithHint("set %q", property.SpreadsheetID.Key)
-	}
-	c, err := h.client(ctx, trimmed(props, property.Credentials))
+	c, id, err := h.spreadsheet(ctx, props)
 	if err != nil {
 		return nil, err
-	}
-	if id == "" {
-		if id, err = c.findByName(ctx, name); err != nil {
-			return nil, err
-		}
 	}
 	period, err := sheet.PeriodOf(props)
 	if err != nil {
@@ -102,6 +94,18 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 		return t, t.findPeriod(ctx, period, title, at, reading)
 	}
 	return t, t.find(ctx, title, reading)
+}
+
+// spreadsheet returns the ID of the spreadsheet that the properties name, and the client that reaches it.
+func (h *Handler) spreadsheet(ctx context.Context, props map[string]string) (c *client, id string, err error) {
+	id, name := trimmed(props, property.SpreadsheetID), trimmed(props, property.SpreadsheetName)
+	if id == "" && name == "" {
+		return nil, "", diag.Errorf(diag.Config, "the table's properties name no spreadsheet").WithHint("set %q", property.SpreadsheetID.Key)
+	}
+	if c, err = h.client(ctx, trimmed(props, property.Credentials)); err == nil && id == "" {
+		id, err = c.findByName(ctx, name)
+	}
+	return c, id, err
 }
 
 // list returns the worksheets.
@@ -245,4 +249,10 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 		return nil, err
 	}
 	return newReader(ctx, t), nil
+}
+
+// Document implements connectors.Documents.
+func (h *Handler) Document(ctx context.Context, props map[string]string) (connectors.Document, error) {
+	_, id, err := h.spreadsheet(ctx, props)
+	return connectors.Document{URL: "https://docs.google.com/spreadsheets/d/" + escape(id) + "/edit"}, err
 }

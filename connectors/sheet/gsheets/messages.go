@@ -5,6 +5,9 @@ package gsheets
 type spreadsheet struct {
 	Sheets []struct {
 		Properties *sheetProperties `json:"properties"`
+		Data       []struct {
+			Rows []rowData `json:"rowData"`
+		} `json:"data"`
 	} `json:"sheets"`
 }
 
@@ -68,6 +71,7 @@ type update struct {
 	DeleteMetadata        *deleteMetadata        `json:"deleteDeveloperMetadata,omitempty"`
 	AddSheet              *addSheet              `json:"addSheet,omitempty"`
 	AppendDimension       *appendDimension       `json:"appendDimension,omitempty"`
+	UpdateDimension       *updateDimension       `json:"updateDimensionProperties,omitempty"`
 	AppendCells           *appendCells           `json:"appendCells,omitempty"`
 	UpdateSheetProperties *updateSheetProperties `json:"updateSheetProperties,omitempty"`
 }
@@ -88,6 +92,23 @@ type appendDimension struct {
 	SheetID   int64  `json:"sheetId"`
 	Dimension string `json:"dimension"`
 	Length    int64  `json:"length"`
+}
+
+type updateDimension struct {
+	Range      dimensionRange      `json:"range"`
+	Properties dimensionProperties `json:"properties"`
+	Fields     string              `json:"fields"`
+}
+
+type dimensionRange struct {
+	SheetID   int64  `json:"sheetId"`
+	Dimension string `json:"dimension"`
+	Start     int    `json:"startIndex"`
+	End       int    `json:"endIndex"`
+}
+
+type dimensionProperties struct {
+	Pixels int `json:"pixelSize"`
 }
 
 type appendCells struct {
@@ -118,12 +139,13 @@ type extendedValue struct {
 }
 
 type cellFormat struct {
-	Number *numberFormat `json:"numberFormat,omitempty"`
-	Text   *textFormat   `json:"textFormat,omitempty"`
+	Number    *numberFormat `json:"numberFormat,omitempty"`
+	Text      *textFormat   `json:"textFormat,omitempty"`
+	Alignment string        `json:"horizontalAlignment,omitempty"`
 }
 
 type numberFormat struct {
-	Pattern string `json:"pattern"`
+	Pattern string `json:"pattern,omitempty"`
 	Type    string `json:"type"`
 }
 

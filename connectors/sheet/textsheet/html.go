@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/exec/datatype"
 )
 
 // page is the format of HTML pages with one table.
@@ -25,7 +26,11 @@ func (page) begin(title string, columns []sheet.Column) string {
 	title = html.EscapeString(strings.TrimSuffix(title, ".html"))
 	fmt.Fprintf(&b, "<!DOCTYPE html>\n<html><head><meta charset=\"utf-8\"/><title>%s</title><style>%s</style></head>\n<body><h1>%s</h1>\n<table><thead><tr>", title, stylesheet, title)
 	for _, c := range columns {
-		fmt.Fprintf(&b, "<th>%s</th>", html.EscapeString(c.Header))
+		class := ""
+		if datatype.IsNumeric(c.Type) {
+			class = ` class="n"`
+		}
+		fmt.Fprintf(&b, "<th%s>%s</th>", class, html.EscapeString(c.Header))
 	}
 	b.WriteString("</tr></thead>\n<tbody>\n")
 	return b.String()

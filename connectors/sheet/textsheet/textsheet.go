@@ -130,6 +130,15 @@ func (h *Handler) Schema(ctx context.Context, props map[string]string) (*arrow.S
 	return r.Schema(), nil
 }
 
+// Document implements connectors.Documents.
+func (h *Handler) Document(_ context.Context, props map[string]string) (connectors.Document, error) {
+	t, err := h.target(props)
+	if err != nil {
+		return connectors.Document{}, err
+	}
+	return connectors.Document{Path: t.path}, nil
+}
+
 // Append adds rows below the rows of the file, and creates the file if necessary.
 func (h *Handler) Append(ctx context.Context, props map[string]string, run connectors.Run, rows array.RecordReader) (connectors.Added, error) {
 	return h.write(ctx, props, run, rows, false)

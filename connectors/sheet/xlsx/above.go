@@ -5,10 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/numformat"
 )
 
 // aboveCell has the properties that the cells of new rows copy from the cell above.
@@ -63,31 +62,34 @@ func (p *section) takeFormat(last, before line, rows int, h *head, shared map[st
 	}
 }
 
-// formatsByType returns number formats for the cells below a header, by the types of their columns.
-func (b *book) formatsByType(t *target, p *section) []aboveCell {
+// firstFormats returns the formats of the first cells below a header.
+func (b *book) firstFormats(t *target, p *section) []aboveCell {
 	above := make([]aboveCell, p.width)
 	for i := range above {
 		above[i].style = -1
 	}
-	for i, c := range t.columns {
-		code := ""
-		switch typ := c.Type.(type) {
-		case *arrow.Date32Type:
-			code = dateFormat
-		case *arrow.TimestampType:
-			code = dateTimeFormat
-		case *arrow.Int8Type, *arrow.Int16Type, *arrow.Int32Type, *arrow.Int64Type:
-			code = "0" // not with thousands: it may be a year or an ID
-		case *arrow.Decimal128Type:
-			if code = "0"; typ.Scale > 0 {
-				code += "." + strings.Repeat("0", int(typ.Scale))
-			}
-		}
-		if code != "" {
-			above[p.positions[i]].style = b.styles.with(0, code, false)
+	for i, f := range t.formats {
+		if f.Code != "" {
+			above[p.positions[i]].style = b.styles.with(likeStyle{code: f.Code})
 		}
 	}
 	return above
+}
+
+// applyNamedFormats gives new cells the formats of the table's property, unless a person has formatted the cells above them.
+func (b *book) applyNamedFormats(t *target, p *section) {
+	for i, f := range t.formats {
+		if !f.Named {
+			continue
+		}
+		for len(p.above) <= p.positions[i] {
+			p.above = append(p.above, aboveCell{style: -1})
+		}
+		cell := &p.above[p.positions[i]]
+		if code, known := b.styles.codeOf(cell.style); known && numformat.Replaceable(code) {
+			cell.style = b.styles.with(likeStyle{base: cell.style, code: f.Code})
+		}
+	}
 }
 
 // styleFor returns the style of a cell with the format of base, adapted to the kind of its value: dates need a date format, and numbers need
@@ -99,11 +101,11 @@ func (s *styles) styleFor(base int, kind sheet.Kind) int {
 	}
 	switch {
 	case kind == sheet.Date && shown == sheet.Number:
-		return s.with(base, dateFormat, false)
+		return s.with(likeStyle{base: base, code: sheet.DateCode})
 	case kind == sheet.DateTime && shown == sheet.Number:
-		return s.with(base, dateTimeFormat, false)
+		return s.with(likeStyle{base: base, code: sheet.DateTimeCode})
 	case kind == sheet.Number && shown != sheet.Number:
-		return s.with(base, "General", false)
+		return s.with(likeStyle{base: base, code: "General"})
 	}
 	return base
 }

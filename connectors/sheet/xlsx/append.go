@@ -91,6 +91,9 @@ func (h *Handler) check(ctx context.Context, t *target, schema *arrow.Schema) er
 		if err := sheet.CheckRows(t.columns, schema); err != nil {
 			return err
 		}
+		if _, err := sheet.Formats(t.props, t.columns, nil); err != nil {
+			return err
+		}
 	}
 	o, err := connectors.Find(ctx, t.store, t.path)
 	if err != nil || o == nil {
@@ -114,6 +117,12 @@ func (h *Handler) add(ctx context.Context, t *target, run connectors.Run, rows a
 	}
 	t.sheet = t.period.Name(t.sheet, run.Time)
 	if err := sheet.CheckRows(t.columns, rows.Schema()); err != nil {
+		return 0, err
+	}
+	peeked := sheet.Peek(rows)
+	defer peeked.Release()
+	var err error
+	if t.formats, err = sheet.Formats(t.props, t.columns, peeked.First); err != nil {
 		return 0, err
 	}
 	old, err := connectors.Find(ctx, t.store, t.path)
@@ -147,7 +156,7 @@ func (h *Handler) add(ctx context.Context, t *target, run connectors.Run, rows a
 	if err := w.begin(first); err != nil {
 		return 0, err
 	}
-	n, err := w.writeAll(ctx, rows)
+	n, err := w.writeAll(ctx, peeked)
 	if err != nil || n == 0 && old != nil && run.ID == "" {
 		return 0, err
 	}
@@ -257,8 +266,9 @@ func (b *book) planSheet(t *target, ref *sheetRef) (*section, error) {
 	}
 	p.width, p.positions, p.headRow = len(head.Texts), head.Positions, head.end.row
 	if p.above == nil {
-		p.above = b.formatsByType(t, p)
+		p.above = b.firstFormats(t, p)
 	}
+	b.applyNamedFormats(t, p)
 	return p, nil
 }
 
@@ -269,7 +279,10 @@ func (b *book) newHeader(p *section, t *target) {
 		p.header = append(p.header, c.Header)
 	}
 	p.width, p.widths = len(p.header), make([]int, len(p.header))
-	p.above = b.formatsByType(t, p)
+	for i, f := range t.formats {
+		p.widths[i] = f.Width
+	}
+	p.above = b.firstFormats(t, p)
 }
 
 // findEnd finds the last row of the table. New rows come after it and copy its formats.

@@ -118,9 +118,9 @@ func (t *target) chartXML(p *section) string {
 	category, axis, format := "strRef", "catAx", "General"
 	switch t.columns[names].Type.ID() {
 	case arrow.DATE32:
-		category, axis, format = "numRef", "dateAx", dateFormat
+		category, axis, format = "numRef", "dateAx", sheet.DateCode
 	case arrow.TIMESTAMP:
-		category, format = "numRef", dateTimeFormat
+		category, format = "numRef", sheet.DateTimeCode
 	}
 	linked := 0
 	if format == "General" {

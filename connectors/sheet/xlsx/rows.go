@@ -45,10 +45,10 @@ func (w *rowWriter) begin(p *section) error {
 	for i, h := range p.header {
 		titles[i] = sheet.Cell{Kind: sheet.Text, Text: sheet.Clean(h, maxCell)}
 	}
-	above, bold := p.above, w.book.styles.with(0, "", true)
+	above := p.above
 	p.above = make([]aboveCell, len(titles))
 	for i := range p.above {
-		p.above[i].style = bold
+		p.above[i].style = w.book.styles.with(likeStyle{bold: true, right: w.target.formats[i].Right})
 	}
 	err := w.write(titles)
 	p.above, p.headRow = above, p.row
@@ -203,7 +203,7 @@ func (w *rowWriter) appendCell(b []byte, column int, c sheet.Cell, base int) []b
 		c.Number -= shift
 	}
 	if w.widths != nil {
-		w.widths[column] = max(w.widths[column], widthOf(c))
+		w.widths[column] = max(w.widths[column], widthOf(c, w.target.formats[column]))
 	}
 	b = w.appendOpen(b, column, style)
 	p := w.prefix
@@ -231,16 +231,14 @@ func appendNumber(b []byte, v float64) []byte {
 	return strconv.AppendFloat(b, v, 'g', -1, 64)
 }
 
-// widthOf estimates the number of characters of a value.
-func widthOf(c sheet.Cell) int {
-	switch c.Kind {
-	case sheet.Date:
-		return len(dateFormat)
-	case sheet.DateTime:
-		return len(dateTimeFormat)
-	case sheet.Text:
+// widthOf estimates the number of characters of a value in a column of format f. It is 0 for values that fit into the width of f.
+func widthOf(c sheet.Cell, f sheet.Format) int {
+	switch {
+	case c.Kind == sheet.Text:
 		line, _, _ := strings.Cut(c.Text, "\n")
 		return len([]rune(line[:min(len(line), 4*maxWidth)]))
+	case c.Kind == sheet.Number:
+		return f.Length(c.Number)
 	}
-	return len(c.Text)
+	return 0
 }

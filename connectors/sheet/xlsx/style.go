@@ -15,12 +15,6 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// The number formats of the cells that we write.
-const (
-	dateFormat     = "yyyy-mm-dd"
-	dateTimeFormat = "yyyy-mm-dd hh:mm:ss"
-)
-
 // styles is the styles part of a book, with the cell styles that were added to it. Without a part it has none,
 // and dates are written as text.
 type styles struct {
@@ -45,9 +39,10 @@ type styleList struct {
 
 // likeStyle describes a derived style: a cell style with another number format, or in bold.
 type likeStyle struct {
-	base int
-	code string
-	bold bool
+	base  int
+	code  string // "" keeps the number format
+	bold  bool
+	right bool // aligned to the right
 }
 
 func readStyles(data []byte) (*styles, error) {
@@ -152,7 +147,21 @@ func apply(data []byte, edits []edit) []byte {
 }
 
 // builtIn has the number formats that winnow writes and that have a fixed ID in all programs.
-var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2}
+var builtIn = map[string]int{"General": 0, "0": 1, "0.00": 2, "#,##0": 3, "#,##0.00": 4, "0%": 9, "0.00%": 10}
+
+// codeOf returns the number format of a cell style, and false if it is a built-in one that winnow does not write.
+func (s *styles) codeOf(style int) (string, bool) {
+	if style < 0 || style >= len(s.formats) {
+		return "", true
+	}
+	for code, id := range builtIn {
+		if id == s.formats[style] {
+			return code, true
+		}
+	}
+	code, ok := s.codes[s.formats[style]]
+	return code, ok
+}
 
 // numberFormat returns the number of a format code, which it adds if the file lacks it.
 func (s *styles) numberFormat(code string) int {
@@ -185,36 +194,39 @@ var (
 	fontAttr    = lazyregexp.New(` fontId="(\d+)"`)
 	formatAttrs = lazyregexp.New(` (?:numFmtId|applyNumberFormat)="[^"]*"`)
 	fontAttrs   = lazyregexp.New(` (?:fontId|applyFont)="[^"]*"`)
+	alignAttr   = lazyregexp.New(` applyAlignment="[^"]*"`)
 	xfTag       = lazyregexp.New(`^<[^\s/>]+`)
 )
 
-// with returns a cell style like base, but with the number format code (unless it is "") and, if wanted, bold. It returns -1 if the book has no
-// styles.
-func (s *styles) with(base int, code string, bold bool) int {
+// with returns the cell style that key describes, which it adds if the file lacks it. It returns -1 if the book has no styles.
+func (s *styles) with(key likeStyle) int {
 	xfs := s.lists["cellXfs"]
 	if xfs == nil || len(xfs.items) == 0 {
 		return -1
 	}
-	if base < 0 || base >= len(xfs.items) {
-		base = 0
+	if key.base < 0 || key.base >= len(xfs.items) {
+		key.base = 0
 	}
-	key := likeStyle{base, code, bold}
 	if id, ok := s.like[key]; ok {
 		return id
 	}
-	xf, format := xfs.items[base], s.formats[base]
-	if code != "" {
-		format = s.numberFormat(code)
+	xf, format := xfs.items[key.base], s.formats[key.base]
+	if key.code != "" {
+		format = s.numberFormat(key.code)
 		xf = formatAttrs().ReplaceAllString(xf, "")
 		xf = xfTag().ReplaceAllString(xf, fmt.Sprintf(`$0 numFmtId="%d" applyNumberFormat="1"`, format))
 	}
-	if bold {
+	if key.bold {
 		font := 0
 		if m := fontAttr().FindStringSubmatch(xf); m != nil {
 			font, _ = strconv.Atoi(m[1])
 		}
 		xf = fontAttrs().ReplaceAllString(xf, "")
 		xf = xfTag().ReplaceAllString(xf, fmt.Sprintf(`$0 fontId="%d" applyFont="1"`, s.boldFont(font)))
+	}
+	if key.right { // the start tag stays; the alignment takes the place of what the element contains
+		start, _, _ := strings.Cut(alignAttr().ReplaceAllString(xf, ""), ">")
+		xf = fmt.Sprintf(`%s applyAlignment="1"><%salignment horizontal="right"/></%[2]sxf>`, strings.TrimSuffix(start, "/"), s.prefix)
 	}
 	id := slices.Index(xfs.items, xf)
 	if id < 0 {

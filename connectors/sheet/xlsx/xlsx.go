@@ -64,7 +64,9 @@ type target struct {
 	period  sheet.Period
 	chart   string
 	columns []sheet.Column
-	start   *start // nil: the columns are found by their headers
+	props   map[string]string
+	formats []sheet.Format // of columns, when the rows to add are known
+	start   *start         // nil: the columns are found by their headers
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -100,7 +102,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	}
 	t := &target{
 		store: store, path: path, sheet: cleanName(props[property.XLSXSheet.Key]), period: period, columns: columns,
-		chart: chart, start: first,
+		chart: chart, start: first, props: props,
 	}
 	if first != nil {
 		if len(columns) == 0 {

@@ -600,7 +600,7 @@ func FuzzScan(f *testing.F) {
 			}
 		}
 		if st, err := readStyles(data); err == nil && st != nil {
-			st.with(0, dateFormat, true)
+			st.with(likeStyle{code: sheet.DateCode, bold: true, right: true})
 			st.render()
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/proto/numformat"
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
@@ -34,7 +35,7 @@ var (
 	// OfParquet hold for Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
 	// OfSheets hold for the tables of the handlers that OfHandler names.
-	OfSheets = settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
+	OfSheets = settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
 		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 )
 
@@ -42,13 +43,13 @@ var (
 func OfHandler(name string) settings.List {
 	switch name {
 	case "xlsx":
-		return settings.ListOf(Headers, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart)
+		return settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart)
 	case "csv":
 		return settings.ListOf(Headers, CSVDelimiter, CSVMark)
 	case "html":
 		return settings.ListOf(Headers)
 	}
-	return settings.ListOf(Headers, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
+	return settings.ListOf(Headers, Formats, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 }
 
 // StatedName returns the name of a column as Stated lists it, where blanks and commas separate names.
@@ -217,6 +218,12 @@ var (
 	Credentials     = settings.Text("gsheet.credentials", "", "/etc/winnow/account.json",
 		"Google Sheets: the file of a service account; default: GOOGLE_APPLICATION_CREDENTIALS")
 )
+
+// Formats is a property of both spreadsheets and scheduled queries.
+var Formats = settings.New(settings.Declaration{
+	Key: "formats", Doc: "how the numbers of columns are shown", Example: "n: percent", Wrong: "n: pretty",
+	Wanted: "a list such as 'rate: percent, p95: 0.0', with the formats 0, 0.0, 0.00 and so on, percent, 0%, 0.0% and so on, bytes and plain",
+}, numformat.Parse)
 
 // The values of RegexFurther.
 const (

@@ -31,8 +31,18 @@ type appendCells struct {
 	Rows    []struct{ Values []cell }
 }
 
+// Format is the format of a cell.
+type Format struct {
+	NumberFormat struct {
+		Type    string `json:"type,omitempty"`
+		Pattern string `json:"pattern,omitempty"`
+	} `json:"numberFormat,omitzero"`
+	HorizontalAlignment string `json:"horizontalAlignment,omitempty"`
+}
+
 type cell struct {
-	UserEnteredValue *struct {
+	UserEnteredFormat Format
+	UserEnteredValue  *struct {
 		FormulaValue, StringValue *string
 		NumberValue               *float64
 		BoolValue                 *bool

@@ -37,6 +37,7 @@ type Tab struct {
 	id         int64
 	Rows, Cols int64
 	Cells      [][]any
+	Formats    map[[2]int]Format // by row and column, from 0
 }
 
 // Time is a cell with the format of a date or a time.
@@ -137,6 +138,10 @@ func (f *Server) respond(w http.ResponseWriter, r *http.Request, op string) {
 		}
 		reply(page)
 	case "get":
+		if a1 := r.URL.Query().Get("ranges"); a1 != "" {
+			f.gridRow(w, a1, reply)
+			return
+		}
 		var sheets []any
 		for _, t := range f.Tabs {
 			sheets = append(sheets, map[string]any{"properties": map[string]any{
@@ -196,6 +201,28 @@ func (f *Server) values(w http.ResponseWriter, a1 string, shown bool, reply func
 	apiError(w, 400, "Unable to parse range: "+a1)
 }
 
+// gridRow responds with the formats of one row, and with a value for each cell that is not empty.
+func (f *Server) gridRow(w http.ResponseWriter, a1 string, reply func(any)) {
+	m := regexp.MustCompile(`^'(.*)'!(\d+):\d+$`).FindStringSubmatch(a1)
+	i := slices.IndexFunc(f.Tabs, func(t *Tab) bool { return m != nil && strings.ReplaceAll(m[1], "''", "'") == t.Title })
+	if i < 0 {
+		apiError(w, 400, "Unable to parse range: "+a1)
+		return
+	}
+	var cells []any
+	if row, _ := strconv.Atoi(m[2]); row <= len(f.Tabs[i].Cells) {
+		for column, v := range f.Tabs[i].Cells[row-1] {
+			cell := map[string]any{"userEnteredFormat": f.Tabs[i].Formats[[2]int{row - 1, column}]}
+			if v != "" {
+				cell["userEnteredValue"] = map[string]any{"stringValue": fmt.Sprint(v)}
+			}
+			cells = append(cells, cell)
+		}
+	}
+	in := func(key string, items ...any) any { return map[string]any{key: items} }
+	reply(in("sheets", in("data", in("rowData", in("values", cells...)))))
+}
+
 // batch does all requests or none.
 func (f *Server) batch(w http.ResponseWriter, requests []request, reply func(any)) {
 	marks := maps.Clone(f.Marks)
@@ -227,9 +254,13 @@ func (f *Server) batch(w http.ResponseWriter, requests []request, reply func(any
 	}
 	for _, a := range appends {
 		t := f.tab(a.SheetID)
+		if t.Formats == nil {
+			t.Formats = map[[2]int]Format{}
+		}
 		for _, row := range a.Rows {
 			cells := []any{}
-			for _, c := range row.Values {
+			for i, c := range row.Values {
+				t.Formats[[2]int{len(t.Cells), i}] = c.UserEnteredFormat
 				cells = append(cells, f.value(c))
 			}
 			t.Cells = append(t.Cells, cells)
