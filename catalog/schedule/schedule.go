@@ -239,3 +239,19 @@ func (s *Schedule) Before(t Time) Time {
 	}
 	return s.At(t.Clock.AddDate(-1, 0, 0))
 }
+
+// The property row.count compares a run with at least ComparedRuns earlier ones of the same weekday and hour, in the last ComparedWeeks.
+const ComparedRuns, ComparedWeeks = 4, 8
+
+// Comparable reports whether some run in the two years after now has enough earlier runs for the property row.count.
+func (s *Schedule) Comparable(now time.Time) bool {
+	runs := map[[2]int][]time.Time{}
+	for t := s.Next(now); !t.At.IsZero() && t.At.Before(now.AddDate(2, 0, 0)); t = s.Next(t.At) {
+		key := [2]int{int(t.Clock.Weekday()), t.Clock.Hour()}
+		if earlier := runs[key]; len(earlier) >= ComparedRuns && !earlier[len(earlier)-ComparedRuns].Before(t.Clock.AddDate(0, 0, -7*ComparedWeeks)) {
+			return true
+		}
+		runs[key] = append(runs[key], t.Clock)
+	}
+	return false
+}

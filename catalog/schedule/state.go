@@ -27,6 +27,7 @@ type Query struct {
 	Created   time.Time
 	Entered   time.Time // executions exist for all runs up to this time
 	Previous  time.Time // Clock of the newest Execution that was not skipped
+	Sent      string    `json:",omitempty"` // digest of the rows that were sent last, for the property only.if.changed
 }
 
 // Schedule returns the schedule of q.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -21,10 +23,24 @@ type Scheduled struct {
 	Saved string // file that keeps rows for a spreadsheet until they have arrived there; further spreadsheets add .1, .2 and so on
 	// Check is called before the rows take effect. An error ends the run.
 	Check func() error
-	// Delivered is called when spreadsheets have their rows, before Commit.
-	Delivered func()
+	// Delivered is called when spreadsheets have their rows, before Commit. An error ends the attempt.
+	Delivered func([]Sheet) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
+}
+
+// Sheet is a spreadsheet to which a run has added rows.
+type Sheet struct {
+	Table *catalog.Table
+	Saved string // the file with the new rows
+	// ReadNew calls each with the batches of the new rows.
+	ReadNew func(each func(arrow.Record)) error
+	// SeesAll says whether the user may read all rows and columns of Table.
+	SeesAll bool
+	// MayReadFile reports whether the user may read the whole file at a path.
+	MayReadFile func(path string) bool
+	// Settings are those of the session, which stores need.
+	Settings map[string]string
 }
 
 // saved are the rows that a run has computed for one target.
@@ -64,12 +80,18 @@ func (s *Statement) save(ctx context.Context, plan logical.Node, t *catalog.Tabl
 		one.new, one.rows = true, s.Rows-before
 	}
 	kept.Props = map[string]string{"path": one.path}
-	one.scan = &logical.Scan{Table: kept, ID: 1}
-	for i, c := range kept.Columns {
-		one.scan.Columns = append(one.scan.Columns, logical.ScanColumn{Field: logical.Field{ID: uint32(i + 1), Name: c.Name, T: c.Type}, Index: i})
-	}
+	one.scan = scanOf(kept)
 	s.saved = append(s.saved, one)
 	return nil
+}
+
+// scanOf returns a scan of all columns of t.
+func scanOf(t *catalog.Table) *logical.Scan {
+	scan := &logical.Scan{Table: t, ID: 1}
+	for i, c := range t.Columns {
+		scan.Columns = append(scan.Columns, logical.ScanColumn{Field: logical.Field{ID: uint32(i + 1), Name: c.Name, T: c.Type}, Index: i})
+	}
+	return scan
 }
 
 // deliver checks the rows of all targets of a run together, and then sends the saved ones to their spreadsheets.
@@ -93,6 +115,7 @@ func (s *Statement) deliver(ctx context.Context) error {
 		}
 		s.Rows -= one.rows // they are counted when they arrive
 	}
+	var sheets []Sheet
 	for _, one := range all {
 		if one.to == nil {
 			continue
@@ -100,7 +123,18 @@ func (s *Statement) deliver(ctx context.Context) error {
 		if _, err := s.runWrite(ctx, s.writeNode(one.scan, *one.to)); err != nil {
 			return err
 		}
+		sheets = append(sheets, s.sheetOf(ctx, one))
 	}
-	s.Scheduled.Delivered()
-	return nil
+	return s.Scheduled.Delivered(sheets)
+}
+
+func (s *Statement) sheetOf(ctx context.Context, one saved) Sheet {
+	env := s.env.Bind
+	unlimited := env.Rights == nil || env.Rights.Admin()
+	return Sheet{
+		Table: one.to.table, Saved: one.path, Settings: s.Session.Settings,
+		ReadNew:     func(each func(arrow.Record)) error { return s.Execute(ctx, scanOf(one.scan.Table), each) },
+		SeesAll:     env.Rights == nil || env.Rights.SeesAll(one.to.seen),
+		MayReadFile: func(path string) bool { return unlimited || env.Place(env.Rights, path) == nil },
+	}
 }

@@ -22,8 +22,10 @@ func (s *statement) commands() *commands.Statement {
 	if run := s.scheduled; run != nil {
 		s.writes.Scheduled = &commands.Scheduled{
 			Saved: run.Saved, Commit: run.Commit,
-			Check:     func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.Stats}) },
-			Delivered: func() { run.Warn(s.AddStats(&winnowpb.Stats{}).Warnings) },
+			Check: func() error { return run.Check(Summary{Changed: s.writes.Rows, Stats: s.Stats}) },
+			Delivered: func(sheets []commands.Sheet) error {
+				return run.Delivered(sheets, s.AddStats(&winnowpb.Stats{}).Warnings)
+			},
 		}
 	}
 	return s.writes

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/execution"
 	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
 	"github.com/winnowdb/winnow/cluster/sessions"
@@ -18,8 +19,8 @@ type Scheduled struct {
 	Keep  bool   // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error ends the run.
 	Check func(Summary) error
-	// Warn gets all warnings of a write before Commit, with those of spreadsheets, which come after Check.
-	Warn func(all []string)
+	// Delivered is called before Commit, with the spreadsheets that have got rows. It gets all warnings of the write, also those that came after Check.
+	Delivered func(sheets []commands.Sheet, warnings []string) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
 }

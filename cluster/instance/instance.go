@@ -7,7 +7,6 @@ package instance
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -193,26 +192,9 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 	e.Coord = coord.New(cfg)
 	e.Reports = &scheduler.Runner{
 		Schedules: source, Coord: e.Coord, Senders: senders, Now: m.Now, Log: NewLog(os.Stderr),
-		Folder: filepath.ToSlash(filepath.Join(warehouse, ".reports")), Attach: e.attachment,
+		Folder: filepath.ToSlash(filepath.Join(warehouse, ".reports")),
 	}
 	return e, nil
-}
-
-// attachment returns a file with saved rows, written by the handler of tables of that kind.
-func (e *Engine) attachment(ctx context.Context, kind, path string) ([]byte, error) {
-	rows, err := e.Set.Handlers["saved"].Read(ctx, map[string]string{"path": path})
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Release()
-	handler, err := e.Set.Handler(kind)
-	if err != nil {
-		return nil, err
-	}
-	file := path + "." + kind
-	_, err = handler.Append(ctx, map[string]string{"location": file}, connectors.Run{}, rows)
-	b, unread := os.ReadFile(filepath.FromSlash(file))
-	return b, errors.Join(err, unread, os.RemoveAll(filepath.FromSlash(file)))
 }
 
 // ReadPipes lets statements read named pipes, and standard input if stdin allows it. It is for an engine without other nodes and clients.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
@@ -45,7 +46,7 @@ func TestWarningsOfScheduledRuns(t *testing.T) {
 	enginetest.SortedRows(t, conn, "create table sheet (a int, b int) stored by 'csv' location '"+dir+"/sheet.csv'")
 	var got []string
 	res, err := conn.RunScheduled(t.Context(), "from (select 1) x insert into commas select 'a,b' insert into sheet select null, null", &coord.Scheduled{
-		Saved: dir + "/saved", Check: func(coord.Summary) error { return nil }, Warn: func(all []string) { got = all },
+		Saved: dir + "/saved", Check: func(coord.Summary) error { return nil }, Delivered: func(_ []commands.Sheet, all []string) error { got = all; return nil },
 		Commit: catalog.Schedules{Do: func(schedule.State) error { return nil }},
 	})
 	if err != nil {

@@ -1,31 +1,87 @@
 package scheduler
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/scheduler/picture"
+	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// drawChart returns the chart of a table as a PNG image; nil if there is nothing to draw.
-func drawChart(kind string, t *Table) ([]byte, error) {
-	columns := make([]chart.Column, len(t.Columns))
-	for i, name := range t.Columns {
-		if columns[i].Name = name; t.Numbers[i] {
-			columns[i].Type = chart.Fraction
+// The chart of a spreadsheet has its last historyRows rows, or those of about historyRuns runs if that is more.
+const historyRows, historyRuns = 90, 14
+
+// draw adds the chart of p to its table, or the reason why there is none.
+func (r *report) draw(ctx context.Context, p *part) {
+	columns, options, ok := scheduleddl.ChartOf(r.q, p.fields, p.formats)
+	if !ok {
+		return
+	}
+	var c *chart.Chart
+	var err error
+	if p.sheet == nil {
+		options.Query = r.q.Statement
+	} else if c, err = r.history(ctx, p, columns, options); err != nil {
+		r.note(p, "The chart has only the new rows, because the earlier ones could not be read.", err)
+	}
+	if c == nil {
+		if c, err = chart.Describe(columns, p.rows, options); err != nil {
+			r.note(p, fmt.Sprintf("There is no chart (%v).", err), nil)
+			return
+		}
+		if int64(len(p.rows)) < p.count {
+			r.note(p, fmt.Sprintf("The chart has the first %s.", counted(int64(len(p.rows)), "row")), nil)
 		}
 	}
-	rows := make([][]chart.Cell, len(t.Rows))
-	for i, row := range t.Rows {
-		for _, text := range row {
-			rows[i] = append(rows[i], chart.Cell{Text: text, Null: text == "" || text == "NULL"})
-		}
+	image, err := picture.PNG(c)
+	if err != nil {
+		r.note(p, "The chart could not be drawn.", err)
+		return
 	}
-	c, err := chart.Describe(columns, rows, chart.Options{Kind: chart.Kind(kind)})
-	if errors.Is(err, chart.ErrNothingToDraw) {
-		return nil, nil
-	} else if err != nil {
+	p.shown.Chart = &Picture{PNG: image, Text: strings.TrimSuffix(c.Title+". "+c.Note, ". ")}
+}
+
+// history returns the chart of the recent rows of a spreadsheet, which it reads with the privileges of the run's user. It returns nil if they are
+// not a series over time: then earlier rows would be mixed with the new ones.
+func (r *report) history(ctx context.Context, p *part, columns []chart.Column, options chart.Options) (*chart.Chart, error) {
+	overrides := map[string]string{}
+	maps.Copy(overrides, r.e.Settings)
+	overrides[settings.Dialect.Key] = settings.Dialect.Default
+	conn := connectFor(r.Coord, r.q, overrides)
+	defer conn.Close(context.WithoutCancel(ctx)) // it has no temporary tables
+	t := p.sheet.Table
+	res, err := conn.RunScheduled(ctx, "select * from "+ast.HiveName(t.Database)+"."+ast.HiveName(t.Name), &coord.Scheduled{})
+	if err != nil {
 		return nil, err
 	}
-	return picture.PNG(c)
+	recent := &excerpt{last: true, keep: int(min(max(historyRows, historyRuns*p.count), maxCharted))}
+	if err := errors.Join(recent.read(ctx, res), res.Close()); err != nil {
+		return nil, err
+	}
+	if len(recent.fields) != len(columns) {
+		return nil, fmt.Errorf("%s may not read all columns of %s", r.q.User, t.FullName())
+	}
+	c, err := chart.Describe(columns, recent.rows, options)
+	if err != nil || c.X.Scale != chart.Time {
+		return nil, nil // the chart of the new rows says what is wrong with it
+	}
+	if p.doc.Behind {
+		r.note(p, "The chart does not have them yet.", nil)
+	}
+	// If older rows were left out, the first time may lack some of its rows.
+	later := slices.IndexFunc(recent.rows, func(row []chart.Cell) bool {
+		return slices.ContainsFunc(c.X.Columns, func(x int) bool { return row[x] != recent.rows[0][x] })
+	})
+	if recent.count == int64(len(recent.rows)) || later < 0 {
+		return c, nil
+	}
+	return chart.Describe(columns, recent.rows[later:], options)
 }

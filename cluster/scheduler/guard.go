@@ -64,7 +64,7 @@ func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.E
 	}
 	var counts []float64
 	err := r.Schedules.Schedules(ctx, func(s schedule.State) error {
-		past, err := s.History(q.ID, e.Planned.AddDate(0, 0, -8*7-1), e.Planned.Add(-time.Second), 8*7*24*60)
+		past, err := s.History(q.ID, e.Planned.AddDate(0, 0, -schedule.ComparedWeeks*7-1), e.Planned.Add(-time.Second), schedule.ComparedWeeks*7*24*60)
 		for _, p := range past {
 			if p.Status == schedule.Done && p.Clock.Weekday() == e.Clock.Weekday() && p.Clock.Hour() == e.Clock.Hour() && len(counts) < 8 {
 				counts = append(counts, float64(p.Rows))
@@ -84,7 +84,7 @@ func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.E
 // unusual reports whether count differs from the median of at least four others by more than half of it, and by more than five times the median
 // deviation. Medians do not change if one week was odd.
 func unusual(count float64, others []float64) (usual float64, far bool) {
-	if len(others) < 4 {
+	if len(others) < schedule.ComparedRuns {
 		return 0, false
 	}
 	usual = median(others)

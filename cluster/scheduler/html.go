@@ -1,54 +1,94 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/scheduler/picture"
 )
 
 // htmlEscaper escapes the characters that html/template escapes between tags. That package is not used, because it would make the linker keep all
 // unused methods in the binary (see docs/architecture.md).
 var htmlEscaper = strings.NewReplacer("\x00", "\uFFFD", `"`, "&#34;", "&", "&amp;", "'", "&#39;", "+", "&#43;", "<", "&lt;", ">", "&gt;")
 
-// chartFile is the name and the content ID of the chart in a mail.
-const chartFile = "chart.png"
+// Styles are inline, because many mail programs drop style sheets. Outlook does not pass the font on to tables, so they repeat it.
+const (
+	fontStyle    = "font-family:'Segoe UI',Helvetica,Arial,sans-serif;font-size:14px;color:#1f2328;"
+	headingStyle = "margin:0 0 12px;font-size:20px;font-weight:600"
+	textStyle    = "margin:0 0 16px;line-height:1.45"
+	captionStyle = "margin:16px 0 6px;font-weight:600"
+	noteStyle    = "margin:8px 0 0;font-size:12px;color:#59636e"
+	reasonStyle  = "margin:0 0 16px;padding:10px 12px;background:#fff1f0;border-left:3px solid #cf222e;font-family:Consolas,Menlo,monospace;font-size:13px;white-space:pre-wrap"
+	footerStyle  = "margin:24px 0 0;padding-top:8px;border-top:1px solid #d1d9e0;font-size:12px;color:#59636e"
+)
 
-// html returns the HTML part of the mail. Values appear only between tags, never in attributes, and are escaped.
-func (n *Notice) html(withChart bool) string {
-	var b strings.Builder
-	b.WriteString("<!DOCTYPE html>\n" + `<html><body style="font-family:sans-serif;font-size:14px;color:#1a1a1a">` + "\n")
-	fmt.Fprintf(&b, "<p>%s</p>\n", htmlEscaper.Replace(n.summary()))
-	if n.Reason != "" {
-		fmt.Fprintf(&b, `<p style="white-space:pre-wrap">%s</p>`+"\n", htmlEscaper.Replace(n.Reason))
+// chartFile returns the name and the content ID of the chart of table i.
+func chartFile(i int) string { return fmt.Sprintf("chart%d.png", i+1) }
+
+// page is the HTML part of a mail. Every value that is written to it is escaped.
+type page struct{ strings.Builder }
+
+// element adds an element with text, unless that is empty.
+func (p *page) element(tag, style, text string) {
+	if text != "" {
+		fmt.Fprintf(p, "<%s style=\"%s\">%s</%[1]s>\n", tag, style, strings.ReplaceAll(htmlEscaper.Replace(text), "\n", "<br>"))
 	}
-	if withChart {
-		b.WriteString(`<p><img src="cid:` + chartFile + `" alt="chart of the rows" style="max-width:100%"></p>` + "\n")
-	}
-	if n.Table != nil {
-		n.Table.writeHTML(&b)
-	}
-	b.WriteString("</body></html>\n")
-	return b.String()
 }
 
-func (t *Table) writeHTML(b *strings.Builder) {
-	writeRow := func(tag, border string, row []string) {
-		b.WriteString("<tr>")
-		for i, v := range row {
-			align := "left"
-			if t.Numbers[i] {
-				align = "right"
-			}
-			fmt.Fprintf(b, `<%s style="border-bottom:%s;padding:4px 10px;text-align:%s">%s</%s>`, tag, border, align, htmlEscaper.Replace(v), tag)
+// html returns the HTML part of the mail.
+func (n *Notice) html() string {
+	p := &page{}
+	fmt.Fprintf(p, "<!DOCTYPE html>\n"+`<html><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"></head>`+"\n"+
+		`<body style="margin:0;background:#ffffff"><div style="%smax-width:%dpx;padding:16px">`+"\n", fontStyle, picture.Width)
+	p.element("h1", headingStyle, cmp.Or(oneLine(n.Subject), n.Report))
+	p.element("p", textStyle, n.Message)
+	footer := n.summary()
+	if n.Status != schedule.Success || n.Table == nil {
+		p.element("p", textStyle, footer)
+		footer = ""
+	}
+	p.element("p", reasonStyle, n.Reason)
+	for i, t := range n.tables() {
+		if t.Chart != nil {
+			fmt.Fprintf(p, `<div style="margin:16px 0 8px"><img src="cid:%s" alt="%s" width="%d" style="display:block;max-width:100%%;height:auto;border:0"></div>`+"\n",
+				chartFile(i), htmlEscaper.Replace(t.Chart.Text), picture.Width)
 		}
-		b.WriteString("</tr>\n")
+		p.element("p", captionStyle, t.caption())
+		p.table(t)
+		for _, note := range t.notes() {
+			p.element("p", noteStyle, note)
+		}
+		if t.Link != "" {
+			fmt.Fprintf(p, `<p style="margin:12px 0 0"><a href="%s" style="color:#0969da">Open the spreadsheet</a></p>`+"\n", htmlEscaper.Replace(t.Link))
+		}
 	}
-	b.WriteString(`<table style="border-collapse:collapse">` + "\n")
-	writeRow("th", "2px solid #888", t.Columns)
-	for _, row := range t.Rows {
-		writeRow("td", "1px solid #ddd", row)
+	p.element("p", footerStyle, footer)
+	p.WriteString("</div></body></html>\n")
+	return p.String()
+}
+
+func (p *page) table(t *Table) {
+	row := func(tag, style string, cells []string) {
+		p.WriteString("<tr>")
+		for i, v := range cells {
+			align := "text-align:left"
+			if t.Numbers[i] {
+				align = "text-align:right"
+			}
+			if t.Numbers[i] || len(v) <= len("2006-01-02 15:04:05.000") {
+				align += ";white-space:nowrap"
+			}
+			fmt.Fprintf(p, `<%s style="padding:5px 12px;%s;%s">%s</%[1]s>`, tag, style, align, htmlEscaper.Replace(v))
+		}
+		p.WriteString("</tr>\n")
 	}
-	b.WriteString("</table>\n")
-	if t.More > 0 {
-		fmt.Fprintf(b, "<p>and %d more rows</p>\n", t.More)
+	fmt.Fprintf(p, `<table cellspacing="0" style="%sborder-collapse:collapse;font-variant-numeric:tabular-nums">`+"\n", fontStyle)
+	row("th", "background:#f0f3f6;border-bottom:1px solid #818b98", t.Columns)
+	for _, cells := range t.Rows {
+		row("td", "border-bottom:1px solid #e4e8ec", cells)
 	}
+	p.WriteString("</table>\n")
+	p.element("p", noteStyle, t.more())
 }

@@ -14,12 +14,15 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	mail "github.com/wneessen/go-mail"
 
+	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/connectors/client/egress"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
@@ -32,11 +35,20 @@ type Notice struct {
 	Planned string // in the report's time zone
 	Status  string // success, failure or recovery
 	Subject string // as set in the report, or ""
+	Message string // the same
 	Reason  string
 	Written int64
-	Table   *Table // nil: the run has none to show
-	Chart   string // line, bar or ""
-	File    *File
+	Table   *Table   // nil: the run has none to show
+	Others  []*Table // the rows of further spreadsheets
+	File    *File    // in notices that earlier releases have queued; now it is part of a Table
+}
+
+// tables returns all tables of the notice.
+func (n *Notice) tables() []*Table {
+	if n.Table == nil {
+		return nil
+	}
+	return append([]*Table{n.Table}, n.Others...)
 }
 
 // File is an attachment of a mail.
@@ -118,8 +130,7 @@ func (s *Senders) CheckReceiver(to string) error {
 
 // webhook returns the URL of a receiver, and false if the receiver is a mail address.
 func webhook(to string) (string, bool) {
-	address := strings.TrimPrefix(to, "slack:")
-	return address, strings.Contains(address, "://")
+	return strings.TrimPrefix(to, "slack:"), schedule.ChannelOf(to) != schedule.Mail
 }
 
 // sendLimit is the timeout for sending one notice.
@@ -133,13 +144,14 @@ func (s *Senders) Send(ctx context.Context, to string, n *Notice, now time.Time)
 	switch {
 	case !ok:
 		return s.mail(ctx, to, n, now)
-	case strings.HasPrefix(to, "slack:"):
+	case schedule.ChannelOf(to) == schedule.Slack:
 		return s.post(ctx, address, n.ID, map[string]any{"text": n.slack()}, now)
 	}
-	body := map[string]any{
-		"type": "report." + n.Status, "timestamp": now.UTC().Format(time.RFC3339),
-		"data": map[string]any{"report": n.Report, "run": n.ID, "planned": n.Planned, "rows": n.Written, "reason": n.Reason, "table": n.Table},
+	data := map[string]any{"report": n.Report, "run": n.ID, "planned": n.Planned, "rows": n.Written, "reason": n.Reason, "table": n.Table}
+	if len(n.Others) > 0 {
+		data["tables"] = n.tables()
 	}
+	body := map[string]any{"type": "report." + n.Status, "timestamp": now.UTC().Format(time.RFC3339), "data": data}
 	return s.post(ctx, address, n.ID, body, now)
 }
 
@@ -203,48 +215,68 @@ func (s *Senders) mail(ctx context.Context, to string, n *Notice, now time.Time)
 	return s.submit(ctx, server, m)
 }
 
-// write adds the plain text, the HTML with the chart, and the attachment to a mail.
+// write adds the plain text, the HTML with the charts, and the attachments to a mail.
 func (n *Notice) write(m *mail.Msg) error {
-	text := n.summary() + "\n"
-	if n.Reason != "" {
-		text += "\n" + n.Reason + "\n"
-	}
-	withChart := false
-	if n.Table != nil {
-		text += "\n" + n.Table.Text()
-		if n.Chart != "" {
-			image, err := drawChart(n.Chart, n.Table)
-			if err != nil {
-				return err
-			}
-			if withChart = image != nil; withChart {
-				if err := m.EmbedReader(chartFile, bytes.NewReader(image), mail.WithFileContentID(chartFile)); err != nil {
-					return err
-				}
-			}
+	m.SetBodyString(mail.TypeTextPlain, n.text())
+	m.AddAlternativeString(mail.TypeTextHTML, n.html())
+	files := []*File{n.File}
+	for i, t := range n.tables() {
+		if files = append(files, t.File); t.Chart == nil {
+			continue
+		}
+		if err := m.EmbedReader(chartFile(i), bytes.NewReader(t.Chart.PNG), mail.WithFileContentID("<"+chartFile(i)+">")); err != nil {
+			return err
 		}
 	}
-	m.SetBodyString(mail.TypeTextPlain, text)
-	m.AddAlternativeString(mail.TypeTextHTML, n.html(withChart))
-	if n.File != nil {
-		return m.AttachReader(n.File.Name, bytes.NewReader(n.File.Data))
+	for _, f := range files {
+		if f == nil {
+			continue
+		}
+		if err := m.AttachReader(f.Name, bytes.NewReader(f.Data), mail.WithFileContentType(f.contentType())); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-func (n *Notice) subject() string {
-	if n.Subject != "" {
-		return n.Subject
+// contentType does not depend on the tables of the operating system, which containers lack.
+func (f *File) contentType() mail.ContentType {
+	switch strings.ToLower(path.Ext(f.Name)) {
+	case ".xlsx":
+		return "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+	case ".csv":
+		return "text/csv; charset=utf-8"
+	case ".html":
+		return "text/html; charset=utf-8"
 	}
-	return n.Report + ": " + n.Status + " (" + n.Planned + ")"
+	return mail.TypeAppOctetStream
+}
+
+// text returns the plain-text part of the mail.
+func (n *Notice) text() string {
+	paragraphs := []string{n.Message, n.summary(), n.Reason}
+	for _, t := range n.tables() {
+		paragraphs = append(paragraphs, t.caption(), strings.TrimSuffix(t.Text(), "\n"), strings.Join(t.notes(), "\n"), t.Link)
+	}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n") + "\n"
+}
+
+func (n *Notice) subject() string {
+	switch {
+	case n.Subject == "":
+		return n.Report + ": " + n.Status + " (" + n.Planned + ")"
+	case n.Status == schedule.Failure:
+		return "Failed: " + n.Subject
+	}
+	return n.Subject
 }
 
 func (n *Notice) summary() string {
 	switch n.Status {
-	case "failure":
+	case schedule.Failure:
 		return fmt.Sprintf("%s of %s failed.", n.Report, n.Planned)
-	case "recovery":
-		return fmt.Sprintf("%s of %s went well, after a failure: %d rows.", n.Report, n.Planned, n.Written)
+	case schedule.Recovery:
+		return fmt.Sprintf("%s of %s succeeded after a failure: %s.", n.Report, n.Planned, counted(n.Written, "row"))
 	}
-	return fmt.Sprintf("%s of %s: %d rows.", n.Report, n.Planned, n.Written)
+	return fmt.Sprintf("%s of %s: %s.", n.Report, n.Planned, counted(n.Written, "row"))
 }

@@ -35,8 +35,9 @@ func TestMail(t *testing.T) {
 	s := &Senders{SMTP: &url.URL{Scheme: "smtp", Host: address, RawQuery: "from=reports@example.org"}, Dial: dialer.DialContext}
 	n := &Notice{
 		ID: "k7-58", Report: "errors_by_day", Planned: "2011-12-07 06:30", Status: "success", Written: 12,
-		Table: errorsByDay(), Chart: "line", File: &File{Name: "errors.csv", Data: []byte("day,errors\n")},
+		Table: errorsByDay(), File: &File{Name: "errors.csv", Data: []byte("day,errors\n")},
 	}
+	n.Table.Chart = &Picture{PNG: []byte("\x89PNG")}
 	if err := s.Send(t.Context(), "ann@example.org", n, time.Date(2011, 12, 7, 6, 31, 0, 0, time.UTC)); err != nil {
 		t.Fatal(err)
 	}

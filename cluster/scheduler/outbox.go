@@ -3,50 +3,49 @@ package scheduler
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/diag/redact"
+	"github.com/winnowdb/winnow/proto/settings"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// notices queues the notifications about e.
-func (r *Runner) notices(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table) error {
-	receivers := strings.Fields(property.Notify.Get(q.Props))
+// queue queues the notifications about the run.
+func (r *report) queue(s schedule.State) error {
+	q, e := r.q, r.e
 	status, err := outcome(s, q, e)
-	if err != nil || status == "" || len(receivers) == 0 {
+	if err != nil || status == "" || !q.Notifies(status, r.rows) {
 		return err
 	}
-	wanted, ok := property.NotifyOn.Lookup(q.Props)
-	if !ok {
-		if wanted = []string{"failure", "recovery"}; table != nil { // receivers of a result also want to hear of successful runs
-			wanted = append(wanted, "success")
-		}
-	}
-	if !slices.Contains(wanted, status) {
-		return nil
-	}
-	n := &Notice{
+	n := Notice{
 		ID: e.Run, Report: q.Name, Planned: e.Clock.Format("2006-01-02 15:04"), Status: status, Reason: e.Reason, Written: e.Rows,
-		Table: table, Chart: property.MailChart.Get(q.Props), Subject: property.Subject.Get(q.Props),
+		Subject: r.expand(property.Subject),
 	}
-	if table != nil {
-		n.File, table.File = table.File, nil
-	}
-	if n.Subject != "" {
-		if n.Subject, err = parse.Expand(n.Subject, e.Variables()); err != nil {
+	if status != schedule.Failure {
+		digest := r.digest()
+		before, err := swapSent(s, q.Name, digest)
+		if err != nil {
 			return err
 		}
+		if status == schedule.Success && digest != "" && digest == before {
+			e.Warnings = append(e.Warnings, "nothing was sent, because the rows equal those that were sent last (only.if.changed)")
+			return nil
+		}
+		n.Message = r.expand(property.Message)
 	}
-	b, err := json.Marshal(n)
-	if err != nil {
-		return err
-	}
-	for _, to := range receivers {
+	for _, to := range q.Receivers() {
+		if tables := r.tables(schedule.ChannelOf(to)); len(tables) > 0 {
+			n.Table, n.Others = tables[0], tables[1:]
+		}
+		b, err := json.Marshal(n)
+		if err != nil {
+			return err
+		}
 		if err := s.PutMessage(&schedule.Message{To: to, Notice: b}); err != nil {
 			return err
 		}
@@ -54,19 +53,44 @@ func (r *Runner) notices(s schedule.State, q *schedule.Query, e *schedule.Execut
 	return nil
 }
 
+// expand returns a property with the values of the run's variables. A text with a wrong variable, which an older release has accepted, stays as it is.
+func (r *report) expand(p settings.Setting[string]) string {
+	text, err := parse.Expand(p.Get(r.q.Props), r.e.Variables())
+	if err != nil {
+		r.e.Warnings = append(r.e.Warnings, p.Key+": "+err.Error())
+		return p.Get(r.q.Props)
+	}
+	return text
+}
+
+// swapSent stores the digest of the rows that a scheduled query has sent last, and returns the one before. The query is read again, because it may
+// have been altered or dropped during the run.
+func swapSent(s schedule.State, name, digest string) (string, error) {
+	q, err := schedule.Find(s, name)
+	if diag.KindOf(err) == diag.Unknown {
+		return "", nil
+	}
+	if err != nil || q.Sent == digest {
+		return digest, err
+	}
+	before := q.Sent
+	q.Sent = digest
+	return before, s.PutQuery(q)
+}
+
 // outcome returns success, failure or recovery, or "" if no notice is wanted.
 func outcome(s schedule.State, q *schedule.Query, e *schedule.Execution) (string, error) {
 	switch e.Status {
 	case schedule.Failed:
-		return "failure", nil
+		return schedule.Failure, nil
 	case schedule.Skipped:
 		return "", nil
 	}
 	before, err := s.History(q.ID, time.Time{}, e.Planned.Add(-time.Second), 1)
 	if err == nil && len(before) == 1 && before[0].Status == schedule.Failed {
-		return "recovery", nil
+		return schedule.Recovery, nil
 	}
-	return "success", err
+	return schedule.Success, err
 }
 
 // lease is how long a notification is reserved for the process that sends it. maxAttempts makes the retries end within a day.
@@ -110,8 +134,12 @@ func (r *Runner) deliver(ctx context.Context) error {
 			r.Log.Warn("notice", "run", n.ID, "to", redact.Receivers(m.To), "attempt", m.Attempts, "err", err)
 		}
 		err = r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
-			if err == nil || m.Attempts >= maxAttempts || diag.KindOf(err) == diag.Denied {
+			if err == nil {
 				return s.DropMessage(m.ID)
+			}
+			if m.Attempts >= maxAttempts || diag.KindOf(err) == diag.Denied {
+				_, err := swapSent(s, n.Report, "") // the rows have not arrived, so the next run sends them even if they are unchanged
+				return errors.Join(err, s.DropMessage(m.ID))
 			}
 			m.After = r.Now().Add(time.Minute << m.Attempts)
 			return s.PutMessage(m)

@@ -5,20 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"io/fs"
 	"log/slog"
 	"os"
 	"strings"
 	"time"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/commands"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings"
@@ -43,8 +40,6 @@ type Runner struct {
 	Now       func() time.Time
 	Log       *slog.Logger
 	Folder    string // stores results until they are written to their spreadsheets
-	// Attach converts the saved rows at a path to an attachment. kind is csv or xlsx.
-	Attach func(ctx context.Context, kind, path string) ([]byte, error)
 }
 
 // pollInterval is how often a Runner checks for runs that other processes have planned or abandoned.
@@ -199,7 +194,8 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 		run, cancel = context.WithTimeoutCause(ctx, limit, diag.Errorf(diag.Timeout, "it took longer than %s", limit))
 		defer cancel()
 	}
-	table, committed, err := r.statement(run, q, e)
+	shown := &report{Runner: r, q: q, e: e}
+	committed, err := r.statement(run, shown)
 	if committed {
 		return nil
 	}
@@ -209,12 +205,12 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 			return s.Put(e)
 		})
 	}
-	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, q, e, table, err) })
+	return r.Schedules.ChangeSchedules(ctx, func(s schedule.State) error { return r.end(s, shown, err) })
 }
 
-// end stores how e ended and queues its notifications.
-func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution, table *Table, err error) error {
-	now := r.Now()
+// end stores how the run of a report ended, and queues its notifications.
+func (r *Runner) end(s schedule.State, shown *report, err error) error {
+	q, e, now := shown.q, shown.e, r.Now()
 	var skip *skipped
 	var wait *notYet
 	switch {
@@ -231,7 +227,7 @@ func (r *Runner) end(s schedule.State, q *schedule.Query, e *schedule.Execution,
 		}
 	}
 	if e.Status.Ended() {
-		if err := r.notices(s, q, e, table); err != nil {
+		if err := shown.queue(s); err != nil {
 			return err
 		}
 	}
@@ -247,11 +243,12 @@ func retryable(err error) bool {
 	return false
 }
 
-// statement runs the statement of e. If the statement writes, its rows and the end of e are committed together, and committed is true.
-func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.Execution) (table *Table, committed bool, err error) {
+// statement runs the statement of a report, and adds its rows to it. If the statement writes, its rows and the end of the run are committed together, and committed is true.
+func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, err error) {
+	q, e := shown.q, shown.e
 	text, err := parse.Expand(q.Statement, e.Variables())
 	if err != nil {
-		return nil, false, err
+		return false, err
 	}
 	conn := connectFor(r.Coord, q, e.Settings)
 	defer conn.Close(context.WithoutCancel(ctx)) // there are no temporary tables to drop
@@ -260,11 +257,11 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 		conn.Session.Option(settings.Cache.Key, "false")
 	}
 	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
-		return nil, false, err
+		return false, err
 	}
 	open, err := r.open(ctx)
 	if err != nil {
-		return nil, false, err
+		return false, err
 	}
 	// The name includes the statement, so that rows which were saved before the query was redefined are not used.
 	saved := fmt.Sprintf("%s/%s.%08x", r.Folder, e.Run, crc32.ChecksumIEEE([]byte(q.Database+"\x00"+q.Statement)))
@@ -272,17 +269,21 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 	res, err := conn.RunScheduled(ctx, text, &coord.Scheduled{
 		Saved: saved, Keep: property.Attach.Get(q.Props) != "",
 		Check: func(sum coord.Summary) error { return r.guardRows(ctx, q, e, sum) },
-		Warn:  func(all []string) { e.Warnings = all },
+		Delivered: func(sheets []commands.Sheet, warnings []string) error {
+			e.Warnings = warnings
+			return shown.addSheets(ctx, sheets)
+		},
 		Commit: catalog.Schedules{Do: func(s schedule.State) error {
 			committed = true
-			return r.end(s, q, e, nil, nil)
+			return r.end(s, shown, nil)
 		}},
 	})
 	if _, statErr := os.Stat(saved); statErr == nil && err != nil {
 		e.Status = schedule.Delivering
 	}
 	if err != nil {
-		return nil, false, err
+		shown.parts = nil
+		return false, err
 	}
 	defer func() {
 		if err := errors.Join(res.Close(), r.removeSaved(e)); err != nil {
@@ -290,19 +291,15 @@ func (r *Runner) statement(ctx context.Context, q *schedule.Query, e *schedule.E
 		}
 	}()
 	if committed || len(res.Schema.Fields()) == 0 {
-		return nil, committed, nil
+		return committed, nil
 	}
-	table, err = r.rows(ctx, res)
-	if err == nil {
-		err = r.guardRows(ctx, q, e, res.Summary())
+	if err := shown.addResult(ctx, res, saved); err != nil {
+		return false, err
 	}
-	if kind := property.Attach.Get(q.Props); kind != "" && err == nil {
-		table.File = &File{Name: q.Name + "-" + e.Clock.Format("2006-01-02-1504") + "." + kind}
-		if table.File.Data, err = r.Attach(ctx, kind, saved); len(table.File.Data) > maxAttachmentBytes {
-			err = diag.Errorf(diag.Limit, "cannot attach the result: the file has %d bytes, more than %d", len(table.File.Data), maxAttachmentBytes).WithHint("write it into a table or sheet instead")
-		}
+	if err := r.guardRows(ctx, q, e, res.Summary()); err != nil {
+		return false, err
 	}
-	return table, false, err
+	return false, shown.illustrate(ctx)
 }
 
 // removeSaved removes the files with the rows of e.
@@ -317,45 +314,6 @@ func (r *Runner) removeSaved(e *schedule.Execution) error {
 		}
 	}
 	return err
-}
-
-// maxAttachmentBytes is the size of the largest attachment. Mail servers refuse larger ones.
-const maxAttachmentBytes = 8 << 20
-
-// rows reads the result of a SELECT. Notices show its first rows.
-func (r *Runner) rows(ctx context.Context, res *coord.Result) (*Table, error) {
-	t := &Table{}
-	for _, f := range res.Schema.Fields() {
-		t.Columns = append(t.Columns, f.Name)
-		t.Numbers = append(t.Numbers, datatype.IsNumeric(f.Type))
-	}
-	for {
-		rec, err := res.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return t, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		t.add(rec)
-		rec.Release()
-	}
-}
-
-func (t *Table) add(rec arrow.Record) {
-	for i := range int(rec.NumRows()) {
-		if len(t.Rows) == maxShown {
-			t.More += rec.NumRows() - int64(i)
-			return
-		}
-		row := make([]string, rec.NumCols())
-		for c := range row {
-			if a := rec.Column(c); !a.IsNull(i) {
-				row[c] = datatype.Text(a, i)
-			}
-		}
-		t.Rows = append(t.Rows, row)
-	}
 }
 
 // skipped ends a run that has nothing to do, which is not a failure.

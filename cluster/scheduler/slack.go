@@ -10,14 +10,19 @@ import (
 const (
 	slackMessage = 4000
 	slackLine    = 300
-	slackReason  = 1500 // if a table follows
+	slackReason  = 1500 // if a table follows; also of the message
+	slackTables  = 4
 	slackCell    = 80
 	slackNarrow  = 10 // the narrowest cell; after that, columns are left out
 )
 
 // slack returns the notice as one message of Slack.
 func (n *Notice) slack() string {
-	text := "*" + slackText(slackCut(n.subject(), slackLine)) + "*\n" + slackText(slackCut(n.summary(), slackLine))
+	text := "*" + slackText(slackCut(oneLine(n.subject()), slackLine)) + "*\n"
+	if n.Message != "" {
+		text += slackText(slackCut(n.Message, slackReason)) + "\n"
+	}
+	text += slackText(slackCut(n.summary(), slackLine))
 	if n.Reason != "" {
 		room := slackMessage - units(text) - 1
 		if n.Table != nil {
@@ -25,10 +30,20 @@ func (n *Notice) slack() string {
 		}
 		text += "\n" + slackText(slackCut(n.Reason, room))
 	}
-	if n.Table != nil {
-		text += n.Table.slack(slackMessage - units(text))
+	tables := n.tables()
+	shown := min(len(tables), slackTables)
+	end := ""
+	if shown < len(tables) {
+		end = "\nand " + counted(int64(len(tables)-shown), "more spreadsheet")
 	}
-	return text
+	for i, t := range tables[:shown] { // each gets an equal share of the room that is left
+		head := ""
+		if t.Target != "" {
+			head = "\n" + slackText(slackCut(strings.TrimSpace(t.caption()+" "+t.Link), slackLine))
+		}
+		text += head + t.slack((slackMessage-units(text+end))/(shown-i)-units(head))
+	}
+	return text + end
 }
 
 // slack draws as much of the table as fits into room. It first cuts long cells, then leaves out rows, and columns only if not even one row fits.

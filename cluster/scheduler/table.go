@@ -1,8 +1,9 @@
 package scheduler
 
 import (
-	"fmt"
+	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/rivo/uniseg"
 )
@@ -13,11 +14,43 @@ type Table struct {
 	Numbers []bool // which columns are numbers: they are aligned to the right
 	Rows    [][]string
 	More    int64 // rows that are not shown
-	File    *File // an attachment with all rows, if the report has one
+
+	Target string   `json:",omitempty"` // the spreadsheet table that has got the rows
+	Link   string   `json:",omitempty"` // its URL, if it is online
+	Chart  *Picture `json:",omitempty"`
+	Notes  []string `json:",omitempty"` // what is missing from the mail, and why
+	File   *File    // an attachment
 }
 
-// maxShown is how many rows a notice shows.
-const maxShown = 50
+// Picture is a chart in a mail.
+type Picture struct {
+	PNG  []byte
+	Text string // its title and its note, for programs that show no images
+}
+
+// caption says where the rows went. It is "" for the result of a query.
+func (t *Table) caption() string {
+	if t.Target == "" {
+		return ""
+	}
+	return counted(int64(len(t.Rows))+t.More, "new row") + " in " + t.Target
+}
+
+// more counts the rows that are not shown. It is "" if there are none.
+func (t *Table) more() string {
+	if t.More == 0 {
+		return ""
+	}
+	return "and " + counted(t.More, "more row")
+}
+
+// notes returns the sentences below the table.
+func (t *Table) notes() []string {
+	if t.File == nil {
+		return t.Notes
+	}
+	return append(slices.Clip(t.Notes), "Attached: "+t.File.Name)
+}
 
 // Text formats the table for the plain-text part of a mail.
 func (t *Table) Text() string {
@@ -58,11 +91,10 @@ func (t *Table) Text() string {
 		line(row)
 	}
 	if t.More > 0 {
-		fmt.Fprintf(&b, "and %d more rows\n", t.More)
+		b.WriteString(t.more() + "\n")
 	}
 	return b.String()
 }
 
-func oneLine(v string) string { return strings.Join(strings.FieldsFunc(v, isBreak), " ") }
-
-func isBreak(c rune) bool { return c == '\n' || c == '\r' || c == '\t' }
+// oneLine replaces line breaks and other control characters by spaces.
+func oneLine(v string) string { return strings.Join(strings.FieldsFunc(v, unicode.IsControl), " ") }

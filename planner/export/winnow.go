@@ -297,6 +297,9 @@ func (d *dump) schedule(q *schedule.Query) {
 	props := map[string]string{property.ScheduleZone.Key: q.Zone} // otherwise it is the zone of the session that runs the script
 	maps.Copy(props, q.Props)
 	maps.DeleteFunc(props, func(key, value string) bool { return schedule.CheckProperties(map[string]string{key: value}) != nil })
+	for _, p := range q.Ineffective() { // an earlier release has accepted it
+		delete(props, p.Key)
+	}
 	options := ""
 	if !q.Local {
 		options = " EXECUTED AS " + ast.Quote(q.User)

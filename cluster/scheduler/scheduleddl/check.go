@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,32 +13,34 @@ import (
 	"github.com/winnowdb/winnow/cluster/sessions"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/planner/parse"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// check returns an error if the schedule, a receiver or the statement of q are invalid, or if nothing receives its rows. It binds the
-// statement with the variables of the next run.
-func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definition, when diag.Span, now time.Time) error {
+// check returns an error if the schedule, a receiver or the statement of q are invalid, or if nothing receives its rows. Otherwise it returns the
+// properties that cannot take effect. It binds the statement with the variables of the next run.
+func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definition, when diag.Span, now time.Time) ([]schedule.Ineffective, error) {
 	if err := q.Check(now); err != nil {
-		return diag.Place(err, when)
+		return nil, diag.Place(err, when)
 	}
 	if r.CheckReceiver != nil {
-		for _, to := range strings.Fields(property.Notify.Get(q.Props)) {
+		for _, to := range q.Receivers() {
 			if err := r.CheckReceiver(to); err != nil {
-				return diag.Place(err, when)
+				return nil, diag.Place(err, when)
 			}
 		}
 	}
 	plan, err := q.Schedule()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	next := plan.Next(now)
 	run := schedule.Run{ID: "run-1", Name: q.Name, Time: next.Clock, Previous: plan.Clock(now)}
+	b := &bound{}
 	err = r.Host.InSession(ctx, StateOf(q, nil), func(session *sessions.Session, env *bind.Env) error {
-		return r.checkDefinition(ctx, session, env, q, run, text.Text != "")
+		return r.checkDefinition(ctx, session, env, q, run, text.Text != "", b)
 	})
 	var d *diag.Error
 	if errors.As(err, &d) && text.Text != "" {
@@ -45,13 +48,38 @@ func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definitio
 		moved.Span = parse.Place(q.Statement, run, d.Span)
 		moved.Span.Start += text.Start
 		moved.Span.End += text.Start
-		return &moved
+		return nil, &moved
 	}
-	return err
+	if err != nil {
+		return nil, err
+	}
+	return ineffective(q, b, plan, run, now), nil
+}
+
+// checkAltered checks q, which st has made of old. It refuses the properties that st sets or deprives of their effect. It only warns of those that
+// had none before, so that a query which an earlier release has accepted can still be altered.
+func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
+	found, err := r.check(ctx, q, st.Definition, st.Span(), now)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	before, broken := r.check(ctx, old, ast.Definition{}, st.Span(), now)
+	for _, p := range found {
+		_, set := props(st.Props)[p.Key]
+		if set || broken == nil && !slices.ContainsFunc(before, func(b schedule.Ineffective) bool { return b.Key == p.Key }) {
+			if strings.Contains(p.Err.Hint, "remove "+p.Key) && !set {
+				p.Err.Hint += " with properties ('" + p.Key + "'='')"
+			}
+			return diag.Place(p.Err, st.Span())
+		}
+		r.Host.Warn(p.Err.Msg)
+	}
+	return nil
 }
 
 // checkDefinition binds the statement of q in a session like that of a run. written says that the client's session has written the statement.
-func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool) error {
+// What it finds out is stored in b.
+func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool, b *bound) error {
 	sql, err := parse.Expand(q.Statement, run)
 	if err == nil {
 		err = parse.Missing(sql)
@@ -71,15 +99,29 @@ func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, 
 			return err
 		}
 	}
-	switch st := list[0].(type) {
+	b.st = list[0]
+	switch st := b.st.(type) {
 	case *ast.Query:
 		if property.Notify.Get(q.Props) == "" {
 			return diag.At(st.Span(), diag.BadValue, "nobody gets these rows").
 				WithHint("write INSERT INTO a table or sheet before the query, or say who gets them: properties ('notify'='ann@example.org')")
 		}
-		_, err = bind.Query(env, st)
+		plan, err := bind.Query(env, st)
+		if err != nil {
+			return err
+		}
+		b.plans = []logical.Node{plan}
+		b.addResult(logical.TableOf(plan, ""))
 	case *ast.Insert, *ast.MultiInsert:
-		_, err = commands.Targets(env, st)
+		targets, err := commands.Targets(env, st)
+		if err != nil {
+			return err
+		}
+		for _, t := range targets {
+			if b.plans = append(b.plans, t.Plan); t.Table != nil && t.Table.Handler != "" {
+				b.addResult(t.Table)
+			}
+		}
 	case *ast.CreateSchedule, *ast.AlterSchedule, *ast.DropSchedule:
 		err = diag.At(st.Span(), diag.Unsupported, "a scheduled query cannot create or change scheduled queries")
 	}

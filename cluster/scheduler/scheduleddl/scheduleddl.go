@@ -90,11 +90,12 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 			return cmp.Or(err, state.DropQuery(q))
 		}
 	case *ast.AlterSchedule:
-		var q *schedule.Query
+		var old, q *schedule.Query
 		do = func(state schedule.State) (err error) {
 			if q, err = findQuery(state, st.Name); err != nil {
 				return err
 			}
+			old = new(*q)
 			return r.alter(state, q, st, now)
 		}
 		// The names in the changed query are looked up first: nobody can load the catalog while its schedules change. One that is
@@ -107,7 +108,7 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 		if !errors.Is(err, errTried) {
 			return err
 		}
-		if err := r.check(ctx, q, st.Definition, st.Span(), now); err != nil {
+		if err := r.checkAltered(ctx, old, q, st, now); err != nil {
 			return err
 		}
 	}
@@ -159,7 +160,11 @@ func (r Runner) newQuery(ctx context.Context, st *ast.CreateSchedule) (*schedule
 		return nil, err
 	}
 	q.When = when
-	return q, r.check(ctx, q, st.Definition, st.Schedule.Span(), now)
+	found, err := r.check(ctx, q, st.Definition, st.Schedule.Span(), now)
+	if len(found) > 0 {
+		return nil, diag.Place(found[0].Err, st.Name.Span())
+	}
+	return q, err
 }
 
 // setStatement sets the statement of q, with the database and the settings that give it its meaning in this session.

@@ -1,0 +1,129 @@
+package schedule
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// The outcomes of a run about which receivers are notified. A recovery is a success after a failure.
+const (
+	Success  = "success"
+	Failure  = "failure"
+	Recovery = "recovery"
+)
+
+// Channel is a kind of receiver. Each can show all that the ones before it can.
+type Channel int
+
+// The channels.
+const (
+	Webhook Channel = iota + 1
+	Slack
+	Mail
+)
+
+// ChannelOf returns the kind of a receiver in the property notify.
+func ChannelOf(to string) Channel {
+	switch {
+	case !strings.Contains(to, "://"):
+		return Mail
+	case strings.HasPrefix(to, "slack:"):
+		return Slack
+	}
+	return Webhook
+}
+
+// Receivers returns who is notified about the runs of q.
+func (q *Query) Receivers() []string { return strings.Fields(property.Notify.Get(q.Props)) }
+
+// notifying lists the properties that only have an effect on notifications.
+var notifying = []struct {
+	*settings.Declaration
+	needs   Channel
+	success bool // it is about the notification of a successful run
+}{
+	{property.NotifyOn.Declaration, Webhook, false},
+	{property.Subject.Declaration, Slack, false},
+	{property.OnlyIfChanged.Declaration, Webhook, true},
+	{property.Message.Declaration, Slack, true},
+	{property.Formats.Declaration, Slack, true},
+	{property.Attach.Declaration, Mail, true},
+	{property.MailChart.Declaration, Mail, true},
+	{property.ChartColumns.Declaration, Mail, true},
+}
+
+// Sets reports whether q gives a property a value that asks for something: one that is neither empty nor the default.
+func (q *Query) Sets(d *settings.Declaration) bool {
+	value := strings.TrimSpace(q.Props[d.Key])
+	return value != "" && !strings.EqualFold(value, d.Default)
+}
+
+// Rows says which rows a run has for a notification.
+type Rows int
+
+// The kinds of rows.
+const (
+	NoRows   Rows = iota
+	Written       // to a spreadsheet
+	Returned      // by a query
+)
+
+// Notifies reports whether the receivers of q are told of the outcome of a run.
+//
+// Without notify.on they are told of failures and recoveries. They are also told of each success if the statement returns rows, or if a property
+// describes that notification.
+func (q *Query) Notifies(outcome string, rows Rows) bool {
+	if len(q.Receivers()) == 0 {
+		return false
+	}
+	if wanted, ok := property.NotifyOn.Lookup(q.Props); ok {
+		return slices.Contains(wanted, outcome) || outcome == Recovery && slices.Contains(wanted, Success)
+	}
+	for _, p := range notifying {
+		if p.success && q.Sets(p.Declaration) && (rows != NoRows || p.Declaration == property.Message.Declaration) {
+			return true
+		}
+	}
+	return outcome != Success || rows == Returned
+}
+
+// Ineffective is a property that cannot take effect, with the reason.
+type Ineffective struct {
+	Key string
+	Err *diag.Error
+}
+
+// NoEffect returns an Ineffective. why ends the sentence "the property has no effect", and hint says what to do.
+func NoEffect(d *settings.Declaration, why, hint string) Ineffective {
+	return Ineffective{d.Key, diag.Errorf(diag.BadValue, "the property %q has no effect: %s", d.Key, why).WithHint("%s", hint)}
+}
+
+// Ineffective returns the properties of q that cannot take effect whatever its statement is.
+func (q *Query) Ineffective() (found []Ineffective) {
+	best := Channel(0)
+	for _, to := range q.Receivers() {
+		best = max(best, ChannelOf(to))
+	}
+	for _, p := range notifying {
+		switch remove := ", or remove " + p.Key; {
+		case !q.Sets(p.Declaration):
+		case best == 0 && p.Declaration == property.Formats.Declaration:
+			found = append(found, NoEffect(p.Declaration, "nobody is notified", "add 'notify'='ann@example.org'; for the cells of a spreadsheet, set formats in its TBLPROPERTIES"))
+		case best == 0:
+			found = append(found, NoEffect(p.Declaration, "nobody is notified", "add 'notify'='ann@example.org'"+remove))
+		case best < p.needs && p.needs == Mail:
+			found = append(found, NoEffect(p.Declaration, "it is for mails, and notify has no mail address", "add one to notify"+remove))
+		case best < p.needs:
+			found = append(found, NoEffect(p.Declaration, "it is for mails and Slack, and notify has only webhooks", "add a mail address or slack:URL to notify"+remove))
+		case p.success && !q.Notifies(Success, Returned):
+			found = append(found, NoEffect(p.Declaration, "it is for successful runs, which notify.on leaves out", "add success to notify.on"+remove))
+		case p.Declaration == property.ChartColumns.Declaration && !q.Sets(property.MailChart.Declaration):
+			found = append(found, NoEffect(p.Declaration, "there is no chart", "add 'chart'='auto'"+remove))
+		}
+	}
+	return found
+}

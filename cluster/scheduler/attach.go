@@ -1,0 +1,130 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// maxAttachedBytes is the size of all attachments of a mail. Many mail servers refuse more.
+const maxAttachedBytes = 8_000_000
+
+var errTooLarge = fmt.Errorf("a mail can have %d MB of attachments", maxAttachedBytes/1_000_000)
+
+// attach attaches the document of p if it is a file of that kind, and otherwise a new file with the rows of p.
+func (r *report) attach(ctx context.Context, p *part, kind string) {
+	if p.doc.Path != "" && strings.EqualFold(p.sheet.Table.Handler, kind) {
+		name := path.Base(p.doc.Path)
+		instead := func(why string, cause error) {
+			r.note(p, fmt.Sprintf("The attachment has only the new rows, because %s %s.", name, why), cause)
+		}
+		switch {
+		case slices.Contains(r.attached, p.doc.Path): // another target is in the same workbook
+			return
+		case p.doc.Behind:
+			instead("does not have them yet", nil)
+		case !r.mayShare(ctx, p):
+			instead("has more than the user of this report may read", nil)
+		default:
+			err := r.attachFile(settings.NewContext(ctx, p.sheet.Settings), p, p.doc.Path, name)
+			if err == nil {
+				r.attached = append(r.attached, p.doc.Path)
+				return
+			}
+			if errors.Is(err, errTooLarge) {
+				instead("is too large: "+errTooLarge.Error(), err)
+			} else {
+				instead("could not be read", err)
+			}
+		}
+	}
+	switch err := r.attachRows(ctx, p, kind); {
+	case errors.Is(err, errTooLarge):
+		r.note(p, "The rows are not attached, because their file is too large: "+errTooLarge.Error()+".", err)
+	case err != nil:
+		r.note(p, "The rows could not be attached.", err)
+	}
+}
+
+// mayShare reports whether the user of the run may read all that the document of p has: because of the privileges on its path, or because it has
+// nothing but the table.
+func (r *report) mayShare(ctx context.Context, p *part) bool {
+	if !p.sheet.SeesAll {
+		return false
+	}
+	if p.sheet.MayReadFile(p.doc.Path) {
+		return true
+	}
+	handler, err := r.Coord.Config().Set.Handler(p.sheet.Table.Handler)
+	if err != nil || p.doc.OtherSheets {
+		return false
+	}
+	headers, err := handler.Schema(settings.NewContext(ctx, p.sheet.Settings), p.props()) // without the table's columns, it has those of the file
+	return err == nil && headers.NumFields() == len(p.fields)
+}
+
+// attachFile attaches the file at a location.
+func (r *report) attachFile(ctx context.Context, p *part, location, name string) error {
+	in, size, err := r.Coord.Config().Set.Open(ctx, location)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	if size > int64(r.room) {
+		return fmt.Errorf("it has %d bytes: %w", size, errTooLarge)
+	}
+	data, err := io.ReadAll(in)
+	if err == nil {
+		p.shown.File, r.room = &File{Name: name, Data: data}, r.room-len(data)
+	}
+	return err
+}
+
+// attachRows attaches the saved rows of p, written by the handler of tables of that kind.
+func (r *report) attachRows(ctx context.Context, p *part, kind string) (err error) {
+	set := r.Coord.Config().Set
+	handler, err := set.Handler(kind)
+	if err != nil {
+		return err
+	}
+	rows, err := set.Handlers[commands.SavedHandler].Read(ctx, map[string]string{"path": p.saved})
+	if err != nil {
+		return err
+	}
+	defer rows.Release()
+	name := r.q.Name
+	if len(r.parts) > 1 {
+		name += "-" + p.shown.Target
+	}
+	name = strings.NewReplacer("/", "_", `\`, "_").Replace(name) + r.e.Clock.Format("-2006-01-02-1504.") + kind
+	folder := p.saved + ".attached"                                  // an HTML page has the name of its file as its title
+	if err := os.RemoveAll(filepath.FromSlash(folder)); err != nil { // a killed attempt may have left rows there
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(filepath.FromSlash(folder))) }()
+	var formats []string
+	for column, f := range p.formats {
+		if slices.ContainsFunc(p.fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, column) && datatype.IsNumeric(f.Type) }) {
+			formats = append(formats, column+":"+f.String())
+		}
+	}
+	props := map[string]string{"location": folder + "/" + name, property.Formats.Key: strings.Join(formats, ",")}
+	if _, err := handler.Append(ctx, props, connectors.Run{}, rows); err != nil {
+		return err
+	}
+	return r.attachFile(ctx, p, props["location"], name)
+}

@@ -1,0 +1,101 @@
+package scheduler
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/chart"
+)
+
+const (
+	maxShown   = 50     // rows in the table of a notice
+	maxCharted = 20_000 // rows in its chart
+	// chartedBytes is the length to which strings are cut that only a chart shows.
+	chartedBytes = 200
+)
+
+// excerpt keeps the first or the last rows of a result as exact strings, and counts all.
+type excerpt struct {
+	fields []arrow.Field
+	keep   int  // the most rows
+	last   bool // keep the last rows, not the first
+	rows   [][]chart.Cell
+	count  int64
+	sum    *[2]uint64 // of the hashes of all rows, so it does not depend on their order; nil if it is not needed
+}
+
+// read adds all rows of res.
+func (x *excerpt) read(ctx context.Context, res *coord.Result) error {
+	x.fields = res.Schema.Fields()
+	for {
+		rec, err := res.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		x.add(rec)
+		rec.Release()
+	}
+}
+
+func (x *excerpt) add(rec arrow.Record) {
+	n := int(rec.NumRows())
+	x.count += int64(n)
+	from, to := 0, min(n, x.keep-len(x.rows))
+	if x.last {
+		from, to = max(0, n-x.keep), n
+	}
+	for i := from; i < to; i++ {
+		row := make([]chart.Cell, rec.NumCols())
+		for c, a := range rec.Columns() {
+			if row[c].Null = isNull(a, i); !row[c].Null {
+				row[c].Text = datatype.Text(a, i)
+			}
+			if len(row[c].Text) > chartedBytes && len(x.rows) >= maxShown {
+				row[c].Text = strings.ToValidUTF8(strings.Clone(row[c].Text[:chartedBytes]), "")
+			}
+		}
+		x.rows = append(x.rows, row)
+	}
+	x.rows = x.rows[max(0, len(x.rows)-x.keep):]
+	if x.sum != nil {
+		x.hash(rec)
+	}
+}
+
+func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
+
+// comparedDigits is how many digits of a double count as its value. Later ones depend on the order in which tasks have added numbers up.
+const comparedDigits = 12
+
+func (x *excerpt) hash(rec arrow.Record) {
+	var row []byte
+	for i := range int(rec.NumRows()) {
+		row = row[:0]
+		for _, a := range rec.Columns() {
+			switch doubles, ok := a.(*array.Float64); {
+			case isNull(a, i):
+			case ok:
+				row = strconv.AppendFloat(append(row, 1), doubles.Value(i), 'g', comparedDigits, 64)
+			default:
+				row = datatype.AppendText(append(row, 1), a, i)
+			}
+			row = binary.BigEndian.AppendUint32(row, uint32(len(row)))
+		}
+		h := sha256.Sum256(row)
+		x.sum[0] += binary.BigEndian.Uint64(h[:])
+		x.sum[1] += binary.BigEndian.Uint64(h[8:])
+	}
+}

@@ -1,0 +1,101 @@
+package scheduler
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/numformat"
+)
+
+// exact returns the first rows of x with their exact values, for programs.
+func (x *excerpt) exact() *Table {
+	t := &Table{}
+	for _, f := range x.fields {
+		t.Columns, t.Numbers = append(t.Columns, f.Name), append(t.Numbers, datatype.IsNumeric(f.Type))
+	}
+	for _, cells := range x.rows[:min(len(x.rows), maxShown)] {
+		row := make([]string, len(cells))
+		for i, c := range cells {
+			row[i] = c.Text
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	t.More = x.count - int64(len(t.Rows))
+	return t
+}
+
+// readable returns the first rows of x for people: all values of a column have the same, short form.
+func (x *excerpt) readable(formats map[string]numformat.Format) *Table {
+	t := x.exact()
+	for i, f := range x.fields {
+		var values []string
+		for _, row := range t.Rows {
+			if row[i] != "" {
+				values = append(values, row[i])
+			}
+		}
+		var format func(string) string
+		switch {
+		case t.Numbers[i]:
+			column := numformat.Column{Name: f.Name, Scale: sheet.Scale(datatype.Plain(f.Type))}
+			for _, text := range values {
+				if v, err := strconv.ParseFloat(text, 64); err == nil {
+					column.Values = append(column.Values, v)
+				}
+			}
+			format = numformat.Choose(formats, column).Text
+		case chart.TypeOf(datatype.Name(f.Type)) == chart.Timestamp:
+			format = shortTimes(values)
+		default:
+			continue
+		}
+		for _, row := range t.Rows {
+			row[i] = format(row[i])
+		}
+	}
+	return t
+}
+
+// shortTimes returns a function that formats timestamps without the parts that are zero in all of values, and with milliseconds at most.
+func shortTimes(values []string) func(string) string {
+	parse := func(text string) (t time.Time, zone string, ok bool) {
+		end := min(len(text), len(time.DateTime))
+		end += strings.IndexByte(text[end:]+" ", ' ')
+		t, err := time.Parse(time.DateTime, text[:end])
+		return t, text[end:], err == nil
+	}
+	finer := func(unit time.Duration) bool {
+		return slices.ContainsFunc(values, func(text string) bool {
+			t, _, _ := parse(text)
+			return !t.Truncate(unit).Equal(t)
+		})
+	}
+	layout := time.DateOnly
+	switch {
+	case finer(time.Second):
+		layout = time.DateTime + ".000"
+	case finer(time.Minute):
+		layout = time.DateTime
+	case finer(24 * time.Hour):
+		layout = "2006-01-02 15:04"
+	}
+	return func(text string) string {
+		if t, zone, ok := parse(text); ok {
+			return t.Format(layout) + zone
+		}
+		return text
+	}
+}
+
+// counted returns a number with its noun, such as "1 row" or "1,200 rows".
+func counted(n int64, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return numformat.Format{}.Text(strconv.FormatInt(n, 10)) + " " + noun
+}

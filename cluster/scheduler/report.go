@@ -1,0 +1,167 @@
+package scheduler
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/cluster/commands"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/scheduler/scheduleddl"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/proto/numformat"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// report collects what the notices of one run show. It is complete before the end of the run is committed, so that the notices are queued in the
+// same transaction. An attempt that is killed leaves nothing behind: the next one makes the report again from the saved rows.
+type report struct {
+	*Runner
+	q     *schedule.Query
+	e     *schedule.Execution
+	parts []*part
+	rows  schedule.Rows // what kind of rows parts has
+
+	attached []string // the paths of the documents that are attached
+	room     int      // bytes that are left for attachments
+}
+
+// part is the result of a query, or the new rows of one spreadsheet.
+type part struct {
+	*excerpt
+	saved   string              // the file with all rows, if there is one
+	sheet   *commands.Sheet     // nil for a query
+	doc     connectors.Document // of sheet
+	formats map[string]numformat.Format
+	shown   *Table // for people
+}
+
+// props returns the properties of the spreadsheet for its handler.
+func (p *part) props() map[string]string {
+	props := p.sheet.Table.Properties()
+	props["location"] = p.sheet.Table.Location
+	return props
+}
+
+func (r *report) newPart(saved string) *part {
+	p := &part{excerpt: &excerpt{keep: maxShown}, saved: saved}
+	if r.q.Sets(property.MailChart.Declaration) {
+		p.keep = maxCharted
+	}
+	if property.OnlyIfChanged.Get(r.q.Props) {
+		p.sum = new([2]uint64)
+	}
+	return p
+}
+
+// addResult adds the rows of a query. saved has them too, if they are to be attached.
+func (r *report) addResult(ctx context.Context, res *coord.Result, saved string) error {
+	p := r.newPart(saved)
+	if err := p.read(ctx, res); err != nil {
+		return err
+	}
+	p.formats = scheduleddl.FormatsOf(r.q, nil)
+	p.shown = p.readable(p.formats)
+	r.parts, r.rows = append(r.parts, p), schedule.Returned
+	return nil
+}
+
+// addSheets adds the rows that the spreadsheets of an INSERT have got, if the receivers are told of successful runs.
+func (r *report) addSheets(ctx context.Context, sheets []commands.Sheet) error {
+	if len(sheets) == 0 || !r.q.Notifies(schedule.Success, schedule.Written) {
+		return nil
+	}
+	r.parts, r.attached, r.rows = nil, nil, schedule.Written // the statement may have begun again
+	total := int64(0)
+	for _, s := range sheets {
+		p := r.newPart(s.Saved)
+		for _, c := range s.Table.Columns {
+			p.fields = append(p.fields, arrow.Field{Name: c.Name, Type: c.Type})
+		}
+		if err := s.ReadNew(p.add); err != nil {
+			return err
+		}
+		p.sheet, p.formats = &s, scheduleddl.FormatsOf(r.q, s.Table)
+		p.shown = p.readable(p.formats)
+		p.shown.Target = s.Table.Name
+		r.locate(ctx, p)
+		r.parts, total = append(r.parts, p), total+p.count
+	}
+	r.e.Rows = max(r.e.Rows, total) // an attempt after a kill has counted none
+	return r.illustrate(ctx)
+}
+
+// locate finds the document of a spreadsheet.
+func (r *report) locate(ctx context.Context, p *part) {
+	handler, err := r.Coord.Config().Set.Handler(p.sheet.Table.Handler)
+	if documents, ok := handler.(connectors.Documents); ok {
+		p.doc, err = documents.Document(settings.NewContext(ctx, p.sheet.Settings), p.props())
+	}
+	if err != nil {
+		p.doc = connectors.Document{}
+		r.note(p, "The spreadsheet could not be opened again after the rows were added.", err)
+	}
+	if p.shown.Link = p.doc.URL; p.doc.Behind {
+		r.note(p, "The workbook is open in another program. These rows will be added when it is closed.", nil)
+	}
+}
+
+// illustrate adds the charts and attachments. If one cannot be made, the mail says so: the rows have arrived, and the run has succeeded.
+func (r *report) illustrate(ctx context.Context) error {
+	if !slices.ContainsFunc(r.q.Receivers(), func(to string) bool { return schedule.ChannelOf(to) == schedule.Mail }) {
+		return nil
+	}
+	r.room = maxAttachedBytes
+	for _, p := range r.parts {
+		if property.MailChart.Get(r.q.Props) != "" {
+			r.draw(ctx, p)
+		}
+		if kind := property.Attach.Get(r.q.Props); kind != "" {
+			r.attach(ctx, p, kind)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// note adds a sentence for the readers of the mail. The cause, if there is one, is for the owner of the report, and becomes a warning of the run.
+func (r *report) note(p *part, text string, cause error) {
+	p.shown.Notes = append(p.shown.Notes, text)
+	if cause != nil {
+		r.e.Warnings = append(r.e.Warnings, fmt.Sprintf("%s (%v)", text, cause))
+	}
+}
+
+// digest identifies the rows and their receivers for only.if.changed. It is "" without that property.
+func (r *report) digest() string {
+	if len(r.parts) == 0 || r.parts[0].sum == nil {
+		return ""
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "%q", r.q.Receivers())
+	for _, p := range r.parts {
+		fmt.Fprintf(h, "%q %d %x", p.shown.Columns, p.count, *p.sum)
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// tables returns the rows as a kind of receiver gets them.
+func (r *report) tables(to schedule.Channel) (all []*Table) {
+	for _, p := range r.parts {
+		t := new(*p.shown)
+		switch to {
+		case schedule.Webhook:
+			t = p.exact()
+			t.Target, t.Link = p.shown.Target, p.shown.Link
+		case schedule.Slack:
+			t.Chart, t.File, t.Notes = nil, nil, nil
+		}
+		all = append(all, t)
+	}
+	return all
+}

@@ -1,0 +1,61 @@
+package scheduleddl
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/numformat"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// FormatsOf returns the formats in the notifications of q: its own, and else those of the spreadsheet that gets the rows. target may be nil.
+func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Format {
+	formats := map[string]numformat.Format{}
+	if target != nil {
+		maps.Copy(formats, property.Formats.Get(target.Properties()))
+	}
+	maps.Copy(formats, property.Formats.Get(q.Props))
+	return formats
+}
+
+// ChartOf returns what the properties of q say about the chart of rows with these fields. Of the columns in chart.columns, the numeric ones are
+// drawn, the first other one is the x axis, and the second makes the series. ok is false if chart.columns names none of the fields: it is about
+// another target of the statement.
+func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
+	for _, f := range fields {
+		percent := formats[strings.ToLower(f.Name)].Kind == numformat.Percent
+		columns = append(columns, chart.Column{Name: f.Name, Type: chart.TypeOf(datatype.Name(f.Type)), Percent: percent})
+	}
+	if kind := property.MailChart.Get(q.Props); kind != "auto" {
+		o.Kind = chart.Kind(kind)
+	}
+	names := property.ChartColumns.Get(q.Props)
+	for _, name := range names {
+		f := fieldOf(fields, name)
+		switch ok = ok || f != nil; {
+		case f == nil:
+		case !datatype.IsNumeric(f.Type) && o.X == "":
+			o.X = name
+		case !datatype.IsNumeric(f.Type) && o.Series == "":
+			o.Series = name
+		default:
+			o.Values = append(o.Values, name)
+		}
+	}
+	return columns, o, ok || len(names) == 0
+}
+
+// fieldOf returns the field with a name in any case, or nil.
+func fieldOf(fields []arrow.Field, name string) *arrow.Field {
+	if i := slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) }); i >= 0 {
+		return &fields[i]
+	}
+	return nil
+}
