@@ -316,6 +316,7 @@ func TestIneffectivePropertiesAreRefused(t *testing.T) {
 		{ann + "'message'='Done'", table, ""},
 		{ann + "'chart'='bar'", "create table x as select 1", "has no rows for a notification"},
 		{ann + "'attach'='csv'", "show tables", "typed columns"},
+		{ann + "'attach'='csv'", "select array(1) a", `cannot hold the column "a"`},
 		{ann + "'only.if.changed'='true'", "show tables", ""},
 		{ann + "'formats'='hit: 0'", query, `no column "hit"`},
 		{ann + "'formats'='url: percent'", query, `"url" is not numeric`},

@@ -20,10 +20,13 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// maxAttachedBytes is the size of all attachments of a mail. Many mail servers refuse more.
-const maxAttachedBytes = 8_000_000
+// The limit for all attachments of a mail. Many mail servers refuse more.
+const (
+	maxAttachedBytes = 8_000_000
+	tooLarge         = "is too large: a mail can have 8 MB of attachments"
+)
 
-var errTooLarge = fmt.Errorf("a mail can have %d MB of attachments", maxAttachedBytes/1_000_000)
+var errTooLarge = errors.New("over the limit")
 
 // attach attaches the document of p if it is a file of that kind, and otherwise a new file with the rows of p.
 func (r *report) attach(ctx context.Context, p *part, kind string) {
@@ -46,7 +49,7 @@ func (r *report) attach(ctx context.Context, p *part, kind string) {
 				return
 			}
 			if errors.Is(err, errTooLarge) {
-				instead("is too large: "+errTooLarge.Error(), err)
+				instead(tooLarge, err)
 			} else {
 				instead("could not be read", err)
 			}
@@ -54,7 +57,7 @@ func (r *report) attach(ctx context.Context, p *part, kind string) {
 	}
 	switch err := r.attachRows(ctx, p, kind); {
 	case errors.Is(err, errTooLarge):
-		r.note(p, "The rows are not attached, because their file is too large: "+errTooLarge.Error()+".", err)
+		r.note(p, "The rows are not attached, because their file "+tooLarge+".", err)
 	case err != nil:
 		r.note(p, "The rows could not be attached.", err)
 	}
@@ -85,7 +88,7 @@ func (r *report) attachFile(ctx context.Context, p *part, location, name string)
 	}
 	defer in.Close()
 	if size > int64(r.room) {
-		return fmt.Errorf("it has %d bytes: %w", size, errTooLarge)
+		return fmt.Errorf("%d bytes %w", size-int64(r.room), errTooLarge)
 	}
 	data, err := io.ReadAll(in)
 	if err == nil {

@@ -38,8 +38,10 @@ func (r *report) draw(ctx context.Context, p *part) {
 			return
 		}
 		if int64(len(p.rows)) < p.count {
-			r.note(p, fmt.Sprintf("The chart has the first %s.", counted(int64(len(p.rows)), "row")), nil)
+			c.Note = strings.TrimSpace(fmt.Sprintf("Only the first %s are drawn. %s", counted(int64(len(p.rows)), "row"), c.Note))
 		}
+	} else if p.doc.Behind {
+		c.Note = strings.TrimSpace("The new rows are not drawn yet. " + c.Note)
 	}
 	image, err := picture.PNG(c)
 	if err != nil {
@@ -72,9 +74,6 @@ func (r *report) history(ctx context.Context, p *part, columns []chart.Column, o
 	c, err := chart.Describe(columns, recent.rows, options)
 	if err != nil || c.X.Scale != chart.Time {
 		return nil, nil // the chart of the new rows says what is wrong with it
-	}
-	if p.doc.Behind {
-		r.note(p, "The chart does not have them yet.", nil)
 	}
 	// If older rows were left out, the first time may lack some of its rows.
 	later := slices.IndexFunc(recent.rows, func(row []chart.Cell) bool {

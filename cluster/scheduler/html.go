@@ -91,4 +91,7 @@ func (p *page) table(t *Table) {
 	}
 	p.WriteString("</table>\n")
 	p.element("p", noteStyle, t.more())
+	if len(t.Rows) == 0 {
+		p.element("p", noteStyle, "There are no rows.")
+	}
 }

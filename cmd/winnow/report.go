@@ -184,12 +184,28 @@ func reportApplyCommand() *cobra.Command {
 			if err == nil && len(lines) == 0 {
 				fmt.Println("nothing has changed")
 			}
-			return err
+			return tellFileErrors(err)
 		},
 	}
 	f.Register(cmd.Flags())
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "only tell what would change")
 	return cmd
+}
+
+// tellFileErrors prints each of several joined errors with the file that it is about.
+func tellFileErrors(err error) error {
+	joined, ok := err.(interface{ Unwrap() []error })
+	if !ok {
+		return err
+	}
+	for _, one := range joined.Unwrap() {
+		if file := (*scheduler.FileError)(nil); errors.As(one, &file) {
+			fmt.Fprintf(os.Stderr, "winnow: %s: %s\n", file.Path, describe(one))
+		} else {
+			fmt.Fprintln(os.Stderr, "winnow:", describe(one))
+		}
+	}
+	return told(err)
 }
 
 func reportDueCommand() *cobra.Command {

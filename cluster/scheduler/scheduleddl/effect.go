@@ -133,7 +133,7 @@ func (e *effects) checkInputs() {
 	}
 }
 
-// checkColumns finds the properties that name columns which the rows do not have, and charts that cannot be drawn.
+// checkColumns finds the properties that name columns which the rows do not have, and files and charts that cannot be made.
 func (e *effects) checkColumns() {
 	all := slices.Concat(e.results...)
 	var names []string
@@ -153,6 +153,11 @@ func (e *effects) checkColumns() {
 	}
 	for _, name := range property.ChartColumns.Get(e.q.Props) {
 		missing(name, property.ChartColumns)
+	}
+	for _, f := range all {
+		if _, nested := f.Type.(arrow.NestedType); nested {
+			e.refuse(fmt.Sprintf("a file cannot hold the column %q of type %s", f.Name, datatype.Name(f.Type)), "cast it to string, or remove attach", property.Attach)
+		}
 	}
 	drawn := false
 	for _, fields := range e.results {
