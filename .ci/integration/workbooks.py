@@ -160,7 +160,7 @@ def check_own(name: str, file: Path, folder: Path) -> None:
     rows = list(cells(file, data.title))
     check(rows[0] == ["day", "hits", "bytes", "note"] and data["A1"].font.b and data.freeze_panes == "A2", f"{name}: a bold header that stays in sight")
     check_rows(name, rows[1:])
-    check([data.cell(RUNS, c).number_format for c in (1, 2, 3)] == ["yyyy-mm-dd", "0", "0.00"], f"{name}: formats by type")
+    check([data.cell(RUNS, c).number_format for c in (1, 2, 3)] == ["yyyy-mm-dd", "#,##0", "#,##0.00"], f"{name}: formats by type")
     check(data.column_dimensions["A"].width >= len("2011-12-01"), f"{name}: the date fits its column")
     page = office("pdf", file, folder)
     subprocess.run(["pdftoppm", "-r", "100", "-singlefile", page, folder / name], check=True)
