@@ -21,10 +21,9 @@ type tableWriter struct {
 	schema *arrow.Schema
 	opts   Options
 	sample [][]string
-	widths []int
-	drawn  bool
-	n      int
-	hidden int // columns that do not fit
+	layout
+	drawn bool
+	n     int
 }
 
 func newTable(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
@@ -77,21 +76,13 @@ func (t *tableWriter) Write(rec arrow.Record) error {
 // head fixes the widths, draws the names and the sample.
 func (t *tableWriter) head() {
 	t.drawn = true
-	t.widths = make([]int, len(t.schema.Fields()))
-	for j, f := range t.schema.Fields() {
-		t.widths[j] = max(1, Width(f.Name))
-		for _, row := range t.sample {
-			t.widths[j] = max(t.widths[j], Width(row[j]))
-		}
+	t.layout = layOut(t.schema, t.sample, t.opts.Width)
+	var names, rule []string
+	for _, f := range t.schema.Fields() {
+		names = append(names, f.Name)
 	}
-	t.fit()
-	names := make([]string, len(t.widths)+t.hidden)
-	rule := make([]string, len(t.widths))
-	for j, f := range t.schema.Fields() {
-		names[j] = f.Name
-		if j < len(t.widths) {
-			rule[j] = strings.Repeat("─", t.widths[j])
-		}
+	for _, j := range t.shown {
+		rule = append(rule, strings.Repeat("─", t.widths[j]))
 	}
 	if t.opts.Header {
 		t.line(names)
@@ -103,54 +94,16 @@ func (t *tableWriter) head() {
 	t.sample = nil
 }
 
-// minCell is the width below which a column is not cut.
-const minCell = 12
-
-// minWidth is the width of the narrowest terminal to which a table is fitted.
-const minWidth = 20
-
-// fit shortens wide columns, then hides the last ones, until a line fits the terminal.
-func (t *tableWriter) fit() {
-	cells := t.opts.Width
-	if cells < minWidth {
-		return
-	}
-	total := func() int {
-		n := -1
-		for _, w := range t.widths {
-			n += w + 3
-		}
-		return n
-	}
-	for total() > cells {
-		widest := 0
-		for j, w := range t.widths {
-			if w > t.widths[widest] {
-				widest = j
-			}
-		}
-		switch {
-		case t.widths[widest] > minCell:
-			t.widths[widest] = max(minCell, t.widths[widest]-(total()-cells))
-		case len(t.widths) > 1:
-			t.widths = t.widths[:len(t.widths)-1]
-			t.hidden++
-		default:
-			return
-		}
-	}
-}
-
 func (t *tableWriter) line(row []string) error {
-	for j, w := range t.widths {
-		if j > 0 {
+	for n, j := range t.shown {
+		if n > 0 {
 			t.w.WriteString(" │")
 		}
-		text := Truncate(row[j], w)
-		pad := strings.Repeat(" ", max(0, w-Width(text)))
+		text := Truncate(row[j], t.widths[j])
+		pad := strings.Repeat(" ", max(0, t.widths[j]-Width(text)))
 		if datatype.IsNumeric(t.schema.Field(j).Type) {
 			text = pad + text
-		} else if j < len(t.widths)-1 {
+		} else if n < len(t.shown)-1 {
 			text += pad
 		}
 		t.w.WriteString(" " + text)
@@ -187,8 +140,8 @@ func (t *tableWriter) Close() error {
 		text = TruncationNote(t.n, t.opts.MaxRows)
 	}
 	_, err := t.w.WriteString(text)
-	if t.hidden > 0 {
-		_, err = fmt.Fprintf(t.w, "%d columns are hidden: \\x shows a line per value\n", t.hidden)
+	if hidden := len(t.widths) - len(t.shown); hidden > 0 {
+		_, err = fmt.Fprintf(t.w, "%d columns are hidden: \\x shows a line per value\n", hidden)
 	}
 	return err
 }
