@@ -119,7 +119,7 @@ def commands(t: Terminal, check: Callable[..., None], work: str) -> None:
         ("\\g ~/all.txt\r\\! wc -l < ~/all.txt\r", r"\n1003\n"),
         ("select 6 * 7 as answer \\gx\r", r"answer \| 42"),
         ("select v % 3 as k, count(*) as c from n group by v % 3 order by k;\r\\chart\r", r"0 █+ 334\n1 █+▊? ?.*333"),
-        ("\\chart line\r", r"334 ┤⠉|334 ┤"),
+        ("\\chart line\r", r"c by k\n400 ┤[\s\S]*└┬"),
         ("\\timing off\r\\timing on\r", r"timing is off[\s\S]*timing is on"),
         ("\\h insert\r", r"INSERT"),
         ("\\h substr\r", r"substr\(s"),

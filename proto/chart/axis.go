@@ -45,7 +45,7 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 		c.X.Step = g.usual
 	}
 	if c.Kind == "" {
-		if c.Kind = Line; len(g.values) == 1 {
+		if c.Kind = Line; len(g.values) == 1 || r.scale == Number && g.regular && len(c.X.Values) <= MaxCategories {
 			c.Kind = Bar
 		}
 	}

@@ -86,6 +86,7 @@ type Options struct {
 // Chart describes a chart: panels above each other that share the x axis. Its texts have no control characters.
 type Chart struct {
 	Title  string  `json:"title"`
+	By     string  `json:"by,omitempty"` // the end of a derived title, such as "by time and status"
 	Kind   Kind    `json:"kind"`
 	X      Axis    `json:"x"`
 	Keys   []int   `json:"keys,omitempty"` // the columns whose values make the series
@@ -177,7 +178,7 @@ func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
 	if len(rows) == 0 {
 		return nil, fmt.Errorf("%w: the result has no rows", ErrNothingToDraw)
 	}
-	c := &Chart{Kind: o.Kind, Keys: r.keys, Title: clean(o.Title, 120)}
+	c := &Chart{Kind: o.Kind, Keys: r.keys, By: r.by(), Title: clean(o.Title, 120)}
 	if c.Title == "" {
 		c.Title = r.title()
 	}

@@ -5,6 +5,16 @@ import "math"
 // Horizontal reports whether the chart has a row of bars for each category.
 func (c *Chart) Horizontal() bool { return c.Kind == Bar && c.X.Scale == Category }
 
+// Even reports whether the values of the axis are a step apart, so that a row or a cell for each of them is a true axis.
+func (a *Axis) Even() bool {
+	for i := 1; i < len(a.Values); i++ {
+		if math.Abs(a.Values[i]-a.Values[i-1]-a.Step) > a.Step/10 {
+			return false
+		}
+	}
+	return true
+}
+
 // Heading returns what stands above a panel: a title, or "" if the legend or the title of the chart says the same, and whether it has a legend.
 func (c *Chart) Heading(p *Panel) (title string, legend bool) {
 	if len(c.Keys) > 0 && c.Panels[0].Title != c.Panels[len(c.Panels)-1].Title {

@@ -115,9 +115,9 @@ func (p *Panel) setTicks(small bool) {
 			high = 0.01
 		}
 	}
-	intervals := 5.0
+	intervals := 6.0
 	if small {
-		intervals = 4
+		intervals = 5
 	}
 	step := roundUp((high - low) / intervals)
 	if whole {

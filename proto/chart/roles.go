@@ -268,8 +268,12 @@ func (r *result) title() string {
 	if len(values) > MaxPanels {
 		values = append(values[:MaxPanels-1], fmt.Sprintf("%d more", len(values)-MaxPanels+1))
 	}
+	return clean(strings.TrimSpace(list(values)+" "+r.by()), 120)
+}
+
+func (r *result) by() string {
 	if r.x == nil {
-		return list(values)
+		return ""
 	}
-	return clean(list(values)+" by "+list(append([]string{r.xName()}, r.labels(r.keys)...)), 120)
+	return "by " + list(append([]string{r.xName()}, r.labels(r.keys)...))
 }

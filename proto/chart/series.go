@@ -111,9 +111,9 @@ func (r *result) largest(groups []group) []group {
 	}
 	others := "the others are left out"
 	if slices.ContainsFunc(r.values, func(i int) bool { return r.columns[i].measure >= amount }) {
-		others = `"other" is the sum of the other ` + separated(float64(len(groups)-kept))
+		others = `"other" is the sum of the rest`
 	}
-	r.note("The %d of %s values of %s with the highest peaks are shown; %s.", kept, separated(float64(len(groups))), list(r.labels(r.keys)), others)
+	r.note("Of %s series, the %d with the highest peaks are shown; %s.", separated(float64(len(groups))), kept, others)
 	return append(groups[:kept], rest)
 }
 

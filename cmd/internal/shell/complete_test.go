@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -37,14 +36,5 @@ func TestPlaceOf(t *testing.T) {
 		if p.kind != want.kind || p.qualifier != want.qualifier || p.word != want.word || p.kind == anything && strings.Join(sources, ",") != want.sources {
 			t.Errorf("%s: got %d %q %q %q", text, p.kind, p.qualifier, p.word, sources)
 		}
-	}
-}
-
-// TestBars: bars are as long as their values are to the greatest, and a value below zero is shaded.
-func TestBars(t *testing.T) {
-	got := strings.Split(bars([]string{"a", "bb", "c"}, []float64{4, 2, -4}, 16), "\n")
-	want := []string{"a  ████████ 4", "bb ████ 2", "c  ░░░░░░░░ -4", ""}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -49,7 +49,7 @@ func commands() []command {
 		{name: `\gx`, help: "the same, with a line per value", run: (*Shell).againVertical},
 		{name: `\e`, help: "edit the last statement, or a FILE, with $EDITOR, and run it", run: (*Shell).edit, takes: aFile},
 		{name: `\watch`, help: "run the last statement every N seconds, or: \\watch N select …", run: (*Shell).watch},
-		{name: `\chart`, help: "draw the last result: \\chart [bar | line] [column]", run: (*Shell).chart, takes: aChoice, choices: []string{"bar", "line"}},
+		{name: `\chart`, help: "draw the last result: \\chart [bar | line] [column, …] [by column[, column]]", run: (*Shell).chart, takes: aChoice, choices: []string{"bar", "line"}},
 		{name: `\x`, help: "a line per value: on, off", run: (*Shell).vertical, takes: aChoice, choices: toggle},
 		{name: `\rows`, help: "how many rows of a long result are shown: N, all", run: (*Shell).setRows, takes: aChoice, choices: []string{"all"}},
 		{name: `\timing`, help: "show how long a statement took: on, off", run: (*Shell).setTiming, takes: aChoice, choices: toggle},
@@ -396,9 +396,10 @@ func (s *Shell) describe(ctx context.Context, table string) error {
 		}
 		names = names[:end]
 	}
+	const maxTypeWidth = 30
 	widestName, widestType := 0, 0
 	for i := range names {
-		widestName, widestType = max(widestName, render.Width(names[i])), max(widestType, min(labelWidth, render.Width(types[i])))
+		widestName, widestType = max(widestName, render.Width(names[i])), max(widestType, min(maxTypeWidth, render.Width(types[i])))
 	}
 	for i, name := range names {
 		line := "  " + name + strings.Repeat(" ", widestName-render.Width(name)+2) + types[i]

@@ -163,6 +163,9 @@ func (s *Shell) answer(ctx context.Context, sql string) (err error) {
 		}
 	}()
 	err = s.print(ctx, rows, bar)
+	if s.kept.schema != nil && s.kept.query == "" { // the rows of this statement
+		s.kept.query = sql
+	}
 	bar.stop()
 	if err != nil {
 		return err
