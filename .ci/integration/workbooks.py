@@ -147,10 +147,11 @@ def office_csv(file: Path, folder: Path, sheet: str) -> Path:
     return folder / f"{file.stem}-{sheet}.csv"
 
 
-def coloured(picture: Path) -> int:
-    """Counts the pixels of a PPM file in the colour of a chart's first line."""
-    data = picture.read_bytes().split(b"\n", 3)[3]
-    return sum(data[at : at + 3] == b"\x00\x72\xb2" for at in range(0, len(data), 3))
+def coloured(file: Path, folder: Path, colour: str) -> int:
+    """Counts the pixels of a colour on the first page of a workbook, as LibreOffice prints it."""
+    subprocess.run(["pdftoppm", "-r", "100", "-singlefile", office("pdf", file, folder), folder / file.stem], check=True)
+    data = (folder / f"{file.stem}.ppm").read_bytes().split(b"\n", 3)[3]
+    return sum(data[at : at + 3] == bytes.fromhex(colour) for at in range(0, len(data), 3))
 
 
 def check_own(name: str, file: Path, folder: Path) -> None:
@@ -162,9 +163,28 @@ def check_own(name: str, file: Path, folder: Path) -> None:
     check_rows(name, rows[1:])
     check([data.cell(RUNS, c).number_format for c in (1, 2, 3)] == ["yyyy-mm-dd", "#,##0", "#,##0.00"], f"{name}: formats by type")
     check(data.column_dimensions["A"].width >= len("2011-12-01"), f"{name}: the date fits its column")
-    page = office("pdf", file, folder)
-    subprocess.run(["pdftoppm", "-r", "100", "-singlefile", page, folder / name], check=True)
-    check(coloured(folder / f"{name}.ppm") > 100, f"{name}: the chart's line is drawn")
+    check(coloured(file, folder, "0072b2") > 100, f"{name}: the chart's line is drawn")
+
+
+def check_saved_chart(winnow: str, home: Path, folder: Path) -> None:
+    """A chart of one row that LibreOffice has saved gets later times, their zeros and a new series."""
+
+    def sql(text: str) -> None:
+        subprocess.run([winnow, "sql", "-q", "--warehouse", home, "-e", text], check=True, timeout=60)
+
+    file = folder / "saved.xlsx"
+    sql(f"create external table saved (time timestamp, status int, hits int) stored by 'xlsx' location '{file}' tblproperties ('chart'='line')")
+    for rows in ("('2024-05-01 10:00:00', 200, 90)", "('2024-05-01 11:00:00', 200, 80), ('2024-05-02 10:00:00', 200, 70)"):
+        sql(f"insert into saved values {rows}")
+        office("xlsx", file, folder / "lo").replace(file)
+    sql("insert into saved values ('2024-05-04 10:00:00', 200, 20), ('2024-05-04 10:00:00', 500, 60)")
+    book = openpyxl.load_workbook(file)
+    check([s.sheet_state for s in book] == ["visible", "hidden"], f"saved: one hidden worksheet: {book.sheetnames}")
+    with zipfile.ZipFile(file) as parts:
+        text = parts.read("xl/charts/chart1.xml").decode()
+    check(all(f"${c}$4:${c}$76<" in text for c in "ABC"), "saved: both series have all 73 hours")
+    check('<c:max val="45416.41' in text and "to 2024-05-04 10:00" in text, "saved: the axis and its caption reach to the last time")
+    check(coloured(file, folder, "d55e00") > 100, "saved: the new series is drawn")
 
 
 def main(winnow: str, folder: Path) -> None:
@@ -184,6 +204,7 @@ def main(winnow: str, folder: Path) -> None:
         insert(winnow, home, name)
         look(name, file, folder)
         print(f"{name}: {RUNS} runs")
+    check_saved_chart(winnow, home, folder)
 
 
 if __name__ == "__main__":

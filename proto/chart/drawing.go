@@ -75,3 +75,21 @@ func (p *Panel) BarRange(measure func(string) float64) (low, high, labels float6
 	}
 	return low, high, labels
 }
+
+// HasLonePoint reports whether a value has gaps on both sides, so that a line alone would not show it.
+func (n Numbers) HasLonePoint() bool {
+	for i, v := range n {
+		if !math.IsNaN(v) && (i == 0 || math.IsNaN(n[i-1])) && (i == len(n)-1 || math.IsNaN(n[i+1])) {
+			return true
+		}
+	}
+	return false
+}
+
+// Colour returns the colour of the i-th of MaxSeries parts of a whole. The last is grey, because it may stand for all others.
+func Colour(i int) string {
+	if i == MaxSeries-1 {
+		return grey
+	}
+	return palette[i]
+}

@@ -205,6 +205,9 @@ type section struct {
 	from, to  int64    // the offsets of the new rows in the spill file
 	drawing   string   // the relationship ID of the drawing that is added to the worksheet
 	widths    []int    // for a new worksheet, the length of the longest value in each column
+
+	recent    *recentRows // nil if no chart is derived from the rows
+	chartData *sheetRef   // the hidden worksheet that its charts read; nil if there is none yet
 }
 
 // plan determines the position of new rows in a book.
@@ -231,6 +234,9 @@ func (b *book) plan(t *target, limit int) (*section, error) {
 // planSheet scans a worksheet for its header and its end.
 func (b *book) planSheet(t *target, ref *sheetRef) (*section, error) {
 	p := &section{ref: ref, fresh: b.isNew}
+	if err := b.watchRows(t, p); err != nil {
+		return nil, err
+	}
 	if p.fresh {
 		b.newHeader(p, t)
 		return p, nil
@@ -301,6 +307,7 @@ func (p *section) findEnd(s *scanner, h *head) error {
 		note(l)
 		if filled(l.cells, h.Texts, h.computed) {
 			last, before = l, last
+			p.recent.addOld(l.cells, h.Positions)
 			rows++
 		}
 	}
@@ -315,6 +322,7 @@ func (p *section) findEnd(s *scanner, h *head) error {
 		l := line{s.row, s.rowAt, s.attrs, s.cells}
 		note(l)
 		if filled(l.cells, h.Texts, h.computed) {
+			p.recent.addOld(l.cells, h.Positions)
 			last, before, s.cells = l, last, before.cells // the scanner reuses the oldest row's cells
 			rows++
 		}

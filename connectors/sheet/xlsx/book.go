@@ -30,6 +30,7 @@ type book struct {
 	zip      *zip.Reader
 	workbook string // the name of its part
 	sheets   []sheetRef
+	ours     []sheetRef // the worksheets with the values of charts, which are no tables and not in sheets
 	date1904 bool
 	isNew    bool // the workbook was created for this append
 
@@ -152,7 +153,12 @@ func (b *book) readWorkbook() error {
 			for _, r := range rels.Relationship {
 				// The others are chart sheets and the like.
 				if r.ID == a.Value && strings.HasSuffix(r.Type, "/worksheet") {
-					b.sheets = append(b.sheets, sheetRef{name: s.Name, part: resolve(b.workbook, r.Target), hidden: s.State != "" && s.State != "visible"})
+					ref := sheetRef{name: s.Name, part: resolve(b.workbook, r.Target), hidden: s.State != "" && s.State != "visible"}
+					if chartDataNames().MatchString(s.Name) {
+						b.ours = append(b.ours, ref)
+					} else {
+						b.sheets = append(b.sheets, ref)
+					}
 				}
 			}
 		}

@@ -1,10 +1,20 @@
 package xlsx
 
 import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/xuri/excelize/v2"
+
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/connectors/sheet"
+	"github.com/winnowdb/winnow/proto/chart"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -20,7 +30,7 @@ func TestChart(t *testing.T) {
 			appendRows(t, h, props, row)
 		}
 		got := partText(t, file, "xl/charts/chart1.xml")
-		if !strings.Contains(got, "$A$2:$A$4") || !strings.Contains(got, "$B$2:$B$4") || !strings.Contains(got, "$B$1<") {
+		if !strings.Contains(got, "$A$4:$A$6") || !strings.Contains(got, "$B$4:$B$6") || !strings.Contains(got, ">hits by day<") {
 			t.Errorf("%s: %s", kind, got)
 		}
 		if got := partText(t, file, firstSheet); strings.Count(got, "<drawing ") != 1 {
@@ -33,5 +43,124 @@ func TestChart(t *testing.T) {
 		if _, err := h.Append(t.Context(), props, connectors.Run{}, nil); diag.KindOf(err) != diag.Config {
 			t.Errorf("%v: %v", props, err)
 		}
+	}
+}
+
+// drawn returns the series of each chart of a file, with the values that another reader finds in their cells.
+func drawn(t *testing.T, file string) string {
+	t.Helper()
+	f, err := excelize.OpenFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	var charts []string
+	for n := 1; partText(t, file, fmt.Sprintf("xl/charts/chart%d.xml", n)) != ""; n++ {
+		var series []string
+		text := partText(t, file, fmt.Sprintf("xl/charts/chart%d.xml", n))
+		for _, m := range regexp.MustCompile(`<c:f>'([^']*)'!\$([B-Z])\$4:\$.\$(\d+)<`).FindAllStringSubmatch(text, -1) {
+			var cells []string
+			for row := nameRow; fmt.Sprint(row-1) != m[3]; row++ {
+				v, err := f.GetCellValue(m[1], fmt.Sprint(m[2], row))
+				if err != nil {
+					t.Fatal(err)
+				}
+				cells = append(cells, v)
+			}
+			series = append(series, cells[0]+"="+strings.Join(cells[1:], ","))
+		}
+		charts = append(charts, strings.Join(series, " "))
+	}
+	return strings.Join(charts, " | ")
+}
+
+// resave replaces texts in all parts of a file, as a person does with another program.
+func resave(t *testing.T, file string, pairs ...string) {
+	t.Helper()
+	in, err := zip.OpenReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	var out bytes.Buffer
+	zw := zip.NewWriter(&out)
+	for _, f := range in.File {
+		if err := writePart(zw, f.Name, strings.NewReader(strings.NewReplacer(pairs...).Replace(partText(t, file, f.Name)))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := zw.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, out.Bytes(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestChartsFollowTheRows appends one row, changes the file, and appends more.
+func TestChartsFollowTheRows(t *testing.T) {
+	const together, apart = "200=900,0,800 500=0,0,7", "200=900,0,800 | 500=0,0,7"
+	for name, c := range map[string]struct {
+		changes    []string
+		unset      bool
+		want, kept string
+	}{
+		"untouched":            {want: apart},
+		"without the property": {unset: true, want: apart},
+		"a new title":          {changes: []string{"hits by time and status", "Mine"}, want: together, kept: ">Mine<"},
+		"moved":                {changes: []string{"<xdr:row>1<", "<xdr:row>2<"}, want: together, kept: `<c:min val="45413.41666`},
+		"an axis set by hand":  {changes: []string{`<c:max val="45413.5"/>`, `<c:max val="45420"/>`}, want: together, kept: `<c:max val="45420"/>`},
+		"a renamed worksheet":  {changes: []string{`name="Sheet1"`, `name="Traffic"`}, want: apart},
+	} {
+		h, _ := newHandler()
+		file := t.TempDir() + "/x.xlsx"
+		props := table(file, "time timestamp", "status int", "hits int")
+		props[property.Chart.Key] = "line"
+		appendRows(t, h, props, "2024-05-01 10:00:00|200|900")
+		resave(t, file, c.changes...)
+		if c.unset {
+			delete(props, property.Chart.Key)
+		}
+		appendRows(t, h, props, "2024-05-01 12:00:00|200|800")
+		appendRows(t, h, props, "2024-05-01 12:00:00|500|7")
+		if got := drawn(t, file); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+		if got := partText(t, file, "xl/charts/chart1.xml"); !strings.Contains(got, c.kept) || !strings.Contains(got, "10:00 to 2024-05-01 12:00") {
+			t.Errorf("%s: %s", name, got)
+		}
+		if rows, err := read(t, h, props); len(rows) != 3 || err != nil {
+			t.Errorf("%s: SELECT returns %q, %v", name, rows, err)
+		}
+	}
+}
+
+func TestAPanelThatIsNoLongerNeededIsRemoved(t *testing.T) {
+	h, _ := newHandler()
+	file := t.TempDir() + "/x.xlsx"
+	props := table(file, "day date", "hits int", "errors int")
+	props[property.Chart.Key] = "column"
+	for _, step := range [][2]string{{"2024-05-01|NULL|NULL", ""}, {"2024-05-02|900|1", "hits=,900 | errors=,1"}, {"2024-05-03|900|500", "hits=,900,900 errors=,1,500"}} {
+		if appendRows(t, h, props, step[0]); drawn(t, file) != step[1] {
+			t.Errorf("after %s: %s, want %s", step[0], drawn(t, file), step[1])
+		}
+	}
+	if lists := partText(t, file, "[Content_Types].xml") + partText(t, file, "xl/drawings/_rels/drawing1.xml.rels"); strings.Contains(lists, "chart2") {
+		t.Error(lists)
+	}
+}
+
+func TestOnlyRecentRowsAreDrawn(t *testing.T) {
+	const columns = recentCells / 4
+	var r recentRows
+	for _, key := range []string{"a", "b", "b", "b", "c", "d"} {
+		r.add(columns, func(int) sheet.Cell { return sheet.Cell{Kind: sheet.Text, Text: key} })
+	}
+	var keys []string
+	for _, row := range r.rows(make([]chart.Column, columns)) {
+		keys = append(keys, row[0].Text)
+	}
+	if !slices.Equal(keys, []string{"c", "d"}) {
+		t.Errorf("%q, want the last rows without the incomplete b", keys)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"path"
 	"strconv"
@@ -116,7 +117,7 @@ func escapeXML(s string) string {
 	return b.String()
 }
 
-// addSheet plans a new worksheet of the book: its part, and a line in each of the three parts that list it.
+// addSheet plans a new worksheet of the book.
 func (b *book) addSheet(t *target, name string) (*section, error) {
 	part := ""
 	for i := len(b.sheets) + 1; part == "" || b.part(part) != nil; i++ {
@@ -124,11 +125,20 @@ func (b *book) addSheet(t *target, name string) (*section, error) {
 	}
 	p := &section{ref: &sheetRef{name: name, part: part}, fresh: true}
 	b.newHeader(p, t)
-	if err := b.relate(b.workbook, part, worksheetRel, worksheetType); err != nil {
-		return nil, err
-	}
 	b.sheets = append(b.sheets, *p.ref)
-	return p, b.edit(b.workbook, func(data []byte) ([]byte, error) {
+	return p, errors.Join(b.watchRows(t, p), b.listSheet(p.ref))
+}
+
+// listSheet adds a worksheet to the three parts that list it.
+func (b *book) listSheet(ref *sheetRef) error {
+	if err := b.relate(b.workbook, ref.part, worksheetRel, worksheetType); err != nil {
+		return err
+	}
+	state := ""
+	if ref.hidden {
+		state = ` state="hidden"`
+	}
+	return b.edit(b.workbook, func(data []byte) ([]byte, error) {
 		last := 0
 		err := walk(data, func(e *element) {
 			if id, err := strconv.Atoi(e.attr("sheetId")); err == nil && e.is("sheet") {
@@ -138,7 +148,7 @@ func (b *book) addSheet(t *target, name string) (*section, error) {
 		if err != nil {
 			return nil, err
 		}
-		return addItem(data, "sheets", fmt.Sprintf(`sheet name="%s" sheetId="%d" xmlns:w="%s" w:id="%s"`, escapeXML(name), last+1, relNamespace, relID(part)))
+		return addItem(data, "sheets", fmt.Sprintf(`sheet name="%s" sheetId="%d"%s xmlns:w="%s" w:id="%s"`, escapeXML(ref.name), last+1, state, relNamespace, relID(ref.part)))
 	})
 }
 

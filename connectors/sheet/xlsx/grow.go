@@ -16,11 +16,8 @@ import (
 // settle updates the rest of the book after rows were added. Tables, filters and charts that ended at the last row include the new ones, and
 // formulas are computed again when the book is opened.
 func (b *book) settle(t *target, sections []*section) error {
-	if data, changed := b.styles.render(); changed {
-		b.changed[b.stylesPart] = data
-	}
 	for _, p := range sections {
-		if err := b.addChart(t, p); err != nil {
+		if err := b.updateCharts(t, p); err != nil {
 			return err
 		}
 		if p.fresh {
@@ -35,6 +32,9 @@ func (b *book) settle(t *target, sections []*section) error {
 		if err := b.growCharts(p); err != nil {
 			return err
 		}
+	}
+	if data, changed := b.styles.render(); changed {
+		b.changed[b.stylesPart] = data
 	}
 	if b.isNew {
 		return nil
@@ -145,15 +145,12 @@ type sheetTable struct {
 
 // tables returns the tables of a worksheet as the file has them.
 func (b *book) tables(ref *sheetRef) (out []sheetTable, err error) {
-	var rels relationships
-	if err := b.unmarshal(relsOf(ref.part), &rels); err != nil {
+	parts, err := b.targets(ref.part, "/table")
+	if err != nil {
 		return nil, err
 	}
-	for _, r := range rels.Relationship {
-		if !strings.HasSuffix(r.Type, "/table") {
-			continue
-		}
-		t := sheetTable{part: resolve(ref.part, r.Target)}
+	for _, part := range parts {
+		t := sheetTable{part: part}
 		if err := b.unmarshal(t.part, &t); err != nil {
 			return nil, err
 		}
@@ -239,10 +236,14 @@ func (b *book) growNames(p *section) error {
 	})
 }
 
+func isChart(part string) bool {
+	return strings.Contains(part, "charts/chart") && strings.HasSuffix(part, ".xml")
+}
+
 // growCharts grows the series of charts, on any sheet, that showed the data to its last row.
 func (b *book) growCharts(p *section) error {
 	for _, f := range b.zip.File {
-		if !strings.Contains(f.Name, "charts/chart") || !strings.HasSuffix(f.Name, ".xml") {
+		if !isChart(f.Name) {
 			continue
 		}
 		err := b.edit(f.Name, func(data []byte) ([]byte, error) {

@@ -99,6 +99,7 @@ func (w *rowWriter) writeAll(ctx context.Context, rows array.RecordReader) (int6
 			if err := w.write(cells); err != nil {
 				return 0, err
 			}
+			w.recent.add(len(w.positions), func(c int) sheet.Cell { return cells[w.positions[c]] })
 			n++
 		}
 	}
