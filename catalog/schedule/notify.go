@@ -112,7 +112,8 @@ func (q *Query) Ineffective() (found []Ineffective) {
 		switch remove := ", or remove " + p.Key; {
 		case !q.Sets(p.Declaration):
 		case best == 0 && p.Declaration == property.Formats.Declaration:
-			found = append(found, NoEffect(p.Declaration, "nobody is notified", "add 'notify'='ann@example.org'; for the cells of a spreadsheet, set formats in its TBLPROPERTIES"))
+			found = append(found, NoEffect(p.Declaration, "nobody is notified",
+				"add 'notify'='ann@example.org'; for the cells of a spreadsheet, set formats in its TBLPROPERTIES"))
 		case best == 0:
 			found = append(found, NoEffect(p.Declaration, "nobody is notified", "add 'notify'='ann@example.org'"+remove))
 		case best < p.needs && p.needs == Mail:

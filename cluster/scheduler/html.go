@@ -20,8 +20,9 @@ const (
 	textStyle    = "margin:0 0 16px;line-height:1.45"
 	captionStyle = "margin:16px 0 6px;font-weight:600"
 	noteStyle    = "margin:8px 0 0;font-size:12px;color:#59636e"
-	reasonStyle  = "margin:0 0 16px;padding:10px 12px;background:#fff1f0;border-left:3px solid #cf222e;font-family:Consolas,Menlo,monospace;font-size:13px;white-space:pre-wrap"
-	footerStyle  = "margin:24px 0 0;padding-top:8px;border-top:1px solid #d1d9e0;font-size:12px;color:#59636e"
+	reasonStyle  = "margin:0 0 16px;padding:10px 12px;background:#fff1f0;border-left:3px solid #cf222e;" +
+		"font-family:Consolas,Menlo,monospace;font-size:13px;white-space:pre-wrap"
+	footerStyle = "margin:24px 0 0;padding-top:8px;border-top:1px solid #d1d9e0;font-size:12px;color:#59636e"
 )
 
 // chartFile returns the name and the content ID of the chart of table i.

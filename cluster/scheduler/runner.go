@@ -243,7 +243,8 @@ func retryable(err error) bool {
 	return false
 }
 
-// statement runs the statement of a report, and adds its rows to it. If the statement writes, its rows and the end of the run are committed together, and committed is true.
+// statement runs the statement of a report, and adds its rows to it. If the statement writes, its rows and the end of the run are
+// committed together, and committed is true.
 func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, err error) {
 	q, e := shown.q, shown.e
 	text, err := parse.Expand(q.Statement, e.Variables())

@@ -103,7 +103,8 @@ func checkFormats(t *catalog.Table, value string) *diag.Error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(property.Formats.Get(map[string]string{property.Formats.Key: value}))) {
 		if !slices.Contains(numeric, name) {
-			return diag.Errorf(diag.Config, "property \"formats\" names %q, which is not a numeric column of the table", name).WithHint("%s", diag.DidYouMean(name, numeric))
+			return diag.Errorf(diag.Config, "property \"formats\" names %q, which is not a numeric column of the table", name).
+				WithHint("%s", diag.DidYouMean(name, numeric))
 		}
 	}
 	return nil

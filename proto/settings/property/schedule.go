@@ -13,8 +13,9 @@ var Schedules = settings.ListOf(After, Attach, CatchUp, MailChart, ChartColumns,
 
 // The properties of scheduled queries.
 var (
-	After        = settings.Names("after", "", "load", nil, "scheduled queries, separated by commas, that must succeed before this one runs")
-	Attach       = settings.Enum("attach", "", []string{"xlsx", "csv", "html"}, "the mail has a file: the target of the INSERT if it is of this kind, or else one with the rows")
+	After  = settings.Names("after", "", "load", nil, "scheduled queries, separated by commas, that must succeed before this one runs")
+	Attach = settings.Enum("attach", "", []string{"xlsx", "csv", "html"},
+		"the mail has a file: the target of the INSERT if it is of this kind, or else one with the rows")
 	CatchUp      = settings.Enum("catch.up", "", []string{"all", "last", "none"}, "which missed runs are made late")
 	MailChart    = settings.Enum("chart", "", []string{"line", "bar", "auto"}, "the mail has a chart")
 	ChartColumns = settings.Names("chart.columns", "", "n", nil, "the columns of the chart, separated by commas; default: chosen by their types and names")
