@@ -156,7 +156,8 @@ func (o *office) wantWorkbook(l letter, name, want string) {
 	}
 }
 
-const traffic = `create external table traffic (day date, hits bigint, rate double) stored by 'xlsx' location '$DIR/traffic.xlsx' tblproperties ('formats'='rate: percent');
+const traffic = `create external table traffic (day date, hits bigint, rate double) stored by 'xlsx' location '$DIR/traffic.xlsx'
+	tblproperties ('formats'='rate: percent', 'chart'='line');
 	insert into traffic values (date '2026-12-01', 1100, 0.01);`
 
 func TestReportFillsWorkbookAndMailsIt(t *testing.T) {

@@ -28,5 +28,8 @@ func (h *Handler) Document(ctx context.Context, props map[string]string) (connec
 	}
 	defer b.close()
 	doc.OtherSheets = len(b.sheets) > 1 && slices.ContainsFunc(b.sheets, func(s sheetRef) bool { return !t.period.Has(t.sheet, s.name) })
+	for _, hidden := range b.ours { // the values of a chart can outlive the worksheet that they came from
+		doc.OtherSheets = doc.OtherSheets || !slices.ContainsFunc(b.sheets, func(s sheetRef) bool { return chartDataName(s.name) == hidden.name })
+	}
 	return doc, nil
 }
