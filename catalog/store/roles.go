@@ -58,6 +58,14 @@ func (c *change) writePrincipals(old, now *catalog.Snapshot) error {
 	if err := writeNamed(c.tx, usersBucket, old.Replaced, now.Replaced); err != nil {
 		return err
 	}
+	for name, user := range now.Replaced {
+		if old.Replaced[name] == user {
+			continue
+		}
+		if err := c.forgetSaved(user); err != nil {
+			return err
+		}
+	}
 	return writeNamed(c.tx, quotasBucket, old.Quotas, now.Quotas)
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/catalog/schedule"
+	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/backup"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/instance"
@@ -273,6 +274,17 @@ func TestRestoredSharesExternalData(t *testing.T) {
 	}
 	if trash, err := r.engine.Coord.Trash().List(t.Context()); len(trash) > 0 || err != nil {
 		t.Errorf("vacuum would delete %v: %v", trash, err)
+	}
+}
+
+func TestBackupHasSavedQueries(t *testing.T) {
+	o := newOriginal(t)
+	if err := o.Catalog.SaveQuery(t.Context(), "ann", store.SavedQuery{Name: "one", SQL: "select 1"}, false); err != nil {
+		t.Fatal(err)
+	}
+	_, r := restored(t, o.backUp())
+	if list, err := r.engine.Catalog.SavedQueries("ann"); err != nil || len(list) != 1 || list[0].SQL != "select 1" {
+		t.Errorf("%+v, %v", list, err)
 	}
 }
 
