@@ -36,6 +36,8 @@ check sheets_mock "$bin" 'fault sheets_mock' '700 appends to a Google Sheet'
 check adbc "$bin clients:base" 'use_clients; fault adbc' 'bulk writes, parameters and a paused client over ADBC'
 check killed_writes "$bin program:strace" 'fault killed_writes' 'a killed write leaves its table as before or as after'
 check web_ui "$browser" 'integration web_ui' 'the web UI in Chromium'
+check web_ui_logs "$browser" 'integration web_ui_logs' 'an outage is investigated in the web UI without typed SQL'
+check web_ui_charts "$browser" 'integration web_ui_charts' "the web UI's charts and saved queries"
 check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge values, restarts and a proxy'
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'

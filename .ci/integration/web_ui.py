@@ -77,9 +77,9 @@ def story(b: Browser, url: str, pictures: Path | None) -> None:
     b.wait("document.querySelector('.price').textContent.includes('20 of 20 partitions')")
     b.key("Enter", CONTROL)
     b.wait("document.querySelector('.foot')?.textContent.includes('20 rows in')")
-    b.wait("!!document.querySelector('.side svg path.data')")
+    b.wait("!!document.querySelector('.side .of-line canvas')")
     b.choose("Kind", "bars")
-    b.wait("document.querySelectorAll('.side svg rect.fill').length === 20")
+    b.wait("!!document.querySelector('.side .of-bar canvas')")
     picture("chart")
     print("repaired a name, ran, drew a chart")
 
@@ -103,7 +103,7 @@ def story(b: Browser, url: str, pictures: Path | None) -> None:
     b.open("about:blank")
     b.open(link)
     b.wait("document.querySelector('.cm-content')?.textContent.includes('status = 500')")
-    b.wait("document.querySelectorAll('.side svg rect.fill').length === 20")
+    b.wait("!!document.querySelector('.side .of-bar canvas')")
     tabs = b.run("document.querySelectorAll('[role=tab]').length")
     b.call("Page.reload")
     b.wait(f"document.querySelectorAll('[role=tab]').length === {tabs}")
@@ -241,7 +241,7 @@ def looks(b: Browser, pictures: Path) -> None:
     for name, width, dark in (("wide", 1400, False), ("narrow", 390, False), ("dark", 1400, True)):
         b.size(width, 860)
         b.dark(dark)
-        for view in ("ask", "running", "history", "tables", "reports", "cluster"):
+        for view in ("ask", "logs", "running", "history", "tables", "reports", "cluster"):
             b.run(f"location.hash = '#/{view}'")
             time.sleep(1)
             b.picture(pictures / f"{view}-{name}.png")

@@ -85,7 +85,7 @@ def asked(b: Browser, folder: Path) -> None:
     b.wait("document.querySelector('.grid .line .cell.num')?.textContent === '6945'")
     b.key("ArrowLeft")
     b.key("Enter")
-    b.wait(f"document.querySelector('.side .value').textContent === '{TODAY:%d} 21'")
+    b.wait(f"document.querySelector('.side .on .value')?.textContent === '{TODAY:%d} 21'")
     b.key("c", CONTROL)
     b.wait("document.querySelector('.foot [role=status]').textContent === 'copied'")
     assert b.run("navigator.clipboard.readText()") == f"{TODAY:%d} 21"
@@ -94,7 +94,7 @@ def asked(b: Browser, folder: Path) -> None:
     b.wait("document.querySelector('.foot').textContent.includes('9 found')")
     print("keys run, sort, show, copy and find")
 
-    b.wait("!!document.querySelector('.side svg rect.fill')")
+    b.wait("!!document.querySelector('.side .of-bar canvas')")
     for kind, begin in (("SVG", b"<svg"), ("PNG", b"\x89PNG")):
         b.choose("Save the chart", kind)
         file = folder / f"bytes_by_at.{kind.lower()}"

@@ -44,6 +44,13 @@ func (n *Conn) SetNextID(id string) { n.origin.ID = id }
 // statements.
 func (n *Conn) SetQuiet() { n.origin.Quiet = true }
 
+// Quietly calls f, whose statements are hidden as after SetQuiet. Quotas do not apply to them either, so they should read no more than a sample.
+func (n *Conn) Quietly(f func() error) error {
+	defer func(before bool) { n.origin.Quiet = before }(n.origin.Quiet)
+	n.origin.Quiet = true
+	return f()
+}
+
 // HasChanged reports whether a statement of the connection has changed tables, files, spreadsheets, privileges or schedules. It may have failed
 // afterwards.
 func (n *Conn) HasChanged() bool { return n.changed }

@@ -24,7 +24,10 @@ func (n *Node) startHTTP(l net.Listener) error {
 	mux := http.NewServeMux()
 	if n.cfg.Role != member.RoleWorker {
 		var err error
-		n.webUI, err = web.New(web.Config{Coordinator: n.engine.Coord, Machine: n.engine.Machine, User: instance.UserName(), Authenticated: n.users != nil, Hosts: n.cfg.HTTPNames})
+		n.webUI, err = web.New(web.Config{
+			Coordinator: n.engine.Coord, Machine: n.engine.Machine, Saved: n.engine.Catalog,
+			User: instance.UserName(), Authenticated: n.users != nil, Hosts: n.cfg.HTTPNames,
+		})
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ QUIET = [
     "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--disable-extensions",
 ]
 KEYS = {"Enter": 13, "Tab": 9, "Escape": 27, "Home": 36, "End": 35, "PageDown": 34, "ArrowDown": 40, "ArrowRight": 39, "ArrowLeft": 37, "ArrowUp": 38, "Backspace": 8, ".": 190}
-CONTROL = 2  # modifier of a key event
+CONTROL, SHIFT = 2, 8  # modifiers of a key event
 # A function of the page: it returns the middle of the element that find returns, and until the next click lets the mouse reach nothing else.
 AIM = """find => {
     const element = find();
@@ -171,6 +171,24 @@ class Browser:
                 return
             time.sleep(0.1)
         raise AssertionError(f"no click reaches {selector} {text}")
+
+    def point(self, selector: str, x: float, y: float = 0.5) -> tuple[float, float]:
+        """Moves the mouse to a place in an element, given as parts of its width and height."""
+        left, top, width, height = self.wait(f"(r => r && [r.x, r.y, r.width, r.height])(document.querySelector({json.dumps(selector)})?.getBoundingClientRect())")
+        at = (left + x * width, top + y * height)
+        self.call("Input.dispatchMouseEvent", type="mouseMoved", x=at[0], y=at[1])
+        return at
+
+    def drag(self, selector: str, start: float, end: float) -> None:
+        """Drags the mouse across an element, between two parts of its width."""
+        x, y = self.point(selector, start)
+        self.call("Input.dispatchMouseEvent", type="mousePressed", x=x, y=y, button="left", clickCount=1)
+        x, y = self.point(selector, end)
+        self.call("Input.dispatchMouseEvent", type="mouseReleased", x=x, y=y, button="left", clickCount=1)
+
+    def texts(self, selector: str) -> list[str]:
+        """Waits until the selector finds elements, and gives their texts."""
+        return list(self.wait(f"(l => l.length && l)([...document.querySelectorAll({json.dumps(selector)})].map(e => e.textContent))"))
 
     def key(self, name: str, modifiers: int = 0) -> None:
         code = KEYS.get(name) or ord(name.upper())

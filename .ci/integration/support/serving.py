@@ -50,6 +50,21 @@ def daemon(command: list[str], port: int) -> Iterator[None]:
             process.kill()
 
 
+@contextmanager
+def web_ui(winnow: str, *arguments: str) -> Iterator[str]:
+    """Runs winnow ui with an empty warehouse, and gives its address."""
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as warehouse:
+        command = [winnow, "ui", "--warehouse", warehouse, "--http", "127.0.0.1:0", *arguments]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env={**os.environ, "TZ": "UTC"}) as process:
+            try:
+                address = process.stdout.readline().strip() if process.stdout else ""
+                if not address:
+                    sys.exit(f"did not start: {' '.join(command)}")
+                yield address
+            finally:
+                process.kill()
+
+
 class Server:
     """A winnow server at free ports, with an empty warehouse."""
 

@@ -75,3 +75,14 @@ func TestViewsCheckPrivileges(t *testing.T) {
 		t.Errorf("another's answer: %d", code)
 	}
 }
+
+func TestSavedQueriesAreOfOneUser(t *testing.T) {
+	c := newClientOf(t, &privileges.Policy{})
+	var list []struct{ Name, SQL string }
+	if c.as("ann").post("/ui/saved", map[string]string{"name": "mine", "sql": "select 1"}, &list); len(list) != 1 || list[0].SQL != "select 1" {
+		t.Errorf("ann has %+v", list)
+	}
+	if c.as("bob").json("/ui/saved", &list); len(list) != 0 {
+		t.Errorf("bob has %+v", list)
+	}
+}

@@ -275,7 +275,10 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
-	var in struct{ ID string }
+	var in struct {
+		ID     string
+		Forget bool // nobody needs its rows any more
+	}
 	if !read(w, r, &in) {
 		return
 	}
@@ -285,6 +288,9 @@ func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
 	}
 	u.cancel(diag.Errorf(diag.Cancelled, "cancelled"))
 	u.wait(r.Context(), 5*time.Second)
+	if in.Forget {
+		s.forget(u)
+	}
 	writeJSON(w, u.status(s.cfg.Machine.Now()))
 }
 

@@ -22,6 +22,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/scans"
 	"github.com/winnowdb/winnow/cluster/sessions"
@@ -36,6 +37,7 @@ var built embed.FS
 type Config struct {
 	Coordinator   *coord.Coordinator
 	Machine       *sys.Machine // spill files keep the results
+	Saved         *store.Store // has the saved queries
 	User          string       // the user of all requests, without Authenticated
 	Authenticated bool         // the user of each request is that of its Basic authentication, which has been checked
 	Hosts         []string     // names of this server besides localhost and plain addresses, for browsers and proxies
@@ -95,6 +97,13 @@ func (s *Server) Register(mux *http.ServeMux) {
 		"GET /ui/result/{id}/value":       s.value,
 		"GET /ui/result/{id}/save/{name}": s.save,
 		"GET /ui/view/{name}":             s.view,
+		"POST /ui/result/{id}/chart":      s.chart,
+		"POST /ui/logs":                   s.planLogs,
+		"POST /ui/logs/latest":            s.latestLogs,
+		"POST /ui/logs/around":            s.linesAround,
+		"GET /ui/saved":                   s.listSaved,
+		"POST /ui/saved":                  s.saveQuery,
+		"POST /ui/saved/delete":           s.deleteSaved,
 		"POST /ui/report":                 s.report,
 	} {
 		mux.Handle(route, Guard(s.cfg.Hosts, s.asRequest(h)))
@@ -248,6 +257,9 @@ type session struct {
 	turn   chan struct{} // holds a token while a statement runs: a connection runs one at a time
 }
 
+// clientName is the client of the web UI's statements in the history.
+const clientName = "page"
+
 // idleTimeout is how long an unused session or result is kept.
 const idleTimeout = time.Hour
 
@@ -270,7 +282,7 @@ func (s *Server) session(user, id string, state sessions.State) *session {
 		return ss
 	}
 	ss := &session{conn: s.cfg.Coordinator.Connect(user), turn: make(chan struct{}, 1)}
-	ss.conn.SetClient("page")
+	ss.conn.SetClient(clientName)
 	ss.failed = s.makeTables(context.Background(), ss.conn) // the session outlives the request
 	ss.conn.Session.Resume(state)
 	ss.end = time.AfterFunc(idleTimeout, func() {
@@ -285,16 +297,18 @@ func (s *Server) session(user, id string, state sessions.State) *session {
 
 // makeTables gives a new connection the temporary tables of the configuration.
 func (s *Server) makeTables(ctx context.Context, conn *coord.Conn) error {
-	for _, sql := range s.cfg.Tables {
-		res, err := conn.Query(ctx, sql)
-		if err != nil {
-			return err
+	return conn.Quietly(func() error {
+		for _, sql := range s.cfg.Tables {
+			res, err := conn.Query(ctx, sql)
+			if err != nil {
+				return err
+			}
+			if err := res.Close(); err != nil {
+				return err
+			}
 		}
-		if err := res.Close(); err != nil {
-			return err
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // close ends the connection after its statement.

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/coord/coordtest"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -38,7 +39,8 @@ func newClientWith(t *testing.T, cfg Config, policy *privileges.Policy, change .
 			cfg.Rights = func() *privileges.Policy { return policy }
 		}
 	})...)
-	return serve(t, Config{Coordinator: c, Machine: m, User: "tester", Authenticated: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
+	saved, _ := c.Config().Schedules.(*store.Store)
+	return serve(t, Config{Coordinator: c, Machine: m, Saved: saved, User: "tester", Authenticated: policy != nil, Hosts: []string{"logs.example"}, Tables: cfg.Tables})
 }
 
 // serve returns the client of a new server.

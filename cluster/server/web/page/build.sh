@@ -23,10 +23,10 @@ bundle() { # SOURCE OUT
   npx esbuild "$1" --bundle --minify --format=iife --target=es2022 --jsx=automatic --jsx-import-source=preact --log-level=warning --outfile="$2"
 }
 bundle src/main.tsx "$out/app.js"
-bundle src/style.css "$out/app.css"
+bundle src/app.css "$out/app.css"
 bundle src/profile.tsx "$plan/profile.js"
 bundle src/style.css "$plan/profile.css"
-for p in node_modules/{preact,codemirror,crelt,style-mod,w3c-keyname,@codemirror/*,@lezer/*,@marijn/*}; do
+for p in node_modules/{preact,uplot,codemirror,crelt,style-mod,w3c-keyname,@codemirror/*,@lezer/*,@marijn/*}; do
   printf '%s\n\n' "${p#node_modules/}"
   cat "$p"/LICENSE*
   echo

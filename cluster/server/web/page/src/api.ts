@@ -63,7 +63,7 @@ export interface Status extends Avoided {
   summary?: string;
   notes?: string[];
   bad?: Bad[];
-  session: unknown;
+  session: { z?: string }; // what statements have set; z is the time zone, unless it is the server's
 }
 
 /** A cell is a value's text, null, or the beginning of a long text and its length in bytes. */
@@ -212,7 +212,7 @@ export async function get<T>(path: string, params: Record<string, string | numbe
 }
 
 export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
-  const init = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal };
+  const init = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal, keepalive: path === "ui/cancel" };
   return (await call(path, init)).json() as Promise<T>;
 }
 

@@ -1,14 +1,17 @@
 // The view that answers questions: tables at the left, the statement, what it will cost, its rows and their chart.
 import type { EditorView } from "@codemirror/view";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type Bad, type Fault, type Read, Refused, type Status, type Unread, address, get, message, post, quoted, text } from "./api";
-import { Chart } from "./chart";
+import { type Fault, type Read, Refused, type Status, address, post, quoted } from "./api";
+import { Chooser } from "./chart/chooser";
 import { type Known, type Statement, open, proposal, statementAt, underline } from "./editor";
+import { Faults, unread } from "./faults";
 import { avoided, bytes, count, duration, otherWork, plural } from "./format";
-import { type Chosen, Grid, type Sight, Value, params } from "./grid";
+import { type Chosen, Grid, type Sight, params } from "./grid";
 import { Icon, copy } from "./parts";
+import { RecordPanel, copyValue } from "./record";
 import { cancel, resume, start } from "./runs";
-import { type Tab, type Tabs, link, title } from "./tabs";
+import { Saved } from "./saved";
+import { type Tab, type Tabs, autoChart, link, title } from "./tabs";
 import { Tree } from "./tree";
 
 interface Price {
@@ -20,12 +23,26 @@ interface Price {
 export function Ask({ tabs, known, gone }: { tabs: Tabs; known: Known; gone: boolean }) {
   const tab = tabs.now;
   const [tree, setTree] = useState(false);
+  const [saved, setSaved] = useState(false);
+  const keys = (e: KeyboardEvent) => {
+    if (e.key !== "s" || !(e.ctrlKey || e.metaKey)) return;
+    e.preventDefault();
+    setSaved(true);
+  };
+  useEffect(() => {
+    addEventListener("keydown", keys);
+    return () => removeEventListener("keydown", keys);
+  }, []);
   return (
     <div class="ask">
       <button type="button" class="narrow" aria-expanded={tree} onClick={() => setTree(!tree)}>Tables</button>
       <Tree catalog={known.catalog} shown={tree} onPick={(sql) => tabs.add({ sql })} />
       <div class="work">
-        <TabBar tabs={tabs} />
+        <div class="above">
+          <TabBar tabs={tabs} />
+          <button type="button" class="plain" onClick={() => setSaved(true)}>Saved queries</button>
+        </div>
+        {saved && <Saved tabs={tabs} onClose={() => setSaved(false)} />}
         <Work key={tab.id} tab={tab} tabs={tabs} known={known} gone={gone} />
       </div>
     </div>
@@ -193,9 +210,9 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
       </div>
     );
   if (s.state !== "running" && !table) return <div class="blank">Done{s.changed ? `, ${plural(s.changed, "row")} written` : ""} in {duration(s.seconds)}.</div>;
-  const copyCell = async (c: Chosen) => {
-    const whole = Array.isArray(c.cell) ? (await text(address(`ui/result/${s.id}/value`, { row: c.row, column: c.column }))).text : (c.cell ?? "");
-    setSaid((await copy(whole)) ? "copied" : "the browser does not let the page copy");
+  const draw = () => {
+    setChosen(undefined);
+    tabs.change(tab.id, { chart: { ...autoChart, ...tab.chart, kind: !tab.chart || tab.chart.kind === "none" ? "auto" : tab.chart.kind } });
   };
   const saveAs = (e: Event) => {
     const el = e.currentTarget as HTMLSelectElement;
@@ -215,12 +232,13 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
     <>
       {table ? (
         <div class="out">
-          <Grid run={s.id} columns={s.columns} rows={s.rows} sight={sight} onSort={setSight} onTotal={setTotal} onChoose={setChosen} onCopy={(c) => void copyCell(c)} onLost={onLost} />
+          <Grid run={s.id} columns={s.columns} rows={s.rows} sight={sight} onSort={setSight} onTotal={setTotal} open={!!chosen} onChoose={setChosen}
+            onCopy={(c) => void copyValue(s.id, c).then(setSaid)} onLost={onLost} />
           <aside class="side">
-            {s.state !== "running" && s.rows > 0 && tab.chart && s.columns.some((c) => c.number) && (
-              <Chart run={s.id} rows={s.rows} columns={s.columns} chart={tab.chart} onChange={(chart) => tabs.change(tab.id, { chart })} />
+            {chosen && <RecordPanel run={s.id} columns={s.columns} chosen={chosen} onClose={() => setChosen(undefined)} />}
+            {s.state !== "running" && tab.chart?.kind !== "none" && (
+              <Chooser run={s.id} columns={s.columns} choice={tab.chart} onChange={(chart) => tabs.change(tab.id, { chart })} />
             )}
-            {chosen && <Whole run={s.id} chosen={chosen} name={s.columns[chosen.column]?.name ?? ""} type={s.columns[chosen.column]?.type ?? ""} onCopy={() => void copyCell(chosen)} />}
             <Faults status={s} />
           </aside>
         </div>
@@ -235,75 +253,13 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
         {old && <span class="soft">of the text before the change</span>}
         <span class="grow" role="status">{said}</span>
         <input class="find" type="search" placeholder="Find in the result" aria-label="Find in the result" onInput={find} />
+        {s.state !== "running" && <button type="button" class="plain draw" onClick={draw}>Chart</button>}
         <button type="button" class="plain" onClick={() => void copy(link(tab)).then((ok) => setSaid(ok ? "link copied" : link(tab)))}>Copy link</button>
         <select aria-label="Save the rows" value="" onChange={saveAs}>
           <option value="">Save as …</option><option value=".csv">CSV</option><option value=".jsonl">JSON lines</option><option value=".xlsx">Excel</option>
         </select>
       </div>
     </>
-  );
-}
-
-const shown = 100_000; // characters of a value in the page
-
-function Whole(p: { run: string; chosen: Chosen; name: string; type: string; onCopy: () => void }) {
-  const { row, column, cell } = p.chosen;
-  const [long, setLong] = useState<{ text: string; more: boolean }>();
-  const at = address(`ui/result/${p.run}/value`, { row, column });
-  useEffect(() => {
-    setLong(undefined);
-    let here = true;
-    if (Array.isArray(cell)) text(at, shown).then((t) => here && setLong(t), () => {});
-    return () => {
-      here = false;
-    };
-  }, [at]);
-  return (
-    <section aria-label="Value">
-      <div class="row">
-        <b><bdi>{p.name}</bdi></b><span class="soft grow">{p.type}, row {count(row + 1)}{Array.isArray(cell) && `, ${bytes(cell[1])}`}</span>
-        <button type="button" class="plain" onClick={p.onCopy}>Copy</button>
-      </div>
-      <pre class="value" dir="auto">{Array.isArray(cell) ? (long?.text ?? cell[0]) : cell ? cell : <Value cell={cell} />}</pre>
-      {long?.more && <p class="soft small">The beginning. <a href={at} download="value.txt">Save the whole value</a></p>}
-    </section>
-  );
-}
-
-/** unread says how much could not be read. */
-function unread(list: Bad[]): string {
-  const sum = (values: boolean) => list.filter((b) => !!b.column === values).reduce((n, b) => n + b.count, 0);
-  return [[sum(false), "corrupt row"], [sum(true), "bad value"]].flatMap(([n, what]) => (n ? [plural(n as number, what as string)] : [])).join(", ");
-}
-
-function Faults({ status: s }: { status: Status }) {
-  if (!s.bad?.length && !s.notes?.length) return null;
-  return (
-    <section class="note" aria-label="Warnings">
-      {s.bad?.map((b) => <BadFile key={`${b.table} ${b.column} ${b.file}`} of={b} />)}
-      {s.notes?.map((n, i) => <p key={i}><Icon name="warn" /> {n}</p>)}
-    </section>
-  );
-}
-
-/** BadFile tells what could not be read of a file, and on demand each place with its text. */
-function BadFile({ of: b }: { of: Bad }) {
-  const [list, setList] = useState<Unread[]>();
-  const [trouble, setTrouble] = useState("");
-  const [database = "", table = ""] = b.table.split(".");
-  const look = () => {
-    if (!list) get<Unread[] | null>("ui/view/faults", { database, table, file: b.file }).then((l) => setList(l ?? []), (e) => setTrouble(message(e)));
-  };
-  const mine = (list ?? []).filter((f) => f.Column === b.column);
-  return (
-    <details onToggle={(e) => e.currentTarget.open && look()}>
-      <summary><Icon name="warn" /> {b.column ? <>{plural(b.count, "bad value")} in <bdi>{b.column}</bdi>, read as NULL</> : plural(b.count, "corrupt row")}: <bdi class="path">{b.file || b.table}</bdi></summary>
-      {trouble && <p class="bad">{trouble}</p>}
-      {mine.map((f) => (
-        <p key={f.Offset}>line {count(f.Line)}, byte {count(f.Offset)}: {f.Reason}<code class="value">{f.Text}</code>{f.Record !== f.Text && <code class="value soft">{f.Record}</code>}</p>
-      ))}
-      {list && mine.length < b.count && <p class="soft small">{mine.length ? "These are the first." : "They are not in the file any more."}</p>}
-    </details>
   );
 }
 

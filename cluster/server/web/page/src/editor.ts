@@ -175,6 +175,7 @@ export function open(parent: HTMLElement, text: string, known: () => Known, acti
         EditorView.cspNonce.of(nonce),
         keymap.of([{ key: "Mod-Enter", run: run(actions.run) }, { key: "Mod-.", run: run(actions.cancel) }]),
         basicSetup,
+        EditorView.lineWrapping,
         sql({ dialect: hive }),
         autocompletion({ override: [complete(known)], activateOnTyping: true }),
         syntaxHighlighting(look),

@@ -41,3 +41,7 @@ export function when(time: string | null | undefined, now: string): string {
   const text = time.slice(0, 16).replace("T", " ");
   return text.slice(0, 10) === now.slice(0, 10) ? text.slice(11) : text;
 }
+
+/** visible replaces control characters, such as those of terminal escape codes, by their symbols. Tabs and line ends stay. */
+export const visible = (text: string) =>
+  text.replaceAll(/(?![\t\n]|\r\n)\p{Cc}/gu, (c) => (c < " " ? String.fromCharCode(0x2400 + c.charCodeAt(0)) : c === "\x7f" ? "␡" : "\ufffd"));

@@ -1,10 +1,13 @@
 // A table of a result. Only rows and columns in sight are in the page; the server has the others, and sorts and finds.
+import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Cell, type Column, type Part, Refused, get } from "./api";
+import { count, visible } from "./format";
+import { fit, measure, sum } from "./widths";
 
 const rowHeight = 26;
 const headHeight = 40;
-const numberWidth = 76;
+const actionsWidth = 80;
 const block = 100; // rows that are fetched at once
 const group = 40; // columns that are fetched at once
 const mostBlocks = 120; // that stay in the page
@@ -33,8 +36,10 @@ interface Props {
   rows: number; // that the server has by now
   sight: Sight;
   onSort: (s: Sight) => void;
-  onTotal: (n: number) => void;
-  onChoose: (c: Chosen) => void;
+  onTotal?: (n: number) => void;
+  open: boolean; // a record is shown, which follows the arrow keys
+  onChoose: (c?: Chosen) => void; // none: the record is closed
+  actions?: (c: Chosen) => ComponentChildren; // buttons at the chosen cell; that with the attribute data-key is also pressed by this key
   onCopy: (c: Chosen) => void;
   onLost: (message: string) => void;
 }
@@ -50,7 +55,7 @@ export function Grid(p: Props) {
   const blocks = useRef(new Map<string, Block | "asked">());
   const [view, setView] = useState({ top: 0, left: 0, width: 800, height: 400 });
   const [total, setTotal] = useState(p.rows);
-  const [widths, setWidths] = useState<number[]>([]);
+  const [needed, setNeeded] = useState<number[]>([]);
   const [at, setAt] = useState({ row: 0, column: 0 });
   const [, redraw] = useState(0);
   const key = JSON.stringify(p.sight);
@@ -93,8 +98,10 @@ export function Grid(p: Props) {
   const last = Math.min(total, Math.ceil(exact) + fits + 3);
   const yOf = (row: number) => (scaled ? view.top + (row - exact) * rowHeight : row * rowHeight);
 
+  const numberWidth = Math.max(count(p.rows).length, 3) * 8 + 20;
+  const widths = fit(needed, p.columns, view.width - numberWidth);
   const lefts = [0];
-  for (let i = 0; i < p.columns.length; i++) lefts.push((lefts[i] ?? 0) + (widths[i] ?? guess(p.columns[i])));
+  for (const w of widths) lefts.push((lefts.at(-1) ?? 0) + w);
   const whole = lefts[p.columns.length] ?? 0;
   let from = 0;
   while (from < p.columns.length - 1 && (lefts[from + 1] ?? 0) < view.left) from++;
@@ -123,8 +130,8 @@ export function Grid(p: Props) {
         mine.set(name, { numbers: part.numbers, rows: part.rows, of: part.total });
         for (const k of mine.keys()) if (mine.size > mostBlocks && mine.get(k) !== "asked") mine.delete(k);
         if (p.sight.find || part.total > total) setTotal(part.total);
-        p.onTotal(part.total);
-        setWidths((w) => measure(w, p.columns, part.rows, g * group));
+        p.onTotal?.(part.total);
+        setNeeded((w) => measure(w, p.columns, part.rows, g * group));
         redraw((n) => n + 1);
       } catch (e) {
         mine.delete(name);
@@ -139,7 +146,7 @@ export function Grid(p: Props) {
     return () => clearTimeout(t);
   }, [key, first, last, from, to, total]);
 
-  const choose = (row: number, column: number) => {
+  const choose = (row: number, column: number, show: boolean) => {
     row = Math.max(0, Math.min(total - 1, row));
     column = Math.max(0, Math.min(p.columns.length - 1, column));
     setAt({ row, column });
@@ -155,7 +162,7 @@ export function Grid(p: Props) {
       else if (r + numberWidth > el.scrollLeft + el.clientWidth) el.scrollLeft = r + numberWidth - el.clientWidth;
     }
     const c = cellOf(row, column);
-    if (c) p.onChoose({ row: c.number, column, cell: c.cell });
+    if (c && show) p.onChoose({ row: c.number, column, cell: c.cell });
   };
   // sort turns a column from unsorted to ascending, descending and back.
   const sort = (n: number) => {
@@ -169,8 +176,12 @@ export function Grid(p: Props) {
     };
     const step = steps[e.key];
     const c = cellOf(at.row, at.column);
-    if (step) choose(at.row + step[0], at.column + step[1]);
-    else if (e.key === "Enter") choose(at.row, at.column);
+    const action = [...(box.current?.querySelectorAll<HTMLElement>("[data-key]") ?? [])].find((b) => b.dataset.key === e.key);
+    if (e.key === "Enter" && e.target !== e.currentTarget) return; // it presses a button
+    if (step) choose(at.row + step[0], at.column + step[1], p.open);
+    else if (e.key === "Enter") choose(at.row, at.column, true);
+    else if (e.key === "Escape" && p.open) p.onChoose();
+    else if (action && !e.ctrlKey && !e.metaKey) action.click();
     else if (e.key === "s" && !e.ctrlKey && !e.metaKey) sort(at.column);
     else if ((e.ctrlKey || e.metaKey) && e.key === "c" && c && !getSelection()?.toString()) p.onCopy({ row: c.number, column: at.column, cell: c.cell });
     else return;
@@ -185,22 +196,27 @@ export function Grid(p: Props) {
       const on = r === at.row && c === at.column;
       cells.push(
         <div key={c} role="gridcell" aria-colindex={c + 2} aria-selected={on} class={`cell${p.columns[c]?.number ? " num" : ""}${on ? " on" : ""}`}
-          style={{ left: `${numberWidth + (lefts[c] ?? 0)}px`, width: `${widths[c] ?? guess(p.columns[c])}px` }}
-          onClick={() => choose(r, c)}>
+          style={{ left: `${numberWidth + (lefts[c] ?? 0)}px`, width: `${widths[c]}px` }}
+          onClick={() => choose(r, c, true)}>
           {it && <Value cell={it.cell} number={p.columns[c]?.number} />}
         </div>,
       );
+      if (on && it && p.actions) {
+        const left = Math.min(numberWidth + (lefts[c + 1] ?? 0), view.left + view.width - actionsWidth);
+        cells.push(<span key="actions" class="actions" style={{ left: `${left}px` }}>{p.actions({ row: it.number, column: c, cell: it.cell })}</span>);
+      }
     }
     const n = cellOf(r, from)?.number;
     rows.push(
-      <div key={r} role="row" aria-rowindex={r + 2} class="line" style={{ transform: `translateY(${yOf(r)}px)`, width: `${numberWidth + whole}px` }}>
-        <div class="no" role="rowheader">{n === undefined ? "" : (n + 1).toLocaleString("en-US")}</div>
+      <div key={r} role="row" aria-rowindex={r + 2} class={r === at.row && p.open ? "line here" : "line"} style={{ transform: `translateY(${yOf(r)}px)`, width: `${numberWidth + whole}px` }}>
+        <div class="no" role="rowheader">{n === undefined ? "" : count(n + 1)}</div>
         {cells}
       </div>,
     );
   }
   return (
-    <div class="grid" ref={box} role="grid" tabIndex={0} aria-label="Result" aria-rowcount={total + 1} aria-colcount={p.columns.length + 1} onKeyDown={keys}>
+    <div class="grid" ref={box} role="grid" tabIndex={0} aria-label="Result" aria-rowcount={total + 1} aria-colcount={p.columns.length + 1} onKeyDown={keys}
+      style={{ "--numbers": `${numberWidth}px`, "--needed": `${numberWidth + sum(fit(needed, p.columns, 0)) + 20}px` }}>
       <div class="head" role="row" style={{ width: `${numberWidth + whole}px` }}>
         <div class="no" />
         {p.columns.slice(from, to).map((c, i) => {
@@ -208,7 +224,7 @@ export function Grid(p: Props) {
           const sorted = p.sight.sort === n;
           return (
             <div key={n} role="columnheader" aria-sort={sorted ? (p.sight.desc ? "descending" : "ascending") : "none"}
-              style={{ left: `${numberWidth + (lefts[n] ?? 0)}px`, width: `${widths[n] ?? guess(c)}px` }}>
+              style={{ left: `${numberWidth + (lefts[n] ?? 0)}px`, width: `${widths[n]}px` }}>
               <button type="button" tabIndex={-1} class={c.number ? "num" : ""} title={`${c.name}: sort`} onClick={() => sort(n)}>
                 <bdi>{c.name}</bdi>{sorted && (p.sight.desc ? " ↓" : " ↑")}
                 <small>{c.type}</small>
@@ -222,19 +238,6 @@ export function Grid(p: Props) {
   );
 }
 
-const guess = (c?: Column) => Math.min(Math.max(70, (c?.name.length ?? 0) * 8 + 24), 320);
-
-function measure(old: number[], columns: Column[], rows: Cell[][], from: number): number[] {
-  const out = columns.map((c, i) => old[i] ?? guess(c));
-  for (const row of rows)
-    row.forEach((cell, i) => {
-      const length = cell === null ? 4 : typeof cell === "string" ? cell.length : 40;
-      const gaps = columns[from + i]?.number ? length : 0; // between groups of digits
-      out[from + i] = Math.min(Math.max(out[from + i] ?? 0, length * 7.4 + gaps + 24), 320);
-    });
-  return out;
-}
-
 /** Value shows a cell: NULL, empty text and text look different, and digits stand in groups without a character between them. */
 export function Value({ cell, number }: { cell: Cell; number?: boolean }) {
   if (cell === null) return <span class="null">NULL</span>;
@@ -246,5 +249,5 @@ export function Value({ cell, number }: { cell: Cell; number?: boolean }) {
     const parts = [digits?.slice(0, head), ...(digits?.slice(head).match(/\d{3}/g) ?? [])].filter(Boolean);
     return <>{sign}{parts.map((d, i) => <span key={parts.length - i} class={i ? "three" : ""}>{d}</span>)}{rest}</>;
   }
-  return <bdi>{text.replaceAll(/\r\n|[\r\n]/g, "↵")}</bdi>;
+  return <bdi>{visible(text.replaceAll(/\r\n|[\r\n]/g, "↵"))}</bdi>;
 }

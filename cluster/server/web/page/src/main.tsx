@@ -3,17 +3,22 @@ import { render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Catalog, type State, get, onGone } from "./api";
 import { Ask } from "./ask";
+import { Logs } from "./logs/logs";
+import { lastAddress } from "./logs/search";
 import { Cluster, History, Reports, Running, Tables, view } from "./look";
 import { Icon, useAsked } from "./parts";
 import { type Tab, Tabs, opened } from "./tabs";
 
-const views = { ask: "Ask", running: "Running", history: "History", tables: "Tables", reports: "Reports", cluster: "Cluster" };
+const views = { ask: "Ask", logs: "Logs", running: "Running", history: "History", tables: "Tables", reports: "Reports", cluster: "Cluster" };
 type Name = keyof typeof views;
+const addressOf = (view: string) => (view === "logs" ? lastAddress() : `#/${view}`);
 
 const keyList = [
-  ["Ctrl Enter", "run the statement under the cursor"], ["Ctrl .", "cancel it"], ["Ctrl Space", "complete"], ["Tab", "go on, from the editor too"],
-  ["Arrows", "move in tabs and results"], ["Enter", "show the whole value"], ["Ctrl C", "copy the value"], ["s", "sort by the column"], ["/", "find"],
-  ["g then a w h t r c", "Ask, Running (watch), History, Tables, Reports, Cluster"], ["?", "this list"],
+  ["Ctrl Enter", "run the statement under the cursor"], ["Ctrl .", "cancel it"], ["Ctrl Space", "complete"], ["Ctrl S", "save or open a query"], ["Tab", "go on, from the editor too"],
+  ["Arrows", "move in tabs and results"], ["Enter", "show the whole record"], ["Ctrl C", "copy the value"], ["s", "sort by the column"], ["/", "find"],
+  ["+ - *", "in Logs: show only this value, exclude it, search all tables for it"], ["Shift Arrows, Enter", "in the histogram: select a time, zoom in"],
+ 
+  ["g then a l w h t r c", "Ask, Logs, Running (watch), History, Tables, Reports, Cluster"], ["?", "this list"],
 ];
 
 // The tables are asked for while the page is still being drawn; what only completion needs comes after that.
@@ -87,13 +92,13 @@ function App() {
     const keys = (e: KeyboardEvent) => {
       const at = e.target as HTMLElement;
       if (at.isContentEditable || /^(TEXTAREA|INPUT|SELECT)$/.test(at.tagName) || e.ctrlKey || e.metaKey || e.altKey) return;
-      const to = ({ a: "ask", w: "running", h: "history", t: "tables", r: "reports", c: "cluster" } as Record<string, string>)[e.key];
+      const to = ({ a: "ask", l: "logs", w: "running", h: "history", t: "tables", r: "reports", c: "cluster" } as Record<string, string>)[e.key];
       if (e.key === "?") dialog.current?.showModal();
       else if (e.key === "/") (document.querySelector<HTMLElement>("input.find") ?? document.querySelector<HTMLElement>(".tree input"))?.focus();
       else if (e.key === "g") {
         g = Date.now();
         return;
-      } else if (to && Date.now() - g < 1500) location.hash = `#/${to}`;
+      } else if (to && Date.now() - g < 1500) location.hash = addressOf(to);
       else return;
       g = 0;
       e.preventDefault();
@@ -109,20 +114,21 @@ function App() {
         <b>winnow</b>
         <nav aria-label="Views">
           {Object.entries(views).map(([k, title]) => (
-            <a key={k} href={`#/${k}`} aria-current={k === name ? "page" : undefined}>
+            <a key={k} href={addressOf(k)} aria-current={k === name ? "page" : undefined}>
               {title}{k === "running" && !!state?.running && <span class="soft small"> {state.running}</span>}
               {!!faults[k as Name] && <span class="bad small"> <Icon name="fail" />{faults[k as Name]}</span>}
             </a>
           ))}
         </nav>
         <span class="grow" />
-        <span class="soft wide"><bdi>{state?.user}</bdi>{state && `, ${state.zone}`}</span>
+        <span class="soft wide"><bdi>{state?.user}</bdi>{state && `, ${(name === "ask" && tabs.now.session?.z) || state.zone}`}</span>
         <select aria-label="Colours" value={theme} onChange={(e) => setTheme(e.currentTarget.value)}><option value="auto">Auto</option><option value="light">Light</option><option value="dark">Dark</option></select>
         <button type="button" class="plain keys" aria-label="Keys" onClick={() => dialog.current?.showModal()}><kbd>?</kbd></button>
       </header>
       {gone && <div class="gone" role="alert"><Icon name="warn" /> The server has not answered since {gone.toTimeString().slice(0, 8)}; trying again every 3 s. What you have written is kept in this browser.</div>}
       <main ref={main} tabIndex={-1}>
         {name === "ask" && <Ask tabs={tabs} known={known} gone={!!gone} />}
+        {name === "logs" && <Logs catalog={known.catalog} onOpen={open} />}
         {name === "running" && <Running of={arg} />}
         {name === "history" && <History onOpen={open} />}
         {name === "tables" && <Tables catalog={known.catalog} of={decodeURIComponent(arg)} onOpen={open} />}

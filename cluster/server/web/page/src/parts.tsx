@@ -1,7 +1,7 @@
 // Small parts that several views have.
 import type { RefObject } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { Gone, message } from "./api";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { Gone, message, post } from "./api";
 
 const icons = {
   fail: "M7 1a6 6 0 1 0 .01 0M4.7 4.7l4.6 4.6M9.3 4.7L4.7 9.3",
@@ -10,6 +10,10 @@ const icons = {
   run: "M7 1a6 6 0 1 1-6 6",
   stop: "M3 3h8v8H3Z",
   pause: "M5 3v8M9 3v8",
+  plus: "M7 2v10M2 7h10",
+  minus: "M2 7h10",
+  search: "M6 1.8a4.2 4.2 0 1 0 .01 0M9 9l4 4",
+  copy: "M4.5 4.5h8v8h-8ZM2 10V2h8",
   x: "M2 2l10 10M12 2L2 12",
 };
 
@@ -20,8 +24,10 @@ export const Bar = ({ part }: { part: number }) => <div class="bar"><i style={{ 
 /** useWidth is the width in pixels of what box holds, for drawings. */
 export function useWidth(box: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(360);
-  useEffect(() => {
-    const o = new ResizeObserver(() => box.current && setWidth(Math.max(box.current.clientWidth, 200)));
+  useLayoutEffect(() => {
+    const see = () => box.current?.clientWidth && setWidth(Math.max(box.current.clientWidth, 200));
+    const o = new ResizeObserver(see);
+    see();
     if (box.current) o.observe(box.current);
     return () => o.disconnect();
   }, []);
@@ -76,4 +82,18 @@ export function useAsked<T>(ask: () => Promise<T>, on: unknown[], seconds = 0): 
     };
   }, [...on, turn]);
   return { value, trouble, again: () => setTurn((n) => n + 1) };
+}
+
+/** usePost returns the server's answer to the latest body, if there is one, and asks again when turn changes. Until it has come, old is the answer
+ *  that the path gave before. */
+export function usePost<T>(path: string, body: unknown, turn = 0): { now?: T; old?: T; trouble?: string } {
+  const of = JSON.stringify([path, body, turn]);
+  const [state, setState] = useState<{ of: string; path: string; value?: T; trouble?: string }>();
+  useEffect(() => {
+    if (!body) return setState(undefined);
+    const stop = new AbortController();
+    post<T>(path, body, stop.signal).then((value) => setState({ of, path, value }), (e) => stop.signal.aborted || setState({ of, path, trouble: message(e) }));
+    return () => stop.abort();
+  }, [of]);
+  return state?.of === of ? { now: state.value, old: state.value, trouble: state.trouble } : { old: state?.path === path ? state.value : undefined };
 }

@@ -1,9 +1,8 @@
 // The statements that tabs run. A run is followed to its end whichever view is open, and what is known of it is the tab's: a view that
 // is opened later shows the same.
 import { Gone, type Status, get, message, post } from "./api";
-import { choice } from "./chart";
 import { forget } from "./sizes";
-import type { Tab, Tabs } from "./tabs";
+import type { ChartChoice, Tab, Tabs } from "./tabs";
 
 const asking = new Set<string>(); // tabs whose statement is on its way to the server
 const followed = new Set<string>(); // runs
@@ -16,7 +15,7 @@ export async function start(tabs: Tabs, tab: Tab, sql: string): Promise<void> {
   try {
     const first = await post<Status>("ui/run", { session: tab.id, state: tab.session, sql });
     tabs.change(tab.id, { run: first.id, ran: sql });
-    void follow(tabs, tab.id, first);
+    void follow(tabs, tab.id, first, tab.status);
   } catch (e) {
     tabs.change(tab.id, { trouble: message(e) });
   } finally {
@@ -43,8 +42,8 @@ export async function cancel(tabs: Tabs, tab: Tab): Promise<void> {
   }
 }
 
-/** follow asks how far a run is until it has ended. */
-async function follow(tabs: Tabs, tab: string, s: Status): Promise<void> {
+/** follow asks how far a run is until it has ended. before is the run that the tab had. */
+async function follow(tabs: Tabs, tab: string, s: Status, before?: Status): Promise<void> {
   if (followed.has(s.id)) return;
   followed.add(s.id);
   const id = s.id;
@@ -64,7 +63,14 @@ async function follow(tabs: Tabs, tab: string, s: Status): Promise<void> {
   followed.delete(id);
   if (!s.columns.length) forget();
   const chart = tabs.list.find((t) => t.id === tab)?.chart;
-  const fits = (n?: string) => s.columns.some((c) => c.name === n);
-  const keeps = !s.columns.length || (chart && fits(chart.x) && fits(chart.y));
-  tabs.change(tab, { status: s, session: s.session, ...(keeps ? {} : { chart: choice(s.columns, s.rows) }) });
+  tabs.change(tab, { status: s, session: s.session, chart: chart && suits(chart, s, before) ? chart : undefined });
+}
+
+/** suits reports whether the choice of a chart is meant for a result: it has the chosen columns, or if none is chosen, those of the result before. */
+function suits(chart: ChartChoice, s: Status, before?: Status): boolean {
+  const names = s.columns.map((c) => c.name);
+  const chosen = [chart.x, chart.y, chart.series].flatMap((name) => name || []);
+  if (!names.length) return true;
+  if (chosen.length) return chosen.every((name) => names.includes(name));
+  return !before?.columns.length || before.columns.map((c) => c.name).join() === names.join();
 }

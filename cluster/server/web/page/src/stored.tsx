@@ -1,7 +1,6 @@
 // What is stored of a table: its partitions by size and age. Where they are days or hours, one that is missing shows at a glance.
 import { useRef, useState } from "preact/hooks";
 import { type KnownTable, type Stored, quoted } from "./api";
-import { ticks } from "./chart";
 import { type Arrival, type Day, type Slot, arrivals, conditionOf, days, hourly, spoken, time, today } from "./days";
 import { bytes, count, plural, when } from "./format";
 import { Bar, Icon, useWidth } from "./parts";
@@ -42,10 +41,18 @@ export function Sizes({ t, list, zone, onOpen }: { t: KnownTable; list: Stored[]
 
 const high = 120;
 
+/** ticks are three to five round values from 0 to the highest. */
+function ticks(highest: number): number[] {
+  const span = highest || 1;
+  const size = 10 ** Math.floor(Math.log10(span / 2));
+  const step = [1, 2, 2.5, 5, 10].map((q) => q * size).find((q) => span / q <= 4) ?? span;
+  return Array.from({ length: Math.ceil(highest / step) + 1 }, (_, i) => i * step);
+}
+
 function ByDay({ list, all, now }: { list: Day[]; all: Arrival[]; now: string }) {
   const box = useRef<HTMLDivElement>(null);
   const width = useWidth(box);
-  const marks = ticks(0, Math.max(...list.map((d) => d.bytes)));
+  const marks = ticks(Math.max(...list.map((d) => d.bytes)));
   const most = marks.at(-1) || 1;
   const left = 56;
   const step = (width - left) / list.length;

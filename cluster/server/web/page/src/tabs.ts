@@ -2,11 +2,15 @@
 // window costs none of them.
 import type { Status } from "./api";
 
+/** ChartChoice overrides what the server would choose. An empty name of a column leaves the choice to it. */
 export interface ChartChoice {
   x: string;
   y: string;
-  kind: "line" | "bars" | "none";
+  series?: string;
+  kind: "auto" | "line" | "bars" | "none";
 }
+
+export const autoChart: ChartChoice = { x: "", y: "", kind: "auto" };
 
 export interface Tab {
   id: string;
@@ -15,7 +19,7 @@ export interface Tab {
   run?: string; // the server's id of the last result
   ran?: string; // the text that it answers
   chart?: ChartChoice;
-  session?: unknown; // what statements have set
+  session?: Status["session"];
   status?: Status; // of the run; not kept, like trouble
   trouble?: string; // why the last request failed
 }
@@ -30,7 +34,7 @@ const prefix = "winnow.window.";
 const closedKey = "winnow.closed";
 const mostClosed = 30;
 
-const id = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
+export const id = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
 
 // What a browser refuses to keep, as in a private window, is lost with the window only.
 function load<T>(store: Storage, key: string): T | undefined {
@@ -157,16 +161,21 @@ export function link(t: Tab): string {
   return `${location.href.split("#")[0]}#/open/${encodeURIComponent(JSON.stringify(it))}`;
 }
 
+const text = (v: unknown) => (typeof v === "string" ? v : undefined);
+
+/** choiceOf reads the choice of a chart from a link or a saved query. */
+export function choiceOf(json: unknown): ChartChoice | undefined {
+  const c = json as Record<string, unknown> | undefined;
+  const kind = (["auto", "line", "bars", "none"] as const).find((k) => k === c?.kind);
+  return c && kind ? { x: text(c.x) ?? "", y: text(c.y) ?? "", series: text(c.series), kind } : undefined;
+}
+
 /** opened reads a link back. What is in it comes from anywhere: only texts are taken, and nothing runs by itself. */
 export function opened(part: string): Partial<Tab> | undefined {
   try {
     const it = JSON.parse(decodeURIComponent(part)) as Record<string, unknown>;
-    const text = (v: unknown) => (typeof v === "string" ? v : undefined);
-    const c = it.chart as Record<string, unknown> | undefined;
-    const kind = (["line", "bars", "none"] as const).find((k) => k === c?.kind);
-    const chart = c && kind ? { x: text(c.x) ?? "", y: text(c.y) ?? "", kind } : undefined;
     const run = /^\w+$/.test(text(it.run) ?? "") ? text(it.run) : undefined;
-    return { sql: text(it.sql) ?? "", name: text(it.name) ?? "", chart, run, ran: text(it.ran) };
+    return { sql: text(it.sql) ?? "", name: text(it.name) ?? "", chart: choiceOf(it.chart), run, ran: text(it.ran) };
   } catch {
     return undefined;
   }

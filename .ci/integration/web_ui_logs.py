@@ -1,0 +1,250 @@
+#!/usr/bin/env python3
+"""Investigates an outage in the view Logs of the web UI, in a real Chromium and without typing SQL.
+
+usage: web_ui_logs.py WINNOW [FOLDER FOR SCREENSHOTS]
+
+It finds the start of the outage that outage_logs.py plants, its new message, one affected request in all three logs, and the lines around it.
+Then it filters on values with markup, quotes and terminal escape codes in both dialects, and checks that a replaced search is cancelled.
+"""
+
+import json
+import subprocess
+import sys
+import tempfile
+import time
+from datetime import UTC, datetime
+from pathlib import Path
+
+import outage_logs
+from support.browser import CONTROL, SHIFT, Browser
+from support.serving import Server, web_ui
+from web_ui import TEXTS
+
+PLOT = ".histogram .u-over"
+
+
+class Pictures:
+    """Takes screenshots if there is a folder for them."""
+
+    def __init__(self, b: Browser, folder: Path | None) -> None:
+        self.b, self.folder = b, folder
+
+    def take(self, name: str) -> None:
+        if not self.folder:
+            return
+        for suffix, size, dark in (("-dark", (1400, 860), True), ("-narrow", (390, 1400), False), ("", (1400, 860), False)):
+            self.b.size(*size)
+            self.b.dark(dark)
+            time.sleep(0.7)
+            self.b.picture(self.folder / f"{name}{suffix}.png")
+
+
+def shown(b: Browser, sql: str) -> None:
+    """Waits until the rows of a query that contains a text are there."""
+    b.wait(f"document.querySelector('.sql pre')?.textContent.includes({json.dumps(sql)}) && / rows? in /.test(document.querySelector('.sql p').textContent)")
+
+
+def total(b: Browser, records: int) -> None:
+    text = f"{records:,} record{'' if records == 1 else 's'}"
+    b.wait(f"document.querySelector('.histogram .row b')?.textContent === '{text}'")
+
+
+def time_range(b: Browser) -> list[str]:
+    return list(b.run("[...document.querySelectorAll('.times input')].map(e => e.value)"))
+
+
+def first_row(b: Browser) -> list[str]:
+    b.wait("document.querySelector('.grid .cell')?.textContent")
+    return b.texts(".grid .line[aria-rowindex='2'] .cell")
+
+
+def field(name: str) -> str:
+    return f".field[data-name={json.dumps(name)}]"
+
+
+def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictures) -> None:
+    b.open(url)
+    b.click(".top a", "Logs")
+    shown(b, "from `app`")
+    assert first_row(b)[0].startswith("2024-03-17 17:59"), "the first view does not have the latest records"
+    b.wait(f"!!document.querySelector('{PLOT}')")
+    pictures.take("first")
+
+    # The errors stand out in the histogram: the mouse goes along it to the bar with the most.
+    b.click(".values button.text", "ERROR")
+    shown(b, "level = 'ERROR'")
+    b.wait("document.querySelector('.histogram .legend')?.textContent === 'ERROR'")
+    errors = {}
+    for step in range(200):
+        b.point(PLOT, (step + 0.5) / 200)
+        errors[(step + 0.5) / 200] = int(b.texts(".tip div span")[0])
+    peak = [x for x, n in errors.items() if n == max(errors.values())]
+    b.drag(PLOT, peak[0] - 0.02, peak[-1] + 0.02)
+    shown(b, ">= timestamp '2024-03-17")
+    begin, end = time_range(b)
+    assert "2024-03-17 12" < begin < facts.start < facts.end < end < "2024-03-17 17:30", (begin, end)
+    b.click(".chips button[aria-label^=Remove]")
+    b.wait("document.querySelector('.histogram .legend')?.textContent === 'ERRORINFOWARN'")
+    b.wait("document.querySelector('.grid .cell')?.textContent")
+    pictures.take("logs")
+
+    b.click(".tabs button", "Kinds of messages")
+    new = b.texts(".kinds tr.new code")
+    assert [facts.message in kind for kind in new][:1] == [True] and len(b.texts(".kinds code")) > len(new), new
+    assert b.texts(".kinds tr.new .first")[0] == facts.start[11:], "the first time of the new message is not the start of the outage"
+    pictures.take("kinds")
+    b.click(".kinds tr.new button.text")
+    total(b, facts.failed)
+    b.choose("Order", "oldest")
+    shown(b, "` nulls last")
+    assert first_row(b)[0].startswith(facts.start), first_row(b)
+    print(f"the outage began at {facts.start}, with {facts.failed} times the new message: {new[0]}")
+
+    b.click(".grid .cell", facts.request)
+    b.wait(f"document.querySelector('{field('request_id')} .value')?.textContent === '{facts.request}'")
+    b.click(f"{field('request_id')} button[aria-label='Search all tables']")
+    shown(b, "union all")
+    total(b, 3)
+    b.wait("document.querySelector('.grid .cell')?.textContent")
+    assert b.texts(".grid .cell[aria-colindex='3']") == ["nginx", "app", "worker"], "the request is not in all three logs, in the order of time"
+    b.click(".grid .cell", "worker")
+    b.wait(f"document.querySelector('{field('text')} .value')?.textContent.endsWith('TimeoutError: no free connection')")
+    pictures.take("record")
+    print(f"the request {facts.request} is in all three logs, with its whole traceback")
+
+    b.click(".grid .cell[aria-colindex='3']", "app")
+    b.wait(f"document.querySelector('{field('source')} .value')?.textContent === 'app'")
+    b.click(".record button", "Lines around")
+    lines = [json.loads(line) for line in b.texts(".around .value")]
+    assert len(lines) == 21 and json.loads(b.texts(".around .on .value")[0]) == lines[10], lines
+    assert (lines[9]["message"], lines[10]["request_id"], lines[11]["message"]) == (facts.before, facts.request, facts.after), lines[9:12]
+    pictures.take("around")
+
+    link = b.run("location.href")
+    b.open("about:blank")
+    b.open(link)
+    assert [json.loads(line) for line in b.texts(".around .value")] == lines, "the address does not have the whole state"
+    b.click(".sql button", "Open in the editor")
+    b.wait("document.querySelector('.cm-content')?.textContent.includes('$offset')")
+    b.key("Enter", CONTROL)
+    b.wait("document.querySelector('.foot')?.textContent.includes('21 rows in')")
+    print("the lines around it are shown, shared by the address, and the same in the editor")
+
+
+def by_keys(b: Browser, url: str, pictures: Pictures) -> None:
+    """Zooms and filters without the mouse, in rotated and packed files."""
+    b.open(f"{url}#/logs/table=nginx&from=2024-03-15&to=2024-03-15+02:00")
+    b.wait(f"!!document.querySelector('{PLOT}')")
+    b.run("document.querySelector('.figure').focus()")
+    for key, modifiers in (("Home", 0), ("ArrowRight", 0), ("ArrowRight", SHIFT), ("PageDown", SHIFT)):
+        b.key(key, modifiers)
+    b.wait("document.querySelector('.tip b')?.textContent === '2024-03-15 00:12'")
+    b.key("Enter")
+    shown(b, ">= timestamp '2024-03-15 00:01:00'")
+    assert time_range(b) == ["2024-03-15 00:01:00", "2024-03-15 00:13:00"], time_range(b)
+    b.wait("document.activeElement.classList.contains('figure')")
+    b.click(".histogram button", "Zoom out")
+    shown(b, ">= timestamp '2024-03-14 23:55:00'")
+    b.click(".histogram button", "Back")
+    shown(b, ">= timestamp '2024-03-15 00:01:00'")
+
+    method = first_row(b)[4]
+    b.run("document.querySelector('.grid').focus()")
+    for key in ["ArrowRight"] * 4 + ["-"]:
+        b.key(key)
+    shown(b, f"method is distinct from '{method}'")
+    assert first_row(b)[4] != method
+    b.wait("document.activeElement.classList.contains('grid')")
+    b.key("Enter")
+    b.wait(f"document.querySelector('{field('$path')} .value')?.textContent.endsWith('access.log.2.gz')")
+    pictures.take("nginx")
+    b.click(".record button", "Lines around")
+    assert "[15/Mar/2024:00:" in b.texts(".around .on .value")[0]
+
+    b.choose("Time range", "1h")
+    b.click(".tabs button", "Records")
+    b.click(".blank button", "Go to the latest records")
+    assert first_row(b)[0].startswith("2024-03-17 17:5")
+    print("keys zoom, exclude a value and show a record; an empty range leads to the latest records")
+
+
+ODD = [*TEXTS, "\x1b[31mred\x1b[0m \x1b]0;title\x07", "it's 100% a_b \\ \\' \"q\"", "it's 100x axb", "${env:HOME} ${hiveconf:winnow.dialect}", "two\nlines", ""]
+ODD_COLUMN = "a `b` \"c\" <i>"
+
+
+def odd_values(b: Browser, winnow: str, folder: Path) -> None:
+    """Each value is shown as text, and a click on it finds it and nothing else."""
+    file = folder / "odd.json"
+    file.write_text("".join(json.dumps({"time": f"2024-03-17T10:00:{i:02}Z", ODD_COLUMN: text}) + "\n" for i, text in enumerate(ODD)))
+    b.size(1400, 1400)
+    for dialect in ("hive", "athena"):
+        with web_ui(winnow, "--dialect", dialect, str(file)) as url:
+            b.open(f"{url}#/logs/order=oldest")
+            for i, text in enumerate(ODD):
+                total(b, len(ODD))
+                first_row(b)
+                b.click(f".grid .line[aria-rowindex='{i + 2}'] .cell[aria-colindex='3']")
+                want = text.replace("\x1b", "␛").replace("\x07", "␇") or "''"
+                b.wait(f"document.querySelector('.field.on .value')?.textContent === {json.dumps(want)}")
+                b.click(".field.on button[data-key='+']")
+                total(b, 1)
+                assert first_row(b)[0].endswith(f":{i:02}"), text
+                b.click(".chips button[aria-label^=Remove]")
+            b.click(".controls .find")
+            b.type("100% A_b \\")
+            b.key("Enter")
+            total(b, 1)
+            b.open(f"{url}#/logs/view=kinds")
+            b.texts(".kinds code")
+            b.click(".fields summary", "<i>")
+            b.texts(".values button.text")
+            b.choose("Series", ODD_COLUMN)
+            b.wait("document.querySelector('.legend')?.textContent.includes('other')")
+            assert b.run("window.hacked") is None, "a text of the logs ran as a script"
+            assert b.run("document.querySelectorAll('img, iframe, video, base, math, u, script:not([src])').length") == 0, "a text of the logs became markup"
+            b.open("about:blank")
+    b.size(1400, 860)
+    print(f"{len(ODD)} values with markup, quotes and escape codes are shown as text and found by a click, in both dialects")
+
+
+ENDLESS = """create view endless as select cast(from_unixtime(1710000000 + a) as timestamp) as ts, a * b % 7 as n
+  from (select explode(sequence(1, 100000)) as a) x cross join (select explode(sequence(1, 100000)) as b) y;
+create table quick as select timestamp '2024-03-10 00:00:00' as ts"""
+
+
+def replaced(b: Browser, winnow: str) -> None:
+    """A search that would take hours ends when another one replaces it."""
+    with Server(winnow) as server:
+        subprocess.run([winnow, "sql", "--server", server.flight, "-q", "-e", ENDLESS], check=True)
+        running = "fetch('ui/view/running').then(r => r.json()).then(l => (l ?? []).filter(q => q.sql.includes('endless')).length"
+        b.open(f"http://{server.http}/#/logs/table=endless&from=2024-01-01&to={datetime.now(UTC):%Y-%m-%d}")
+        b.wait(f"{running} === 2)")
+        b.choose("Table", "quick")
+        total(b, 1)
+        b.wait(f"{running} === 0)")
+        b.open("about:blank")
+    print("the queries of a search that is replaced are cancelled")
+
+
+def main() -> None:
+    if len(sys.argv) not in (2, 3):
+        sys.exit(__doc__)
+    winnow = sys.argv[1]
+    with tempfile.TemporaryDirectory(prefix="winnow-test-") as name, Browser() as b:
+        folder, pictures = Path(name), Pictures(b, Path(sys.argv[2]) if len(sys.argv) > 2 else None)
+        if pictures.folder:
+            pictures.folder.mkdir(parents=True, exist_ok=True)
+        facts = outage_logs.write(folder / "logs")
+        b.call("Emulation.setTimezoneOverride", timezoneId="Asia/Kathmandu")  # it must not shift any time
+        with web_ui(winnow, str(folder / "logs")) as url:
+            investigate(b, url, facts, pictures)
+            by_keys(b, url, pictures)
+            b.open("about:blank")
+        odd_values(b, winnow, folder)
+        replaced(b, winnow)
+        assert not b.errors, "\n".join(b.errors)
+    print("ok")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,200 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/server/web/logview"
+	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// maxChartCells limits the values of a result that a chart is made from.
+const maxChartCells = 600_000
+
+// A chart that nobody has asked for takes room from the grid, so results with more columns or longer texts than these get none.
+const (
+	maxUnaskedColumns = 6
+	maxUnaskedText    = 80
+)
+
+// The pixels that a character of a label takes at most on average, and those between two labels.
+const (
+	characterWidth = 7
+	labelGap       = 16
+)
+
+// chartRequest says which chart of a result is wanted.
+type chartRequest struct {
+	X, Y, Series string // columns; "": package chart chooses
+	Kind         chart.Kind
+	Unasked      bool             // there is a chart only if it suits the result
+	Width        float64          // of the x axis, in pixels
+	Buckets      *logview.Buckets // nil: the result is not a histogram of logs
+}
+
+// drawing is a chart with all its texts, so that the browser only draws.
+type drawing struct {
+	Chart  *chart.Chart `json:"chart,omitempty"`
+	Reason string       `json:"reason,omitempty"` // why there is no chart
+	Shift  float64      `json:"shift"`            // from a value of the x axis to the middle of its bar
+	Ticks  []chart.Tick `json:"ticks"`
+	Labels []string     `json:"labels"` // of each value of the x axis
+	Panels []panelTexts `json:"panels"`
+}
+
+// panelTexts are the texts of a panel of a chart.
+type panelTexts struct {
+	Heading string     `json:"heading"`
+	Legend  bool       `json:"legend"`
+	Values  [][]string `json:"values"` // by series
+}
+
+// chart returns the drawing of a result.
+func (s *Server) chart(w http.ResponseWriter, r *http.Request) {
+	var in chartRequest
+	u := s.find(w, r)
+	if u == nil || !read(w, r, &in) {
+		return
+	}
+	d, err := u.draw(r.Context(), in)
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	writeJSON(w, d)
+}
+
+func (u *run) draw(ctx context.Context, in chartRequest) (*drawing, error) {
+	u.mu.Lock()
+	stored := u.rows
+	u.mu.Unlock()
+	if stored == nil || len(stored.columns) == 0 {
+		return nil, diag.Errorf(diag.NotFound, "the statement has no rows")
+	}
+	width, incomplete := len(stored.columns), u.incomplete()
+	limit := maxChartCells / width
+	if in.Unasked && (width < 2 || width > maxUnaskedColumns || stored.count() > int64(limit)) {
+		return &drawing{}, nil
+	}
+	rows, longest, err := stored.chartCells(ctx, limit)
+	if err != nil || in.Unasked && longest > maxUnaskedText {
+		return &drawing{}, err
+	}
+	columns := make([]chart.Column, width)
+	for i, c := range stored.columns {
+		columns[i] = chart.Column{Name: c.Name, Type: chart.TypeOf(c.Type)}
+	}
+	o := chart.Options{Query: u.sql, Kind: in.Kind, X: in.X, Series: in.Series}
+	if in.Y != "" {
+		o.Values = []string{in.Y}
+	}
+	var notes []string
+	if n := stored.count(); n > int64(len(rows)) {
+		notes = append(notes, fmt.Sprintf("Only the first %d of %d rows are drawn.", len(rows), n))
+	}
+	if incomplete != "" {
+		notes = append(notes, "Rows are missing: "+incomplete+".")
+	}
+	if b := in.Buckets; b != nil {
+		if width < 2 || b.Step < 1 || b.Count < 1 || b.Count > chart.MaxPoints {
+			return nil, diag.Errorf(diag.Protocol, "the result is not a histogram of %d buckets of %d seconds", b.Count, b.Step)
+		}
+		rows = fill(b, rows)
+		if o.X, o.Values = columns[0].Name, []string{columns[width-1].Name}; width > 2 {
+			o.Series = columns[1].Name
+		}
+	}
+	c, err := chart.Describe(columns, rows, o)
+	if err != nil {
+		return &drawing{Reason: err.Error()}, nil
+	}
+	c.Note = strings.TrimSpace(strings.Join(append(notes, c.Note), " "))
+	return newDrawing(c, in), nil
+}
+
+func newDrawing(c *chart.Chart, in chartRequest) *drawing {
+	d := &drawing{Chart: c}
+	if b := in.Buckets; b != nil { // a bar covers the time that it counts
+		c.X.Min, c.X.Max, c.X.Step, c.X.Months = float64(b.First), float64(b.First+b.Count*b.Step), float64(b.Step), 0
+		d.Shift = c.X.Step / 2
+	}
+	measure := func(label string) float64 { return float64(characterWidth * utf8.RuneCountInString(label)) }
+	d.Ticks = c.X.Ticks(chart.Ruler{Width: min(max(in.Width, 100), 10_000), Gap: labelGap, Measure: measure})
+	for i := range c.X.Values {
+		d.Labels = append(d.Labels, c.X.Label(i))
+	}
+	for _, p := range c.Panels {
+		var panel panelTexts
+		panel.Heading, panel.Legend = c.Heading(&p)
+		for _, s := range p.Series {
+			texts := make([]string, len(s.Values))
+			for i, v := range s.Values {
+				if !math.IsNaN(v) {
+					texts[i] = p.Label(v)
+				}
+			}
+			panel.Values = append(panel.Values, texts)
+		}
+		d.Panels = append(d.Panels, panel)
+	}
+	return d
+}
+
+// fill adds a row with a count of 0 for each bucket that has none, so that the chart covers the whole time range. The time is the first column of
+// the rows, and the count the last.
+func fill(b *logview.Buckets, rows [][]chart.Cell) [][]chart.Cell {
+	if len(rows) == 0 {
+		return rows
+	}
+	have := map[string]bool{}
+	for _, row := range rows {
+		have[row[0].Text[:min(len(row[0].Text), len(time.DateTime))]] = true // without a fraction
+	}
+	for i := range b.Count {
+		if at := time.Unix(b.First+i*b.Step, 0).UTC().Format(time.DateTime); !have[at] {
+			row := append([]chart.Cell{{Text: at}}, rows[0][1:]...)
+			row[len(row)-1] = chart.Cell{Text: "0"}
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// chartCells returns the first rows of r, up to limit, and the length of their longest text.
+func (r *result) chartCells(ctx context.Context, limit int) (rows [][]chart.Cell, longest int, err error) {
+	errEnough := errors.New("enough rows")
+	err = r.each(ctx, func(_ int64, rec arrow.Record) error {
+		for i := range int(rec.NumRows()) {
+			if len(rows) == limit {
+				return errEnough
+			}
+			row := make([]chart.Cell, rec.NumCols())
+			for j, a := range rec.Columns() {
+				switch v := r.cell(a, i).(type) {
+				case nil:
+					row[j].Null = true
+				case string:
+					row[j].Text = v
+				default: // the length keeps most long texts with the same beginning apart
+					row[j].Text = fmt.Sprint(v.([]any)...)
+				}
+				longest = max(longest, len(row[j].Text))
+			}
+			rows = append(rows, row)
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return rows, longest, err
+}

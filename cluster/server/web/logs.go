@@ -1,0 +1,55 @@
+package web
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/winnowdb/winnow/cluster/server/web/logview"
+)
+
+// smallTable is the size in bytes up to which the view Logs begins with all records of a table.
+const smallTable = 256 << 20
+
+// planLogs returns the queries of a search in the view Logs.
+func (s *Server) planLogs(w http.ResponseWriter, r *http.Request) {
+	var in struct {
+		logview.Search
+		Allowed int64 // bytes that the user has agreed to read
+	}
+	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Plan(r.Context(), in.Search, in.Allowed) })
+}
+
+// latestLogs returns the search with which the view of a table begins.
+func (s *Server) latestLogs(w http.ResponseWriter, r *http.Request) {
+	var in struct{ Table string }
+	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Latest(r.Context(), in.Table) })
+}
+
+// linesAround returns the query for the lines around a record.
+func (s *Server) linesAround(w http.ResponseWriter, r *http.Request) {
+	var in logview.Place
+	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) {
+		sql, err := p.Around(r.Context(), in)
+		return map[string]string{"sql": sql}, err
+	})
+}
+
+// withPlanner decodes the request into in, and responds with what f returns. The planner has a new connection, as have the queries that it writes.
+func (s *Server) withPlanner(w http.ResponseWriter, r *http.Request, in any, f func(logview.Planner) (any, error)) {
+	if !read(w, r, in) {
+		return
+	}
+	conn := s.cfg.Coordinator.Connect(s.user(r))
+	conn.SetClient(clientName)
+	defer conn.Close(context.Background()) // its temporary tables have no files of their own
+	var out any
+	err := s.makeTables(r.Context(), conn)
+	if err == nil {
+		out, err = f(logview.Planner{Conn: conn, Now: s.cfg.Machine.Now(), Small: smallTable})
+	}
+	if err != nil {
+		writeError(w, err)
+		return
+	}
+	writeJSON(w, out)
+}

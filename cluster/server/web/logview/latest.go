@@ -1,0 +1,120 @@
+package logview
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large one. Without a name it
+// takes the first table that has a time column.
+func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
+	src, err := p.sourceOrFirst(ctx, name)
+	if err != nil || src.table == nil {
+		return Search{Table: name, Range: "all"}, err
+	}
+	t := src.table
+	s := Search{Table: nameOf(t.Database, t.Name), Range: "all"}
+	size, err := p.Conn.Browser().EstimateSize(ctx, t.Database, t.Name, "")
+	if err != nil || size != nil && !size.More && size.Bytes <= p.Small {
+		return s, err
+	}
+	if !t.IsPartitioned() {
+		s.Filters, err = p.newestFile(ctx, src)
+		return s, err
+	}
+	if s.Filters, err = p.lastPartition(ctx, src); err != nil || property.TimeColumn.Get(t.Props) == "" {
+		return s, err // a time range would not spare the other partitions
+	}
+	return p.lastHours(ctx, src, s)
+}
+
+func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error) {
+	if name != "" {
+		return p.source(ctx, name)
+	}
+	list, err := p.tables(ctx, func(*catalog.Table) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range list[:min(len(list), maxTables)] {
+		if src, err := p.open(ctx, t); err == nil { // the user who chooses one of the others gets its error
+			return src, nil
+		}
+	}
+	return nil, diag.Errorf(diag.NotFound, "no table with a time column was found").WithHint("choose one above, or run winnow ui PATH for the log files at a path")
+}
+
+// lastPartition returns the filters for the last partition that has rows. The maximum of a partition column is found by reading one row.
+func (p Planner) lastPartition(ctx context.Context, src *source) (filters []Filter, err error) {
+	for _, f := range src.fields {
+		if !f.Partition || !f.comparable() {
+			continue
+		}
+		last, err := p.aggregate(ctx, src, "max("+f.sql+")", filters)
+		if err != nil || last == nil {
+			return filters, err
+		}
+		filters = append(filters, Filter{Column: f.Name, Value: last})
+	}
+	return filters, nil
+}
+
+// aggregate returns the value of an aggregate over the records that pass the filters.
+func (p Planner) aggregate(ctx context.Context, src *source, aggregate string, filters []Filter) (*string, error) {
+	selected, err := src.selection(logsearch.Search{}, filters)
+	if err != nil {
+		return nil, err
+	}
+	row, err := p.row(ctx, "select "+aggregate+" "+selected)
+	if err != nil {
+		return nil, err
+	}
+	return row[0], nil
+}
+
+// lastHours replaces the filters of s by the day before the last record that passes them, or by the hour if a day is too much to read.
+func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, error) {
+	text, err := p.aggregate(ctx, src, "max("+src.fields[0].sql+")", s.Filters)
+	if err != nil || text == nil {
+		return s, err
+	}
+	last, err := parseTime(*text)
+	if err != nil {
+		return s, err
+	}
+	to := last.Truncate(time.Minute).Add(time.Minute)
+	from := to.Add(-24 * time.Hour)
+	selected, err := src.selection(logsearch.Search{Since: from, Until: to}, nil)
+	if err != nil {
+		return s, err
+	}
+	n, err := p.bytes(ctx, src.records(selected, false))
+	if n > p.Small {
+		from = to.Add(-time.Hour)
+	}
+	return Search{Table: s.Table, From: from.Format(time.DateTime), To: to.Format(time.DateTime)}, err
+}
+
+// newestFile returns the filter for the file with records that was written last; none if the table or its user has no access to files.
+func (p Planner) newestFile(ctx context.Context, src *source) ([]Filter, error) {
+	sizes, err := p.Conn.Browser().PartitionSizes(ctx, src.table.Database, src.table.Name, 0)
+	if err != nil || src.path == "" || len(sizes) == 0 {
+		return nil, err
+	}
+	for _, before := range []time.Duration{time.Second, 25 * time.Hour} { // the newest file is empty just after a rotation
+		row, err := p.row(ctx, fmt.Sprintf("select `$path` from %s where `$file_modified_time` >= %s limit 1", src.logs[0].From, timestamp(sizes[0].Changed.UTC().Add(-before))))
+		if err != nil {
+			return nil, err
+		}
+		if row[0] != nil {
+			return []Filter{{Column: file, Value: row[0]}}, nil
+		}
+	}
+	return nil, nil
+}

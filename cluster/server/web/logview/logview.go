@@ -1,0 +1,187 @@
+// Package logview writes the queries of the web UI's view Logs: the records of a search, their histogram, their kinds of messages, the top values
+// of each column, and the lines around a record. The browser runs and shows them. Package logsearch says what the time and the text of a record
+// are. All statements go through the connection of the user, so privileges apply.
+//
+// Read Search first, then Planner.Plan.
+package logview
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/vec"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/sortby"
+)
+
+// Search is the state of the view, as the address has it.
+type Search struct {
+	Table   string   `json:"table"`           // such as app or sales.app; * and sales.* are all tables of a database
+	Range   string   `json:"range,omitempty"` // "all", or a time before now such as 24h; "": from From to To
+	From    string   `json:"from,omitempty"`  // on the wall clock of the session; "": no bound
+	To      string   `json:"to,omitempty"`    // the first time that is outside
+	Text    string   `json:"text,omitempty"`  // that records contain, in any case
+	Filters []Filter `json:"filters,omitempty"`
+	Split   string   `json:"split,omitempty"` // the column whose values are the series of the histogram; "": a usual one; "-": none
+	Kinds   string   `json:"kinds,omitempty"` // the column with the messages; "": a usual one
+	Order   string   `json:"order,omitempty"` // "oldest": those records come first
+}
+
+// Filter selects the records that have a value in a column, or the others.
+type Filter struct {
+	Column   string  `json:"column"`
+	Value    *string `json:"value"` // as results show it; nil: NULL
+	Not      bool    `json:"not,omitempty"`
+	Template bool    `json:"template,omitempty"` // the value is one of message_template
+}
+
+// Planner writes queries for the user and in the dialect of a connection.
+type Planner struct {
+	Conn *coord.Conn
+	Now  time.Time
+	// Small is how many bytes a query may read to give the view a wider time range.
+	Small int64
+}
+
+// maxTables is how many tables are searched at once. Opening one takes a few statements.
+const maxTables = 200
+
+// qualifier returns the name of a database; "" for the default one, which queries need not name.
+func qualifier(database string) string {
+	if database == catalog.DefaultDatabase {
+		return ""
+	}
+	return database
+}
+
+// nameOf returns the name of a table in a Search.
+func nameOf(database, table string) string {
+	if qualifier(database) == "" {
+		return table
+	}
+	return database + "." + table
+}
+
+// tables returns the tables that the user sees and that match, those of the default database first.
+func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (list []*catalog.Table, err error) {
+	snap, err := p.Conn.Snapshot(ctx)
+	if err == nil {
+		err = snap.List()
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, db := range snap.Databases {
+		for t := range db.Tables.All() {
+			if match(t) {
+				list = append(list, t)
+			}
+		}
+	}
+	sortby.Func(list, func(a, b *catalog.Table) int {
+		return cmp.Or(strings.Compare(qualifier(a.Database), qualifier(b.Database)), strings.Compare(a.Name, b.Name))
+	})
+	return list, nil
+}
+
+// open returns a table with a time column as a source.
+func (p Planner) open(ctx context.Context, t *catalog.Table) (*source, error) {
+	var log *logsearch.Table
+	err := p.Conn.Quietly(func() (err error) {
+		log, err = logsearch.Open(ctx, client.Embedded{Conn: p.Conn}, qualifier(t.Database), t.Name)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if log.Time == "" {
+		return nil, diag.Errorf(diag.Unsupported, "%s %w", log.Name, errNoTime).WithHint("choose another table, or name the column in the table property winnow.time.column")
+	}
+	return tableSource(t, log), nil
+}
+
+var errNoTime = errors.New("has no column with the time of its records")
+
+// source returns the table or the tables with a name.
+func (p Planner) source(ctx context.Context, name string) (*source, error) {
+	all := name == "*" || strings.HasSuffix(name, ".*")
+	list, err := p.tables(ctx, func(t *catalog.Table) bool {
+		if all { // a view would repeat the records of its tables
+			return t.Kind != catalog.View && nameOf(t.Database, "*") == name
+		}
+		return nameOf(t.Database, t.Name) == name
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(list) == 0:
+		return nil, diag.Errorf(diag.NotFound, "no table %s", name)
+	case !all:
+		return p.open(ctx, list[0])
+	case len(list) > maxTables:
+		return nil, diag.Errorf(diag.Limit, "the database has %d tables, and at most %d are searched at once", len(list), maxTables).WithHint("choose one table")
+	}
+	var logs []*logsearch.Table
+	var notes []string
+	for _, t := range list {
+		switch s, err := p.open(ctx, t); {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case err == nil:
+			logs = append(logs, s.logs...)
+		case !errors.Is(err, errNoTime):
+			notes = append(notes, fmt.Sprintf("%s is not searched: %v", t.Name, err))
+		}
+	}
+	if len(logs) == 0 {
+		return nil, diag.Errorf(diag.NotFound, "no table has a time column").WithHint("%s", strings.Join(notes, "; "))
+	}
+	return unionSource(logs, notes), nil
+}
+
+// row returns the first row of a query as texts, with nil for NULL; all are nil if it has no rows.
+func (p Planner) row(ctx context.Context, sql string) (row []*string, err error) {
+	res, err := p.Conn.Query(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, res.Close()) }()
+	row = make([]*string, len(res.Schema.Fields()))
+	for found := false; ; {
+		rec, err := res.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return row, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !found && rec.NumRows() > 0 {
+			found = true
+			for i, a := range rec.Columns() {
+				if !vec.IsNull(a, 0) {
+					row[i] = new(string(datatype.AppendTextIn(nil, a, 0, p.Conn.Session.Zone())))
+				}
+			}
+		}
+		rec.Release()
+	}
+}
+
+// bytes returns how much a query reads; 0 if the user may not know.
+func (p Planner) bytes(ctx context.Context, sql string) (n int64, err error) {
+	reads, err := p.Conn.EstimateScans(ctx, sql)
+	for _, read := range reads {
+		n += read.Bytes
+	}
+	return n, err
+}

@@ -1,0 +1,215 @@
+package logview
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Limits of the queries.
+const (
+	maxRecords   = 1000 // and kinds of messages
+	maxTopValues = 10
+	maxLines     = 1000 // before and after a record
+)
+
+// Plan has the queries of a search.
+type Plan struct {
+	From     string   `json:"from"` // the time range, with the times of the first and the last record in place of missing bounds
+	To       string   `json:"to"`
+	Buckets  Buckets  `json:"buckets"`
+	Bar      string   `json:"bar"` // the width of a bucket in words
+	Fields   []Field  `json:"fields"`
+	Split    string   `json:"split"`
+	Message  string   `json:"message"`  // the field whose kinds are counted
+	Messages []string `json:"messages"` // the fields that it can be
+	Notes    []string `json:"notes,omitempty"`
+
+	Limit     int    `json:"limit"`
+	Records   string `json:"records"`   // its columns are Fields, and then the path and the offset if the records have them
+	Histogram string `json:"histogram"` // time, the value of Split if there is one, and records; "" if no record has a time
+	Kinds     string `json:"kinds"`     // kind, records, first, last, and if the range has a beginning, the records before it
+
+	Bytes int64 `json:"bytes"`          // that Records reads
+	Held  bool  `json:"held,omitempty"` // that is more than was allowed, so no record was read and only Records is set
+}
+
+// Plan returns the queries of a search that reads at most allowed bytes.
+func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, error) {
+	from, to, err := p.bounds(s)
+	if err != nil {
+		return nil, err
+	}
+	src, err := p.source(ctx, s.Table)
+	if err != nil {
+		return nil, err
+	}
+	match := logsearch.Search{Since: from, Until: to}
+	if s.Text != "" {
+		match.Pattern = logsearch.Pattern{Text: s.Text, IgnoreCase: true}
+	}
+	selected, err := src.selection(match, s.Filters)
+	if err != nil {
+		return nil, err
+	}
+	plan := &Plan{Fields: []Field{}, Limit: maxRecords, Records: src.records(selected, s.Order == "oldest"), Notes: src.notes}
+	if plan.Bytes, err = p.bytes(ctx, plan.Records); err != nil {
+		return nil, err
+	}
+	if plan.Held = plan.Bytes > allowed; plan.Held {
+		return plan, nil
+	}
+	for _, f := range src.fields {
+		if f.comparable() {
+			f.Top = fmt.Sprintf("select %s, count(*) as records, sum(count(*)) over () as total\n%s\ngroup by 1\norder by 2 desc, 1\nlimit %d", f.item(), selected, maxTopValues)
+		}
+		plan.Fields = append(plan.Fields, f)
+	}
+	if err := plan.setKinds(src, s, match); err != nil {
+		return nil, err
+	}
+	if from.IsZero() || to.IsZero() {
+		if from, to, err = p.closeRange(ctx, src, match, selected); err != nil {
+			return nil, err
+		}
+	}
+	return plan, plan.setHistogram(src, s.Split, selected, from, to)
+}
+
+func (s *source) records(selected string, oldestFirst bool) string {
+	var items []string
+	for _, f := range s.fields {
+		items = append(items, f.item())
+	}
+	direction := " desc"
+	if oldestFirst {
+		direction = ""
+	}
+	order := ast.QuoteName(s.fields[0].Name) + direction + " nulls last"
+	if s.path != "" { // records of the same time keep the order of their file
+		items = append(items, s.path, s.offset)
+		order += ", " + s.path + ", " + s.offset + direction
+	}
+	return fmt.Sprintf("select %s\n%s\norder by %s limit %d", strings.Join(items, ", "), selected, order, maxRecords)
+}
+
+// closeRange returns the range of match with the times of the first and the last record for its missing bounds; zero times if there is no record.
+// If that is cheap, all records count and not only the selected ones, so that the histogram also shows when there were none of these.
+func (p Planner) closeRange(ctx context.Context, src *source, match logsearch.Search, selected string) (from, to time.Time, err error) {
+	all, err := src.selection(logsearch.Search{Since: match.Since, Until: match.Until}, nil)
+	if err != nil {
+		return from, to, err
+	}
+	head := fmt.Sprintf("select min(%s), max(%[1]s) ", src.fields[0].sql)
+	if all != selected && (src.table == nil || !src.table.IsPartitioned()) { // the estimate would list all partitions
+		n, err := p.bytes(ctx, head+all)
+		if err != nil {
+			return from, to, err
+		}
+		if n > 0 && n <= p.Small {
+			selected = all
+		}
+	}
+	row, err := p.row(ctx, head+selected)
+	if err != nil || row[0] == nil {
+		return from, to, err
+	}
+	if from, err = parseTime(*row[0]); err == nil {
+		to, err = parseTime(*row[1])
+	}
+	return cmp.Or(match.Since, from), cmp.Or(match.Until, to.Add(time.Second)), err
+}
+
+func (plan *Plan) setHistogram(src *source, split, selected string, from, to time.Time) error {
+	if split == "" && src.table == nil {
+		split = "source"
+	} else if split == "" {
+		split = src.usual("level", "severity", "log_level", "loglevel", "levelname", "status", "status_code")
+	}
+	series, keys := "", "1"
+	if split != "" && split != "-" {
+		f, err := src.field(split)
+		if err != nil {
+			return err
+		}
+		plan.Split, series, keys = split, f.sql+" as series, ", "1, 2"
+		if split != "time" && split != "records" { // these are the names of the other columns
+			series = f.item() + ", "
+		}
+	}
+	if to.IsZero() {
+		return nil
+	}
+	b, n, unit := bucketsOf(from, to)
+	plan.From, plan.To, plan.Buckets, plan.Bar = from.Format(time.DateTime), to.Format(time.DateTime), b, fmt.Sprint(n, " ", unit)
+	if n > 1 {
+		plan.Bar += "s"
+	}
+	plan.Histogram = fmt.Sprintf("select time_bucket(interval '%d' %s, %s) as %s, %scount(*) as records\n%s\ngroup by %s\norder by %[7]s",
+		n, unit, src.fields[0].sql, ast.QuoteName("time"), series, selected, keys)
+	return nil
+}
+
+// setKinds writes the query for the kinds of messages. To tell which are new, it also counts them in a range of the same length just before.
+func (plan *Plan) setKinds(src *source, s Search, match logsearch.Search) error {
+	for _, f := range slices.Concat(src.fields, src.hidden) {
+		if f.isText() && f.Name != file {
+			plan.Messages = append(plan.Messages, f.Name)
+		}
+	}
+	plan.Message = s.Kinds
+	if usual := src.usual("message", "msg", "text", "log", "line", "body"); s.Kinds == "" && slices.Contains(plan.Messages, usual) {
+		plan.Message = usual
+	}
+	plan.Message = cmp.Or(plan.Message, wholeRecord)
+	message, err := src.field(plan.Message)
+	if err != nil {
+		return err
+	}
+	const names = "select message_template(%s) as kind, %s as records,\n  %s as first_seen, max(%s) as last_seen"
+	at, from := src.fields[0].sql, match.Since
+	if from.IsZero() || match.Until.IsZero() {
+		selected, err := src.selection(match, s.Filters)
+		plan.Kinds = fmt.Sprintf(names+"\n%s\ngroup by 1\norder by 2 desc, 1\nlimit %d", message.sql, "count(*)", "min("+at+")", at, selected, maxRecords)
+		return err
+	}
+	match.Since = time.Unix(max(2*from.Unix()-match.Until.Unix(), time.Time{}.Unix()), 0).UTC()
+	selected, err := src.selection(match, s.Filters)
+	within, before := at+" >= "+timestamp(from), "count_if("+at+" < "+timestamp(from)+")"
+	plan.Kinds = fmt.Sprintf(names+",\n  %s as records_before\n%s\ngroup by 1\nhaving %[2]s > 0\norder by %[5]s > 0, 2 desc, 1\nlimit %[7]d",
+		message.sql, "count_if("+within+")", "min(case when "+within+" then "+at+" end)", at, before, selected, maxRecords)
+	return err
+}
+
+// Place is where a record is in its file.
+type Place struct {
+	Table, Path string
+	Offset      int64    `json:",string"`
+	Partition   []Filter // they spare the listing of other partitions
+	Lines       int      // before and after the record
+}
+
+// Around returns the query for the offset and the text of a record and of its neighbours in its file.
+func (p Planner) Around(ctx context.Context, at Place) (string, error) {
+	if at.Lines < 1 || at.Lines > maxLines {
+		return "", diag.Errorf(diag.Limit, "from 1 to %d lines around a record can be shown", maxLines)
+	}
+	src, err := p.source(ctx, at.Table)
+	if err != nil {
+		return "", err
+	}
+	if _, err := src.field(file); err != nil {
+		return "", diag.Errorf(diag.Unsupported, "%s has no lines around a record: it is not a table of text files, or you may read only some of its values", at.Table)
+	}
+	selected, err := src.selection(logsearch.Search{}, append(at.Partition, Filter{Column: file, Value: &at.Path}))
+	lines := "select `$offset`, `$raw` " + selected
+	return fmt.Sprintf("(%[1]s and `$offset` <= %[2]d order by 1 desc limit %[3]d)\nunion all\n(%[1]s and `$offset` > %[2]d order by 1 limit %[4]d)\norder by 1",
+		lines, at.Offset, at.Lines+1, at.Lines), err
+}

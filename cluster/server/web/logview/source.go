@@ -1,0 +1,217 @@
+package logview
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// source is what a search reads: one table, or the records of several.
+type source struct {
+	table        *catalog.Table // nil for several
+	logs         []*logsearch.Table
+	fields       []Field // the columns of the records; the first is the time
+	hidden       []Field // what else filters can name
+	path, offset string  // of a record; "": it has none
+	notes        []string
+}
+
+// Field is a column, or a field of a struct.
+type Field struct {
+	Name      string `json:"name"`
+	Type      string `json:"type"`
+	Partition bool   `json:"partition,omitempty"`
+	Top       string `json:"top,omitempty"` // the query for its most frequent values; "": they cannot be compared
+
+	sql string
+	typ arrow.DataType
+}
+
+// Names of hidden fields.
+const (
+	wholeRecord = "$raw" // also for tables without that column
+	file        = "$path"
+)
+
+func newField(name, sql string, typ arrow.DataType) Field {
+	return Field{Name: name, Type: datatype.Name(typ), sql: sql, typ: typ}
+}
+
+func tableSource(t *catalog.Table, log *logsearch.Table) *source {
+	s := &source{table: t, logs: []*logsearch.Table{log}, hidden: []Field{newField(wholeRecord, log.Text, datatype.String)}}
+	if log.Records {
+		s.path, s.offset = "`$path`", "`$offset`"
+		s.hidden = append(s.hidden, newField(file, s.path, datatype.String))
+	}
+	s.addFields("", "", log.Columns)
+	for i, f := range s.fields {
+		s.fields[i].Partition = slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return c.Name == f.Name })
+	}
+	time := newField(s.unusedName("time"), log.Time, datatype.Timestamp)
+	if i := slices.IndexFunc(s.fields, func(f Field) bool { return f.sql == log.Time }); i >= 0 {
+		time = s.fields[i]
+		s.fields = slices.Delete(s.fields, i, i+1)
+	}
+	s.fields = slices.Insert(s.fields, 0, time)
+	return s
+}
+
+// addFields adds columns, and for a struct each of its fields.
+func (s *source) addFields(namePrefix, sqlPrefix string, columns []arrow.Field) {
+	for _, c := range columns {
+		name, sql := namePrefix+c.Name, sqlPrefix+ast.QuoteName(c.Name)
+		if strings.Contains(name, "${") { // no quotes protect a name from the substitution of variables
+			s.notes = append(s.notes, fmt.Sprintf("The column %s is not shown, because its name looks like a variable.", name))
+		} else if parent, ok := c.Type.(*arrow.StructType); ok && !datatype.HasUnion(parent) {
+			s.addFields(name+".", sql+".", parent.Fields())
+		} else {
+			s.fields = append(s.fields, newField(s.unusedName(name), sql, c.Type))
+		}
+	}
+}
+
+func (s *source) unusedName(name string) string {
+	for slices.ContainsFunc(s.fields, func(f Field) bool { return f.Name == name }) {
+		name += "_"
+	}
+	return name
+}
+
+// unionSource has the columns of union.
+func unionSource(logs []*logsearch.Table, notes []string) *source {
+	return &source{logs: logs, notes: notes, path: "`$path`", offset: "`$offset`", fields: []Field{
+		newField("time", "time", datatype.Timestamp), newField("source", "source", datatype.String), newField("text", "text", datatype.String),
+	}}
+}
+
+// union returns the query for the records of all tables that match. Unlike logsearch.Search.Records it does not sort, which counts do not need.
+func (s *source) union(match logsearch.Search) (string, error) {
+	queries := make([]string, len(s.logs))
+	for i, t := range s.logs {
+		condition, err := match.Condition(t)
+		if err != nil {
+			return "", err
+		}
+		place := "`$path`, `$offset`"
+		if !t.Records {
+			place = "cast(null as string) as `$path`, cast(null as bigint) as `$offset`"
+		}
+		queries[i] = fmt.Sprintf("  select %s as time, %s as source, %s as text, %s from %s\n  where %s", t.Time, t.Quote(t.Name), t.Text, place, t.From, condition)
+	}
+	return strings.Join(queries, "\n  union all\n"), nil
+}
+
+func (s *source) field(name string) (Field, error) {
+	for _, f := range slices.Concat(s.fields, s.hidden) {
+		if f.Name == name {
+			return f, nil
+		}
+	}
+	return Field{}, diag.Errorf(diag.Unknown, "no column %q", name)
+}
+
+// usual returns the name of the field that has the first of some names, alone or as the last part of its own; "" if there is none.
+func (s *source) usual(names ...string) string {
+	for _, name := range names {
+		for _, f := range s.fields {
+			if own := strings.ToLower(f.Name); f.comparable() && (own == name || strings.HasSuffix(own, "."+name)) {
+				return f.Name
+			}
+		}
+	}
+	return ""
+}
+
+// selection returns the clauses FROM and WHERE for the records that match and pass the filters.
+func (s *source) selection(match logsearch.Search, filters []Filter) (string, error) {
+	var from string
+	var conditions []string
+	if s.table == nil {
+		records, err := s.union(match)
+		if err != nil {
+			return "", err
+		}
+		from = "(\n" + records + "\n) records"
+	} else {
+		condition, err := match.Condition(s.logs[0])
+		if err != nil {
+			return "", err
+		}
+		if from = s.logs[0].From; condition != "true" {
+			conditions = append(conditions, condition)
+		}
+	}
+	for _, f := range filters {
+		condition, err := s.condition(f)
+		if err != nil {
+			return "", err
+		}
+		conditions = append(conditions, condition)
+	}
+	if len(conditions) == 0 {
+		return "from " + from, nil
+	}
+	return "from " + from + "\nwhere " + strings.Join(conditions, "\n  and "), nil
+}
+
+func (s *source) condition(filter Filter) (string, error) {
+	f, err := s.field(filter.Column)
+	if err != nil {
+		return "", err
+	}
+	if filter.Template {
+		f = newField(f.Name, "message_template("+f.sql+")", datatype.String)
+	}
+	switch {
+	case !f.comparable():
+		return "", diag.Errorf(diag.Unsupported, "values of %s cannot be compared, because it is of the type %s", f.Name, f.Type)
+	case filter.Value == nil && filter.Not:
+		return f.sql + " is not null", nil
+	case filter.Value == nil:
+		return f.sql + " is null", nil
+	case filter.Not: // unlike <>, this keeps the records without a value
+		return f.sql + " is distinct from " + s.literal(*filter.Value, f), nil
+	}
+	return f.sql + " = " + s.literal(*filter.Value, f), nil
+}
+
+// comparable reports whether the text of a value leads back to the value.
+func (f Field) comparable() bool {
+	return f.isText() || datatype.IsNumeric(f.typ) || slices.Contains([]string{"boolean", "date", "ipaddress", "uuid"}, f.Type) || strings.HasPrefix(f.Type, "timestamp")
+}
+
+func (f Field) isText() bool {
+	return f.Type == "string" || strings.HasPrefix(f.Type, "varchar") || strings.HasPrefix(f.Type, "char")
+}
+
+// literal returns a value of f as SQL. The text may be anything.
+func (s *source) literal(text string, f Field) string {
+	quoted := s.logs[0].Quote(text)
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil && datatype.IsInteger(f.typ) {
+		return strconv.FormatInt(n, 10)
+	}
+	if _, ok := datatype.ParseTimestamp([]byte(text)); ok && datatype.IsTimestamp(f.typ) {
+		return "timestamp " + quoted // a cast would round to milliseconds in Athena's dialect
+	}
+	if f.Type == "string" {
+		return quoted
+	}
+	return "cast(" + quoted + " as " + f.Type + ")"
+}
+
+// item returns f as an item of a select list.
+func (f Field) item() string {
+	if name := ast.QuoteName(f.Name); name != f.sql {
+		return f.sql + " as " + name
+	}
+	return f.sql
+}

@@ -1,0 +1,86 @@
+package logview
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+// Times in this package are what the wall clock of the session shows, kept as times in UTC.
+
+// parseTime reads a date with an optional time of day, and drops the fraction of a second. "" is the zero time.
+func parseTime(text string) (time.Time, error) {
+	plain := strings.Replace(strings.TrimSpace(text), "T", " ", 1)
+	for _, layout := range []string{time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+		if t, err := time.Parse(layout, plain); err == nil {
+			return t.Truncate(time.Second), nil
+		}
+	}
+	if plain == "" {
+		return time.Time{}, nil
+	}
+	return time.Time{}, diag.Errorf(diag.Syntax, "%q is not a time", text).WithHint("write it as 2024-03-17, 2024-03-17 14:20 or 2024-03-17 14:20:05")
+}
+
+// bounds returns the time range of a search. A zero time sets no bound.
+func (p Planner) bounds(s Search) (from, to time.Time, err error) {
+	switch s.Range {
+	case "all":
+		return from, to, nil
+	case "":
+		if from, err = parseTime(s.From); err == nil {
+			to, err = parseTime(s.To)
+		}
+		if err == nil && !to.IsZero() && !from.Before(to) {
+			err = diag.Errorf(diag.Syntax, "the time range ends before it begins")
+		}
+		return from, to, err
+	}
+	length, err := time.ParseDuration(s.Range)
+	if err != nil || length < time.Second {
+		return from, to, diag.Errorf(diag.Syntax, "%q is not a length of time, such as 15m or 24h", s.Range)
+	}
+	clock := func(t time.Time) time.Time {
+		_, offset := t.In(p.Conn.Session.Zone()).Zone()
+		return time.Unix(t.Unix()+int64(offset)+1, 0).UTC()
+	}
+	return clock(p.Now).Add(-length.Truncate(time.Second)), clock(p.Now), nil
+}
+
+// Buckets are the bars of a histogram. Times are seconds from 1970 on the wall clock.
+type Buckets struct {
+	First int64 `json:"first"`
+	Step  int64 `json:"step"`
+	Count int64 `json:"count"`
+}
+
+// maxBuckets leaves a few pixels for each bar on a phone.
+const maxBuckets = 120
+
+// bucketOrigin is where time_bucket begins to count: Monday, 2000-01-03.
+const bucketOrigin = 946857600
+
+// bucketsOf returns the narrowest round buckets that cover a range, and their width as a number of units of SQL's intervals.
+func bucketsOf(from, to time.Time) (b Buckets, n int64, unit string) {
+	for _, u := range []struct {
+		name      string
+		seconds   int64
+		multiples []int64
+	}{
+		{"second", 1, []int64{1, 2, 5, 10, 30}}, {"minute", 60, []int64{1, 2, 5, 10, 30}}, {"hour", 3600, []int64{1, 2, 3, 6, 12}},
+		{"day", 86400, []int64{1, 2, 7, 14, 28, 364, 3640, 36400}},
+	} {
+		for _, n = range u.multiples {
+			b.Step, unit = n*u.seconds, u.name
+			b.First = from.Unix() - ((from.Unix()-bucketOrigin)%b.Step+b.Step)%b.Step
+			if b.Count = (to.Unix() - b.First + b.Step - 1) / b.Step; b.Count <= maxBuckets {
+				return b, n, unit
+			}
+		}
+	}
+	return b, n, unit
+}
+
+func timestamp(t time.Time) string { return fmt.Sprintf("timestamp '%s'", t.Format(time.DateTime)) }

@@ -1,0 +1,80 @@
+// The controls of the view Logs: table, text, time range, and the filters.
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Catalog } from "../api";
+import { visible } from "../format";
+import { Icon } from "../parts";
+import { type Change, type Filter, type Plan, type Search, isAll, nameOf } from "./search";
+
+const ranges = { "15m": "Last 15 minutes", "1h": "Last hour", "6h": "Last 6 hours", "24h": "Last 24 hours", "168h": "Last 7 days", "720h": "Last 30 days", all: "All time" };
+
+/** ofTable is the change to another table, which has other columns. */
+export const ofTable = (table: string): Partial<Search> => ({ table, filters: [], split: undefined, kinds: undefined, view: undefined, around: undefined });
+
+export function Controls(p: { catalog: Catalog; search: Search; plan?: Plan; change: Change; again: () => void }) {
+  const { search: s } = p;
+  const [typed, setTyped] = useState<Partial<Search>>({});
+  useLayoutEffect(() => setTyped({}), [s.text, s.range, s.from, s.to]);
+  const from = typed.from ?? (s.range ? p.plan?.from : s.from) ?? "";
+  const to = typed.to ?? (s.range ? p.plan?.to : s.to) ?? "";
+  const text = typed.text ?? s.text ?? "";
+  const databases = [...new Set(p.catalog.tables.map((t) => t.database))].sort();
+  const type = (k: keyof Search) => (e: Event) => setTyped({ ...typed, [k]: (e.currentTarget as HTMLInputElement).value });
+  const submit = (e: Event) => {
+    e.preventDefault();
+    const range = typed.from === undefined && typed.to === undefined ? {} : { from, to, range: from || to ? undefined : "all" };
+    p.change({ text, ...range, ...(s.view === "around" ? { view: undefined } : {}) });
+    p.again();
+  };
+  // A range that the user has chosen holds for the next table too. "All time" may have been chosen because the table is small.
+  const turnTo = (table: string) => p.change({ ...ofTable(table), text, range: s.range === "all" && !isAll(table) ? undefined : s.range });
+  return (
+    <form class="controls row" onSubmit={submit}>
+      <select aria-label="Table" value={s.table ?? ""} onChange={(e) => turnTo(e.currentTarget.value)}>
+        {databases.map((db) => [
+          ...p.catalog.tables.filter((t) => t.database === db).map((t) => nameOf(db, t.name)).sort().map((name) => <option key={name} value={name}>{name}</option>),
+          <option key={nameOf(db, "*")} value={nameOf(db, "*")}>All tables{databases.length > 1 && ` of ${db}`}</option>,
+        ])}
+      </select>
+      <input class="find" type="search" placeholder="Search for a text" aria-label="Search for a text" value={text} onInput={type("text")} />
+      <select aria-label="Time range" value={s.range ?? ""} onChange={(e) => p.change({ text, range: e.currentTarget.value, from: undefined, to: undefined })}>
+        {!Object.hasOwn(ranges, s.range ?? "") && <option value={s.range ?? ""}>{s.range ? `Last ${s.range}` : "Between"}</option>}
+        {Object.entries(ranges).map(([k, name]) => <option key={k} value={k}>{name}</option>)}
+      </select>
+      <span class="times">
+        <input aria-label="From" placeholder="from" value={from} onInput={type("from")} />–<input aria-label="To" placeholder="to" value={to} onInput={type("to")} />
+      </span>
+      <button type="submit" class="main">Search</button>
+    </form>
+  );
+}
+
+export function Chips({ filters, change }: { filters: Filter[]; change: Change }) {
+  if (!filters.length) return null;
+  return (
+    <ul class="chips row" aria-label="Filters">
+      {filters.map((f) => {
+        const name = f.template ? `kind of ${f.column}` : f.column;
+        const value = f.value === null ? "NULL" : visible(f.value) || "''";
+        return (
+          <li key={JSON.stringify(f)} class={f.not ? "not" : ""}>
+            <button type="button" class="text" title={f.not ? "Show only this value" : "Exclude this value"}
+              onClick={() => change({ filters: filters.map((o) => (o === f ? { ...f, not: !f.not || undefined } : o)) })}>
+              <bdi>{name}</bdi> {f.not ? "≠" : "="} <b><bdi>{value}</bdi></b>
+            </button>
+            <button type="button" class="plain" aria-label={`Remove the filter on ${name}`} onClick={() => change({ filters: filters.filter((o) => o !== f) })}><Icon name="x" /></button>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+/** FilterButtons filter on a value or exclude it. In a grid the keys + and - press them. */
+export function FilterButtons({ onFilter }: { onFilter: (not: boolean) => void }) {
+  return (
+    <>
+      <button type="button" class="plain" data-key="+" title="Show only this value" aria-label="Show only this value" onClick={() => onFilter(false)}><Icon name="plus" /></button>
+      <button type="button" class="plain" data-key="-" title="Exclude this value" aria-label="Exclude this value" onClick={() => onFilter(true)}><Icon name="minus" /></button>
+    </>
+  );
+}

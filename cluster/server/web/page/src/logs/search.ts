@@ -1,0 +1,130 @@
+// What the view Logs shows, kept in the address. The server turns it into SQL.
+import { useEffect, useState } from "preact/hooks";
+import type { Buckets } from "../chart/drawing";
+
+/** A table is named without its database if that is the default one. The name * stands for all tables of a database. */
+export const nameOf = (database: string, table: string) => (database === "default" ? table : `${database}.${table}`);
+export const isAll = (table = "") => /(^|\.)\*$/.test(table);
+
+export interface Filter {
+  column: string;
+  value: string | null;
+  not?: boolean;
+  template?: boolean; // the value is a kind of message
+}
+
+/** Place is where a record is in its file. */
+export interface Place {
+  table: string;
+  path: string;
+  offset: string;
+  partition: Filter[];
+  lines: number; // to show before and after it
+}
+
+export interface Search {
+  table?: string;
+  range?: string; // "all", or a time before now such as "24h"; without it and without from and to, the server chooses
+  from?: string;
+  to?: string;
+  text?: string;
+  filters: Filter[];
+  split?: string; // the column whose values are the series of the histogram; "-": none
+  kinds?: string; // the column with the messages
+  order?: string; // "oldest": those records come first
+  view?: string; // "kinds" or "around" in place of the records
+  around?: Place;
+}
+
+export interface Field {
+  name: string;
+  type: string;
+  partition?: boolean;
+  top?: string; // the query of its most frequent values; none: its values cannot be compared
+}
+
+/** Plan is the server's answer to a search. Times are wall-clock times of the session's zone. */
+export interface Plan {
+  from: string;
+  to: string;
+  buckets: Buckets;
+  bar: string; // the time in a bar of the histogram, in words
+  fields: Field[]; // the first columns of the records
+  split: string;
+  message: string; // the column whose kinds are counted
+  messages: string[]; // the columns that it can be
+  notes?: string[];
+  limit: number; // of records and of kinds
+  records: string;
+  histogram: string;
+  kinds: string;
+  bytes: number; // that a query reads
+  held?: boolean; // that is more than is allowed, so nothing runs
+}
+
+const texts = ["table", "range", "from", "to", "text", "split", "kinds", "order", "view"] as const;
+
+function addressOf(s: Search): string {
+  const query = new URLSearchParams();
+  for (const k of texts) if (s[k]) query.set(k, s[k]);
+  for (const f of s.filters) query.append("filter", JSON.stringify(f));
+  if (s.around) query.set("around", JSON.stringify(s.around));
+  return `#/logs/${query}`;
+}
+
+// An address comes from anywhere. Whatever it has becomes a text or a number here, and the server refuses what makes no sense.
+function object(json: string): Record<string, unknown> {
+  try {
+    return Object(JSON.parse(json));
+  } catch {
+    return {};
+  }
+}
+const text = (v: unknown) => (typeof v === "string" ? v : (JSON.stringify(v) ?? ""));
+const filterOf = (f: Record<string, unknown>): Filter => ({
+  column: text(f.column), value: f.value === null ? null : text(f.value), not: f.not ? true : undefined, template: f.template ? true : undefined,
+});
+
+function searchOf(hash: string): Search {
+  const query = new URLSearchParams(hash.slice("#/logs/".length));
+  const s: Search = { filters: query.getAll("filter").map((f) => filterOf(object(f))) };
+  for (const k of texts) s[k] = query.get(k) ?? undefined;
+  if (query.has("around")) {
+    const { table, path, offset, partition, lines } = object(query.get("around") ?? "");
+    const filters = Array.isArray(partition) ? partition.map((f) => filterOf(Object(f))) : [];
+    s.around = { table: text(table), path: text(path), offset: text(offset), partition: filters, lines: Number(text(lines)) || 0 };
+  }
+  return s;
+}
+
+let last = "#/logs";
+
+/** lastAddress is that of the latest search, to which the menu leads back. */
+export const lastAddress = () => last;
+
+export type Change = (change: Partial<Search>) => void;
+
+/** useSearch returns the search in the address. change adds a step to the browser's history, and settle replaces the current one. */
+export function useSearch(): { search: Search; change: Change; settle: Change; back?: () => void } {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = () => location.hash.startsWith("#/logs") && setHash(location.hash);
+    addEventListener("hashchange", follow);
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+  last = hash;
+  const go = (step: boolean) => (change: Partial<Search>) => {
+    const to = addressOf({ ...searchOf(location.hash), ...change });
+    if (to === location.hash || !location.hash.startsWith("#/logs")) return;
+    if (step) history.pushState("step", "", to);
+    else history.replaceState(history.state, "", to);
+    setHash(location.hash);
+  };
+  return { search: searchOf(hash), change: go(true), settle: go(false), back: history.state === "step" ? () => history.back() : undefined };
+}
+
+/** between is the change to an absolute range. Its ends are seconds from 1970 on the wall clock, so the browser's zone plays no part. */
+export const between = (from: number, to: number): Partial<Search> => ({ range: undefined, from: clock(from), to: clock(to) });
+
+const clock = (seconds: number) => new Date(Math.min(Math.max(seconds, -62135596800), 253402300799) * 1000).toISOString().slice(0, 19).replace("T", " ");
+export const secondsOf = (time: string) => Date.parse(`${time.slice(0, 19).replace(" ", "T")}Z`) / 1000;

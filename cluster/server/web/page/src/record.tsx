@@ -1,0 +1,88 @@
+// One row of a result with all its values, beside the grid.
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type Cell, type Column, type Part, address, get, message, text } from "./api";
+import { bytes, count, visible } from "./format";
+import { type Chosen, Value } from "./grid";
+import { Icon, copy, useAsked } from "./parts";
+
+const shown = 100_000; // characters of a value
+const mostLoaded = 10; // long values that are fetched without a click
+
+/** isShort reports whether a value fits beside its name. */
+const isShort = (cell: Cell) => !Array.isArray(cell) && (cell ?? "").length <= 26 && !cell?.includes("\n");
+
+const valueAddress = (run: string, c: Chosen) => address(`ui/result/${run}/value`, { row: c.row, column: c.column });
+
+/** wholeValue returns the complete text of a cell, of which the grid may have only the beginning. */
+export async function wholeValue(run: string, c: Chosen): Promise<string | null> {
+  return Array.isArray(c.cell) ? (await text(valueAddress(run, c))).text : c.cell;
+}
+
+/** copyValue copies a cell, and returns what to tell the user. */
+export const copyValue = (run: string, c: Chosen): Promise<string> =>
+  wholeValue(run, c).then(async (value) => ((await copy(value ?? "")) ? "copied" : "the browser does not let the page copy"), message);
+
+interface Props {
+  run: string;
+  columns: Column[];
+  chosen: Chosen;
+  onClose: () => void;
+  /** tools are the buttons for the whole record, and actions those for one value. */
+  tools?: (row: number, cells: Cell[]) => ComponentChildren;
+  actions?: (c: Chosen) => ComponentChildren;
+}
+
+export function RecordPanel(p: Props) {
+  const { row, column } = p.chosen;
+  const [said, setSaid] = useState("");
+  const box = useRef<HTMLElement>(null);
+  const { value: part, trouble } = useAsked(() => get<Part>(`ui/result/${p.run}/rows`, { from: row, count: 1 }), [p.run, row]);
+  const cells = part?.rows[0] ?? [];
+  const at = part?.numbers[0] ?? row; // the former row stays until the new one has arrived
+  useEffect(() => {
+    setSaid("");
+    const field = box.current?.querySelector<HTMLElement>(".on");
+    if (matchMedia("(min-width: 900px)").matches) field?.scrollIntoView({ block: "nearest" }); // in a narrow window the grid would scroll away
+  }, [at, column, !part]);
+  let long = 0;
+  return (
+    <section class="record" aria-label="Record" ref={box} onKeyDown={(e) => e.key === "Escape" && p.onClose()}>
+      <div class="row">
+        <b>Row {count(at + 1)}</b><span class="soft grow" role="status">{said}</span>
+        {part && p.tools?.(at, cells)}
+        <button type="button" class="plain" aria-label="Close the record" onClick={p.onClose}><Icon name="x" /></button>
+      </div>
+      {trouble && <p class="bad" role="alert">{trouble}</p>}
+      {cells.map((cell, i) => {
+        const c = { row: at, column: i, cell };
+        const load = Array.isArray(cell) && (long++ < mostLoaded || i === column);
+        return (
+          <div key={`${at} ${i}`} class={`field${i === column ? " on" : ""}${isShort(cell) ? " short" : ""}`} data-name={p.columns[i]?.name}>
+            <bdi class="soft cut" title={p.columns[i]?.type}>{p.columns[i]?.name}</bdi>
+            <span class="actions">
+              {p.actions?.(c)}
+              <button type="button" class="plain" title="Copy" aria-label="Copy" onClick={() => void copyValue(p.run, c).then(setSaid)}><Icon name="copy" /></button>
+            </span>
+            {Array.isArray(cell) ? <Long at={valueAddress(p.run, c)} cell={cell} load={load} /> : <pre class="value" dir="auto">{cell ? visible(cell) : <Value cell={cell} />}</pre>}
+          </div>
+        );
+      })}
+    </section>
+  );
+}
+
+/** Long shows a value that is longer than a cell. */
+export function Long({ at, cell, load }: { at: string; cell: [string, number]; load: boolean }) {
+  const [asked, setAsked] = useState(false);
+  const wanted = load || asked;
+  const { value, trouble } = useAsked(async () => (wanted ? text(at, shown) : undefined), [at, wanted]);
+  return (
+    <div class="long">
+      <pre class="value" dir="auto">{visible(value?.text ?? `${cell[0]}…`)}</pre>
+      {trouble && <p class="bad small">{trouble}</p>}
+      {!wanted && <button type="button" class="plain" onClick={() => setAsked(true)}>Show all {bytes(cell[1])}</button>}
+      {value?.more && <p class="soft small">The beginning of {bytes(cell[1])}. <a href={at} download="value.txt">Save the whole value</a></p>}
+    </div>
+  );
+}
