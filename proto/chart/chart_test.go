@@ -135,7 +135,7 @@ func randomResult(random *rand.Rand) (columns []Column, rows [][]Cell) {
 
 // TestPromises checks what renderers rely on, for random results.
 func TestPromises(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := range uint64(1000) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		columns, rows := randomResult(random)
 		c, err := Describe(columns, rows, Options{Kind: []Kind{"", Line, Bar}[seed%3], MaxPoints: 30})

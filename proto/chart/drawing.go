@@ -63,6 +63,14 @@ func (p *Panel) Bars(i int) (pieces []Piece) {
 	return pieces
 }
 
+// Reach returns how far from 0 the longest of some bars ends.
+func Reach(pieces []Piece) (reach float64) {
+	for _, b := range pieces {
+		reach = max(reach, math.Abs(b.End))
+	}
+	return reach
+}
+
 // BarRange is for bars that have their values beside them and no ticks. It returns their range, with low < high, and the width of the widest Label.
 func (p *Panel) BarRange(measure func(string) float64) (low, high, labels float64) {
 	for i := range p.Series[0].Values {

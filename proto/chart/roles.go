@@ -11,6 +11,7 @@ type result struct {
 	columns   []column
 	rows      [][]Cell
 	unordered bool
+	counted   map[string]int // the answers of distinct
 
 	x, keys, values []int // the roles of columns
 	scale           Scale
@@ -23,7 +24,7 @@ func newResult(columns []Column, rows [][]Cell, query string) *result {
 	if len(o.items) != len(columns) || slices.ContainsFunc(o.items, func(item string) bool { return strings.HasSuffix(item, "*") }) {
 		o.items = make([]string, len(columns))
 	}
-	r := &result{rows: rows, unordered: o.unordered}
+	r := &result{rows: rows, unordered: o.unordered, counted: map[string]int{}}
 	for i, c := range columns {
 		col := newColumn(c, o.items[i])
 		if col.unnamed && slices.ContainsFunc(r.columns, func(earlier column) bool { return earlier.label == col.label }) {
@@ -129,8 +130,9 @@ func (r *result) spare(columns ...int) bool {
 
 // firstValue returns the first column that looks like a value. Grouping keys usually come before it.
 func (r *result) firstValue() int {
+	hasKey := slices.ContainsFunc(r.columns, func(c column) bool { return !c.isNumber() || c.namedAsKey() })
 	for i, c := range r.columns {
-		if c.isNumber() && !c.namedAsKey() && !slices.Contains(r.x, i) && (i > 0 || c.aggregate || c.measure == count) {
+		if c.isNumber() && !c.namedAsKey() && !slices.Contains(r.x, i) && (i > 0 || c.aggregate || c.measure == count && hasKey) {
 			return i
 		}
 	}
@@ -155,8 +157,9 @@ func (r *result) chooseX() {
 			return
 		}
 	}
-	if len(candidates) > 0 && candidates[0] < first && (len(r.rows) > 1 && keys == nil || r.columns[candidates[0]].endsWith("bucket bin")) {
-		keys = candidates
+	numbers := r.free(func(c *column) bool { return !c.aggregate })
+	if numbers != nil && (keys == nil && len(r.rows) > 1 || numbers[0] < first && r.columns[numbers[0]].endsWith("bucket bin")) {
+		keys = numbers
 	}
 	if keys != nil && r.spare(keys[0]) {
 		r.x = keys[:1:1]
@@ -186,10 +189,14 @@ func (r *result) chooseKeys() {
 	for _, i := range r.free(func(c *column) bool { return c.Type != Fraction && !c.aggregate }) {
 		c := &r.columns[i]
 		used := slices.Concat(r.x, r.keys)
-		before, after, own := r.distinct(used), r.distinct(append(used, i)), r.distinct([]int{i})
+		before, own := r.distinct(used), r.distinct([]int{i})
+		after := before
+		if before < len(r.rows) {
+			after = r.distinct(append(used, i))
+		}
 		named := !c.isNumber() || c.namedAsKey()
 		switch {
-		case r.x == nil || !r.spare(i) || raw && (r.keys != nil || own > MaxSeries):
+		case r.x == nil || !r.spare(i) || raw && (r.keys != nil || own > MaxSeries || own == 1):
 		case c.isNumber() && !named:
 			last := !slices.ContainsFunc(r.columns[i+1:], func(c column) bool { return c.isNumber() })
 			separates := before < after && after == len(r.rows) && (2*own <= len(r.rows) || own <= MaxSeries)
@@ -228,11 +235,15 @@ func identity(row []Cell, columns []int) string {
 }
 
 func (r *result) distinct(columns []int) int {
-	seen := map[string]bool{}
-	for _, row := range r.rows {
-		seen[identity(row, columns)] = true
+	key := fmt.Sprint(columns)
+	if _, ok := r.counted[key]; !ok {
+		seen := map[string]bool{}
+		for _, row := range r.rows {
+			seen[identity(row, columns)] = true
+		}
+		r.counted[key] = len(seen)
 	}
-	return len(seen)
+	return r.counted[key]
 }
 
 // text returns the values of the columns in a row, for people.

@@ -101,7 +101,7 @@ func (c *canvas) stroke(area box, lines [][]point, radius float64, colour string
 	if c.image == nil {
 		return
 	}
-	const half, spare = 0.9, 4 // of the line's width; room for dots on the edge
+	const half, spare = stroke / 2, 4 // spare is room for dots on the edge
 	bounds := pixels(box{area.left - spare, area.top - spare, area.right + spare, area.bottom + spare})
 	c.outline.Reset(bounds.Dx(), bounds.Dy())
 	polygon := func(corners ...point) {
@@ -121,12 +121,17 @@ func (c *canvas) stroke(area box, lines [][]point, radius float64, colour string
 			r = max(radius, 2)
 		}
 		for i, p := range line {
+			q := line[max(0, i-1)]
+			if float64(len(line)) > area.width()/2 && p.x-q.x <= stroke && math.Abs(p.y-q.y) > 8*stroke {
+				// A tall piece of a dense line is nearly upright, and a box costs far less.
+				c.fill(box{(p.x+q.x)/2 - half, min(p.y, q.y), (p.x+q.x)/2 + half, max(p.y, q.y)}, colour)
+				continue
+			}
 			var dot [8]point // it turns in the same direction as the pieces of the line, so that they add up
 			for n, d := range [8]point{{1, 0}, {0.7, -0.7}, {0, -1}, {-0.7, -0.7}, {-1, 0}, {-0.7, 0.7}, {0, 1}, {0.7, 0.7}} {
 				dot[n] = point{p.x + r*d.x, p.y + r*d.y}
 			}
 			polygon(dot[:]...)
-			q := line[max(0, i-1)]
 			if length := math.Hypot(p.x-q.x, p.y-q.y); length > 0 {
 				dx, dy := (q.y-p.y)/length*half, (p.x-q.x)/length*half
 				polygon(point{q.x + dx, q.y + dy}, point{p.x + dx, p.y + dy}, point{p.x - dx, p.y - dy}, point{q.x - dx, q.y - dy})

@@ -18,6 +18,7 @@ const Width = 720
 const (
 	margin     = 12
 	lineHeight = 18
+	stroke     = 1.8 // the width of a line
 
 	ink, faint, gridColour, axisColour = "#1a1a1a", "#595959", "#e6e6e6", "#999999"
 )
@@ -162,10 +163,10 @@ func (p *picture) lines(pl plot) {
 	}
 }
 
-// extend adds a point to a line. Of the points within one pixel's width, it keeps the highest and the lowest.
+// extend adds a point to a line. Of the points within the line's own width, it keeps the highest and the lowest.
 func extend(line []point, p point) []point {
 	n := len(line)
-	if n < 2 || math.Floor(line[n-2].x) != math.Floor(p.x) {
+	if n < 2 || math.Floor(line[n-2].x/stroke) != math.Floor(p.x/stroke) {
 		return append(line, p)
 	}
 	switch a, b := line[n-2], line[n-1]; {
@@ -178,11 +179,18 @@ func extend(line []point, p point) []point {
 	return line
 }
 
-// columns draws vertical bars.
+// columns draws vertical bars. Of those that fall on one pixel, the tallest is drawn.
 func (p *picture) columns(pl plot) {
-	width := min(80, 0.8*pl.axis.Place(pl.axis.Min+pl.axis.Step, pl.width()))
+	width := max(1, min(80, 0.8*pl.axis.Place(pl.axis.Min+pl.axis.Step, pl.width())))
+	var pieces []chart.Piece
 	for i, x := range pl.axis.Values {
-		for _, b := range pl.panel.Bars(i) {
+		if here := pl.panel.Bars(i); pieces == nil || chart.Reach(here) > chart.Reach(pieces) {
+			pieces = here
+		}
+		if i+1 < len(pl.axis.Values) && int(pl.x(x)) == int(pl.x(pl.axis.Values[i+1])) {
+			continue
+		}
+		for _, b := range pieces {
 			lane := width / float64(pl.panel.Lanes())
 			left := pl.x(x) - width/2 + lane*float64(b.Lane)
 			if b.From != b.To {
@@ -192,6 +200,7 @@ func (p *picture) columns(pl plot) {
 				p.text(p.small, label, left+lane/2-p.measure(label)/2, pl.y(max(0, b.End))-7, ink)
 			}
 		}
+		pieces = nil
 	}
 }
 

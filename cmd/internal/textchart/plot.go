@@ -126,7 +126,9 @@ func (p *plot) lines() {
 				c.symbol |= blank | [4][2]rune{{0x40, 0x80}, {0x04, 0x20}, {0x02, 0x10}, {0x01, 0x08}}[y%4][x%2]
 				c.colour, heights[n][x/2] = s.Colour, y
 			}
-			lastX, lastY = x, y
+			if lastX, lastY = x, y; len(s.Values) == 1 {
+				p.cells[y/4][x/2].symbol = []rune(marks)[n] // a single dot is hard to find
+			}
 		}
 	}
 	for n := 0; n < len(heights) && len(heights) > 1; n++ {
@@ -149,10 +151,10 @@ func (p *plot) columns() {
 		sortby.StableFunc(pieces, func(a, b chart.Piece) int { return cmp.Compare(math.Abs(b.End), math.Abs(a.End)) })
 		first := dotColumn(p.axis, v-p.axis.Step/2, width) / 2
 		for x := first; x < max(first+1, dotColumn(p.axis, v+p.axis.Step/2, width)/2); x++ {
-			if len(pieces) == 0 || math.Abs(pieces[0].End) <= reach[x] {
+			if chart.Reach(pieces) <= reach[x] {
 				continue
 			}
-			reach[x] = math.Abs(pieces[0].End)
+			reach[x] = chart.Reach(pieces)
 			for _, b := range pieces {
 				from, to := p.panel.Place(b.From, rows), p.panel.Place(b.To, rows) // from the lower edge of the row of 0
 				for row := int(from); row <= int(to) && b.From < b.To; row++ {

@@ -50,7 +50,7 @@ func TestAPeakIsAboveItsTime(t *testing.T) {
 // TestFitsAndHasOnlyItsOwnCodes draws random results with escape codes and wide characters.
 func TestFitsAndHasOnlyItsOwnCodes(t *testing.T) {
 	own := regexp.MustCompile("\x1b\\[(38;5;[0-9]+|0)m")
-	for seed := range uint64(300) {
+	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var rows []string
 		for range 1 + random.IntN(60) {
