@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/xuri/excelize/v2"
 
@@ -162,5 +163,24 @@ func TestOnlyRecentRowsAreDrawn(t *testing.T) {
 	}
 	if !slices.Equal(keys, []string{"c", "d"}) {
 		t.Errorf("%q, want the last rows without the incomplete b", keys)
+	}
+}
+
+func TestEachWorksheetOfAPeriodHasItsChart(t *testing.T) {
+	h, _ := newHandler()
+	file := t.TempDir() + "/x.xlsx"
+	props := table(file, "url string", "hits int")
+	props[property.Chart.Key], props[property.Period.Key] = "bar", "day"
+	for i, row := range []string{"=1+1|1", "<b>|2", "/c|3"} {
+		run := connectors.Run{Time: time.Date(2024, 5, 1+i%2, 0, 0, 0, 0, time.UTC)}
+		if _, err := h.Append(t.Context(), props, run, rowsOf(t, props, row)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, want := drawn(t, file), "hits=1,3 | hits=2"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if rows, err := read(t, h, props); len(rows) != 3 || err != nil {
+		t.Errorf("SELECT returns %q, %v", rows, err)
 	}
 }
