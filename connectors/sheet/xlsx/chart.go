@@ -87,7 +87,7 @@ func (b *book) watchRows(t *target, p *section) (err error) {
 	if err != nil {
 		return err
 	}
-	if p.chartData, err = b.findChartData(p.ref, charts); p.chartData != nil || t.chart != "" && drawing == "" {
+	if p.chartData, err = b.findChartData(p, charts); p.chartData != nil || t.chart != "" && drawing == "" {
 		p.recent = &recentRows{}
 	}
 	return err

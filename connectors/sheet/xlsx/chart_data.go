@@ -57,11 +57,9 @@ type chartData struct {
 	axis    string   // the element of the x axis
 }
 
-// findChartData returns the hidden worksheet of a worksheet with these charts, or nil. If the worksheet was renamed, its charts lead to it.
-func (b *book) findChartData(ref *sheetRef, charts []string) (*sheetRef, error) {
-	if i := slices.IndexFunc(b.ours, func(s sheetRef) bool { return s.name == chartDataName(ref.name) }); i >= 0 {
-		return &b.ours[i], nil
-	}
+// findChartData returns the hidden worksheet of p, or nil. It is the one that the charts of p read, unless they are copies from the worksheet
+// that it is named after. If the charts were moved away, it is found by its name. A new worksheet has none, even if a renamed one had its name.
+func (b *book) findChartData(p *section, charts []string) (*sheetRef, error) {
 	for _, part := range charts {
 		text, err := b.text(part)
 		if err != nil {
@@ -73,7 +71,17 @@ func (b *book) findChartData(ref *sheetRef, charts []string) (*sheetRef, error) 
 			}
 		}
 	}
-	return nil, nil
+	if p.fresh {
+		return nil, nil
+	}
+	return b.chartDataCalled(chartDataName(p.ref.name)), nil
+}
+
+func (b *book) chartDataCalled(name string) *sheetRef {
+	if i := slices.IndexFunc(b.ours, func(s sheetRef) bool { return s.name == name }); i >= 0 {
+		return &b.ours[i]
+	}
+	return nil
 }
 
 // readChartData returns the summary of a hidden worksheet; an empty one if ref is nil.
@@ -159,11 +167,15 @@ func (d *chartData) serial(v float64) float64 {
 func (b *book) writeChartData(p *section, d *chartData) error {
 	ref := p.chartData
 	if ref == nil {
-		ref = &sheetRef{name: d.name, part: b.freePart("xl/worksheets/chartdata%d.xml"), hidden: true}
+		ref = &sheetRef{name: chartDataName(p.ref.name), part: b.freePart("xl/worksheets/chartdata%d.xml"), hidden: true}
+		for b.chartDataCalled(ref.name) != nil {
+			ref.name = chartDataName(ref.name)
+		}
 		if err := b.listSheet(ref); err != nil {
 			return err
 		}
 	}
+	d.name = ref.name
 	out := []byte(xmlHead + `<worksheet xmlns="` + mainNamespace + `"><sheetData>`)
 	var buf bytes.Buffer
 	row, timeStyle := 0, ""

@@ -117,10 +117,7 @@ func deriveChart(t *target, p *section, kind string, date1904 bool) (*chartData,
 	if kind == "pie" {
 		slice(c)
 	}
-	d := &chartData{Chart: c, summary: summary{kind: kind, rows: len(c.X.Values)}, name: chartDataName(p.ref.name), epoch: days1970}
-	if p.chartData != nil {
-		d.name = p.chartData.name
-	}
+	d := &chartData{Chart: c, summary: summary{kind: kind, rows: len(c.X.Values)}, epoch: days1970}
 	if date1904 {
 		d.epoch -= days1904
 	}

@@ -184,3 +184,17 @@ func TestEachWorksheetOfAPeriodHasItsChart(t *testing.T) {
 		t.Errorf("SELECT returns %q, %v", rows, err)
 	}
 }
+
+func TestARenamedWorksheetKeepsItsChartFromItsSuccessor(t *testing.T) {
+	h, _ := newHandler()
+	file := t.TempDir() + "/x.xlsx"
+	props := table(file, "url string", "hits int")
+	props[property.Chart.Key], props[property.XLSXSheet.Key] = "bar", "Data"
+	appendRows(t, h, props, "/a|1")
+	resave(t, file, `name="Data"`, `name="Archive"`)
+	appendRows(t, h, props, "/b|2")
+	appendRows(t, h, props, "/c|3")
+	if got, want := drawn(t, file), "hits=1 | hits=2,3"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
