@@ -8,6 +8,7 @@ Then it filters on values with markup, quotes and terminal escape codes in both 
 """
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -130,6 +131,14 @@ def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictur
     b.wait("document.querySelector('.foot')?.textContent.includes('21 rows in')")
     print("the lines around it are shown, shared by the address, and the same in the editor")
 
+    # Where the id is only a part of the message, it is selected first.
+    b.open(f"{url}#/logs/table=worker&text={facts.request}")
+    b.click(".grid .cell", facts.request)
+    start = b.texts(".field.on .value")[0].index(facts.request)
+    b.run(f"(t => getSelection().setBaseAndExtent(t, {start}, t, {start + len(facts.request)}))(document.querySelector('.field.on .value').firstChild)")
+    b.click(".field.on button[aria-label='Search all tables']")
+    total(b, 3)
+
 
 def by_keys(b: Browser, url: str, pictures: Pictures) -> None:
     """Zooms and filters without the mouse, in rotated and packed files."""
@@ -184,7 +193,7 @@ def odd_values(b: Browser, winnow: str, folder: Path) -> None:
                 total(b, len(ODD))
                 first_row(b)
                 b.click(f".grid .line[aria-rowindex='{i + 2}'] .cell[aria-colindex='3']")
-                want = text.replace("\x1b", "␛").replace("\x07", "␇") or "''"
+                want = text.replace("\x1b", "^[").replace("\x07", "^G") or "''"
                 b.wait(f"document.querySelector('.field.on .value')?.textContent === {json.dumps(want)}")
                 b.click(".field.on button[data-key='+']")
                 total(b, 1)
@@ -226,6 +235,25 @@ def replaced(b: Browser, winnow: str) -> None:
     print("the queries of a search that is replaced are cancelled")
 
 
+def archive(b: Browser, winnow: str, folder: Path) -> None:
+    """The first view of an old archive has its last day, and the rest is not read unasked."""
+    for day in ("2019-05-01", "2019-05-05"):
+        file = folder / f"dt={day}" / "a.log"
+        file.parent.mkdir(parents=True)
+        file.write_text(f"{day} 10:00:00\n" * 3)
+    os.truncate(folder / "dt=2019-05-01/a.log", 3_000_000_000)  # a hole, which takes no space
+    sql = f"create external table archive (ts timestamp) partitioned by (dt string) location '{folder}' tblproperties ('winnow.time.column'='ts')"
+    with Server(winnow) as server:
+        subprocess.run([winnow, "sql", "--server", server.flight, "-q", "-e", sql], check=True)
+        b.open(f"http://{server.http}/#/logs")
+        total(b, 3)
+        assert first_row(b)[0] == "2019-05-05 10:00:00"
+        b.choose("Time range", "all")
+        assert b.texts(".blank button.main") == ["Read 3.00 GB"]
+        b.open("about:blank")
+    print("an old archive begins with its last day, and asks before all of it is read")
+
+
 def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
@@ -242,6 +270,7 @@ def main() -> None:
             b.open("about:blank")
         odd_values(b, winnow, folder)
         replaced(b, winnow)
+        archive(b, winnow, folder / "archive")
         assert not b.errors, "\n".join(b.errors)
     print("ok")
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -108,7 +110,10 @@ func (u *run) draw(ctx context.Context, in chartRequest) (*drawing, error) {
 		if width < 2 || b.Step < 1 || b.Count < 1 || b.Count > chart.MaxPoints {
 			return nil, diag.Errorf(diag.Protocol, "the result is not a histogram of %d buckets of %d seconds", b.Count, b.Step)
 		}
-		rows = fill(b, rows)
+		var untimed int64
+		if rows, untimed = fill(b, rows); untimed > 0 {
+			notes = append(notes, fmt.Sprintf("Records without a time are not counted here: %d.", untimed))
+		}
 		if o.X, o.Values = columns[0].Name, []string{columns[width-1].Name}; width > 2 {
 			o.Series = columns[1].Name
 		}
@@ -149,11 +154,17 @@ func newDrawing(c *chart.Chart, in chartRequest) *drawing {
 	return d
 }
 
-// fill adds a row with a count of 0 for each bucket that has none, so that the chart covers the whole time range. The time is the first column of
-// the rows, and the count the last.
-func fill(b *logview.Buckets, rows [][]chart.Cell) [][]chart.Cell {
+// fill adds a row with a count of 0 for each bucket that has none, so that the chart covers the whole time range. It removes the rows without a
+// time, and returns the sum of their counts. The time is the first column, and the count the last.
+func fill(b *logview.Buckets, rows [][]chart.Cell) (_ [][]chart.Cell, untimed int64) {
+	rows = slices.DeleteFunc(rows, func(row []chart.Cell) bool {
+		if n, err := strconv.ParseInt(row[len(row)-1].Text, 10, 64); err == nil && row[0].Null {
+			untimed += n
+		}
+		return row[0].Null
+	})
 	if len(rows) == 0 {
-		return rows
+		return nil, untimed
 	}
 	have := map[string]bool{}
 	for _, row := range rows {
@@ -166,7 +177,7 @@ func fill(b *logview.Buckets, rows [][]chart.Cell) [][]chart.Cell {
 			rows = append(rows, row)
 		}
 	}
-	return rows
+	return rows, untimed
 }
 
 // chartCells returns the first rows of r, up to limit, and the length of their longest text.

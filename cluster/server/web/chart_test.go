@@ -15,9 +15,13 @@ func TestChartOfResult(t *testing.T) {
 	for _, test := range []struct {
 		sql  string
 		in   chartRequest
-		want string // the labels of the x axis and the values, or the reason
+		want string // the labels of the x axis, the values and the note, or the reason
 	}{
 		{errors, chartRequest{Kind: "bar", Buckets: &logview.Buckets{Step: 60, Count: 3}}, "[1970-01-01 00:00 1970-01-01 00:01 1970-01-01 00:02] [[0 1,200 0]]"},
+		{
+			errors + " union all select null, 'INFO', 7", chartRequest{Buckets: &logview.Buckets{First: 60, Step: 60, Count: 1}},
+			"[1970-01-01 00:01] [[1,200]]Records without a time are not counted here: 7.",
+		},
 		{errors, chartRequest{X: "level"}, "[ERROR] [[1,200]]"},
 		{errors, chartRequest{Y: "none"}, `no column "none" in the result`},
 		{errors + " where false", chartRequest{}, "nothing to draw: the result has no rows"},
@@ -25,12 +29,13 @@ func TestChartOfResult(t *testing.T) {
 	} {
 		var got struct {
 			Reason string
+			Chart  struct{ Note string }
 			Labels []string
 			Panels []panelTexts
 		}
 		c.post("/ui/result/"+c.run(test.sql).ID+"/chart", test.in, &got)
 		if len(got.Panels) > 0 {
-			got.Reason = fmt.Sprint(got.Labels, got.Panels[0].Values)
+			got.Reason = fmt.Sprint(got.Labels, got.Panels[0].Values) + got.Chart.Note
 		}
 		if got.Reason != test.want {
 			t.Errorf("%s, %+v: got %q, want %q", test.sql, test.in, got.Reason, test.want)

@@ -212,7 +212,8 @@ export async function get<T>(path: string, params: Record<string, string | numbe
 }
 
 export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
-  const init = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal, keepalive: path === "ui/cancel" };
+  const keepalive = path === "ui/cancel"; // it is also sent when the page is closed
+  const init = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal, keepalive };
   return (await call(path, init)).json() as Promise<T>;
 }
 

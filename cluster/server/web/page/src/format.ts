@@ -42,6 +42,5 @@ export function when(time: string | null | undefined, now: string): string {
   return text.slice(0, 10) === now.slice(0, 10) ? text.slice(11) : text;
 }
 
-/** visible replaces control characters, such as those of terminal escape codes, by their symbols. Tabs and line ends stay. */
-export const visible = (text: string) =>
-  text.replaceAll(/(?![\t\n]|\r\n)\p{Cc}/gu, (c) => (c < " " ? String.fromCharCode(0x2400 + c.charCodeAt(0)) : c === "\x7f" ? "␡" : "\ufffd"));
+/** visible writes control characters as less does, so that a terminal's escape code reads ^[[31m. Tabs and line ends stay. */
+export const visible = (text: string) => text.replaceAll(/(?![\t\n]|\r\n)\p{Cc}/gu, (c) => (c <= "\x7f" ? `^${String.fromCharCode(c.charCodeAt(0) ^ 0x40)}` : "\ufffd"));

@@ -114,7 +114,7 @@ function App() {
         <b>winnow</b>
         <nav aria-label="Views">
           {Object.entries(views).map(([k, title]) => (
-            <a key={k} href={addressOf(k)} aria-current={k === name ? "page" : undefined}>
+            <a key={k} href={k === name ? `#/${k}` : addressOf(k)} aria-current={k === name ? "page" : undefined}>
               {title}{k === "running" && !!state?.running && <span class="soft small"> {state.running}</span>}
               {!!faults[k as Name] && <span class="bad small"> <Icon name="fail" />{faults[k as Name]}</span>}
             </a>

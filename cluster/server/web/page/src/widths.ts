@@ -1,5 +1,6 @@
 // The widths of the columns of a grid.
 import type { Cell, Column } from "./api";
+import { visible } from "./format";
 
 const usual = 320; // pixels at which a column is cut if the grid is too narrow for all
 const longest = 480; // the same for the widest column, which in logs is the message
@@ -18,7 +19,7 @@ export function measure(old: number[], columns: Column[], rows: Cell[][], from: 
     row.forEach((cell, i) => {
       const text = cell === null ? "NULL" : typeof cell === "string" ? cell : `${cell[0]}…`;
       const gaps = columns[from + i]?.number ? text.length : 0; // between groups of digits
-      const width = ruler.measureText(text.replaceAll(/[\d\p{Cc}]/gu, "0")).width; // in the grid all digits have one width
+      const width = ruler.measureText(visible(text).replaceAll(/[\d\n]/g, "0")).width; // in the grid all digits have one width
       out[from + i] = Math.max(out[from + i] ?? 0, Math.ceil(width * 1.02 + gaps + 24));
     });
   return out;

@@ -24,6 +24,8 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
     const of = isAll(search.table) ? await value(table) : search.table;
     change({ view: "around", around: { table: of ?? "", path: (await value(path)) ?? "", offset: (await value(offset)) ?? "", partition, lines: firstLines } });
   };
+  // Other columns sort the rows that are here. The time sorts all records, because the oldest may be beyond the limit.
+  const sort = (next: Sight) => (next.sort === 0 ? change({ order: search.order === "oldest" ? undefined : "oldest" }) : setSight(next));
   const actions = (c: Chosen) => {
     const field = plan.fields[c.column];
     const title = "Search all tables for this value, or for the part of it that is selected";
@@ -49,7 +51,7 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
     );
   return (
     <div class="out">
-      <Grid run={s.id} columns={s.columns.slice(0, plan.fields.length)} rows={s.rows} sight={sight} onSort={setSight} open={!!chosen} onChoose={setChosen}
+      <Grid run={s.id} columns={s.columns.slice(0, plan.fields.length)} rows={s.rows} sight={sight} onSort={sort} open={!!chosen} onChoose={setChosen}
         actions={actions} onCopy={tools.copy(s.id)} onLost={onTrouble} />
       <aside class="side">
         {chosen && (
