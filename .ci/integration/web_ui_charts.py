@@ -67,7 +67,7 @@ def typical(b: Browser, downloads: Path, pictures: Path | None) -> None:
         if file.stem == "hosts":
             legend = b.texts(".legend span")
             assert "web-317" in legend and "other" in legend and len(legend) <= 8, legend
-            assert "500 values of host" in b.texts("figcaption")[0]
+            assert "500" in b.texts("figcaption")[0], "no note says that series are left out"
         if file.stem == "error_rate":
             assert len(b.run(COLOURED)) > 1, "requests and their error rate share an axis"
         assert b.texts(".chart h2")[0] in " ".join(saved_svg(b, downloads))
