@@ -22,13 +22,13 @@ type Context struct{ Before, After int }
 // reach returns the size of a block in bytes. A neighbour that begins further from the match is not shown.
 func (c Context) reach() int64 { return int64(max(c.Before, c.After)/100+1) << 20 }
 
-// Place is a block of a file with matches: a row of the query of Places.
+// Place is a block of a file with matches.
 type Place struct {
 	Source, Path, Partition string
-	Block, Matches          int64
+	Block                   int64
 }
 
-// Places returns the query for the places of the selected records. Its columns are the fields of Place.
+// Places returns the query for the places of the selected records. Its columns are the fields of Place, and the number of matches.
 func (s Search) Places(tables []*Table, c Context) (string, error) {
 	for _, t := range tables {
 		if !t.Records {

@@ -59,7 +59,7 @@ func (p Pattern) Matches() (*javaregex.Regexp, error) {
 	re, err := javaregex.Compile(p.java(), 0) // alone, so that its parentheses must be balanced
 	switch {
 	case err != nil:
-		return re, unplaced(err)
+		return re, err
 	case p.WholeWords:
 		return javaregex.Compile(p.flags()+`(?<![\p{L}\p{Nd}_])(?:`+p.java()+`)(?![\p{L}\p{Nd}_])`, 0)
 	}

@@ -28,17 +28,30 @@ type Table struct {
 	Columns []arrow.Field
 	// Time is the time of a record as a timestamp without a zone; "" if the table has none.
 	Time string
+	// TimeColumn is the name of the column that Time is, if it needs no conversion.
+	TimeColumn string
 	// Text is the text of a record: as it is in its file if Records is true, or else the values that the user may see, with tabs between them.
 	Text string
 	// Records is true if the user may read the columns $raw, $path and $offset. Views, Parquet tables and tables with masks have none.
 	Records bool
+	View    bool
 
 	dialect dialect.Dialect
+	details map[string]string                     // see readDetails
 	coarse  func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }
 
 // Open describes the table with this name, which is in the current database if database is "".
 func Open(ctx context.Context, c client.Client, database, name string) (*Table, error) {
+	t, err := Describe(ctx, c, database, name)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.FindTime(ctx, c)
+}
+
+// Describe is Open without FindTime. It reads no files.
+func Describe(ctx context.Context, c client.Client, database, name string) (*Table, error) {
 	t := &Table{Name: name, From: ast.HiveName(name), dialect: c.State().Dialect}
 	if database != "" {
 		t.Name, t.From = database+"."+name, ast.HiveName(database)+"."+t.From
@@ -48,11 +61,10 @@ func Open(ctx context.Context, c client.Client, database, name string) (*Table, 
 		return nil, err
 	}
 	t.Columns = schema.Fields()
-	details, err := t.details(ctx, c)
-	if err != nil {
+	if t.details, err = t.readDetails(ctx, c); err != nil {
 		return nil, err
 	}
-	if details["Location:"] != "" && !strings.Contains(strings.ToLower(details["SerDe Library:"]), "parquet") {
+	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet") {
 		_, _, err := query(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
 		if t.Records = err == nil; err != nil && !refused(err) {
 			return nil, err
@@ -61,7 +73,7 @@ func Open(ctx context.Context, c client.Client, database, name string) (*Table, 
 	if t.Text = "`$raw`"; !t.Records {
 		t.Text = t.values()
 	}
-	return t, t.findTime(ctx, c, details)
+	return t, nil
 }
 
 // refused reports whether err says that a statement is not possible for this table or this user.
@@ -70,8 +82,8 @@ func refused(err error) bool {
 	return kind == diag.Denied || kind == diag.Unknown || kind == diag.Unsupported || kind == diag.Limit
 }
 
-// details returns the lines of DESCRIBE FORMATTED below the columns by their names, and the table's properties.
-func (t *Table) details(ctx context.Context, c client.Client) (map[string]string, error) {
+// readDetails returns the lines of DESCRIBE FORMATTED below the columns by their names, and the table's properties.
+func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]string, error) {
 	_, rows, err := query(ctx, c, "describe formatted "+t.From)
 	if err != nil && !refused(err) {
 		return nil, err
@@ -147,7 +159,7 @@ func Tables(ctx context.Context, c client.Client) (names []string, err error) {
 func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, all [][]string, err error) {
 	rows, err := c.Query(ctx, sql)
 	if err != nil {
-		return nil, nil, unplaced(err)
+		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	for {
@@ -156,7 +168,7 @@ func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, a
 			return rows.Schema(), all, nil
 		}
 		if err != nil {
-			return nil, nil, unplaced(err)
+			return nil, nil, err
 		}
 		for i := range int(rec.NumRows()) {
 			row := make([]string, rec.NumCols())
@@ -169,15 +181,4 @@ func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, a
 		}
 		rec.Release()
 	}
-}
-
-// unplaced returns err without its place in a statement that the user has not written.
-func unplaced(err error) error {
-	d, ok := errors.AsType[*diag.Error](err)
-	if !ok {
-		return err
-	}
-	plain := *d
-	plain.Span = diag.Span{}
-	return &plain
 }

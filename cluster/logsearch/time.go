@@ -23,12 +23,12 @@ var timeNames = []string{
 	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
 }
 
-// findTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
+// FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
 // a usual name whose first values are times, or the first date.
-func (t *Table) findTime(ctx context.Context, c client.Client, details map[string]string) error {
-	if x, typ := t.field(details[property.TimeColumn.Key]); typ != nil {
+func (t *Table) FindTime(ctx context.Context, c client.Client) error {
+	if x, typ := t.field(t.details[property.TimeColumn.Key]); typ != nil {
 		t.Time = t.readings(x, typ)[0]
-		t.coarse = t.coarseCondition(x, typ, details[property.TimeExample.Key])
+		t.coarse = t.coarseCondition(x, typ, t.details[property.TimeExample.Key])
 		return nil
 	}
 	rank := func(f arrow.Field) int { return int(uint8(slices.Index(timeNames, strings.ToLower(f.Name)))) }
@@ -40,7 +40,9 @@ func (t *Table) findTime(ctx context.Context, c client.Client, details map[strin
 		x := ast.QuoteName(f.Name)
 		switch {
 		case isTimestamp(f.Type):
-			t.Time = t.readings(x, f.Type)[0]
+			if t.Time = t.readings(x, f.Type)[0]; t.Time == x {
+				t.TimeColumn = f.Name
+			}
 			return nil
 		case f.Type.ID() == arrow.DATE32 && date == "":
 			date = t.readings(x, f.Type)[0]
@@ -70,7 +72,7 @@ func (t *Table) guess(ctx context.Context, c client.Client, guesses []string) er
 		tests[i] = "year(" + x + ") between 1990 and 2200"
 	}
 	_, rows, err := query(ctx, c, "select "+strings.Join(tests, ", ")+" from "+t.From+" limit 50")
-	if err != nil && !refused(err) {
+	if err != nil && !refused(err) && diag.KindOf(err) != diag.BadFile { // the search itself reports damaged files
 		return err
 	}
 	for i, x := range guesses {

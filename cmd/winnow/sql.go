@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/engine"
@@ -55,10 +56,12 @@ type sqlFlags struct {
 	stdioJSON bool
 	profile   string
 	pageFile  string // of the last statement's profile
+
+	statements bool // the command runs the user's statements, which may come from standard input
 }
 
 func sqlCommand() *cobra.Command {
-	f := &sqlFlags{}
+	f := &sqlFlags{statements: true}
 	cmd := &cobra.Command{
 		Use:   "sql",
 		Short: "ask at a shell, or run statements from -e, -f or standard input",
@@ -66,14 +69,32 @@ func sqlCommand() *cobra.Command {
 			"  winnow sql -e 'select day, count(*) from logs group by day' --format csv\n" +
 			"  winnow sql --server 127.0.0.1:32010 -f report.sql",
 		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.withShell(cmd.Context(), f.run) },
 	}
 	fs := cmd.Flags()
-	f.engine.Register(fs)
+	f.registerSession(fs)
 	fs.StringArrayVarP(&f.execute, "execute", "e", nil, "run these statements and end; may be repeated")
 	fs.StringVarP(&f.file, "file", "f", "", "run the statements of a file and end; - is standard input")
 	fs.StringVarP(&f.init, "init", "i", "", "run a file of statements first")
 	fs.StringArrayVar(&f.files, "files", nil, "make a temporary table of each kind of file at a path first, as winnow PATH does; may be repeated")
+	fs.StringVarP(&f.output, "output", "o", "", "write rows to a file")
+	fs.StringVar(&f.format, "format", "", "table vertical csv tsv csv2 tsv2 json jsonl markdown html null (terminal: table, else tsv2)")
+	fs.BoolVar(&f.noHeader, "no-header", false, "no line of column names")
+	fs.StringVar(&f.null, "null", "NULL", "text of NULL")
+	fs.BoolVar(&f.guard, "for-spreadsheets", false, "csv and tsv: an apostrophe before text that a spreadsheet program would compute, such as =1+1")
+	fs.StringArrayVar(&f.vars, "hivevar", nil, "k=v: a variable for ${k}")
+	fs.BoolVarP(&f.quiet, "quiet", "q", false, "rows and errors only")
+	fs.BoolVarP(&f.verbose, "verbose", "v", false, "show each statement before it runs")
+	fs.BoolVarP(&f.keepGoing, "keep-going", "k", false, "go on after an error")
+	fs.DurationVar(&f.ask, "ask", time.Minute, "at the shell, ask before a question that will take longer; 0: never")
+	fs.BoolVar(&f.stdioJSON, "stdio-json", false, "machine mode: one {\"sql\": …} per line in, one answer per line out")
+	fs.StringVar(&f.pageFile, "profile-html", "", "write the plan of the last query, with what each operator did, as a page to a file")
+	return cmd
+}
+
+// registerSession adds the flags that winnow sql shares with grep and tail.
+func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
+	f.engine.Register(fs)
 	fs.StringVarP(&f.database, "database", "d", "", "database to begin in")
 	fs.StringVarP(&f.server, "server", "s", os.Getenv("WINNOW_SERVER"), "HOST:PORT of a winnow server, grpc+tls://HOST:PORT if it has a certificate; without it the engine runs here")
 	fs.StringVarP(&f.user, "user", "u", "", "user name at the server")
@@ -81,28 +102,15 @@ func sqlCommand() *cobra.Command {
 	fs.StringVar(&f.ca, "tls-ca", "", "PEM file with the certificates to trust of a server at grpc+tls://HOST:PORT (default: the system's)")
 	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with a certificate to log in with, instead of --user")
 	fs.StringVar(&f.key, "tls-key", "", "PEM file with its key")
-	fs.StringVarP(&f.output, "output", "o", "", "write rows to a file")
-	fs.StringVar(&f.format, "format", "", "table vertical csv tsv csv2 tsv2 json jsonl markdown html null (terminal: table, else tsv2)")
-	fs.BoolVar(&f.noHeader, "no-header", false, "no line of column names")
-	fs.StringVar(&f.null, "null", "NULL", "text of NULL")
-	fs.BoolVar(&f.guard, "for-spreadsheets", false, "csv and tsv: an apostrophe before text that a spreadsheet program would compute, such as =1+1")
-	fs.StringArrayVar(&f.vars, "hivevar", nil, "k=v: a variable for ${k}")
 	fs.StringArrayVar(&f.settings, "set", nil, "k=v: a setting")
-	fs.BoolVarP(&f.quiet, "quiet", "q", false, "rows and errors only")
-	fs.BoolVarP(&f.verbose, "verbose", "v", false, "show each statement before it runs")
-	fs.BoolVarP(&f.keepGoing, "keep-going", "k", false, "go on after an error")
 	fs.DurationVar(&f.timeout, "timeout", 0, "end a statement after this time")
-	fs.DurationVar(&f.ask, "ask", time.Minute, "at the shell, ask before a question that will take longer; 0: never")
 	fs.StringVar(&f.progress, "progress", "auto", "progress line: auto, always or never")
 	fs.StringVar(&f.color, "color", "auto", "colour: auto, always or never")
-	fs.BoolVar(&f.stdioJSON, "stdio-json", false, "machine mode: one {\"sql\": …} per line in, one answer per line out")
 	fs.StringVar(&f.profile, "cpuprofile", "", "write a CPU profile of this process to a file, for go tool pprof")
-	fs.StringVar(&f.pageFile, "profile-html", "", "write the plan of the last query, with what each operator did, as a page to a file")
-	return cmd
 }
 
-func (f *sqlFlags) run(cmd *cobra.Command) (err error) {
-	ctx := cmd.Context()
+// withShell opens a session, prepares it by the flags, and calls use with its shell.
+func (f *sqlFlags) withShell(ctx context.Context, use func(context.Context, *shell.Shell) error) (err error) {
 	if f.profile != "" {
 		stop, err := startProfile(f.profile)
 		if err != nil {
@@ -114,7 +122,13 @@ func (f *sqlFlags) run(cmd *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
-	err = f.serve(ctx, conn.Client())
+	sh, err := f.shell(conn.Client())
+	if err == nil {
+		if err = f.prepare(ctx, conn.Client(), sh); err == nil {
+			err = use(ctx, sh)
+		}
+		err = cmp.Or(err, sh.Close())
+	}
 	if f.pageFile != "" {
 		err = errors.Join(err, writeProfile(ctx, conn.Client(), f.pageFile))
 	}
@@ -140,7 +154,7 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 	if text := f.engine.TooMuch(); text != "" {
 		fmt.Fprintln(os.Stderr, "warning:", text)
 	}
-	db.Instance().ReadPipes(stdinData(f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-")))
+	db.Instance().ReadPipes(stdinData(f.statements && (f.stdioJSON || len(f.execute) == 0 && (f.file == "" || f.file == "-"))))
 	f.set = db.Instance().Set
 	conn, err := db.Conn(ctx)
 	return db, conn, err
@@ -194,18 +208,11 @@ func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err 
 	return db, conn, nil
 }
 
-func (f *sqlFlags) serve(ctx context.Context, cl client.Client) error {
-	sh, err := f.shell(cl)
-	if err != nil {
-		return err
-	}
-	defer sh.Close()
-	if err := f.prepare(ctx, cl, sh); err != nil {
-		return err
-	}
+// run runs the statements of winnow sql.
+func (f *sqlFlags) run(ctx context.Context, sh *shell.Shell) error {
 	switch {
 	case f.stdioJSON:
-		return shell.StdioJSON(ctx, cl, os.Stdin, os.Stdout)
+		return shell.StdioJSON(ctx, sh.Client(), os.Stdin, os.Stdout)
 	case len(f.execute) > 0:
 		return told(sh.Run(ctx, strings.Join(f.execute, ";\n")))
 	case f.file != "" && f.file != "-":
@@ -238,9 +245,10 @@ func (f *sqlFlags) runFile(ctx context.Context, sh *shell.Shell, name string) er
 
 func (f *sqlFlags) shell(cl client.Client) (*shell.Shell, error) {
 	opts := shell.Options{
-		Client: cl, Out: os.Stdout, Err: os.Stderr, Format: f.format, Header: !f.noHeader, Null: f.null, Guard: f.guard,
+		Client: cl, Stores: f.set, Out: os.Stdout, Err: os.Stderr, Format: f.format, Header: !f.noHeader, Null: f.null, Guard: f.guard,
 		Quiet: f.quiet, Verbose: f.verbose, KeepGoing: f.keepGoing, Timeout: f.timeout,
 		Progress: f.progress, Color: f.color, History: stateFile("history"), Speed: stateFile("speed"), Ask: f.ask,
+		NoSummary: !f.statements,
 	}
 	if f.server != "" {
 		opts.Speed = "" // another machine's

@@ -50,6 +50,7 @@ func commands() []command {
 		{name: `\e`, help: "edit the last statement, or a FILE, with $EDITOR, and run it", run: (*Shell).edit, takes: aFile},
 		{name: `\watch`, help: "run the last statement every N seconds, or: \\watch N select …", run: (*Shell).watch},
 		{name: `\chart`, help: "draw the last result: \\chart [bar | line] [column, …] [by column[, column]]", run: (*Shell).chart, takes: aChoice, choices: []string{"bar", "line"}},
+		{name: `\grep`, help: "search all tables, or some, for a pattern: \\grep [flags] PATTERN [TABLE | PATH]…", run: (*Shell).grep, takes: aTable},
 		{name: `\x`, help: "a line per value: on, off", run: (*Shell).vertical, takes: aChoice, choices: toggle},
 		{name: `\rows`, help: "how many rows of a long result are shown: N, all", run: (*Shell).setRows, takes: aChoice, choices: []string{"all"}},
 		{name: `\timing`, help: "show how long a statement took: on, off", run: (*Shell).setTiming, takes: aChoice, choices: toggle},

@@ -136,6 +136,14 @@ func (s *Shell) fail(err error) error {
 	return err
 }
 
+// failIf is fail for an error that may be nil.
+func (s *Shell) failIf(err error) error {
+	if err == nil {
+		return nil
+	}
+	return s.fail(err)
+}
+
 // line returns "file:line: " for an offset in the statement; "" without a file.
 func (p place) line(off int) string {
 	if p.file == "" {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/dialect"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
@@ -31,6 +32,7 @@ import (
 // Options are how a shell behaves.
 type Options struct {
 	Client    client.Client
+	Stores    *connectors.Set // of the engine, if it runs in this process
 	Out       io.Writer
 	CloseOut  io.Closer // of Out, if it is a file of ours
 	Err       io.Writer
@@ -39,6 +41,7 @@ type Options struct {
 	Null      string
 	Guard     bool // texts that a spreadsheet program would compute get an apostrophe in front in csv and tsv
 	Quiet     bool
+	NoSummary bool // warnings are shown, but not the last line with the metrics of a statement
 	Verbose   bool
 	KeepGoing bool
 	Timeout   time.Duration // of one statement; 0: none
@@ -91,8 +94,11 @@ func New(opts Options) (*Shell, error) {
 			return nil, fmt.Errorf("%s is auto, always or never, not %q", flag, v)
 		}
 	}
-	return &Shell{opts: opts, out: bufio.NewWriterSize(opts.Out, render.BufferSize), timing: true, most: shownRows, speed: readSpeed(opts.Speed)}, nil
+	return &Shell{opts: opts, out: bufio.NewWriterSize(opts.Out, render.BufferSize), timing: !opts.NoSummary, most: shownRows, speed: readSpeed(opts.Speed)}, nil
 }
+
+// Client returns the session of the shell.
+func (s *Shell) Client() client.Client { return s.opts.Client }
 
 // IsTerminal reports whether f is a terminal.
 func IsTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
@@ -121,6 +127,14 @@ func quiet(err error) error {
 
 // Statement carries out one statement; Ctrl-C cancels it. The error has been shown.
 func (s *Shell) Statement(ctx context.Context, sql string) error {
+	return s.statement(ctx, sql, s.print)
+}
+
+// printer shows the rows of a statement. It stops the progress line before it writes.
+type printer func(ctx context.Context, rows client.Rows, bar *progress) error
+
+// statement is Statement with another way to show the rows.
+func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	late := error(diag.Errorf(diag.Timeout, "the statement ran longer than %s", s.opts.Timeout).WithHint("raise --timeout"))
@@ -132,7 +146,7 @@ func (s *Shell) Statement(ctx context.Context, sql string) error {
 	if s.opts.Verbose {
 		fmt.Fprintln(s.opts.Err, redact.SQL(strings.TrimSpace(sql))+";")
 	}
-	err := s.answer(ctx, sql)
+	err := s.answer(ctx, sql, show)
 	if err == nil || errors.Is(err, syscall.EPIPE) {
 		return err
 	}
@@ -150,7 +164,7 @@ func (s *Shell) Statement(ctx context.Context, sql string) error {
 	return err
 }
 
-func (s *Shell) answer(ctx context.Context, sql string) (err error) {
+func (s *Shell) answer(ctx context.Context, sql string, show printer) (err error) {
 	bar := s.startProgress(ctx) // a query by path, or a write, does its work before Query returns
 	defer bar.stop()
 	rows, err := s.opts.Client.Query(ctx, sql)
@@ -162,7 +176,7 @@ func (s *Shell) answer(ctx context.Context, sql string) (err error) {
 			err = cerr
 		}
 	}()
-	err = s.print(ctx, rows, bar)
+	err = show(ctx, rows, bar)
 	if s.kept.schema != nil && s.kept.query == "" { // the rows of this statement
 		s.kept.query = sql
 	}
@@ -259,6 +273,12 @@ func (s *Shell) warn(all bool) {
 			fmt.Fprintf(s.opts.Err, "warning: … and %d kinds more; \\warnings shows them all\n", len(s.warnings)-i)
 			return
 		}
-		fmt.Fprintln(s.opts.Err, "warning:", text)
+		s.warning(text)
+	}
+}
+
+func (s *Shell) warning(text string) {
+	if !s.opts.Quiet {
+		fmt.Fprintln(s.opts.Err, "warning:", render.OneLine(redact.Text(text)))
 	}
 }

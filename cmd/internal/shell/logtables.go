@@ -1,0 +1,224 @@
+package shell
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/cluster/sample"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// logTables are the tables that grep or tail reads. A path becomes temporary tables, which close drops.
+type logTables struct {
+	shell     *Shell
+	tables    []*logsearch.Table
+	temporary []*logsearch.Table // those of tables that stand for a path
+	made      []string           // names of the temporary tables
+	timed     bool               // the time of records is needed
+	lines     bool               // a path is read as lines of text, without inferring its formats
+}
+
+// add adds the tables that arguments name, or all tables of the database if there are none. An argument is a path unless a table has that name.
+func (src *logTables) add(ctx context.Context, args []string) error {
+	if len(args) == 0 {
+		return src.addDatabase(ctx)
+	}
+	var paths []string
+	for _, arg := range args {
+		if arg == "-" {
+			arg = connectors.Stdin
+		}
+		database, name, qualified := strings.Cut(arg, ".")
+		if !qualified {
+			database, name = "", arg
+		}
+		if strings.ContainsAny(arg, "/*?{") || qualified && database == "" || name == "" {
+			paths = append(paths, expand(arg))
+			continue
+		}
+		err := src.open(ctx, database, name)
+		if _, missing := os.Stat(arg); err != nil && missing == nil && src.shell.opts.Stores != nil && diag.KindOf(err) != diag.Denied {
+			paths = append(paths, arg)
+		} else if d, ok := errors.AsType[*diag.Error](err); ok && d.Kind == diag.Unknown && qualified {
+			return diag.Errorf(diag.NotFound, "%s is neither a table nor a file", arg)
+		} else if err != nil {
+			return err
+		}
+	}
+	return src.addPaths(ctx, paths)
+}
+
+func (src *logTables) open(ctx context.Context, database, name string) error {
+	t, err := logsearch.Describe(ctx, src.shell.opts.Client, database, name)
+	if err == nil && src.timed {
+		err = t.FindTime(ctx, src.shell.opts.Client)
+	}
+	if err == nil && !slices.ContainsFunc(src.tables, func(known *logsearch.Table) bool { return known.From == t.From }) {
+		src.tables = append(src.tables, t)
+	}
+	return err
+}
+
+// addDatabase adds the tables of the current database. Views are left out, because they repeat the records of tables.
+func (src *logTables) addDatabase(ctx context.Context) error {
+	names, err := logsearch.Tables(ctx, src.shell.opts.Client)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := src.open(ctx, "", name); diag.KindOf(err) == diag.Denied {
+			src.leaveOut(name, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	if src.tables = slices.DeleteFunc(src.tables, func(t *logsearch.Table) bool { return t.View }); len(src.tables) == 0 {
+		return diag.Errorf(diag.NotFound, "the database %s has no tables", src.shell.opts.Client.State().Database).WithHint("name a table or a path")
+	}
+	return nil
+}
+
+func (src *logTables) leaveOut(name string, why error) {
+	if d, ok := errors.AsType[*diag.Error](why); ok {
+		why = errors.New(d.Msg)
+	}
+	src.shell.warning(fmt.Sprintf("%s is left out: %v", name, why))
+}
+
+// addPaths adds a table for each kind of file at some paths.
+func (src *logTables) addPaths(ctx context.Context, paths []string) error {
+	if len(paths) == 0 {
+		return nil
+	}
+	kinds, notes := sample.Unsorted(paths), []string(nil)
+	taken, err := logsearch.Tables(ctx, src.shell.opts.Client)
+	if stores := src.shell.opts.Stores; err == nil && stores != nil && !src.lines {
+		kinds, notes, err = sample.Tables(ctx, stores, paths)
+	}
+	if err != nil {
+		return err
+	}
+	for _, note := range notes {
+		src.shell.warning(note)
+	}
+	for _, kind := range kinds {
+		for slices.Contains(taken, kind.Name) {
+			kind.Name += "_files"
+		}
+		taken = append(taken, kind.Name)
+		if err := src.create(ctx, kind); err != nil {
+			return err
+		}
+		src.made = append(src.made, kind.Name)
+		if err := src.open(ctx, "", kind.Name); err != nil {
+			return err
+		}
+		src.temporary = append(src.temporary, src.tables[len(src.tables)-1])
+	}
+	return nil
+}
+
+// create makes the temporary table for some files. Files without a format that can be inferred, such as empty ones, are lines.
+func (src *logTables) create(ctx context.Context, kind sample.Named) error {
+	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
+		_, err := src.shell.do(ctx, kind.Statement())
+		if k := diag.KindOf(err); k != diag.NotFound && k != diag.BadFile {
+			return err
+		}
+	}
+	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true')",
+		ast.QuoteName(kind.Name), ast.Quote(kind.Location), property.Recursive.Key))
+	return err
+}
+
+// keep leaves out the tables that lack a time or a column which the search needs. If all do, they stay, and the query reports it.
+func (src *logTables) keep(ctx context.Context, search logsearch.Search) {
+	if len(src.tables) < 2 {
+		return
+	}
+	var kept []*logsearch.Table
+	var refusals []func()
+	for _, t := range src.tables {
+		condition, err := search.Condition(t)
+		if err == nil && search.Where != "" {
+			_, err = src.shell.do(ctx, "select 1 from "+t.From+" where false and "+condition)
+		}
+		if diag.KindOf(err) == diag.Unknown {
+			refusals = append(refusals, func() { src.leaveOut(t.Name, err) })
+		} else {
+			kept = append(kept, t) // the query reports other errors, with their places
+		}
+	}
+	if len(kept) > 0 {
+		src.tables = kept
+		for _, tell := range refusals {
+			tell()
+		}
+	}
+}
+
+// pruneByTime declares the time columns of the tables that stand for paths, where their folders are dates that the first records agree with. The
+// slack of a day covers every time zone.
+func (src *logTables) pruneByTime(ctx context.Context) error {
+	for _, t := range src.temporary {
+		if t.TimeColumn == "" {
+			continue
+		}
+		warnings, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'=%s, '%s'='1d')",
+			t.From, property.TimeColumn.Key, ast.Quote(t.TimeColumn), property.TimeSlack.Key))
+		if err == nil && len(warnings) > 0 {
+			_, err = src.shell.do(ctx, fmt.Sprintf("alter table %s unset tblproperties ('%s', '%s')", t.From, property.TimeColumn.Key, property.TimeSlack.Key))
+		}
+		if err != nil && diag.KindOf(err) != diag.Config { // it has no such folders
+			return err
+		}
+	}
+	return nil
+}
+
+// salvage makes the tables that stand for paths read what they can of damaged files.
+func (src *logTables) salvage(ctx context.Context) error {
+	for _, t := range src.temporary {
+		if _, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'='salvage')", t.From, property.OnBadFile.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// close drops the temporary tables. Their files stay.
+func (src *logTables) close(ctx context.Context) (err error) {
+	for _, name := range src.made {
+		if _, failed := src.shell.do(context.WithoutCancel(ctx), "drop table "+ast.QuoteName(name)); err == nil {
+			err = failed
+		}
+	}
+	return err
+}
+
+// do runs a statement that the user has not written, and shows nothing of it.
+func (s *Shell) do(ctx context.Context, sql string) (warnings []string, err error) {
+	rows, err := s.opts.Client.Query(ctx, sql)
+	if err != nil {
+		return nil, err
+	}
+	for err == nil {
+		rec, next := rows.Next(ctx)
+		if err = next; err == nil {
+			rec.Release()
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return rows.Summary().Stats.GetWarnings(), errors.Join(err, rows.Close())
+}

@@ -1,0 +1,162 @@
+package shell
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/render"
+)
+
+// labelFlags says what grep and tail write before a record.
+type labelFlags struct{ paths, none bool }
+
+func (l *labelFlags) register(fs *pflag.FlagSet) {
+	fs.BoolVarP(&l.paths, "with-filename", "H", false, "begin each line with the path of its file (default: with the name of its table, if there are several)")
+	fs.BoolVarP(&l.none, "no-filename", "h", false, "begin lines with nothing but their text")
+	fs.Bool("help", false, "show this help") // so that -h is free
+}
+
+// recordWriter writes the records of logs as grep does.
+type recordWriter struct {
+	out     *bufio.Writer
+	labels  labelFlags
+	several bool                // records come from several tables
+	escape  bool                // a terminal shows the output, so control characters must not reach it
+	color   bool                // implies escape
+	matches *javaregex.Searcher // finds what is coloured; nil: nothing
+}
+
+func (s *Shell) newRecordWriter(labels labelFlags, tables int) *recordWriter {
+	return &recordWriter{out: s.out, labels: labels, several: tables > 1, escape: isTerminal(s.opts.Out) || s.color(), color: s.color()}
+}
+
+// The colours of grep.
+const (
+	matchColor, labelColor, separatorColor = "\x1b[01;31m", "\x1b[35m", "\x1b[36m"
+	noColor                                = "\x1b[m"
+)
+
+// cells reads the values of a batch.
+type cells struct{ arrow.Record }
+
+// text returns a string that is valid as long as the batch; "" for NULL.
+func (c cells) text(column, i int) string {
+	if a, ok := c.Column(column).(interface{ Value(int) string }); ok && c.Column(column).IsValid(i) {
+		return a.Value(i)
+	}
+	return ""
+}
+
+// number returns an int or a bigint.
+func (c cells) number(column, i int) int64 {
+	if a, ok := c.Column(column).(*array.Int32); ok {
+		return int64(a.Value(i))
+	}
+	return c.Column(column).(*array.Int64).Value(i)
+}
+
+// eachRow runs a query, calls each with its rows and then end, and flushes the output after each batch. The error has been shown.
+func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func()) error {
+	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
+		for rec, err := range render.Batches(ctx, rows.Next) {
+			bar.stop()
+			for i := 0; err == nil && i < int(rec.NumRows()); i++ {
+				err = each(cells{rec}, i)
+			}
+			if err = cmp.Or(err, s.out.Flush()); err != nil {
+				return err
+			}
+		}
+		end()
+		return s.out.Flush()
+	})
+}
+
+// record writes each line of a record with its label, which ends in : for a match and in - for a neighbour. path may be "". The error is that of
+// the output.
+func (w *recordWriter) record(source, path, text string, match bool) error {
+	label, separator := "", "-"
+	switch {
+	case w.labels.none:
+	case w.labels.paths && path != "":
+		label = path
+	case w.labels.paths || w.several:
+		label = source
+	}
+	if match {
+		separator = ":"
+	}
+	for line := range strings.SplitSeq(text, "\n") {
+		if label != "" {
+			w.write(labelColor, label)
+			w.write(separatorColor, separator)
+		}
+		w.line(line, match)
+		if err := w.out.WriteByte('\n'); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gap writes the line between runs of records that do not follow each other.
+func (w *recordWriter) gap() {
+	w.write(separatorColor, "--")
+	_ = w.out.WriteByte('\n') // the next record reports an error
+}
+
+func (w *recordWriter) line(text string, match bool) {
+	done := 0
+	if match && w.color && w.matches != nil {
+		_ = w.matches.Each(text, func(m []int) bool { // if the pattern is too slow for a line, the rest of it has no colour
+			w.write("", text[done:m[0]])
+			w.write(matchColor, text[m[0]:m[1]])
+			done = m[1]
+			return true
+		})
+	}
+	w.write("", text[done:])
+}
+
+// write writes text in a colour, or without one if color is "". The writer keeps errors for the end of the line.
+func (w *recordWriter) write(color, text string) {
+	if w.escape {
+		text = escapeControls(text)
+	}
+	if w.color && color != "" && text != "" {
+		text = color + text + noColor
+	}
+	_, _ = w.out.WriteString(text)
+}
+
+// escapeControls writes the characters that a terminal would obey, and bytes that are not UTF-8, as \x1b and the like. Tabs stay.
+func escapeControls(text string) string {
+	unsafe := func(r rune) bool { return r != '\t' && unicode.IsControl(r) || r == utf8.RuneError }
+	if !strings.ContainsFunc(text, unsafe) {
+		return text
+	}
+	var b strings.Builder
+	for len(text) > 0 {
+		r, size := utf8.DecodeRuneInString(text)
+		if unsafe(r) && size < utf8.RuneLen(utf8.RuneError) {
+			for i := range size {
+				fmt.Fprintf(&b, `\x%02x`, text[i])
+			}
+		} else {
+			b.WriteString(text[:size])
+		}
+		text = text[size:]
+	}
+	return b.String()
+}
