@@ -105,6 +105,23 @@ type Mapping interface {
 	Close() error
 }
 
+// Holder is a Store whose files can stay open, and be read while they grow, and after they are renamed or deleted.
+type Holder interface {
+	// FileID returns a number that is the same for all names and versions of a listed file; 0 if it has none. Another file may get it once the
+	// file is deleted and closed.
+	FileID(o Object) uint64
+	// Hold opens a listed file in its present version. The error is ErrChanged if its path names another file by now.
+	Hold(ctx context.Context, o Object) (Held, error)
+}
+
+// Held is an open file of a Holder.
+type Held interface {
+	io.ReaderAt
+	io.Closer
+	// Object returns its present version, with the path by which it was opened.
+	Object() (Object, error)
+}
+
 // DirLister is a Store that can list a folder without the levels below it. Partition discovery uses it.
 type DirLister interface {
 	// ListDir yields the direct children of folder dir: objects, and folders as Objects whose Path ends in "/".

@@ -70,7 +70,7 @@ func (c *Checker) Check(ctx context.Context, st ast.Statement) error {
 		return err
 	}
 	switch st := st.(type) {
-	case *ast.Query, *ast.Use, *ast.Set, *ast.SetSession, *ast.SetTimeZone, *ast.SetRole, *ast.Reset, *ast.Transaction,
+	case *ast.Query, *ast.Tail, *ast.Use, *ast.Set, *ast.SetSession, *ast.SetTimeZone, *ast.SetRole, *ast.Reset, *ast.Transaction,
 		*ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.KillQuery, *ast.CreateMacro, *ast.DropMacro, *ast.ReloadFunctions, *ast.Refresh, *ast.Source,
 		*ast.Grant, *ast.GrantRole, *ast.CreateRole, *ast.DropRole, *ast.AlterQuota, *ast.ShowRights:
 		return nil

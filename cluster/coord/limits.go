@@ -27,7 +27,7 @@ func (s *statement) applyLimits(ctx context.Context, st ast.Statement) error {
 // needsSlot reports whether st is of a kind that always runs a plan.
 func (s *statement) needsSlot(st ast.Statement) bool {
 	switch st := st.(type) {
-	case *ast.Query, *ast.Insert, *ast.MultiInsert:
+	case *ast.Query, *ast.Tail, *ast.Insert, *ast.MultiInsert:
 		return true
 	case *ast.CreateTable:
 		return st.As != nil

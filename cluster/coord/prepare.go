@@ -105,6 +105,8 @@ func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, valu
 			}
 		}
 		p.Schema, p.Acts = execution.Schema(plan), false
+	case *ast.Tail:
+		return n.describe(ctx, text, st.Query, values, p)
 	case *ast.Show, *ast.Describe:
 		return p.takeSchema(n.Query(ctx, text, values...))
 	case *ast.Explain:

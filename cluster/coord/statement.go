@@ -53,6 +53,8 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 	switch st := st.(type) {
 	case *ast.Query:
 		return s.query(ctx, st)
+	case *ast.Tail:
+		return s.tail(ctx, st)
 	case *ast.Explain:
 		return s.explain(ctx, st)
 	case *ast.Show, *ast.Describe, *ast.ShowRights:
@@ -106,6 +108,22 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 		}
 	}
 	out, err := s.Query(ctx, n, p)
+	if err != nil {
+		return nil, err
+	}
+	return s.result(out), nil
+}
+
+// tail runs TAIL.
+func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
+	out, err := s.Tail(ctx, execution.Tail{Rows: st.Rows, Follow: st.Follow, Bind: func(ctx context.Context) (logical.Node, error) {
+		env, err := s.bindEnv(ctx)
+		if err != nil {
+			return nil, err
+		}
+		env.Shown = true
+		return bind.Query(env, st.Query)
+	}})
 	if err != nil {
 		return nil, err
 	}

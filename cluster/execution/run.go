@@ -111,7 +111,17 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 
 // newQuery returns a query that runs p. It lists the scans that are not in listed by the stores of set.
 func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
-	q := dispatch.New(p.Plan, dispatch.Config{
+	q := dispatch.New(p.Plan, s.queryConfig(p, set, listed))
+	remote := s.remote
+	s.Tracked.SetPlan(&tracker.Plan{
+		Planned: p, Query: q, Engine: remote.Identity, Preliminary: s.preliminary || s.isPart,
+		Progress: func() dispatch.Progress { return withParts(p, remote.Count(q.Progress())) },
+	})
+	return q
+}
+
+func (s *Statement) queryConfig(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) dispatch.Config {
+	return dispatch.Config{
 		QueryID: s.Tracked.NextPlanID(), MemoryBytes: s.executor.MemoryBytes, Memory: s.executor.Memory, AllowTransform: s.executor.AllowTransform,
 		BatchRows: s.executor.BatchRows, Splits: s.Splits(), Listed: listed,
 		Set: set, Machine: s.executor.Machine, Members: s.executor.Members, Runner: s.executor.Runner, Remote: s.executor.Remote,
@@ -119,11 +129,5 @@ func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map
 		MaxScanBytes: settings.MaxScanBytes.Get(s.Session.Settings), ScannedBefore: p.Read.GetBytesDecoded(),
 		Read:  s.Tracked.CountRead,
 		Cache: s.cache(), Fragments: s.cache() != nil && s.reusesResults() && !s.analyzing, Analyze: s.analyzing, Hidden: s.hidden,
-	})
-	remote := s.remote
-	s.Tracked.SetPlan(&tracker.Plan{
-		Planned: p, Query: q, Engine: remote.Identity, Preliminary: s.preliminary || s.isPart,
-		Progress: func() dispatch.Progress { return withParts(p, remote.Count(q.Progress())) },
-	})
-	return q
+	}
 }

@@ -39,6 +39,17 @@ func (s Search) Records(tables []*Table) (string, error) {
 	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `time` nulls last, `source`, `changed`, `path`, `offset`", err
 }
 
+// Unsorted returns the query for the selected records in which each row stands alone, as TAIL needs it. Its columns are source, path and text.
+func (s Search) Unsorted(tables []*Table) (string, error) {
+	return s.union(tables, func(t *Table, condition string) string {
+		path := "`$path`"
+		if !t.Records {
+			path = t.asText("null")
+		}
+		return fmt.Sprintf("select %s as `source`, %s as `path`, %s as `text` from %s where %s", t.Quote(t.Name), path, t.Text, t.From, condition)
+	})
+}
+
 // Counts returns the query for the number of selected records in each table. Its columns are source and records.
 func (s Search) Counts(tables []*Table) (string, error) {
 	return s.union(tables, func(t *Table, condition string) string {

@@ -121,7 +121,7 @@ func (s *Session) CheckTransaction(st ast.Statement) error {
 // onlyReads reports whether st leaves tables, files and the catalog as they are. EXECUTE is judged by the statement that it runs.
 func onlyReads(st ast.Statement) bool {
 	switch st := st.(type) {
-	case *ast.Query, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Execute, *ast.KillQuery, *ast.Dfs, *ast.Refresh, *ast.ReloadFunctions, *ast.Source:
+	case *ast.Query, *ast.Tail, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Execute, *ast.KillQuery, *ast.Dfs, *ast.Refresh, *ast.ReloadFunctions, *ast.Source:
 		return true
 	case *ast.Explain:
 		return st.Mode != ast.ExplainAnalyze && st.Mode != ast.ExplainHTML || onlyReads(st.Statement)
@@ -139,7 +139,7 @@ func (s *Session) ReturnsRows(sql string) bool {
 
 func (s *Session) returnsRows(st ast.Statement) bool {
 	switch st := st.(type) {
-	case *ast.Query, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Explain, *ast.Dfs:
+	case *ast.Query, *ast.Tail, *ast.Show, *ast.ShowRights, *ast.Describe, *ast.Explain, *ast.Dfs:
 		return true
 	case *ast.Set:
 		return st.Value == nil

@@ -89,6 +89,9 @@ type Found struct {
 // Files returns the files of a location.
 func (f *Found) Files(location string) []connectors.Object { return f.objects[location] }
 
+// Warnings returns the warnings of the listing.
+func (f *Found) Warnings() []string { return f.warnings.Warnings() }
+
 // Find lists the data files of every partition of src.
 func Find(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cfg Config) (*Found, error) {
 	f := &Found{set: set, objects: map[string][]connectors.Object{}}

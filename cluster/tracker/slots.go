@@ -50,7 +50,7 @@ func (s *Statement) ReleaseSlot() {
 	s.leave()
 }
 
-// Pause passes the slot of s on because its client takes no rows, and reports whether s is without a slot now. A paused plan still holds rows in
+// Pause passes the slot of s on because its client takes no rows or its files have no new ones, and reports whether s is without a slot now. A paused plan still holds rows in
 // memory and on disk, so s keeps its slot if too many statements of its user are paused.
 func (s *Statement) Pause() bool {
 	t := s.tracker
@@ -61,7 +61,7 @@ func (s *Statement) Pause() bool {
 	}
 	paused := 0
 	for _, other := range t.running {
-		if other.paused && other.User == s.User {
+		if other.paused && other != s && other.User == s.User {
 			paused++
 		}
 	}

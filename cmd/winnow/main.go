@@ -94,7 +94,7 @@ func rootCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
-	root.AddCommand(sqlCommand(), grepCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
+	root.AddCommand(sqlCommand(), grepCommand(), tailCommand(), inferCommand(), doctorCommand(), exportCommand(), serveCommand(), uiCommand(), checkCommand(), nodesCommand(), demoCommand(), reportCommand(), userCommand(), keyCommand(), vacuumCommand(), backupCommand(), restoreCommand(), versionCommand())
 	root.AddCommand(cachecmd.Command(func(err error) error { return &usageError{err} }))
 	root.AddCommand(manCommand(root))
 	root.SetHelpCommand(helpCommand(root))

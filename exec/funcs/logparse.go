@@ -7,8 +7,8 @@ import (
 
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/exec/grok"
-	"github.com/winnowdb/winnow/exec/msgtemplate"
 	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/msgtemplate"
 	"github.com/winnowdb/winnow/proto/diag"
 )
 

@@ -50,6 +50,41 @@ func (t *Table) OpenInput(path string, raw io.Reader, warn func(string)) (*Input
 	return in, nil
 }
 
+// Cut says whether the text of a file can be cut between records, so that the parts are read one by one after its start.
+type Cut int
+
+// The answers.
+const (
+	Cuttable  Cut = iota
+	Uncut         // it is a document, has a footer, or is in a charset whose bytes the framing does not know
+	Undecided     // it may be a document, but its first line has not ended
+)
+
+// OpenText is OpenInput without the changes that the table's format makes to the text. It sets Framing for the file.
+func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, error) {
+	text, err := t.files.Open(path, raw, func(string) {})
+	if err != nil {
+		return nil, Uncut, err
+	}
+	cut, lines := Cuttable, text.Head
+	end := bytes.LastIndexByte(lines, '\n')
+	if end >= 0 {
+		lines = lines[:end+1]
+	}
+	switch {
+	case t.Format.unwrap != nil || t.Footer > 0 || t.files.Charset.IsUTF16():
+		cut = Uncut
+	case t.detector != nil:
+		text.Reader, _ = t.readForm(path, text.Reader)
+	case !t.needsLines(lines):
+	case end < 0 && len(lines) < textfile.HeadBytes:
+		cut = Undecided
+	default:
+		cut = Uncut
+	}
+	return text, cut, nil
+}
+
 // reorders reports whether lines in the files say which field belongs to which column.
 func (f *Format) reorders(p props) bool {
 	return p[property.LogFields.Key] != "" && f.heeds(property.LogFields.Key)

@@ -1,6 +1,9 @@
 package ast
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 func (p *printer) statement(s Statement) {
 	switch s := s.(type) {
@@ -50,6 +53,16 @@ func (p *printer) statement(s Statement) {
 		p.show(s)
 	case *Describe:
 		p.describe(s)
+	case *Tail:
+		if p.WriteString("tail "); s.Rows < 0 {
+			p.WriteString("all ")
+		} else {
+			p.words(strconv.FormatInt(s.Rows, 10), " ")
+		}
+		if s.Follow {
+			p.WriteString("follow ")
+		}
+		p.statement(s.Query)
 	case *Explain:
 		p.WriteString("explain ")
 		if s.Mode != ExplainPlan {

@@ -32,6 +32,7 @@ func (*AlterSchedule) statement()   {}
 func (*DropSchedule) statement()    {}
 func (*Show) statement()            {}
 func (*Describe) statement()        {}
+func (*Tail) statement()            {}
 func (*Explain) statement()         {}
 func (*Set) statement()             {}
 func (*SetTimeZone) statement()     {}

@@ -70,6 +70,14 @@ type Describe struct {
 	Query     *Query // of DESCRIBE query and DESCRIBE 'path'
 }
 
+// Tail is TAIL {rows | ALL} [FOLLOW] query.
+type Tail struct {
+	Pos
+	Rows   int64 // -1: ALL
+	Follow bool
+	Query  *Query
+}
+
 // ExplainMode is the kind of plan that EXPLAIN returns.
 type ExplainMode string
 

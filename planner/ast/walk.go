@@ -214,6 +214,8 @@ func belowStatement(s Statement, f func(Node) bool) {
 		walkPart(s.Partition, f)
 		walkExpr(s.Where, f)
 		walkOrder(s.OrderBy, f)
+	case *Tail:
+		walkQuery(s.Query, f)
 	case *Explain:
 		walkStatement(s.Statement, f)
 	case *Prepare:

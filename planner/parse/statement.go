@@ -13,7 +13,7 @@ var (
 	commonVerbs = []string{"select", "from", "with", "insert", "create", "drop", "alter", "show", "describe", "explain",
 		"use", "truncate", "msck", "analyze", "load", "unload", "copy", "summarize", "prepare", "execute", "refresh", "set", "kill", "cancel"}
 	otherVerbs = []string{"add", "begin", "call", "comment", "commit", "deallocate", "delete", "desc", "dfs", "exit", "grant", "list", "merge", "pivot",
-		"quit", "reload", "repair", "reset", "revoke", "rollback", "source", "start", "undrop", "update", "values"}
+		"quit", "reload", "repair", "reset", "revoke", "rollback", "source", "start", "tail", "undrop", "update", "values"}
 )
 
 // beginsStatement reports whether s begins with the first word of a statement.
@@ -75,6 +75,18 @@ func (p *parser) rareStatement(t token) ast.Statement {
 		u := &ast.UndropTable{Name: p.changedName()}
 		u.Pos = p.from(start)
 		return u
+	case p.accept("tail"):
+		s := &ast.Tail{Rows: -1}
+		if p.accept("all") {
+			s.Follow = true
+			p.expect("follow")
+		} else {
+			s.Rows = p.wholeNumber()
+			s.Follow = p.accept("follow")
+		}
+		s.Query = p.query()
+		s.Pos = p.from(start)
+		return s
 	case p.accept("refresh"):
 		p.accept("table")
 		r := &ast.Refresh{Name: p.tableName()}

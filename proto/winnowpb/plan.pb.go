@@ -182,7 +182,7 @@ func (x ScanColumn_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ScanColumn_Source.Descriptor instead.
 func (ScanColumn_Source) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25, 0}
+	return file_plan_proto_rawDescGZIP(), []int{26, 0}
 }
 
 type Aggregate_Phase int32
@@ -234,7 +234,7 @@ func (x Aggregate_Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Aggregate_Phase.Descriptor instead.
 func (Aggregate_Phase) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31, 0}
+	return file_plan_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Join_Kind int32
@@ -310,7 +310,7 @@ func (x Join_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Join_Kind.Descriptor instead.
 func (Join_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34, 0}
+	return file_plan_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Window_Ranking int32
@@ -359,7 +359,7 @@ func (x Window_Ranking) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Window_Ranking.Descriptor instead.
 func (Window_Ranking) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38, 0}
+	return file_plan_proto_rawDescGZIP(), []int{39, 0}
 }
 
 type Frame_Unit int32
@@ -408,7 +408,7 @@ func (x Frame_Unit) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Unit.Descriptor instead.
 func (Frame_Unit) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{41, 0}
 }
 
 // Exclude removes rows from the frame: the current row, it and its ties, or only its ties.
@@ -461,7 +461,7 @@ func (x Frame_Exclude) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Exclude.Descriptor instead.
 func (Frame_Exclude) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 1}
+	return file_plan_proto_rawDescGZIP(), []int{41, 1}
 }
 
 type Frame_Bound_Kind int32
@@ -516,7 +516,7 @@ func (x Frame_Bound_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Frame_Bound_Kind.Descriptor instead.
 func (Frame_Bound_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0, 0}
+	return file_plan_proto_rawDescGZIP(), []int{41, 0, 0}
 }
 
 // Field is a column: its name, and its type as Hive writes it ("map<string,int>").
@@ -2105,6 +2105,7 @@ type FileRange struct {
 	Pack          uint64     `protobuf:"fixed64,9,opt,name=pack,proto3" json:"pack,omitempty"`
 	Summarize     bool       `protobuf:"varint,10,opt,name=summarize,proto3" json:"summarize,omitempty"` // the coordinator lacks statistics of the range
 	Time          *TimeRange `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`            // as in PartitionDir
+	Excerpt       *Excerpt   `protobuf:"bytes,12,opt,name=excerpt,proto3" json:"excerpt,omitempty"`      // if it is set, the file is not read, and offset is that of its records in the text of the file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2216,6 +2217,66 @@ func (x *FileRange) GetTime() *TimeRange {
 	return nil
 }
 
+func (x *FileRange) GetExcerpt() *Excerpt {
+	if x != nil {
+		return x.Excerpt
+	}
+	return nil
+}
+
+// Excerpt is a part of the text of a file, decompressed, that the coordinator has read for TAIL.
+type Excerpt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Start         []byte                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`     // the first records of the file, with its header; empty if the records are the first
+	Records       []byte                 `protobuf:"bytes,2,opt,name=records,proto3" json:"records,omitempty"` // whole records
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Excerpt) Reset() {
+	*x = Excerpt{}
+	mi := &file_plan_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Excerpt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Excerpt) ProtoMessage() {}
+
+func (x *Excerpt) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
+func (*Excerpt) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Excerpt) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *Excerpt) GetRecords() []byte {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
 // Task is one run of a stage.
 type Task struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2235,7 +2296,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2308,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[22]
+	mi := &file_plan_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2321,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{22}
+	return file_plan_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Task) GetQueryId() string {
@@ -2367,7 +2428,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2440,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[23]
+	mi := &file_plan_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2453,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{23}
+	return file_plan_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Node) GetInputs() []*Node {
@@ -2736,7 +2797,7 @@ type Scan struct {
 
 func (x *Scan) Reset() {
 	*x = Scan{}
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2809,7 @@ func (x *Scan) String() string {
 func (*Scan) ProtoMessage() {}
 
 func (x *Scan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[24]
+	mi := &file_plan_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2822,7 @@ func (x *Scan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scan.ProtoReflect.Descriptor instead.
 func (*Scan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{24}
+	return file_plan_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Scan) GetScanId() uint32 {
@@ -2876,7 +2937,7 @@ type ScanColumn struct {
 
 func (x *ScanColumn) Reset() {
 	*x = ScanColumn{}
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +2949,7 @@ func (x *ScanColumn) String() string {
 func (*ScanColumn) ProtoMessage() {}
 
 func (x *ScanColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[25]
+	mi := &file_plan_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +2962,7 @@ func (x *ScanColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanColumn.ProtoReflect.Descriptor instead.
 func (*ScanColumn) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{25}
+	return file_plan_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ScanColumn) GetSource() ScanColumn_Source {
@@ -2937,7 +2998,7 @@ type HandlerScan struct {
 
 func (x *HandlerScan) Reset() {
 	*x = HandlerScan{}
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3010,7 @@ func (x *HandlerScan) String() string {
 func (*HandlerScan) ProtoMessage() {}
 
 func (x *HandlerScan) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[26]
+	mi := &file_plan_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3023,7 @@ func (x *HandlerScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandlerScan.ProtoReflect.Descriptor instead.
 func (*HandlerScan) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{26}
+	return file_plan_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HandlerScan) GetHandler() string {
@@ -2996,7 +3057,7 @@ type Values struct {
 
 func (x *Values) Reset() {
 	*x = Values{}
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3069,7 @@ func (x *Values) String() string {
 func (*Values) ProtoMessage() {}
 
 func (x *Values) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[27]
+	mi := &file_plan_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3082,7 @@ func (x *Values) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Values.ProtoReflect.Descriptor instead.
 func (*Values) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{27}
+	return file_plan_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Values) GetRows() []*Row {
@@ -3040,7 +3101,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3113,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[28]
+	mi := &file_plan_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3126,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{28}
+	return file_plan_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Row) GetValues() []*Expr {
@@ -3084,7 +3145,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3157,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[29]
+	mi := &file_plan_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3170,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{29}
+	return file_plan_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Filter) GetPredicate() *Expr {
@@ -3128,7 +3189,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3201,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[30]
+	mi := &file_plan_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3214,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{30}
+	return file_plan_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Project) GetExprs() []*Expr {
@@ -3177,7 +3238,7 @@ type Aggregate struct {
 
 func (x *Aggregate) Reset() {
 	*x = Aggregate{}
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3250,7 @@ func (x *Aggregate) String() string {
 func (*Aggregate) ProtoMessage() {}
 
 func (x *Aggregate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[31]
+	mi := &file_plan_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3263,7 @@ func (x *Aggregate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Aggregate.ProtoReflect.Descriptor instead.
 func (*Aggregate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{31}
+	return file_plan_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Aggregate) GetPhase() Aggregate_Phase {
@@ -3255,7 +3316,7 @@ type AggCall struct {
 
 func (x *AggCall) Reset() {
 	*x = AggCall{}
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3328,7 @@ func (x *AggCall) String() string {
 func (*AggCall) ProtoMessage() {}
 
 func (x *AggCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[32]
+	mi := &file_plan_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3341,7 @@ func (x *AggCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggCall.ProtoReflect.Descriptor instead.
 func (*AggCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{32}
+	return file_plan_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AggCall) GetName() string {
@@ -3345,7 +3406,7 @@ type GroupingSets struct {
 
 func (x *GroupingSets) Reset() {
 	*x = GroupingSets{}
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3418,7 @@ func (x *GroupingSets) String() string {
 func (*GroupingSets) ProtoMessage() {}
 
 func (x *GroupingSets) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[33]
+	mi := &file_plan_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3431,7 @@ func (x *GroupingSets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets.ProtoReflect.Descriptor instead.
 func (*GroupingSets) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33}
+	return file_plan_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GroupingSets) GetKeys() []uint32 {
@@ -3411,7 +3472,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3484,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[34]
+	mi := &file_plan_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3497,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{34}
+	return file_plan_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Join) GetKind() Join_Kind {
@@ -3513,7 +3574,7 @@ type SortKey struct {
 
 func (x *SortKey) Reset() {
 	*x = SortKey{}
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3586,7 @@ func (x *SortKey) String() string {
 func (*SortKey) ProtoMessage() {}
 
 func (x *SortKey) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[35]
+	mi := &file_plan_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3599,7 @@ func (x *SortKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortKey.ProtoReflect.Descriptor instead.
 func (*SortKey) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{35}
+	return file_plan_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SortKey) GetExpr() *Expr {
@@ -3572,7 +3633,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3584,7 +3645,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[36]
+	mi := &file_plan_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3597,7 +3658,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{36}
+	return file_plan_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Sort) GetKeys() []*SortKey {
@@ -3624,7 +3685,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3636,7 +3697,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[37]
+	mi := &file_plan_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3649,7 +3710,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{37}
+	return file_plan_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Limit) GetOffset() int64 {
@@ -3681,7 +3742,7 @@ type Window struct {
 
 func (x *Window) Reset() {
 	*x = Window{}
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3693,7 +3754,7 @@ func (x *Window) String() string {
 func (*Window) ProtoMessage() {}
 
 func (x *Window) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[38]
+	mi := &file_plan_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3706,7 +3767,7 @@ func (x *Window) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Window.ProtoReflect.Descriptor instead.
 func (*Window) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{38}
+	return file_plan_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Window) GetPartitionBy() []*Expr {
@@ -3759,7 +3820,7 @@ type WindowCall struct {
 
 func (x *WindowCall) Reset() {
 	*x = WindowCall{}
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3832,7 @@ func (x *WindowCall) String() string {
 func (*WindowCall) ProtoMessage() {}
 
 func (x *WindowCall) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[39]
+	mi := &file_plan_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3845,7 @@ func (x *WindowCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowCall.ProtoReflect.Descriptor instead.
 func (*WindowCall) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{39}
+	return file_plan_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WindowCall) GetName() string {
@@ -3848,7 +3909,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3860,7 +3921,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[40]
+	mi := &file_plan_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3873,7 +3934,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40}
+	return file_plan_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Frame) GetUnit() Frame_Unit {
@@ -3913,7 +3974,7 @@ type Union struct {
 
 func (x *Union) Reset() {
 	*x = Union{}
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +3986,7 @@ func (x *Union) String() string {
 func (*Union) ProtoMessage() {}
 
 func (x *Union) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[41]
+	mi := &file_plan_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +3999,7 @@ func (x *Union) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Union.ProtoReflect.Descriptor instead.
 func (*Union) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{41}
+	return file_plan_proto_rawDescGZIP(), []int{42}
 }
 
 // SetOp is INTERSECT or EXCEPT of two inputs with equal schemas.
@@ -3952,7 +4013,7 @@ type SetOp struct {
 
 func (x *SetOp) Reset() {
 	*x = SetOp{}
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3964,7 +4025,7 @@ func (x *SetOp) String() string {
 func (*SetOp) ProtoMessage() {}
 
 func (x *SetOp) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[42]
+	mi := &file_plan_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3977,7 +4038,7 @@ func (x *SetOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOp.ProtoReflect.Descriptor instead.
 func (*SetOp) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{42}
+	return file_plan_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetOp) GetExcept() bool {
@@ -4004,7 +4065,7 @@ type EnforceSingleRow struct {
 
 func (x *EnforceSingleRow) Reset() {
 	*x = EnforceSingleRow{}
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4077,7 @@ func (x *EnforceSingleRow) String() string {
 func (*EnforceSingleRow) ProtoMessage() {}
 
 func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[43]
+	mi := &file_plan_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4090,7 @@ func (x *EnforceSingleRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnforceSingleRow.ProtoReflect.Descriptor instead.
 func (*EnforceSingleRow) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{43}
+	return file_plan_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *EnforceSingleRow) GetWhat() string {
@@ -4051,7 +4112,7 @@ type Generate struct {
 
 func (x *Generate) Reset() {
 	*x = Generate{}
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4063,7 +4124,7 @@ func (x *Generate) String() string {
 func (*Generate) ProtoMessage() {}
 
 func (x *Generate) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[44]
+	mi := &file_plan_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4076,7 +4137,7 @@ func (x *Generate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generate.ProtoReflect.Descriptor instead.
 func (*Generate) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{44}
+	return file_plan_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Generate) GetFunction() string {
@@ -4114,7 +4175,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4126,7 +4187,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[45]
+	mi := &file_plan_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4139,7 +4200,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{45}
+	return file_plan_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Sample) GetRowsPerTask() int64 {
@@ -4193,7 +4254,7 @@ type Transform struct {
 
 func (x *Transform) Reset() {
 	*x = Transform{}
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4266,7 @@ func (x *Transform) String() string {
 func (*Transform) ProtoMessage() {}
 
 func (x *Transform) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[46]
+	mi := &file_plan_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4279,7 @@ func (x *Transform) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transform.ProtoReflect.Descriptor instead.
 func (*Transform) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{46}
+	return file_plan_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Transform) GetCommand() []string {
@@ -4282,7 +4343,7 @@ type Exchange struct {
 
 func (x *Exchange) Reset() {
 	*x = Exchange{}
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4294,7 +4355,7 @@ func (x *Exchange) String() string {
 func (*Exchange) ProtoMessage() {}
 
 func (x *Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[47]
+	mi := &file_plan_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4307,7 +4368,7 @@ func (x *Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Exchange.ProtoReflect.Descriptor instead.
 func (*Exchange) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{47}
+	return file_plan_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Exchange) GetStage() uint32 {
@@ -4355,7 +4416,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +4428,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[48]
+	mi := &file_plan_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +4441,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{48}
+	return file_plan_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Write) GetFormat() string {
@@ -4493,7 +4554,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4505,7 +4566,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[49]
+	mi := &file_plan_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4518,7 +4579,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{49}
+	return file_plan_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Run) GetId() string {
@@ -4578,7 +4639,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4590,7 +4651,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[50]
+	mi := &file_plan_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4603,7 +4664,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{50}
+	return file_plan_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Stats) GetFiles() int64 {
@@ -4810,7 +4871,7 @@ type Stray struct {
 
 func (x *Stray) Reset() {
 	*x = Stray{}
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4822,7 +4883,7 @@ func (x *Stray) String() string {
 func (*Stray) ProtoMessage() {}
 
 func (x *Stray) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[51]
+	mi := &file_plan_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4835,7 +4896,7 @@ func (x *Stray) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stray.ProtoReflect.Descriptor instead.
 func (*Stray) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{51}
+	return file_plan_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Stray) GetColumn() string {
@@ -4892,7 +4953,7 @@ type BadValues struct {
 
 func (x *BadValues) Reset() {
 	*x = BadValues{}
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +4965,7 @@ func (x *BadValues) String() string {
 func (*BadValues) ProtoMessage() {}
 
 func (x *BadValues) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[52]
+	mi := &file_plan_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +4978,7 @@ func (x *BadValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BadValues.ProtoReflect.Descriptor instead.
 func (*BadValues) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{52}
+	return file_plan_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BadValues) GetTable() string {
@@ -4963,7 +5024,7 @@ type NodeStats struct {
 
 func (x *NodeStats) Reset() {
 	*x = NodeStats{}
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4975,7 +5036,7 @@ func (x *NodeStats) String() string {
 func (*NodeStats) ProtoMessage() {}
 
 func (x *NodeStats) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[53]
+	mi := &file_plan_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4988,7 +5049,7 @@ func (x *NodeStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStats.ProtoReflect.Descriptor instead.
 func (*NodeStats) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{53}
+	return file_plan_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NodeStats) GetNode() uint32 {
@@ -5050,7 +5111,7 @@ type GroupingSets_Set struct {
 
 func (x *GroupingSets_Set) Reset() {
 	*x = GroupingSets_Set{}
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5062,7 +5123,7 @@ func (x *GroupingSets_Set) String() string {
 func (*GroupingSets_Set) ProtoMessage() {}
 
 func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[57]
+	mi := &file_plan_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5075,7 +5136,7 @@ func (x *GroupingSets_Set) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupingSets_Set.ProtoReflect.Descriptor instead.
 func (*GroupingSets_Set) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{33, 0}
+	return file_plan_proto_rawDescGZIP(), []int{34, 0}
 }
 
 func (x *GroupingSets_Set) GetKeys() []uint32 {
@@ -5102,7 +5163,7 @@ type Frame_Bound struct {
 
 func (x *Frame_Bound) Reset() {
 	*x = Frame_Bound{}
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5114,7 +5175,7 @@ func (x *Frame_Bound) String() string {
 func (*Frame_Bound) ProtoMessage() {}
 
 func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[58]
+	mi := &file_plan_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5127,7 +5188,7 @@ func (x *Frame_Bound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame_Bound.ProtoReflect.Descriptor instead.
 func (*Frame_Bound) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{40, 0}
+	return file_plan_proto_rawDescGZIP(), []int{41, 0}
 }
 
 func (x *Frame_Bound) GetKind() Frame_Bound_Kind {
@@ -5282,7 +5343,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12(\n" +
 	"\x02of\x18\x04 \x01(\v2\x18.winnow.v1.WantedSummaryR\x02of\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\xd3\x02\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\x81\x03\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -5295,7 +5356,11 @@ const file_plan_proto_rawDesc = "" +
 	"\x04pack\x18\t \x01(\x06R\x04pack\x12\x1c\n" +
 	"\tsummarize\x18\n" +
 	" \x01(\bR\tsummarize\x12(\n" +
-	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\"\xe7\x02\n" +
+	"\x04time\x18\v \x01(\v2\x14.winnow.v1.TimeRangeR\x04time\x12,\n" +
+	"\aexcerpt\x18\f \x01(\v2\x12.winnow.v1.ExcerptR\aexcerpt\"9\n" +
+	"\aExcerpt\x12\x14\n" +
+	"\x05start\x18\x01 \x01(\fR\x05start\x12\x18\n" +
+	"\arecords\x18\x02 \x01(\fR\arecords\"\xe7\x02\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x12&\n" +
 	"\x05stage\x18\x02 \x01(\v2\x10.winnow.v1.StageR\x05stage\x12\x14\n" +
@@ -5640,7 +5705,7 @@ func file_plan_proto_rawDescGZIP() []byte {
 }
 
 var file_plan_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_plan_proto_goTypes = []any{
 	(Output_Kind)(0),         // 0: winnow.v1.Output.Kind
 	(TimeForm_Clock)(0),      // 1: winnow.v1.TimeForm.Clock
@@ -5673,49 +5738,50 @@ var file_plan_proto_goTypes = []any{
 	(*WantedSummary)(nil),    // 28: winnow.v1.WantedSummary
 	(*FileSummary)(nil),      // 29: winnow.v1.FileSummary
 	(*FileRange)(nil),        // 30: winnow.v1.FileRange
-	(*Task)(nil),             // 31: winnow.v1.Task
-	(*Node)(nil),             // 32: winnow.v1.Node
-	(*Scan)(nil),             // 33: winnow.v1.Scan
-	(*ScanColumn)(nil),       // 34: winnow.v1.ScanColumn
-	(*HandlerScan)(nil),      // 35: winnow.v1.HandlerScan
-	(*Values)(nil),           // 36: winnow.v1.Values
-	(*Row)(nil),              // 37: winnow.v1.Row
-	(*Filter)(nil),           // 38: winnow.v1.Filter
-	(*Project)(nil),          // 39: winnow.v1.Project
-	(*Aggregate)(nil),        // 40: winnow.v1.Aggregate
-	(*AggCall)(nil),          // 41: winnow.v1.AggCall
-	(*GroupingSets)(nil),     // 42: winnow.v1.GroupingSets
-	(*Join)(nil),             // 43: winnow.v1.Join
-	(*SortKey)(nil),          // 44: winnow.v1.SortKey
-	(*Sort)(nil),             // 45: winnow.v1.Sort
-	(*Limit)(nil),            // 46: winnow.v1.Limit
-	(*Window)(nil),           // 47: winnow.v1.Window
-	(*WindowCall)(nil),       // 48: winnow.v1.WindowCall
-	(*Frame)(nil),            // 49: winnow.v1.Frame
-	(*Union)(nil),            // 50: winnow.v1.Union
-	(*SetOp)(nil),            // 51: winnow.v1.SetOp
-	(*EnforceSingleRow)(nil), // 52: winnow.v1.EnforceSingleRow
-	(*Generate)(nil),         // 53: winnow.v1.Generate
-	(*Sample)(nil),           // 54: winnow.v1.Sample
-	(*Transform)(nil),        // 55: winnow.v1.Transform
-	(*Exchange)(nil),         // 56: winnow.v1.Exchange
-	(*Write)(nil),            // 57: winnow.v1.Write
-	(*Run)(nil),              // 58: winnow.v1.Run
-	(*Stats)(nil),            // 59: winnow.v1.Stats
-	(*Stray)(nil),            // 60: winnow.v1.Stray
-	(*BadValues)(nil),        // 61: winnow.v1.BadValues
-	(*NodeStats)(nil),        // 62: winnow.v1.NodeStats
-	nil,                      // 63: winnow.v1.Session.SettingsEntry
-	nil,                      // 64: winnow.v1.Scan.PropertiesEntry
-	nil,                      // 65: winnow.v1.HandlerScan.PropertiesEntry
-	(*GroupingSets_Set)(nil), // 66: winnow.v1.GroupingSets.Set
-	(*Frame_Bound)(nil),      // 67: winnow.v1.Frame.Bound
-	nil,                      // 68: winnow.v1.Transform.InFormatEntry
-	nil,                      // 69: winnow.v1.Transform.OutFormatEntry
-	nil,                      // 70: winnow.v1.Write.PropertiesEntry
-	nil,                      // 71: winnow.v1.Write.HandlerPropertiesEntry
-	nil,                      // 72: winnow.v1.Stats.BadTextsEntry
-	nil,                      // 73: winnow.v1.Stats.FilesRuledOutEntry
+	(*Excerpt)(nil),          // 31: winnow.v1.Excerpt
+	(*Task)(nil),             // 32: winnow.v1.Task
+	(*Node)(nil),             // 33: winnow.v1.Node
+	(*Scan)(nil),             // 34: winnow.v1.Scan
+	(*ScanColumn)(nil),       // 35: winnow.v1.ScanColumn
+	(*HandlerScan)(nil),      // 36: winnow.v1.HandlerScan
+	(*Values)(nil),           // 37: winnow.v1.Values
+	(*Row)(nil),              // 38: winnow.v1.Row
+	(*Filter)(nil),           // 39: winnow.v1.Filter
+	(*Project)(nil),          // 40: winnow.v1.Project
+	(*Aggregate)(nil),        // 41: winnow.v1.Aggregate
+	(*AggCall)(nil),          // 42: winnow.v1.AggCall
+	(*GroupingSets)(nil),     // 43: winnow.v1.GroupingSets
+	(*Join)(nil),             // 44: winnow.v1.Join
+	(*SortKey)(nil),          // 45: winnow.v1.SortKey
+	(*Sort)(nil),             // 46: winnow.v1.Sort
+	(*Limit)(nil),            // 47: winnow.v1.Limit
+	(*Window)(nil),           // 48: winnow.v1.Window
+	(*WindowCall)(nil),       // 49: winnow.v1.WindowCall
+	(*Frame)(nil),            // 50: winnow.v1.Frame
+	(*Union)(nil),            // 51: winnow.v1.Union
+	(*SetOp)(nil),            // 52: winnow.v1.SetOp
+	(*EnforceSingleRow)(nil), // 53: winnow.v1.EnforceSingleRow
+	(*Generate)(nil),         // 54: winnow.v1.Generate
+	(*Sample)(nil),           // 55: winnow.v1.Sample
+	(*Transform)(nil),        // 56: winnow.v1.Transform
+	(*Exchange)(nil),         // 57: winnow.v1.Exchange
+	(*Write)(nil),            // 58: winnow.v1.Write
+	(*Run)(nil),              // 59: winnow.v1.Run
+	(*Stats)(nil),            // 60: winnow.v1.Stats
+	(*Stray)(nil),            // 61: winnow.v1.Stray
+	(*BadValues)(nil),        // 62: winnow.v1.BadValues
+	(*NodeStats)(nil),        // 63: winnow.v1.NodeStats
+	nil,                      // 64: winnow.v1.Session.SettingsEntry
+	nil,                      // 65: winnow.v1.Scan.PropertiesEntry
+	nil,                      // 66: winnow.v1.HandlerScan.PropertiesEntry
+	(*GroupingSets_Set)(nil), // 67: winnow.v1.GroupingSets.Set
+	(*Frame_Bound)(nil),      // 68: winnow.v1.Frame.Bound
+	nil,                      // 69: winnow.v1.Transform.InFormatEntry
+	nil,                      // 70: winnow.v1.Transform.OutFormatEntry
+	nil,                      // 71: winnow.v1.Write.PropertiesEntry
+	nil,                      // 72: winnow.v1.Write.HandlerPropertiesEntry
+	nil,                      // 73: winnow.v1.Stats.BadTextsEntry
+	nil,                      // 74: winnow.v1.Stats.FilesRuledOutEntry
 }
 var file_plan_proto_depIdxs = []int32{
 	11,  // 0: winnow.v1.Expr.literal:type_name -> winnow.v1.Literal
@@ -5729,10 +5795,10 @@ var file_plan_proto_depIdxs = []int32{
 	10,  // 8: winnow.v1.Case.else:type_name -> winnow.v1.Expr
 	10,  // 9: winnow.v1.When.cond:type_name -> winnow.v1.Expr
 	10,  // 10: winnow.v1.When.then:type_name -> winnow.v1.Expr
-	63,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
+	64,  // 11: winnow.v1.Session.settings:type_name -> winnow.v1.Session.SettingsEntry
 	18,  // 12: winnow.v1.Plan.stages:type_name -> winnow.v1.Stage
 	16,  // 13: winnow.v1.Plan.session:type_name -> winnow.v1.Session
-	32,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
+	33,  // 14: winnow.v1.Stage.root:type_name -> winnow.v1.Node
 	9,   // 15: winnow.v1.Stage.schema:type_name -> winnow.v1.Field
 	19,  // 16: winnow.v1.Stage.output:type_name -> winnow.v1.Output
 	20,  // 17: winnow.v1.Stage.scans:type_name -> winnow.v1.ScanSource
@@ -5749,91 +5815,92 @@ var file_plan_proto_depIdxs = []int32{
 	28,  // 28: winnow.v1.FileSummary.of:type_name -> winnow.v1.WantedSummary
 	25,  // 29: winnow.v1.FileRange.values:type_name -> winnow.v1.PartitionValue
 	22,  // 30: winnow.v1.FileRange.time:type_name -> winnow.v1.TimeRange
-	18,  // 31: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
-	26,  // 32: winnow.v1.Task.splits:type_name -> winnow.v1.Split
-	16,  // 33: winnow.v1.Task.session:type_name -> winnow.v1.Session
-	32,  // 34: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
-	9,   // 35: winnow.v1.Node.schema:type_name -> winnow.v1.Field
-	33,  // 36: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
-	36,  // 37: winnow.v1.Node.values:type_name -> winnow.v1.Values
-	38,  // 38: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
-	39,  // 39: winnow.v1.Node.project:type_name -> winnow.v1.Project
-	40,  // 40: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
-	43,  // 41: winnow.v1.Node.join:type_name -> winnow.v1.Join
-	45,  // 42: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
-	46,  // 43: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
-	47,  // 44: winnow.v1.Node.window:type_name -> winnow.v1.Window
-	50,  // 45: winnow.v1.Node.union:type_name -> winnow.v1.Union
-	53,  // 46: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
-	55,  // 47: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
-	56,  // 48: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
-	57,  // 49: winnow.v1.Node.write:type_name -> winnow.v1.Write
-	42,  // 50: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
-	35,  // 51: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
-	51,  // 52: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
-	52,  // 53: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
-	54,  // 54: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
-	64,  // 55: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
-	9,   // 56: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
-	9,   // 57: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
-	34,  // 58: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
-	10,  // 59: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
-	23,  // 60: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
-	2,   // 61: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
-	65,  // 62: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
-	37,  // 63: winnow.v1.Values.rows:type_name -> winnow.v1.Row
-	10,  // 64: winnow.v1.Row.values:type_name -> winnow.v1.Expr
-	10,  // 65: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
-	10,  // 66: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
-	3,   // 67: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
-	10,  // 68: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
-	41,  // 69: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
-	10,  // 70: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
-	10,  // 71: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
-	10,  // 72: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
-	10,  // 73: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
-	66,  // 74: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
-	40,  // 75: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
-	4,   // 76: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
-	10,  // 77: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
-	10,  // 78: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
-	10,  // 79: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
-	10,  // 80: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
-	44,  // 81: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
-	10,  // 82: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
-	44,  // 83: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
-	48,  // 84: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
-	5,   // 85: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
-	10,  // 86: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
-	49,  // 87: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
-	10,  // 88: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
-	6,   // 89: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
-	67,  // 90: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
-	67,  // 91: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
-	7,   // 92: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
-	10,  // 93: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
-	10,  // 94: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
-	10,  // 95: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
-	68,  // 96: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
-	69,  // 97: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
-	44,  // 98: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
-	70,  // 99: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
-	9,   // 100: winnow.v1.Write.columns:type_name -> winnow.v1.Field
-	71,  // 101: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
-	58,  // 102: winnow.v1.Write.run:type_name -> winnow.v1.Run
-	61,  // 103: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
-	62,  // 104: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
-	72,  // 105: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
-	29,  // 106: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
-	60,  // 107: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
-	73,  // 108: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
-	8,   // 109: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
-	10,  // 110: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
-	111, // [111:111] is the sub-list for method output_type
-	111, // [111:111] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	31,  // 31: winnow.v1.FileRange.excerpt:type_name -> winnow.v1.Excerpt
+	18,  // 32: winnow.v1.Task.stage:type_name -> winnow.v1.Stage
+	26,  // 33: winnow.v1.Task.splits:type_name -> winnow.v1.Split
+	16,  // 34: winnow.v1.Task.session:type_name -> winnow.v1.Session
+	33,  // 35: winnow.v1.Node.inputs:type_name -> winnow.v1.Node
+	9,   // 36: winnow.v1.Node.schema:type_name -> winnow.v1.Field
+	34,  // 37: winnow.v1.Node.scan:type_name -> winnow.v1.Scan
+	37,  // 38: winnow.v1.Node.values:type_name -> winnow.v1.Values
+	39,  // 39: winnow.v1.Node.filter:type_name -> winnow.v1.Filter
+	40,  // 40: winnow.v1.Node.project:type_name -> winnow.v1.Project
+	41,  // 41: winnow.v1.Node.aggregate:type_name -> winnow.v1.Aggregate
+	44,  // 42: winnow.v1.Node.join:type_name -> winnow.v1.Join
+	46,  // 43: winnow.v1.Node.sort:type_name -> winnow.v1.Sort
+	47,  // 44: winnow.v1.Node.limit:type_name -> winnow.v1.Limit
+	48,  // 45: winnow.v1.Node.window:type_name -> winnow.v1.Window
+	51,  // 46: winnow.v1.Node.union:type_name -> winnow.v1.Union
+	54,  // 47: winnow.v1.Node.generate:type_name -> winnow.v1.Generate
+	56,  // 48: winnow.v1.Node.transform:type_name -> winnow.v1.Transform
+	57,  // 49: winnow.v1.Node.exchange:type_name -> winnow.v1.Exchange
+	58,  // 50: winnow.v1.Node.write:type_name -> winnow.v1.Write
+	43,  // 51: winnow.v1.Node.grouping_sets:type_name -> winnow.v1.GroupingSets
+	36,  // 52: winnow.v1.Node.handler_scan:type_name -> winnow.v1.HandlerScan
+	52,  // 53: winnow.v1.Node.set_op:type_name -> winnow.v1.SetOp
+	53,  // 54: winnow.v1.Node.enforce_single_row:type_name -> winnow.v1.EnforceSingleRow
+	55,  // 55: winnow.v1.Node.sample:type_name -> winnow.v1.Sample
+	65,  // 56: winnow.v1.Scan.properties:type_name -> winnow.v1.Scan.PropertiesEntry
+	9,   // 57: winnow.v1.Scan.data_columns:type_name -> winnow.v1.Field
+	9,   // 58: winnow.v1.Scan.partition_columns:type_name -> winnow.v1.Field
+	35,  // 59: winnow.v1.Scan.columns:type_name -> winnow.v1.ScanColumn
+	10,  // 60: winnow.v1.Scan.filters:type_name -> winnow.v1.Expr
+	23,  // 61: winnow.v1.Scan.time:type_name -> winnow.v1.TimeColumn
+	2,   // 62: winnow.v1.ScanColumn.source:type_name -> winnow.v1.ScanColumn.Source
+	66,  // 63: winnow.v1.HandlerScan.properties:type_name -> winnow.v1.HandlerScan.PropertiesEntry
+	38,  // 64: winnow.v1.Values.rows:type_name -> winnow.v1.Row
+	10,  // 65: winnow.v1.Row.values:type_name -> winnow.v1.Expr
+	10,  // 66: winnow.v1.Filter.predicate:type_name -> winnow.v1.Expr
+	10,  // 67: winnow.v1.Project.exprs:type_name -> winnow.v1.Expr
+	3,   // 68: winnow.v1.Aggregate.phase:type_name -> winnow.v1.Aggregate.Phase
+	10,  // 69: winnow.v1.Aggregate.keys:type_name -> winnow.v1.Expr
+	42,  // 70: winnow.v1.Aggregate.calls:type_name -> winnow.v1.AggCall
+	10,  // 71: winnow.v1.Aggregate.always:type_name -> winnow.v1.Expr
+	10,  // 72: winnow.v1.AggCall.args:type_name -> winnow.v1.Expr
+	10,  // 73: winnow.v1.AggCall.filter:type_name -> winnow.v1.Expr
+	10,  // 74: winnow.v1.AggCall.const_args:type_name -> winnow.v1.Expr
+	67,  // 75: winnow.v1.GroupingSets.sets:type_name -> winnow.v1.GroupingSets.Set
+	41,  // 76: winnow.v1.GroupingSets.merge:type_name -> winnow.v1.Aggregate
+	4,   // 77: winnow.v1.Join.kind:type_name -> winnow.v1.Join.Kind
+	10,  // 78: winnow.v1.Join.left_keys:type_name -> winnow.v1.Expr
+	10,  // 79: winnow.v1.Join.right_keys:type_name -> winnow.v1.Expr
+	10,  // 80: winnow.v1.Join.residual:type_name -> winnow.v1.Expr
+	10,  // 81: winnow.v1.SortKey.expr:type_name -> winnow.v1.Expr
+	45,  // 82: winnow.v1.Sort.keys:type_name -> winnow.v1.SortKey
+	10,  // 83: winnow.v1.Window.partition_by:type_name -> winnow.v1.Expr
+	45,  // 84: winnow.v1.Window.order_by:type_name -> winnow.v1.SortKey
+	49,  // 85: winnow.v1.Window.calls:type_name -> winnow.v1.WindowCall
+	5,   // 86: winnow.v1.Window.first_by:type_name -> winnow.v1.Window.Ranking
+	10,  // 87: winnow.v1.WindowCall.args:type_name -> winnow.v1.Expr
+	50,  // 88: winnow.v1.WindowCall.frame:type_name -> winnow.v1.Frame
+	10,  // 89: winnow.v1.WindowCall.filter:type_name -> winnow.v1.Expr
+	6,   // 90: winnow.v1.Frame.unit:type_name -> winnow.v1.Frame.Unit
+	68,  // 91: winnow.v1.Frame.start:type_name -> winnow.v1.Frame.Bound
+	68,  // 92: winnow.v1.Frame.end:type_name -> winnow.v1.Frame.Bound
+	7,   // 93: winnow.v1.Frame.exclude:type_name -> winnow.v1.Frame.Exclude
+	10,  // 94: winnow.v1.Generate.args:type_name -> winnow.v1.Expr
+	10,  // 95: winnow.v1.Sample.keys:type_name -> winnow.v1.Expr
+	10,  // 96: winnow.v1.Transform.args:type_name -> winnow.v1.Expr
+	69,  // 97: winnow.v1.Transform.in_format:type_name -> winnow.v1.Transform.InFormatEntry
+	70,  // 98: winnow.v1.Transform.out_format:type_name -> winnow.v1.Transform.OutFormatEntry
+	45,  // 99: winnow.v1.Exchange.merge_by:type_name -> winnow.v1.SortKey
+	71,  // 100: winnow.v1.Write.properties:type_name -> winnow.v1.Write.PropertiesEntry
+	9,   // 101: winnow.v1.Write.columns:type_name -> winnow.v1.Field
+	72,  // 102: winnow.v1.Write.handler_properties:type_name -> winnow.v1.Write.HandlerPropertiesEntry
+	59,  // 103: winnow.v1.Write.run:type_name -> winnow.v1.Run
+	62,  // 104: winnow.v1.Stats.bad:type_name -> winnow.v1.BadValues
+	63,  // 105: winnow.v1.Stats.nodes:type_name -> winnow.v1.NodeStats
+	73,  // 106: winnow.v1.Stats.bad_texts:type_name -> winnow.v1.Stats.BadTextsEntry
+	29,  // 107: winnow.v1.Stats.summaries:type_name -> winnow.v1.FileSummary
+	61,  // 108: winnow.v1.Stats.strays:type_name -> winnow.v1.Stray
+	74,  // 109: winnow.v1.Stats.files_ruled_out:type_name -> winnow.v1.Stats.FilesRuledOutEntry
+	8,   // 110: winnow.v1.Frame.Bound.kind:type_name -> winnow.v1.Frame.Bound.Kind
+	10,  // 111: winnow.v1.Frame.Bound.offset:type_name -> winnow.v1.Expr
+	112, // [112:112] is the sub-list for method output_type
+	112, // [112:112] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -5855,7 +5922,7 @@ func file_plan_proto_init() {
 		(*Literal_Bytes)(nil),
 		(*Literal_Ipc)(nil),
 	}
-	file_plan_proto_msgTypes[23].OneofWrappers = []any{
+	file_plan_proto_msgTypes[24].OneofWrappers = []any{
 		(*Node_Scan)(nil),
 		(*Node_Values)(nil),
 		(*Node_Filter)(nil),
@@ -5882,7 +5949,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -19,12 +19,13 @@ import (
 
 // logTables are the tables that grep or tail reads. A path becomes temporary tables, which close drops.
 type logTables struct {
-	shell     *Shell
-	tables    []*logsearch.Table
-	temporary []*logsearch.Table // those of tables that stand for a path
-	made      []string           // names of the temporary tables
-	timed     bool               // the time of records is needed
-	lines     bool               // a path is read as lines of text, without inferring its formats
+	shell       *Shell
+	tables      []*logsearch.Table
+	temporary   []*logsearch.Table // those of tables that stand for a path
+	made        []string           // names of the temporary tables
+	timed       bool               // the time of records is needed
+	needsFormat bool               // lines of text cannot stand in for a format that is not inferred
+	lines       bool               // a path is read as lines of text, without inferring its formats
 }
 
 // add adds the tables that arguments name, or all tables of the database if there are none. An argument is a path unless a table has that name.
@@ -127,12 +128,17 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	return nil
 }
 
+var errNoFormat = errors.New("the format of the files is not known")
+
 // create makes the temporary table for some files. Files without a format that can be inferred, such as empty ones, are lines.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
 		_, err := src.shell.do(ctx, kind.Statement())
 		if k := diag.KindOf(err); k != diag.NotFound && k != diag.BadFile {
 			return err
+		}
+		if src.needsFormat {
+			return fmt.Errorf("%w: %w", errNoFormat, err)
 		}
 	}
 	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true')",
@@ -202,6 +208,7 @@ func (src *logTables) close(ctx context.Context) (err error) {
 			err = failed
 		}
 	}
+	src.tables, src.temporary, src.made = nil, nil, nil
 	return err
 }
 

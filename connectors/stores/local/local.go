@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Store reads and writes local files. It is also a connectors.DirLister, FolderChecker, Mover, Flusher, Remover, DirMaker and Settler.
+// Store reads and writes local files. It is also a connectors.DirLister, FolderChecker, Mover, Flusher, Remover, DirMaker, Holder and Settler.
 // Its fault points are "local.list", "local.read", "local.write" and "local.move".
 type Store struct {
 	machine *sys.Machine

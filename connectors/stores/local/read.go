@@ -31,6 +31,20 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 	if off < 0 || n < 0 || off+n > o.Size {
 		return nil, fmt.Errorf("open %s: range %d+%d is not within its %d bytes", o.Path, off, n, o.Size)
 	}
+	f, err := s.open(o)
+	if err != nil {
+		return nil, err
+	}
+	r := &reader{ctx: ctx, machine: s.machine, f: f, o: o, off: off, end: off + n}
+	if err := r.check(); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+// open opens the file at the path of o, whichever version it is.
+func (s *Store) open(o connectors.Object) (*file, error) {
 	if err := s.machine.Fault("local.read"); err != nil {
 		return nil, err
 	}
@@ -39,18 +53,10 @@ func (s *Store) openRange(ctx context.Context, o connectors.Object, off, n int64
 		return nil, err
 	}
 	f, err := openFile(path)
-	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s: %w (%w)", o.Path, connectors.ErrChanged, fs.ErrNotExist)
-		}
-		return nil, fault(err)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s: %w (%w)", o.Path, connectors.ErrChanged, fs.ErrNotExist)
 	}
-	r := &reader{ctx: ctx, machine: s.machine, f: f, o: o, off: off, end: off + n}
-	if err := r.check(); err != nil {
-		f.Close()
-		return nil, err
-	}
-	return r, nil
+	return f, fault(err)
 }
 
 // reader reads one range of one version of a file. The context is stored because Read has no parameter for it.

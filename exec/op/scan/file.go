@@ -28,7 +28,9 @@ type openFile struct {
 	mapped *mappedRange // nil if all bytes come from raw
 	ahead  *readAhead   // decompresses input ahead on an idle core; nil: none
 	stop   context.CancelFunc
-	twice  bool // it is read once for damage, and then for its rows
+	// dropped is the length of the text before the records of an excerpt.
+	dropped int64
+	twice   bool // it is read once for damage, and then for its rows
 
 	found       *winnowpb.Findings
 	warnings    sync.Mutex // guards found.Warnings, which the reader ahead also changes
@@ -75,6 +77,9 @@ func (s *scan) openNext(ctx context.Context) (bool, error) {
 // open opens rng. It leaves s.file nil if the range has no records to read, because the file can only be read as a whole.
 func (s *scan) open(ctx context.Context, rng *winnowpb.FileRange) error {
 	f := &openFile{rng: rng, stats: &winnowpb.Stats{}, found: &winnowpb.Findings{}}
+	if rng.Excerpt != nil {
+		return s.openExcerpt(ctx, f)
+	}
 	if s.openCached(f) {
 		return nil
 	}

@@ -128,16 +128,9 @@ func (s *scan) openTable() error {
 	if s.format, err = serde.Lookup(s.spec.Format); err != nil {
 		return err
 	}
-	spec := serde.Spec{Props: map[string]string{}}
-	for k, v := range s.spec.Properties {
-		spec.Props[strings.ToLower(k)] = v
-	}
-	for _, f := range s.spec.DataColumns {
-		t, err := datatype.Parse(f.Type)
-		if err != nil {
-			return err
-		}
-		spec.Columns = append(spec.Columns, serde.Column{Name: f.Name, Type: t})
+	spec, err := serdeSpec(s.spec)
+	if err != nil {
+		return err
 	}
 	s.bad = newBadData(s.spec.Strict, spec.Props)
 	s.exact = property.Exact.Get(spec.Props)
@@ -157,6 +150,21 @@ func (s *scan) openTable() error {
 	}
 	s.forms, s.reader = s.table.Forms, s.table.NewReader()
 	return s.openDecoder()
+}
+
+func serdeSpec(scan *winnowpb.Scan) (serde.Spec, error) {
+	spec := serde.Spec{Props: map[string]string{}}
+	for k, v := range scan.Properties {
+		spec.Props[strings.ToLower(k)] = v
+	}
+	for _, f := range scan.DataColumns {
+		t, err := datatype.Parse(f.Type)
+		if err != nil {
+			return spec, err
+		}
+		spec.Columns = append(spec.Columns, serde.Column{Name: f.Name, Type: t})
+	}
+	return spec, nil
 }
 
 // openDecoder creates a decoder for the needed columns and filters. No row may have been read yet.
@@ -306,6 +314,12 @@ func (s *scan) decodeNext() (ended, err error) {
 	chunk, ended := s.reader.Next()
 	if ended != nil {
 		return ended, nil
+	}
+	if s.file.rng.Excerpt != nil {
+		var ok bool
+		if chunk, ok = s.file.ofExcerpt(chunk); !ok {
+			return nil, nil
+		}
 	}
 	return nil, s.addChunk(chunk)
 }

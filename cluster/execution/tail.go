@@ -1,0 +1,265 @@
+package execution
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/follow"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/planner"
+	"github.com/winnowdb/winnow/planner/logical"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Tail is a TAIL statement.
+type Tail struct {
+	Rows   int64 // of each table, before the new ones; negative: all
+	Follow bool
+	// Bind binds the query on the newest snapshot. Each round calls it, so new partitions are seen and privileges stay in force.
+	Bind func(context.Context) (logical.Node, error)
+}
+
+// The pause between two rounds of a TAIL is this many times as long as the listing took, within these bounds.
+const (
+	tailIdleFactor                           = 20
+	tailPause, tailRemotePause, tailMaxPause = 100 * time.Millisecond, time.Second, time.Minute
+)
+
+// tail is a running TAIL. Only the goroutine of its rows uses it and the Statement, except for its metrics.
+type tail struct {
+	*runningRows
+	Tail
+	planned *planner.Planned
+	scans   []*tailScan // of planned
+	tables  map[string]*follow.Table
+	metrics tailMetrics
+}
+
+// tailScan is a scan of the plan with its follower.
+type tailScan struct {
+	*follow.Table
+	id uint32
+}
+
+// Tail starts a TAIL. When it returns, the positions in the files are fixed: what is written later is new.
+func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
+	n, err := spec.Bind(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.Guesses.Any() {
+		return nil, diag.Errorf(diag.Unsupported, "TAIL reads tables, not paths").WithHint("write CREATE TEMPORARY TABLE t LIKE FILE '…' first, or run winnow tail")
+	}
+	if err := checkTail(n); err != nil {
+		return nil, err
+	}
+	r := &runningRows{s: s, schema: Schema(n), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
+	t := &tail{runningRows: r, Tail: spec, tables: map[string]*follow.Table{}}
+	if t.planned, err = s.PlanAndAdmit(ctx, n); err == nil {
+		err = t.begin(ctx)
+	}
+	if err == nil && !s.Tracked.Pause() {
+		err = diag.Errorf(diag.Limit, "too many statements of this user are following files or waiting for their clients").WithHint("end one: SHOW QUERIES, KILL QUERY 'ID'")
+	}
+	if err != nil {
+		t.close()
+		return nil, err
+	}
+	for _, text := range s.Warnings {
+		t.metrics.warn(text)
+	}
+	t.publish(nil)
+	ctx, r.cancel = context.WithCancelCause(ctx)
+	go func() {
+		err := t.run(ctx)
+		t.close()
+		s.Tracked.ReleaseSlot()
+		if outcome(err) != nil && s.Tracked.Expired() {
+			s.Tracked.End(err)
+		}
+		close(r.rows)
+		r.ended <- err
+	}()
+	return &Output{Rows: t, Schema: r.schema, Running: true, Plan: t.planned}, nil
+}
+
+// checkTail refuses a query in which a row depends on other rows.
+func checkTail(n logical.Node) error {
+	switch n := n.(type) {
+	case *logical.Scan:
+		if n.Table.Handler != "" {
+			return diag.Errorf(diag.Unsupported, "%s has no files to follow", n.Table.FullName())
+		}
+	case *logical.Filter, *logical.Project, *logical.Union, *logical.Generate:
+	default:
+		return diag.Errorf(diag.Unsupported, "only a query that reads files and treats each row alone can be followed").
+			WithHint("leave out joins, subqueries, GROUP BY, DISTINCT, windows, ORDER BY and LIMIT, also those of views")
+	}
+	for _, in := range n.Inputs() {
+		if err := checkTail(in); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// begin lists the files, and fixes the positions in them.
+func (t *tail) begin(ctx context.Context) (err error) {
+	for range 20 {
+		err = t.list(ctx)
+		for _, scan := range t.scans {
+			if err == nil && t.Follow && t.Rows >= 0 {
+				err = scan.Skip(ctx)
+			}
+		}
+		if !errors.Is(err, connectors.ErrChanged) {
+			break
+		}
+		t.close()
+	}
+	return err
+}
+
+// list begins a round for each scan of the plan.
+func (t *tail) list(ctx context.Context) error {
+	t.scans = nil
+	nodes, nth := dispatch.ScanNodes(t.planned.Plan), map[string]int{}
+	for _, stage := range t.planned.Plan.Stages {
+		for _, src := range stage.Scans {
+			nth[src.Table]++
+			key := fmt.Sprint(nth[src.Table], " ", src.Table)
+			if t.tables[key] == nil {
+				t.tables[key] = follow.New(t.s.executor.Set, t.s.executor.Machine.Now, t.metrics.warn)
+			}
+			if err := t.tables[key].List(ctx, src, nodes[src.ScanId], t.s.Splits()); err != nil {
+				return err
+			}
+			t.scans = append(t.scans, &tailScan{t.tables[key], src.ScanId})
+		}
+	}
+	return nil
+}
+
+func (t *tail) close() {
+	for _, table := range t.tables {
+		table.Close()
+	}
+	clear(t.tables)
+}
+
+func (t *tail) run(ctx context.Context) error {
+	for _, scan := range t.scans {
+		if err := t.last(ctx, scan); err != nil {
+			return err
+		}
+	}
+	for pause := tailPause; t.Follow; {
+		for _, scan := range t.scans {
+			if err := t.poll(ctx, scan); err != nil {
+				return err
+			}
+			if scan.Remote() {
+				pause = max(pause, tailRemotePause)
+			}
+		}
+		t.s.Release()
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		began := time.Now()
+		if err := t.nextRound(ctx); err != nil {
+			return err
+		}
+		pause = min(max(tailPause, tailIdleFactor*time.Since(began)), tailMaxPause)
+	}
+	return nil
+}
+
+// nextRound plans the query again and lists its files. After an error that may pass, the round has no scans.
+func (t *tail) nextRound(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx) // ends the listings of the planner
+	defer cancel()
+	t.s.Reset(nil)
+	n, err := t.Bind(ctx)
+	if err != nil && !mayPass(err) {
+		return err
+	}
+	if err == nil {
+		if !slices.EqualFunc(Schema(n).Fields(), t.schema.Fields(), func(a, b arrow.Field) bool { return datatype.Equal(a.Type, b.Type) }) || t.s.hidden != t.metrics.hidden {
+			return diag.Errorf(diag.Changed, "the columns of the query, or your privileges for them, have changed").WithHint("run the statement again")
+		}
+		if err := checkTail(n); err != nil {
+			return err
+		}
+		var p *planner.Planned
+		if p, err = t.s.Plan(ctx, n, nil); err == nil {
+			t.planned = p
+			err = t.list(ctx)
+		}
+	}
+	if err != nil && ctx.Err() == nil && (mayPass(err) || diag.KindOf(err) == diag.Denied) { // a new folder may get its permissions later
+		t.scans = nil
+		t.metrics.warn(fmt.Sprintf("the files could not be listed, and are tried again: %v", err))
+		return nil
+	}
+	return err
+}
+
+func mayPass(err error) bool {
+	return slices.Contains([]diag.Kind{diag.NotFound, diag.Changed, diag.Throttled, diag.Unavailable, diag.Timeout}, diag.KindOf(err))
+}
+
+// poll sends the rows that are new in the files of a scan. Small ranges share a run of the plan.
+func (t *tail) poll(ctx context.Context, scan *tailScan) error {
+	const runBytes = 4 << 20
+	var ranges []*winnowpb.FileRange
+	bytes := 0
+	send := func(rec arrow.Record) error { return t.send(ctx, rec) }
+	flush := func() error {
+		some := ranges
+		ranges, bytes = nil, 0
+		return t.scan(ctx, scan, some, send)
+	}
+	err := scan.Poll(ctx, func(r *winnowpb.FileRange) error {
+		if r.Excerpt == nil {
+			if err := flush(); err != nil {
+				return err
+			}
+			return t.scan(ctx, scan, []*winnowpb.FileRange{r}, send)
+		}
+		if ranges, bytes = append(ranges, r), bytes+len(r.Excerpt.Start)+len(r.Excerpt.Records); bytes >= runBytes {
+			return flush()
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+// last sends the last rows of a scan that are there at the start.
+func (t *tail) last(ctx context.Context, scan *tailScan) error {
+	if t.Rows <= 0 {
+		return nil
+	}
+	kept := lastRows{most: t.Rows}
+	defer kept.release()
+	err := scan.Old(ctx, func(r *winnowpb.FileRange) error { return t.scan(ctx, scan, []*winnowpb.FileRange{r}, kept.add) }, kept.endPart)
+	for _, rec := range kept.batches {
+		if err == nil {
+			err = t.send(ctx, rec)
+		}
+	}
+	return err
+}

@@ -1,0 +1,137 @@
+package execution
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"github.com/winnowdb/winnow/cluster/dispatch"
+	"github.com/winnowdb/winnow/cluster/follow"
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/cluster/tracker"
+	"github.com/winnowdb/winnow/exec/op"
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// scan runs the plan over some ranges of one scan, as one task, so that the rows keep their order. The statement has a slot only meanwhile.
+func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.FileRange, each func(arrow.Record) error) error {
+	if len(ranges) == 0 {
+		return nil
+	}
+	if err := t.s.Tracked.WaitForSlot(ctx); err != nil {
+		return err
+	}
+	defer t.s.Tracked.Pause()
+	listed := map[uint32]*splits.Listing{}
+	for _, other := range t.scans {
+		listed[other.id] = &splits.Listing{}
+	}
+	listed[scan.id].Splits = []*winnowpb.Split{{ScanId: scan.id, Files: ranges}}
+	cfg := t.s.queryConfig(t.planned, t.s.executor.Set, listed)
+	cfg.Cache, cfg.Fragments = nil, false
+	q := dispatch.New(t.planned.Plan, cfg)
+	t.query.Store(q)
+	t.publish(q)
+	err := q.Run(ctx, func(_ uint32, rec arrow.Record) error { return each(rec) })
+	t.metrics.add(q.Progress().Stats)
+	if kind := diag.KindOf(err); ranges[0].Excerpt == nil && (kind == diag.BadFile || kind == diag.Changed) {
+		t.metrics.warn(err.Error())
+		return follow.ErrUnread
+	}
+	return err
+}
+
+// publish shows the plan and its last run, which may be nil, to those who watch the statement.
+func (t *tail) publish(q *dispatch.Query) {
+	if q == nil {
+		t.metrics.hidden = t.s.hidden
+		q = dispatch.New(t.planned.Plan, t.s.queryConfig(t.planned, t.s.executor.Set, nil))
+		t.query.Store(q)
+	}
+	t.s.Tracked.SetPlan(&tracker.Plan{Planned: t.planned, Query: q, Engine: t.s.remote.Identity, Progress: t.Progress})
+}
+
+// Progress implements Rows. A client that follows finds the newest warnings in it.
+func (t *tail) Progress() dispatch.Progress {
+	stats := t.metrics.copy()
+	stats.Warnings = t.s.Tracked.RedactAll(stats.Warnings...)
+	return dispatch.Progress{Stats: stats}
+}
+
+// tailMetrics are the metrics of all runs of a TAIL, with its newest warnings.
+type tailMetrics struct {
+	hidden bool // they are hidden from the user
+
+	mu       sync.Mutex
+	stats    winnowpb.Stats
+	warnings []string
+}
+
+func (m *tailMetrics) add(run *winnowpb.Stats) {
+	for _, text := range run.Warnings {
+		m.warn(text)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	run.Warnings = nil
+	op.MergeStats(&m.stats, run)
+}
+
+func (m *tailMetrics) warn(text string) {
+	const most = 50
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !slices.Contains(m.warnings, text) {
+		m.warnings = append(m.warnings[max(0, len(m.warnings)+1-most):], text)
+	}
+}
+
+func (m *tailMetrics) copy() *winnowpb.Stats {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	stats := &winnowpb.Stats{}
+	op.MergeStats(stats, &m.stats)
+	stats.Warnings = slices.Clone(m.warnings)
+	return stats
+}
+
+// lastRows keeps the last rows of parts that come from the newest to the oldest.
+type lastRows struct {
+	most    int64
+	batches []arrow.Record // in the order of the rows
+	part    int            // the first of them belong to the present part
+	rows    int64
+}
+
+// add adds the next rows of the present part.
+func (l *lastRows) add(rec arrow.Record) error {
+	rec.Retain()
+	l.batches = slices.Insert(l.batches, l.part, rec)
+	l.part, l.rows = l.part+1, l.rows+rec.NumRows()
+	for l.rows > l.most {
+		first := l.batches[0]
+		n := min(first.NumRows(), l.rows-l.most)
+		if l.rows -= n; n < first.NumRows() {
+			l.batches[0] = first.NewSlice(n, first.NumRows())
+		} else {
+			l.batches, l.part = l.batches[1:], l.part-1
+		}
+		first.Release()
+	}
+	return nil
+}
+
+// endPart ends a part, and reports whether there are enough rows.
+func (l *lastRows) endPart() bool {
+	l.part = 0
+	return l.rows == l.most
+}
+
+func (l *lastRows) release() {
+	for _, rec := range l.batches {
+		rec.Release()
+	}
+}

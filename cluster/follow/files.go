@@ -1,0 +1,214 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// file is a file as one listing shows it.
+type file struct {
+	connectors.Object
+	store   connectors.Store
+	dir     *winnowpb.PartitionDir
+	inode   uint64 // 0: the store has none
+	family  string // the path that it had before it was rotated, judged by its name
+	rotated bool   // it is a compressed file, or has the rotated name of a file that is or was there; nothing replaces its content
+	number  int    // of rotations, as far as its name tells
+	outside bool   // it is not in the table: it was rotated out of it, moved or deleted
+}
+
+// identity is the same for all versions of a file.
+type identity struct {
+	inode uint64
+	path  string // only without an inode
+}
+
+func (f *file) identity() identity {
+	if f.inode != 0 {
+		return identity{inode: f.inode}
+	}
+	return identity{path: f.Path}
+}
+
+// version is the same as long as the content of a file is, also if it is renamed.
+type version struct {
+	identity
+	size, modified int64
+	etag           string
+}
+
+func (f *file) version() version {
+	switch {
+	case f.inode != 0 || f.ETag == "":
+		return version{f.identity(), f.Size, f.ModTime.UnixNano(), ""}
+	case f.rotated: // a copy of a rotated folder gets each file under one name after the other
+		return version{identity{path: f.family}, f.Size, 0, f.ETag}
+	}
+	return version{f.identity(), f.Size, 0, f.ETag}
+}
+
+// grows reports whether the store lets a file be seen before it is complete.
+func (f *file) grows() bool {
+	_, ok := f.store.(connectors.Mover)
+	return ok
+}
+
+// The names of rotated files: app.log.1, app.log-20240501 and app.log.old; app.1.log and app-2024-05-01.log.
+var (
+	suffixed = lazyregexp.New(`^(.+?)[._-](\d[\d._T:-]*|old)()$`)
+	infixed  = lazyregexp.New(`^(.+?)(?:[._-]\d{4}-?\d\d-?\d\d[\d._T:-]*|\.(\d+))(\.[A-Za-z]\w*)$`)
+)
+
+// uncompressed returns a path without the extension of a compressed file.
+func uncompressed(name string) string {
+	if textfile.HasCompressedName(name) {
+		return strings.TrimSuffix(name, path.Ext(name))
+	}
+	return name
+}
+
+// familyOf returns the path that a file would have had before it was rotated, and the number of rotations if its name has one.
+func familyOf(name string) (family string, number int) {
+	folder, base := path.Split(uncompressed(name))
+	parts := suffixed().FindStringSubmatch(base)
+	if parts == nil {
+		parts = infixed().FindStringSubmatch(base)
+	}
+	if parts == nil {
+		return folder + base, 0
+	}
+	if len(parts[2]) < len("2024") {
+		number, _ = strconv.Atoi(parts[2])
+	}
+	return folder + parts[1] + parts[3], number
+}
+
+// list returns the files of src, and the rotated files beside them that its locations do not include.
+func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
+	found, err := splits.Find(ctx, t.set, src, cfg)
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range found.Warnings() {
+		t.warn(text)
+	}
+	var files []*file
+	for _, dir := range src.Partitions {
+		store, err := t.set.Store(dir.Location)
+		if err != nil {
+			return nil, err
+		}
+		first := len(files)
+		for _, o := range found.Files(dir.Location) {
+			t.names[o.Path] = t.now()
+			files = append(files, &file{Object: o, store: store, dir: dir})
+		}
+		beside, err := t.rotatedOut(ctx, store, dir, files[first:])
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, beside...)
+	}
+	for _, f := range files {
+		t.describe(f)
+	}
+	return files, nil
+}
+
+// describe sets what the name and the store tell of f.
+func (t *Table) describe(f *file) {
+	if holder, ok := f.store.(connectors.Holder); ok {
+		f.inode = holder.FileID(f.Object)
+	}
+	if _, ok := f.store.(connectors.Mover); !ok {
+		t.remote = true
+	}
+	name, ok := t.families[f.Path]
+	if !ok {
+		name.path, name.number = familyOf(f.Path)
+		t.families[f.Path] = name
+	}
+	_, wasThere := t.names[name.path]
+	f.family, f.rotated = name.path, textfile.HasCompressedName(f.Path)
+	if name.path != f.Path && (wasThere || f.outside) {
+		f.rotated, f.number = true, max(1, name.number)
+	}
+}
+
+// rotatedOut returns the rotated files of a location that names a file or has a pattern. They have the records that were written between the last
+// listing and the rotation.
+func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, listed []*file) (beside []*file, err error) {
+	lister, ok := store.(connectors.DirLister)
+	top, inside := connectors.Glob(dir.Location)
+	if _, moves := store.(connectors.Mover); !ok || !moves {
+		return nil, nil
+	}
+	if inside == nil {
+		if dir.Name != "" || strings.HasSuffix(top, "/") || len(listed) > 0 && listed[0].Path != top {
+			return nil, nil // a folder
+		}
+		inside = func(name string) bool { return name == dir.Location }
+	}
+	folders := []string{top[:strings.LastIndexByte(top, '/')+1]}
+	for _, f := range listed {
+		folders = append(folders, f.Path[:strings.LastIndexByte(f.Path, '/')+1])
+	}
+	slices.Sort(folders)
+	for _, folder := range slices.Compact(folders) {
+		for o, err := range lister.ListDir(ctx, folder) {
+			if err != nil {
+				return nil, fmt.Errorf("list %s: %w", folder, err)
+			}
+			if o.Size == 0 || inside(o.Path) {
+				continue
+			}
+			if family, _ := familyOf(o.Path); inside(family) {
+				beside = append(beside, &file{Object: o, store: store, dir: dir, outside: true})
+			}
+		}
+	}
+	return beside, nil
+}
+
+// byAge orders files from the oldest records to the newest: by the numbers in their partitions' names, by rotation, and by the time of the last
+// change.
+func byAge(a, b *file) int {
+	folder := 0
+	if a.dir != b.dir {
+		folder = cmp.Or(cmp.Compare(a.dir.GetTime().GetLast(), b.dir.GetTime().GetLast()), slices.Compare(numbers(a.dir), numbers(b.dir)))
+	}
+	return cmp.Or(folder, b.number-a.number, a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
+}
+
+// numbers returns the numbers in those values of a partition that begin with one.
+func numbers(dir *winnowpb.PartitionDir) (all []uint64) {
+	for _, v := range dir.Values {
+		if text := v.GetText(); text != "" && unicode.IsDigit(rune(text[0])) {
+			for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return r < '0' || r > '9' }) {
+				n, _ := strconv.ParseUint(part, 10, 64) // the largest one if it has too many digits
+				all = append(all, n)
+			}
+		}
+	}
+	return all
+}
+
+// whole returns the range of all of f.
+func (f *file) whole() *winnowpb.FileRange {
+	return &winnowpb.FileRange{
+		Path: f.Path, Size: f.Size, Etag: f.ETag, ModTimeUnixNanos: f.ModTime.UnixNano(), Length: f.Size,
+		Values: f.dir.Values, Partition: f.dir.Name, Time: f.dir.Time,
+	}
+}

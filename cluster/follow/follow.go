@@ -1,0 +1,238 @@
+// Package follow finds the records that are new in the files of a table, for TAIL. It recognises a file by its content, so it keeps its place when
+// the file is renamed, copied and truncated, or compressed. It reads the new bytes itself and hands them on as ranges that carry their text: whatever
+// happens to the file afterwards, a scan reads exactly these records. It decodes no record and runs no plan.
+//
+// Read Table first, then stream.
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/cluster/splits"
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/op/scan"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// Emit takes a range with new records. An error ends the following, unless it is ErrUnread.
+type Emit func(*winnowpb.FileRange) error
+
+// ErrUnread is the error of an Emit that could not read a range without an excerpt. The file is tried again when it has changed.
+var ErrUnread = errors.New("the file was not read")
+
+// Table follows the files of one scan. One goroutine uses it, and closes it.
+type Table struct {
+	set    *connectors.Set
+	now    func() time.Time
+	warn   func(string)
+	format *serde.Table // nil for Parquet
+
+	round    int
+	files    []*file // of the last listing
+	remote   bool    // it had files in an object store
+	versions map[version]*known
+	latest   map[identity]*known
+	hot      []*stream // those that are not cold
+	holds    map[uint64]*hold
+	names    map[string]time.Time // when each path was last listed
+	families map[string]family    // by path
+}
+
+// known is a version of a file that has been dealt with.
+type known struct {
+	*file
+	stream  *stream
+	since   time.Time // when the version was first seen
+	seen    time.Time
+	waiting bool // it has an incomplete record, or is not read yet, and time will tell whether that is all
+}
+
+// family is the result of familyOf.
+type family struct {
+	path   string
+	number int
+}
+
+// Limits and times. docs/logs.md states them.
+const (
+	mostHot       = 256 // streams that are recognised by their content once they are quiet, and files that stay open
+	mostHotRemote = 8   // files of an object store whose ends are read at the start
+	entryQuiet    = time.Second
+	rotatedQuiet  = 5 * time.Second
+	lineQuiet     = time.Minute
+	holdQuiet     = time.Minute
+	remembered    = 5 * time.Minute // how long what has left the listings is known
+)
+
+// New returns a follower for which all files are new. It calls warn with problems that do not end it.
+func New(set *connectors.Set, now func() time.Time, warn func(string)) *Table {
+	return &Table{
+		set: set, now: now, warn: warn, versions: map[version]*known{}, latest: map[identity]*known{}, holds: map[uint64]*hold{},
+		names: map[string]time.Time{}, families: map[string]family{},
+	}
+}
+
+// List begins a round: it lists the files of src, which the scan spec reads.
+func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnowpb.Scan, cfg splits.Config) (err error) {
+	if t.format, err = scan.OpenFormat(spec); err != nil {
+		return err
+	}
+	t.round++
+	t.files, err = t.list(ctx, src, cfg)
+	return err
+}
+
+// Remote reports whether the table has had files in an object store, where a listing costs requests.
+func (t *Table) Remote() bool { return t.remote }
+
+// Skip makes the records in the listed files old. It reads only the ends of the files that were changed last. After ErrChanged, a new Table must
+// begin again.
+func (t *Table) Skip(ctx context.Context) error {
+	files := slices.Clone(t.files)
+	slices.SortStableFunc(files, func(a, b *file) int { return b.ModTime.Compare(a.ModTime) })
+	room := mostHot
+	if t.remote {
+		room = mostHotRemote
+	}
+	for _, f := range files {
+		s := &stream{cold: true, offset: f.Size, file: f, live: !f.rotated, grew: true, read: f.ModTime}
+		t.note(f, s)
+		if room == 0 || t.format == nil || uncompressed(f.Path) != f.Path {
+			continue
+		}
+		room--
+		if err := t.warm(ctx, f, s); errors.Is(err, connectors.ErrChanged) {
+			return err
+		} else if err != nil {
+			t.warn(err.Error())
+		}
+	}
+	return context.Cause(ctx)
+}
+
+func (t *Table) warm(ctx context.Context, f *file, s *stream) error {
+	text, err := t.open(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer text.close()
+	if text.Size < s.offset {
+		return connectors.ErrChanged
+	}
+	if err = text.inspect(); err != nil || !text.plain || text.cut == serde.Uncut {
+		return err
+	}
+	if err = s.warm(text); err == nil {
+		t.hot = append(t.hot, s)
+	}
+	return err
+}
+
+// note records that f has been dealt with, and has the text of s.
+func (t *Table) note(f *file, s *stream) *known {
+	k := t.versions[f.version()]
+	if k == nil {
+		k = &known{since: t.now()}
+		if old := t.latest[f.identity()]; old != nil && old.Path == f.Path {
+			delete(t.versions, old.version())
+		}
+	}
+	k.file, k.stream, k.waiting = f, s, false
+	t.versions[f.version()] = k
+	t.see(k, f)
+	return k
+}
+
+// see records that a known version is there, as f.
+func (t *Table) see(k *known, f *file) {
+	k.file, k.seen, t.latest[f.identity()] = f, t.now(), k
+	if k.stream != nil {
+		if k.stream.seen = k.seen; !t.unlisted(f) {
+			k.stream.round = t.round
+		}
+	}
+}
+
+// Poll passes on the records that are new in the listed files, and in open files that have left the listing: the oldest first.
+func (t *Table) Poll(ctx context.Context, emit Emit) error {
+	var changed []*file
+	for _, f := range slices.Concat(t.heldFiles(), t.files) {
+		if k := t.versions[f.version()]; k != nil {
+			if t.see(k, f); !k.waiting {
+				continue
+			}
+		} else if k := t.latest[f.identity()]; k != nil && k.stream != nil && !t.unlisted(f) {
+			k.stream.round = t.round
+		}
+		changed = append(changed, f)
+	}
+	slices.SortStableFunc(changed, byAge)
+	for some := range slices.Chunk(changed, mostHot/4) {
+		// Files are opened before the first is read, so that a rotation meanwhile changes nothing.
+		texts, errs := make([]*text, len(some)), make([]error, len(some))
+		for i, f := range some {
+			texts[i], errs[i] = t.open(ctx, f)
+		}
+		for i, text := range texts {
+			var failed error // of emit
+			if errs[i] == nil {
+				errs[i] = t.read(text, func(r *winnowpb.FileRange) error { failed = emit(r); return failed })
+			}
+			if err := t.excuse(ctx, some[i], errs[i], failed); err != nil {
+				return err
+			}
+		}
+		t.release()
+	}
+	return t.forget(emit)
+}
+
+// excuse returns the error that ends the following, if there is one. Other errors of a file become warnings, and the next round tries it again.
+func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
+	switch {
+	case ofEmit != nil && !errors.Is(ofEmit, ErrUnread), ctx.Err() != nil:
+		return cmp.Or(context.Cause(ctx), ofEmit)
+	case err != nil && ofEmit == nil && !errors.Is(err, connectors.ErrChanged):
+		t.warn(fmt.Sprintf("%s cannot be followed: %v", f.Path, err))
+	}
+	return nil
+}
+
+// forget drops what is not needed any more. It passes on the incomplete records of files that are gone.
+func (t *Table) forget(emit Emit) error {
+	now := t.now()
+	t.release()
+	for _, s := range t.hot {
+		if len(s.rest) > 0 && now.Sub(s.seen) > rotatedQuiet {
+			if err := s.pass(s.rest, emit); err != nil {
+				return err
+			}
+		}
+	}
+	slices.SortStableFunc(t.hot, func(a, b *stream) int { return b.read.Compare(a.read) })
+	kept := t.hot[:0]
+	for _, s := range t.hot {
+		if now.Sub(s.seen) > remembered || len(kept) >= mostHot && len(s.rest) == 0 && (now.Sub(s.read) > holdQuiet || len(kept) >= 16*mostHot) {
+			s.cool()
+		} else {
+			kept = append(kept, s)
+		}
+	}
+	clear(t.hot[len(kept):])
+	t.hot = kept
+	if t.round%64 == 0 {
+		gone := func(seen time.Time) bool { return now.Sub(seen) > remembered }
+		maps.DeleteFunc(t.versions, func(_ version, k *known) bool { return gone(k.seen) })
+		maps.DeleteFunc(t.latest, func(_ identity, k *known) bool { return gone(k.seen) })
+		maps.DeleteFunc(t.names, func(_ string, seen time.Time) bool { return gone(seen) })
+		maps.DeleteFunc(t.families, func(name string, _ family) bool { _, ok := t.names[name]; return !ok })
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// How far Old goes back at most.
+const (
+	mostOldFiles = 1000
+	mostOldBytes = 1 << 30
+)
+
+// Old passes on the records that Skip has made old, or without Skip all records, in parts from the newest to the oldest. Within a part they are in
+// their order. After each part it calls enough, and ends if that returns true.
+func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
+	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool { return f.outside })
+	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
+	read, done := int64(0), false
+	for i, f := range files {
+		var failed error
+		err := t.old(ctx, f, func(r *winnowpb.FileRange) error {
+			read, failed = read+r.Length, emit(r)
+			return failed
+		}, func() bool {
+			done = enough()
+			return done || read >= mostOldBytes
+		})
+		if errors.Is(err, connectors.ErrChanged) {
+			t.warn(fmt.Sprintf("%s was rotated while its last records were read, so earlier ones are not shown", f.Path))
+			return nil
+		}
+		if err := t.excuse(ctx, f, err, failed); err != nil || done || enough() {
+			return err
+		}
+		if t.release(); read >= mostOldBytes || i+1 == mostOldFiles && len(files) > mostOldFiles {
+			t.warn(fmt.Sprintf("the search for the last records has ended after %d files and %d MB; winnow grep searches all", i+1, read>>20))
+			break
+		}
+	}
+	return nil
+}
+
+// old is Old for one file.
+func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool) error {
+	text, err := t.open(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer text.close()
+	text.Size = min(text.Size, f.Size) // the rest is new
+	if err := text.inspect(); err != nil {
+		return err
+	}
+	if text.cut == serde.Uncut {
+		return emit(f.whole())
+	}
+	at := &stream{}
+	if k := t.versions[f.version()]; k != nil && !k.stream.cold {
+		at = k.stream
+		text.Size = min(text.Size, text.begin+at.offset)
+	}
+	if _, entries := text.framing.(textfile.Entries); !text.plain || text.framing.Overlap() < 0 && !entries {
+		_, err := new(stream).advance(text, func([]byte) bool { return true }, emit)
+		return err
+	}
+	s := &stream{form: text.form, file: f, head: text.head}
+	for end, size := text.length(), int64(64<<10); end > 0; size = min(4*size, pieceBytes) {
+		records, err := text.before(end, size)
+		if err == nil {
+			err = at.check(text, nil)
+		}
+		if err != nil {
+			return err
+		}
+		end -= int64(len(records))
+		if err := emit(s.excerpt(end, records)); err != nil || enough() {
+			return err
+		}
+	}
+	return nil
+}
+
+// before returns the last records before end: those of about size bytes, and at least one.
+func (t *text) before(end, size int64) ([]byte, error) {
+	defer t.close()
+	for ; ; size *= 2 {
+		from := max(0, end-size)
+		b, err := t.at(from, end-from)
+		switch {
+		case err != nil:
+			return nil, err
+		case int64(len(b)) < end-from:
+			return nil, connectors.ErrChanged
+		case from == 0 || len(b) > t.format.MaxLine:
+			return b, nil
+		}
+		if _, first := t.framing.Next(b, false); first > 0 && first < len(b) {
+			return b[first:], nil
+		}
+	}
+}

@@ -1,0 +1,170 @@
+package follow
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+const (
+	headBytes  = 32 << 10 // of a stream's start, by which it is recognised, and which has the header
+	markBytes  = 256      // before its position, by which that is checked
+	pieceBytes = 1 << 20  // of the records in one range, unless one of them is longer
+)
+
+// stream is a text that grows, under all the names and in all the copies that rotation gives it.
+type stream struct {
+	form
+	offset int64  // of the first record that has not been passed on
+	head   []byte // the start of the text before offset
+	mark   []byte // the end of the text before offset
+	cold   bool   // head and mark are not known, so only the identity of its file finds it
+	rest   []byte // the incomplete record at offset
+	file   *file  // in which it was last read
+	live   bool   // it has been in a file that is not rotated
+	grew   bool   // more than one version of its file has been seen
+	round  int    // the last one whose listing had it
+	seen   time.Time
+	read   time.Time // when it last had something new
+}
+
+// match is how a text compares with what has been read of a stream.
+type match int
+
+const (
+	differs match = iota
+	shorter       // it ends before the position, and is the same as far as that is known
+	same
+)
+
+// begins reports whether a text and s begin alike, as far as both are known.
+func (s *stream) begins(t *text) bool {
+	n := min(len(s.head), len(t.head))
+	return bytes.Equal(s.head[:n], t.head[:n])
+}
+
+// advance passes on the records of t from the position of s on, if t has the mark there. final decides whether the text after the last complete
+// record is one too.
+func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (match, error) {
+	defer t.close()
+	r, err := t.from(s.offset - int64(len(s.mark)))
+	if err != nil {
+		return differs, err
+	}
+	buf, err := readUpTo(r, nil, len(s.mark))
+	switch {
+	case !bytes.HasPrefix(s.mark, buf):
+		return differs, nil
+	case errors.Is(err, io.EOF), isDamaged(err): // a copy may be under way
+		return shorter, nil
+	case err != nil:
+		return differs, err
+	}
+	for buf = nil; ; {
+		buf, err = readUpTo(r, buf, max(pieceBytes, len(buf)))
+		n := t.framing.Last(buf)
+		if errors.Is(err, io.EOF) && n < len(buf) && final(buf[n:]) || n == 0 && len(buf) > t.format.MaxLine {
+			n = len(buf)
+		}
+		if failed := s.check(t, buf); failed != nil {
+			return same, failed
+		}
+		s.form, s.file = t.form, t.file
+		if failed := s.pass(buf[:n], emit); failed != nil {
+			return same, failed
+		}
+		if buf = bytes.Clone(buf[n:]); errors.Is(err, io.EOF) {
+			s.rest = buf
+			return same, nil
+		} else if err != nil {
+			return same, err
+		}
+	}
+}
+
+// check returns ErrChanged if an open file was truncated while next was read from it, at the position of s.
+func (s *stream) check(t *text, next []byte) error {
+	if t.held == nil || !t.plain {
+		return nil
+	}
+	want := slices.Concat(s.mark, next[:min(len(next), markBytes)])
+	got, err := t.at(s.offset-int64(len(s.mark)), int64(len(want)))
+	if err == nil && !bytes.Equal(got, want) {
+		err = fmt.Errorf("%s: %w", t.Path, connectors.ErrChanged)
+	}
+	return err
+}
+
+// pass passes on the records at the position of s, and moves it beyond them.
+func (s *stream) pass(records []byte, emit Emit) error {
+	if len(s.mark) > 0 && s.mark[len(s.mark)-1] != '\n' { // a line has been passed on without its end
+		for _, end := range []string{"\r\n", "\n"} {
+			if bytes.HasPrefix(records, []byte(end)) {
+				s.skip(records[:len(end)])
+				records = records[len(end):]
+				break
+			}
+		}
+	}
+	if len(records) == 0 {
+		return nil
+	}
+	r := s.excerpt(s.offset, records)
+	s.skip(records)
+	return emit(r)
+}
+
+func (s *stream) skip(b []byte) {
+	if s.offset == int64(len(s.head)) {
+		s.head = append(s.head, b[:min(len(b), headBytes-len(s.head))]...)
+	}
+	s.mark = slices.Concat(s.mark, b[max(0, len(b)-markBytes):])
+	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
+}
+
+// excerpt returns the range with the records that begin at off.
+func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
+	start := s.head[:min(off, int64(len(s.head)))]
+	if int64(len(start)) < off {
+		start = start[:s.framing.Last(start)]
+	}
+	r := s.file.whole()
+	r.Offset, r.Length, r.Excerpt = off, int64(len(records)), &winnowpb.Excerpt{Start: start, Records: records}
+	return r
+}
+
+// warm sets the head and the mark of a cold stream from its plain file. A position within a line moves back to its start.
+func (s *stream) warm(t *text) error {
+	const longLine = 64 << 10
+	end := max(0, s.offset-t.begin)
+	from := max(0, end-longLine)
+	before, err := t.at(from, end-from)
+	if err != nil {
+		return err
+	}
+	if int64(len(before)) < end-from {
+		return fmt.Errorf("%s: %w", t.Path, connectors.ErrChanged)
+	}
+	lines := t.framing
+	if lines.Overlap() < 0 {
+		lines = textfile.Newline{}
+	}
+	if n := lines.Last(before); n > 0 || from == 0 {
+		before = before[:n]
+	}
+	s.form, s.cold, s.offset = t.form, false, from+int64(len(before))
+	s.head, s.mark = slices.Clip(t.head[:min(s.offset, int64(len(t.head)))]), bytes.Clone(before[max(0, len(before)-markBytes):])
+	return nil
+}
+
+// cool frees the memory by which s is recognised.
+func (s *stream) cool() {
+	s.cold, s.offset, s.head, s.mark = true, s.begin+s.offset, nil, nil
+}

@@ -1,0 +1,156 @@
+package follow
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"sort"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+)
+
+// form says how records are found in the text of a file.
+type form struct {
+	cut     serde.Cut
+	framing textfile.Framing
+	plain   bool  // the text is the bytes of the file from begin on, so it can be read at any offset
+	begin   int64 // bytes of NULs before the text, which a writer leaves that does not notice a truncation
+}
+
+// text reads the text of one version of a file.
+type text struct {
+	form
+	*file
+	ctx    context.Context
+	format *serde.Table    // nil for Parquet
+	held   connectors.Held // nil: the store reads the listed version
+	head   []byte          // the first headBytes of the text, once inspect has run
+	open   []func()        // close the readers in use
+}
+
+// raw returns the bytes of the file from off on. They are read as they are asked for.
+func (t *text) raw(off, n int64) (io.Reader, error) {
+	if n = min(n, t.Size-off); n <= 0 {
+		return bytes.NewReader(nil), nil
+	}
+	if t.held != nil {
+		return io.NewSectionReader(t.held, off, n), nil
+	}
+	r, err := t.store.OpenRange(t.ctx, t.Object, off, n)
+	if err == nil {
+		t.open = append(t.open, func() { r.Close() }) // nothing was written
+	}
+	return r, err
+}
+
+// close closes the readers that t has returned.
+func (t *text) close() {
+	for _, f := range t.open {
+		f()
+	}
+	t.open = nil
+}
+
+// decoded returns the text of a file from its start, and sets its form.
+func (t *text) decoded() (io.Reader, error) {
+	t.close()
+	raw, err := t.raw(t.begin, t.Size)
+	if err != nil {
+		return nil, err
+	}
+	in, cut, err := t.format.OpenText(t.Path, raw)
+	if err != nil {
+		return nil, err
+	}
+	t.open = append(t.open, in.Close)
+	t.cut, t.framing, t.plain = cut, t.format.Framing, in.Verbatim
+	return in, nil
+}
+
+// inspect sets the form and the head.
+func (t *text) inspect() (err error) {
+	if t.format == nil {
+		t.cut = serde.Uncut
+		return nil
+	}
+	defer t.close()
+	if t.begin, err = t.skipNuls(); err != nil {
+		return err
+	}
+	r, err := t.decoded()
+	if err == nil {
+		t.head, err = readUpTo(r, nil, headBytes)
+	}
+	if errors.Is(err, io.EOF) || isDamaged(err) && len(t.head) > 0 { // the reader of the records meets the damage again
+		return nil
+	}
+	return err
+}
+
+func isDamaged(err error) bool {
+	_, ok := errors.AsType[*textfile.DamagedError](err)
+	return ok
+}
+
+// skipNuls returns the offset of the first byte after the NULs at the start of an open file.
+func (t *text) skipNuls() (begin int64, err error) {
+	var b [4]byte
+	if t.held == nil {
+		return 0, nil
+	}
+	if n, _ := t.held.ReadAt(b[:], 0); n < len(b) || b != [4]byte{} { // the next read meets an error again
+		return 0, nil
+	}
+	return int64(sort.Search(int(t.Size), func(i int) bool {
+		if _, failed := t.held.ReadAt(b[:1], int64(i)); failed != nil && !errors.Is(failed, io.EOF) {
+			err = failed
+		}
+		return b[0] != 0
+	})), err
+}
+
+// from returns the text from off on. Unless the file is plain, that takes reading what is before.
+func (t *text) from(off int64) (io.Reader, error) {
+	if t.plain {
+		return t.raw(t.begin+off, t.Size)
+	}
+	r, err := t.decoded()
+	if err != nil {
+		return nil, err
+	}
+	if _, err = io.CopyN(io.Discard, r, off); err != nil {
+		return failing{err}, nil
+	}
+	return r, nil
+}
+
+// failing is a reader that has only an error.
+type failing struct{ err error }
+
+func (f failing) Read([]byte) (int, error) { return 0, f.err }
+
+// at returns n bytes of the text of a plain file, or fewer at its end.
+func (t *text) at(off, n int64) ([]byte, error) {
+	r, err := t.raw(t.begin+off, n)
+	if err != nil {
+		return nil, err
+	}
+	b, err := readUpTo(r, nil, int(n))
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return b, err
+}
+
+// length returns the length of the text of a plain file.
+func (t *text) length() int64 { return t.Size - t.begin }
+
+// readUpTo appends n bytes of r to b. The error, which is io.EOF at the end, says why there are fewer.
+func readUpTo(r io.Reader, b []byte, n int) ([]byte, error) {
+	buf := bytes.NewBuffer(b)
+	_, err := io.CopyN(buf, r, int64(n))
+	return buf.Bytes(), err
+}

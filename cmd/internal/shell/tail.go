@@ -1,0 +1,126 @@
+package shell
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+	"unicode"
+
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/exec/render"
+)
+
+// Tail has the flags of winnow tail.
+type Tail struct {
+	follow bool
+	lines  string
+	where  string
+	labels labelFlags
+}
+
+// Register adds the flags to fs.
+func (t *Tail) Register(fs *pflag.FlagSet) {
+	fs.BoolVarP(&t.follow, "follow", "f", false, "go on to print new records, from growing, rotated and new files, until Ctrl-C")
+	fs.StringVarP(&t.lines, "lines", "n", "10", "how many of the last records of each table to print first; with -f also: all")
+	fs.StringVar(&t.where, "where", "", "only records that meet this SQL condition")
+	t.labels.register(fs)
+}
+
+// Check returns an error if the flags or the arguments are wrong.
+func (t *Tail) Check(args []string) error {
+	_, err := strconv.ParseUint(t.lines, 10, 31)
+	switch {
+	case len(args) == 0:
+		return errors.New("tail needs a table or a path")
+	case t.follow && slices.Contains(args, "-"):
+		return errors.New("standard input cannot be followed")
+	case err != nil && (t.lines != "all" || !t.follow):
+		return fmt.Errorf("-n takes a number, or all with -f, not %q", t.lines)
+	}
+	return nil
+}
+
+// Tail prints the last records of tables and paths, and with -f the new ones. The error has been shown.
+func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
+	defer stop()
+	src := &logTables{shell: s, lines: t.where == "", needsFormat: t.where != ""}
+	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
+	for err = src.add(ctx, args); t.follow && errors.Is(err, errNoFormat); err = src.add(ctx, args) {
+		if t.lines != "all" {
+			s.warning("waiting for the first records, to infer their format")
+		}
+		t.lines = "all"
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		if err = src.close(ctx); err != nil {
+			break
+		}
+	}
+	if err != nil {
+		return s.fail(err)
+	}
+	search := logsearch.Search{Where: t.where}
+	src.keep(ctx, search)
+	sql, err := search.Unsorted(src.tables)
+	if err != nil {
+		return s.fail(err)
+	}
+	if sql = "\n" + sql; t.follow {
+		sql = " follow" + sql
+		s.opts.Progress = "never"
+		defer s.watchWarnings(ctx)()
+	}
+	out := s.newRecordWriter(t.labels, len(src.tables))
+	err = s.eachRow(ctx, "tail "+t.lines+sql, func(c cells, i int) error { return out.record(c.text(0, i), c.text(1, i), c.text(2, i), true) }, func() {})
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
+// watchWarnings shows the warnings of the running statement as they come, each kind once, until the returned function is called.
+func (s *Shell) watchWarnings(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		shown := map[string]bool{}
+		for {
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+				return
+			}
+			p, ok := s.opts.Client.Progress(ctx)
+			if !ok || p.Stats == nil {
+				continue
+			}
+			for _, text := range render.Warnings(p.Stats) {
+				kind, _, _ := strings.Cut(text, `"`) // examples and counts differ
+				kind = strings.Join(strings.FieldsFunc(kind, unicode.IsDigit), "")
+				if kind, _, _ = strings.Cut(kind, " (and "); !shown[kind] {
+					shown[kind] = true
+					s.warning(text)
+				}
+			}
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}

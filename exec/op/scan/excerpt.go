@@ -1,0 +1,84 @@
+package scan
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"math"
+	"path"
+	"strings"
+
+	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// OpenFormat returns the format with which a scan reads its text files, for those who make excerpts of them; nil if they are Parquet.
+func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
+	if serde.IsParquet(scan.Format) {
+		return nil, nil
+	}
+	format, err := serde.Lookup(scan.Format)
+	if err != nil {
+		return nil, err
+	}
+	spec, err := serdeSpec(scan)
+	if err != nil {
+		return nil, err
+	}
+	return format.Open(spec)
+}
+
+// openExcerpt is open for a range that brings its text. The start of the file is read before it, as in the file itself, because its header may
+// say what the fields mean; the records of that start are dropped.
+func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
+	e, name := f.rng.Excerpt, f.rng.Path
+	if textfile.HasCompressedName(name) { // the text is not compressed any more
+		name = strings.TrimSuffix(name, path.Ext(name))
+	}
+	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
+	if err == nil {
+		f.dropped, err = io.Copy(io.Discard, start) // a format may change its length
+		start.Close()
+	}
+	if err != nil {
+		return f.located(err)
+	}
+	ctx, f.stop = context.WithCancel(ctx)
+	size := int64(len(e.Records))
+	f.raw = &rangeReader{ctx: ctx, env: s.env, slot: s.env.Slot, store: textStore{text: e.Records}, object: connectors.Object{Size: size}}
+	f.raw.seek(0, size)
+	if f.input, err = s.table.OpenInput(name, io.MultiReader(bytes.NewReader(e.Start), f.raw), f.warn); err != nil {
+		f.close()
+		return f.located(err)
+	}
+	records := textfile.Range{End: math.MaxInt64}
+	if f.rng.Offset == 0 || len(e.Start) > 0 {
+		records.Header = s.table.Header
+	}
+	return s.begin(f, f.input, records)
+}
+
+// ofExcerpt returns the part of a chunk that belongs to the records of an excerpt, with its offset in the file; false if there is none.
+func (f *openFile) ofExcerpt(c textfile.Chunk) (textfile.Chunk, bool) {
+	if n := f.dropped - c.Offset; n > 0 {
+		if n >= int64(len(c.Data)) {
+			return c, false
+		}
+		c.Data, c.Offset = c.Data[n:], f.dropped
+	}
+	c.Offset += f.rng.Offset - f.dropped
+	return c, true
+}
+
+// textStore is a store with one object, which can only be read.
+type textStore struct {
+	connectors.Store
+	text []byte
+}
+
+// OpenRange implements connectors.Store.
+func (t textStore) OpenRange(_ context.Context, _ connectors.Object, off, n int64) (io.ReadCloser, error) {
+	return io.NopCloser(bytes.NewReader(t.text[off : off+n])), nil
+}
