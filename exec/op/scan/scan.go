@@ -22,6 +22,7 @@ import (
 	"github.com/winnowdb/winnow/exec/op"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textsearch"
 	"github.com/winnowdb/winnow/exec/vec"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
@@ -51,6 +52,7 @@ type scan struct {
 	chunks    serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
 	cols      *colbuf.Columns    // the batch being filled
 	records   *recordColumns     // offsets and texts of its records; nil if no column asks for them
+	required  *textsearch.Set    // see requiredLiterals
 	runs      []fileRun          // the files of its rows
 	constants []arrow.Array      // per output column: repeated text from the previous batch, for reuse
 
@@ -117,7 +119,7 @@ func New(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 		return nil, err
 	}
 	if s.records != nil {
-		s.records.converter = s.table.NewConverter()
+		s.records.converter, s.required = s.table.NewConverter(), s.requiredLiterals()
 	}
 	return s, nil
 }
@@ -395,6 +397,8 @@ func (s *scan) decode(c textfile.Chunk) error {
 		return s.decodeRecord(c.Offset, c.Data)
 	case s.chunks != nil:
 		return s.chunks.DecodeChunk(c.Data, s.cols)
+	case s.required != nil && !s.learning.on:
+		return s.decodeCandidates(c)
 	}
 	return s.eachRecord(c, s.decodeRecord)
 }

@@ -1,0 +1,103 @@
+package scan
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"github.com/winnowdb/winnow/exec/dialect"
+	"github.com/winnowdb/winnow/exec/expr"
+	"github.com/winnowdb/winnow/exec/javaregex"
+	"github.com/winnowdb/winnow/exec/textfile"
+	"github.com/winnowdb/winnow/exec/textsearch"
+	"github.com/winnowdb/winnow/exec/words"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/winnowpb"
+)
+
+// requiredLiterals returns literals of which every record has one that passes the scan's filters on $raw, or nil. The other records are not
+// decoded, so their bad values are not counted. A scan that must count them all gets none.
+func (s *scan) requiredLiterals() *textsearch.Set {
+	if s.records == nil || s.bad.isError() || s.spec.Guessed || !settings.Cache.Get(s.env.Task.GetSession().GetSettings()) {
+		return nil
+	}
+	for _, f := range s.filters {
+		call, ok := f.(*expr.Call)
+		if !ok || len(call.Args) != 2 {
+			continue
+		}
+		column, isColumn := call.Args[0].(*expr.Column)
+		literal, isLiteral := call.Args[1].(*expr.Literal)
+		if !isColumn || !isLiteral || s.spec.Columns[column.Index].Source != winnowpb.ScanColumn_LINE {
+			continue
+		}
+		if text, ok := literal.Value.(*array.String); ok && text.IsValid(0) {
+			if set := literalsOf(strings.TrimPrefix(call.Name, dialect.Athena.Functions), text.Value(0)); set != nil {
+				return set
+			}
+		}
+	}
+	return nil
+}
+
+// literalsOf returns literals of which a text has one if a function with this second argument is true for it, or nil.
+func literalsOf(function, text string) *textsearch.Set {
+	switch function {
+	case "rlike", "regexp_like":
+		re, err := javaregex.Compile(text, 0)
+		if err != nil {
+			return nil // the function reports it
+		}
+		set, _ := re.Required()
+		return set
+	case "search":
+		return words.NewQuery(text).Rarest(nil, false)
+	case "like":
+		pieces := append(strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(`%_\`, r) }), "")
+		text = slices.MaxFunc(pieces, func(a, b string) int { return cmp.Compare(len(a), len(b)) })
+	case "contains":
+	default:
+		return nil
+	}
+	if text == "" {
+		return nil
+	}
+	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(text[:min(len(text), textsearch.MaxLength)])})
+}
+
+// decodeCandidates decodes the records of a chunk that have one of the required literals, and counts the others as left out. If the charset is
+// converted, a byte that is not ASCII may become a part of a literal, so it counts as one.
+func (s *scan) decodeCandidates(c textfile.Chunk) error {
+	data, framing := c.Data, s.table.Framing
+	literal, foreign := -1, -1 // the next of each; len(data): there is none
+	if s.records.converter == nil {
+		foreign = len(data)
+	}
+	for at := 0; at < len(data); {
+		if literal < at {
+			if literal, _ = s.required.Index(data, at); literal < 0 {
+				literal = len(data)
+			}
+		}
+		if foreign < at {
+			foreign = at + textsearch.ASCIIPrefix(data[at:])
+		}
+		hit, start := min(literal, foreign), len(data)
+		if hit < len(data) {
+			start = at + framing.Last(data[at:hit])
+		}
+		if start > at {
+			s.cols.Counts.LeftOut += int64(framing.Count(data[at:start]))
+		}
+		for at = start; at <= hit && at < len(data); {
+			rec, n := framing.Next(data[at:], true)
+			if err := s.decodeRecord(c.Offset+int64(at), rec); err != nil {
+				return err
+			}
+			at += n
+		}
+	}
+	return nil
+}
