@@ -62,6 +62,7 @@ check paused_worker "$bin" 'fault paused_worker' 'a stopped worker is avoided, a
 check full_spill_disk "$bin" 'fault full_spill_disk' "one worker's full disk fails no query"
 check shared_slots "$bin" 'fault shared_slots' 'all statements share the slots of a worker'
 check shell "$bin" 'integration shell "$scratch"' 'the interactive shell in a pseudo-terminal'
+check tail "$bin program:logrotate server:s3" 'integration tail' 'winnow tail prints each line once through rotations, also from S3 and a server'
 check moved_warehouse "$bin" 'fault moved_warehouse' 'a warehouse that is copied to another path'
 check restored_catalog "$bin" 'fault restored_catalog' 'a catalog that is restored from an older copy'
 
@@ -102,6 +103,7 @@ check python_clients "$bin program:curl clients:examples" 'integration python_cl
 check athena "$hosts venv:aws" 'use_venv aws; integration athena' 'queries offloaded to a mock of Athena'
 check demo "$bin venv:peers" 'use_venv peers; integration demo "$scratch"' "the demo's results, compared with DuckDB"
 check spreadsheet_text "$bin program:soffice" 'integration spreadsheet_text' 'CSV for spreadsheets has no formulas'
+check grep "$bin" 'integration grep' 'an outage is found at the shell, and winnow grep finds what GNU grep finds'
 check hive_values "$bin" 'suite hive_values' "Hive's values of expressions and SerDes"
 check athena_values "$bin" 'suite athena_values' "Athena's values of expressions"
 check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'warehouses that earlier versions wrote'

@@ -14,6 +14,8 @@ from pathlib import Path
 import timing
 import workload
 
+FAILED_POST = r"POST\s/[a-z]+/[a-z-]+[0-9]*7\s5.."
+
 
 def measure(command: list[str], rounds: int, cache: str | None = None) -> tuple[float, list[str]]:
     """Returns the median CPU time of a command, and the ASCII characters of its lines."""
@@ -34,7 +36,7 @@ def run(args: argparse.Namespace) -> bool:
         "gz-id": ("weblogs/gz", ["-w", request], ["-w", request], True),
         "gz-part": ("weblogs/gz", [request[4:20]], [request[4:20]], False),
         "gz-many": ("weblogs/gz", ["-i", "CHECKOUT"], ["-i", "CHECKOUT"], False),
-        "gz-regex": ("weblogs/gz", ["-E", r"POST\s/[a-z]+/[0-9]*77\s5.."], [r"POST\s/[a-z]+/[0-9]*77\s5.."], False),
+        "gz-regex": ("weblogs/gz", ["-E", FAILED_POST], [FAILED_POST], False),
         "plain-id": ("weblogs/plain", ["-w", request], ["-w", request], True),
     }
     timing.print_header("case", "lines", "rg -z, CPU s", "first search", "with word filters", "result")
@@ -48,8 +50,7 @@ def run(args: argparse.Namespace) -> bool:
         equal, later = lines == want, "-"
         if filtered:
             cache = tempfile.mkdtemp(dir=args.scratch)
-            analyze = f"create temporary table t like file '{path}'; analyze table t compute statistics for columns `$raw`"
-            measure([args.binary, "sql", *session, "-e", analyze], 1, cache)
+            measure([args.binary, path, *session, "-e", f"analyze table {Path(folder).name} compute statistics for columns `$raw`"], 1, cache)
             cpu, lines = measure(grep, args.rounds, cache)
             equal, later = equal and lines == want, f"{cpu:.3f}"
         timing.print_row(name, len(want) - 1, peer, first, later, "equal" if equal else "WRONG")

@@ -42,6 +42,7 @@ type Table struct {
 	hot      []*stream // those that are not cold
 	holds    map[uint64]*hold
 	names    map[string]time.Time // when each path was last listed
+	warnings map[string]time.Time // of the last listing, and since when listings have had them
 	families map[string]family    // by path
 }
 

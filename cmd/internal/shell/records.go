@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"unicode"
@@ -74,7 +75,9 @@ func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i in
 			for i := 0; err == nil && i < int(rec.NumRows()); i++ {
 				err = each(cells{rec}, i)
 			}
-			if err = cmp.Or(err, s.out.Flush()); err != nil {
+			if err = cmp.Or(err, s.out.Flush()); err != nil && errors.Is(context.Cause(ctx), context.Canceled) {
+				return errInterrupted
+			} else if err != nil {
 				return err
 			}
 		}

@@ -130,6 +130,9 @@ func (s *Shell) Statement(ctx context.Context, sql string) error {
 	return s.statement(ctx, sql, s.print)
 }
 
+// errInterrupted ends a statement without a message, as Ctrl-C ends grep and tail.
+var errInterrupted = fmt.Errorf("interrupted: %w", context.Canceled)
+
 // printer shows the rows of a statement. It stops the progress line before it writes.
 type printer func(ctx context.Context, rows client.Rows, bar *progress) error
 
@@ -147,7 +150,7 @@ func (s *Shell) statement(ctx context.Context, sql string, show printer) error {
 		fmt.Fprintln(s.opts.Err, redact.SQL(strings.TrimSpace(sql))+";")
 	}
 	err := s.answer(ctx, sql, show)
-	if err == nil || errors.Is(err, syscall.EPIPE) {
+	if err == nil || errors.Is(err, syscall.EPIPE) || errors.Is(err, errInterrupted) {
 		return err
 	}
 	cause := context.Cause(ctx)

@@ -64,7 +64,7 @@ func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return errInterrupted
 		}
 		if err = src.close(ctx); err != nil {
 			break
