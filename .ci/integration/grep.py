@@ -106,8 +106,9 @@ def privileges(folder: Path) -> None:
         check("a masked value", as_user("masked", "grep", "4222", "sales"), (1, ""))
         check("a masked record", as_user("masked", "grep", "south"), (0, "south\t****\tlate\n"))
         check("the end of a masked table", as_user("masked", "tail", "-n", "1", "sales"), (0, "north\t****\tfine\n"))
-        check("context of a masked table", as_user("masked", "grep", "-C1", "south", "sales"), (2, ""))
-        for command in (["grep", "late", "sales"], ["grep", "-C2", "late", "sales"], ["tail", "sales"]):
+        for user in ("masked", "northern"):
+            check(f"context for {user}", as_user(user, "grep", "-C1", "late", "sales"), (2, ""))
+        for command in (["grep", "late", "sales"], ["tail", "sales"]):
             status, output = as_user("northern", *command)
             check(f"a row filter in {command}", (status, "4111" in output, "south" in output), (0, True, False))
         for user in ("nobody", "masked"):

@@ -6,6 +6,7 @@
 package follow
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -211,10 +212,14 @@ func (t *Table) forget(emit Emit) error {
 	now := t.now()
 	t.release()
 	for _, s := range t.hot {
-		if len(s.rest) > 0 && now.Sub(s.seen) > rotatedQuiet {
-			if err := s.pass(s.rest, emit); err != nil {
-				return err
-			}
+		if len(s.rest) == 0 || now.Sub(s.seen) <= rotatedQuiet {
+			continue
+		}
+		start := s.rest[:min(len(s.rest), headBytes)]
+		if s.offset == 0 && slices.ContainsFunc(t.hot, func(other *stream) bool { return bytes.HasPrefix(other.head, start) }) {
+			s.rest = nil // a first record, which was completed in a copy
+		} else if err := s.pass(s.rest, emit); err != nil {
+			return err
 		}
 	}
 	slices.SortStableFunc(t.hot, func(a, b *stream) int { return b.read.Compare(a.read) })

@@ -102,6 +102,7 @@ func TestScripts(t *testing.T) {
 		"the same line again":    {steps: []string{"add a x\n", "skip", "move a a.1", "add a x\nx\n", "want x|x", "copy a a.0", "empty a", "want", "add a x\nx\nx\n", "want x|x|x"}},
 		"a copy is a new file":   {steps: []string{"add a x\n", "skip", "copy a b", "want x"}},
 		"a longer version":       {steps: []string{"add a x\n", "skip", "add .a x\ny\n", "move .a a", "want y", "add .a z\n", "move .a a", "want z"}},
+		"a first line is copied": {steps: []string{"skip", "add a ha", "want", "add a lf\n", "copy a a.1", "empty a", "want half", "wait 6s", "want"}},
 		"renamed when complete":  {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
 		"entries": {entries, []string{
 			"add a 0\n", "skip", "add a 1\n a\n", "want", "add a  b\n2\n", "want 1\n a\n b", "wait 1s", "want 2", "add a 3\n", "move a a.1", "want 3",

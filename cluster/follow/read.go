@@ -85,7 +85,7 @@ func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 	f := text.file
 	for _, s := range t.hot {
-		if s.offset == 0 && s != own || !s.begins(text) {
+		if s.offset == 0 && (s != own || !bytes.HasPrefix(text.head, s.rest[:min(len(s.rest), headBytes)])) || !s.begins(text) {
 			continue
 		}
 		related := s.file.family == f.family && (f.number > 0 || uncompressed(s.file.Path) == uncompressed(f.Path))
@@ -101,7 +101,7 @@ func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 		list = append(list, s)
 	}
 	rank := func(s *stream) int64 {
-		if s == own {
+		if s == own && s.offset > 0 { // else nothing shows that the file still has it
 			return 1 << 62
 		}
 		return s.offset
