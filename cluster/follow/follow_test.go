@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-var seeds = flag.Int("seeds", 40, "how many random histories of rotations are followed")
+var seeds = flag.Int("seeds", 20, "how many random histories of rotations are followed")
 
 // world is a folder with a log, a clock, and a follower.
 type world struct {

@@ -26,7 +26,7 @@ type Table struct {
 	Name    string // for people
 	From    string // as a query names it
 	Columns []arrow.Field
-	// Time is the time of a record as a timestamp without a zone; "" if the table has none.
+	// Time is the time of a record as a timestamp that shows the session's clock; "" if the table has none.
 	Time string
 	// TimeColumn is the name of the column that Time is, if it needs no conversion.
 	TimeColumn string
@@ -37,6 +37,7 @@ type Table struct {
 	View    bool
 
 	dialect dialect.Dialect
+	zoned   bool                                  // the type of the time column has a zone
 	details map[string]string                     // see readDetails
 	coarse  func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }

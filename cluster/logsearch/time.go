@@ -15,6 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -26,6 +27,48 @@ var timeNames = []string{
 // FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
 // a usual name whose first values are times, or the first date.
 func (t *Table) FindTime(ctx context.Context, c client.Client) error {
+	if err := t.chooseTime(ctx, c); err != nil {
+		return err
+	}
+	return t.toSessionZone(ctx, c)
+}
+
+// offsetTime matches the minutes and seconds of a time with an offset.
+var offsetTime = lazyregexp.New(`\d:(\d\d:\d\d)(?:[.,]\d+)? ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b)`)
+
+// toSessionZone makes Time show the clock of the session if the first records have times with an offset, or seconds since 1970. A scan reads those
+// as UTC, while other times stay as they are written, which is taken to be the session's zone.
+func (t *Table) toSessionZone(ctx context.Context, c client.Client) error {
+	zone := c.State().Zone
+	if zone == "UTC" || t.Time == "" || strings.HasPrefix(t.Time, "from_unixtime_ms(") || !t.Records {
+		return nil
+	}
+	rows, err := t.sample(ctx, c, t.Time, t.Text)
+	inUTC := 0
+	for _, row := range rows {
+		at, err := time.Parse(time.DateTime, row[0])
+		written := offsetTime().FindStringSubmatch(row[1])
+		if err == nil && (written != nil && written[1][3:] == at.Format("05") || strings.Contains(row[1], strconv.FormatInt(at.Unix(), 10))) {
+			inUTC++
+		}
+	}
+	if 2*inUTC > len(rows) && !t.zoned {
+		t.Time = "from_utc_timestamp(" + t.Time + ", " + t.Quote(zone) + ")"
+	}
+	return err
+}
+
+// sample returns some values of the first rows. It has none if the table cannot be read without a condition, or is damaged, which the search
+// itself reports.
+func (t *Table) sample(ctx context.Context, c client.Client, values ...string) ([][]string, error) {
+	_, rows, err := query(ctx, c, "select "+strings.Join(values, ", ")+" from "+t.From+" limit 50")
+	if refused(err) || diag.KindOf(err) == diag.BadFile {
+		return nil, nil
+	}
+	return rows, err
+}
+
+func (t *Table) chooseTime(ctx context.Context, c client.Client) error {
 	if x, typ := t.field(t.details[property.TimeColumn.Key]); typ != nil {
 		t.Time = t.readings(x, typ)[0]
 		t.coarse = t.coarseCondition(x, typ, t.details[property.TimeExample.Key])
@@ -71,8 +114,8 @@ func (t *Table) guess(ctx context.Context, c client.Client, guesses []string) er
 	for i, x := range guesses {
 		tests[i] = "year(" + x + ") between 1990 and 2200"
 	}
-	_, rows, err := query(ctx, c, "select "+strings.Join(tests, ", ")+" from "+t.From+" limit 50")
-	if err != nil && !refused(err) && diag.KindOf(err) != diag.BadFile { // the search itself reports damaged files
+	rows, err := t.sample(ctx, c, tests...)
+	if err != nil {
 		return err
 	}
 	for i, x := range guesses {
@@ -119,11 +162,13 @@ func (t *Table) readings(x string, typ arrow.DataType) []string {
 		return []string{strings.ReplaceAll(
 			"from_unixtime_ms(try_cast(case when X < 1e11 then X * 1e3 when X < 1e14 then X * 1e0 when X < 1e17 then X / 1e3 else X / 1e6 end as bigint))", "X", x)}
 	case !datatype.IsText(typ):
+		t.zoned = t.zoned || isTimestamp(typ)
 		return []string{"cast(" + x + " as timestamp)"}
 	}
 	iso := "cast(" + x + " as timestamp)"
-	if t.dialect.OwnZones {
-		iso = fmt.Sprintf("coalesce(cast(try(from_iso8601_timestamp(%s)) at time zone 'UTC' as timestamp), try_cast(%[1]s as timestamp))", x)
+	if t.dialect.OwnZones { // its cast knows no T
+		iso = fmt.Sprintf(`case when regexp_like(%s, 'T.*(Z|[+-]\d\d:?\d\d)$') then cast(try(from_iso8601_timestamp(%[1]s)) at time zone 'UTC' as timestamp) `+
+			"else try_cast(replace(%[1]s, 'T', ' ') as timestamp) end", x)
 	}
 	apache := fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z'))", x)
 	return []string{iso, apache}
