@@ -10,7 +10,7 @@ import "bytes"
 // neighbours.
 const Mask = "<*>"
 
-// Append appends the template of message to dst. It masks words with a digit, ids without one, mail addresses, the values of a query string,
+// Append appends the template of message to dst. It masks words with a digit, ids without one, mail addresses, host names, units of sizes, the values of a query string,
 // and the names of months and weekdays within a time. Masks with only punctuation between them become one. It allocates nothing.
 func Append(dst, message []byte) []byte {
 	maskEnd := -1 // in dst, of the last mask
@@ -25,6 +25,8 @@ func Append(dst, message []byte) []byte {
 		}
 		end, variable := next(message, start)
 		switch at = end; {
+		case maskEnd >= 0 && string(dst[maskEnd:]) == " " && isUnit(message[start:end]):
+			dst = dst[:maskEnd]
 		case !variable:
 			dst = append(dst, message[start:end]...)
 		case maskEnd >= 0 && joins(dst[maskEnd:]):
@@ -51,7 +53,7 @@ func next(text []byte, start int) (end int, variable bool) {
 		return skip(text, start, foreign), false // some scripts have no blank before a number
 	}
 	if start == 0 || classes[text[start-1]]&inAddress == 0 {
-		if end := mailEnd(text, start); end > 0 {
+		if end := addressEnd(text, start); end > 0 {
 			return end, true
 		}
 	}
@@ -69,17 +71,34 @@ func next(text []byte, start int) (end int, variable bool) {
 	return end, len(word) >= 6 && skip(word, 0, hex) == len(word) || isRandom(word) || isTimeName(word) && digitFollows(text[end:])
 }
 
-// mailEnd returns the end of the mail address at start, or 0.
-func mailEnd(text []byte, start int) int {
-	at := skip(text, start, letter|digit|inAddress)
-	if at == len(text) || text[at] != '@' {
+// addressEnd returns the end of the mail address or host name at start, or 0.
+func addressEnd(text []byte, start int) int {
+	end := skip(text, start, letter|digit|inAddress)
+	if end < len(text) && text[end] == '@' {
+		if host := bytes.TrimRight(text[end+1:skip(text, end+1, letter|digit|inAddress)], "."); bytes.IndexByte(host, '.') > 0 {
+			return end + 1 + len(host)
+		}
+	}
+	host := bytes.TrimRight(text[start:end], ".")
+	dot := bytes.LastIndexByte(host, '.')
+	if dot < 0 {
 		return 0
 	}
-	host := bytes.TrimRight(text[at+1:skip(text, at+1, letter|digit|inAddress)], ".")
-	if bytes.IndexByte(host, '.') <= 0 {
-		return 0
+	switch string(host[dot+1:]) { // other top-level domains are also the extensions of files, or parts of names in programs
+	case "com", "net", "org", "edu", "gov", "io", "local", "internal", "localdomain", "lan", "au", "br", "ca", "ch", "cn", "de", "es", "eu", "fr", "hk",
+		"it", "jp", "kr", "nl", "ru", "se", "tw", "uk":
+		return start + len(host)
 	}
-	return at + 1 + len(host)
+	return 0
+}
+
+// isUnit reports whether a word is a unit that programs choose by the size of the number before it.
+func isUnit(word []byte) bool {
+	switch string(word) {
+	case "B", "kB", "KB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB":
+		return true
+	}
+	return false
 }
 
 // inQueryString reports whether text ends with the name of a parameter of a URL.
