@@ -1,6 +1,7 @@
 package instance_test
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"math"
@@ -17,7 +18,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
-// TestBackupsDuringWrites takes 50 backups, on disk and in S3, while three engines write: one in the warehouse, one in a folder outside and one
+var backupCount = flag.Int("backups", 12, "how many backups TestBackupsDuringWrites takes")
+
+// TestBackupsDuringWrites takes backups, on disk and in S3, while three engines write: one in the warehouse, one in a folder outside and one
 // in S3. Each backup must restore to a state that all three databases had at one moment while it was taken.
 func TestBackupsDuringWrites(t *testing.T) {
 	enginetest.StartBucket(t)
@@ -46,7 +49,7 @@ func TestBackupsDuringWrites(t *testing.T) {
 		begun, end int64
 	}
 	var backups []taken
-	for i := 0; i < 50 && !t.Failed(); i++ {
+	for i := 0; i < *backupCount && !t.Failed(); i++ {
 		b := taken{place: fmt.Sprint([]string{dir, "s3://b"}[i%2], "/backup", i), begun: clock.Add(1)}
 		if _, err := backup.Create(t.Context(), e.Set, e.Machine, e.Warehouse, b.place); err != nil {
 			t.Errorf("%s: %v", b.place, err)

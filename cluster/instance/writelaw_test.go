@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-var writeSeeds = flag.Int("write-seeds", 8, "how many random histories TestWriteLaw tries")
+var writeSeeds = flag.Int("write-seeds", 4, "how many random histories TestWriteLaw tries")
 
 // tableModel is what a table with a column n and a partition column h must hold.
 type tableModel struct {

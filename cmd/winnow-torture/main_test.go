@@ -13,18 +13,22 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestFaultInjection runs each test with a few seeds. The long runs are left to the command.
+// TestFaultInjection runs each test with a few seeds. The long runs are left to the command. So are the tests with 0 seeds, which wait for
+// timeouts; each has a check in .ci/checks.sh.
 func TestFaultInjection(t *testing.T) {
 	seeds := map[string]uint64{
-		"same-result": 3, "split-boundaries": 2, "killed-workers": 8, "broken-shuffles": 9, "broken-s3-reads": 2, "replaced-objects": 12, "resource-leaks": 12,
-		"slow-clients": 4, "cancelled-queries": 12, "malformed-messages": 500, "malformed-statements": 1000, "unreadable-rows": 2,
-		"killed-writes": 8, "killed-schedulers": 2, "history": 10, "caches": 60, "fault-points": 2,
+		"same-result": 3, "split-boundaries": 2, "killed-workers": 8, "replaced-objects": 12, "resource-leaks": 12, "cancelled-queries": 12,
+		"malformed-messages": 500, "malformed-statements": 1000, "unreadable-rows": 2, "killed-writes": 8, "history": 10, "caches": 60, "fault-points": 2,
+		"broken-shuffles": 0, "broken-s3-reads": 0, "slow-clients": 0, "killed-schedulers": 0,
 	}
 	for _, p := range faultTests {
 		t.Run(p.name, func(t *testing.T) {
 			n, ok := seeds[p.name]
 			if !ok {
 				t.Fatalf("%s has no number of seeds", p.name)
+			}
+			if n == 0 {
+				t.Skip("run it with: go run ./cmd/winnow-torture -p " + p.name)
 			}
 			r := p.runIn(t.TempDir(), 1, n)
 			for _, m := range r.messages {
