@@ -104,6 +104,17 @@ def open_writer(folder: Path) -> str:
             return tail.compare([line(n) for n in range(4)])
 
 
+def late_lines(folder: Path) -> str:
+    """Lines that continue an entry after a pause belong to it, also far from the start of the file."""
+    log = folder / "app.log"
+    append(log, "2024-03-17 10:00:00,000 INFO fine\n" * 3000 + "2024-03-17 10:00:01,000 ERROR first\n")
+    with Tail(folder, str(log), "--where", "level = 'ERROR'") as tail:
+        for text in ["  at 1", "2024-03-17 10:00:02,000 INFO fine", "  at 2", "2024-03-17 10:00:03,000 ERROR second", "  at 3"]:
+            append(log, text + "\n")
+            time.sleep(1.5)
+        return tail.compare(["  at 1", "2024-03-17 10:00:03,000 ERROR second", "  at 3"])
+
+
 def partitions(folder: Path, location: str, env: dict[str, str] | None) -> str:
     """Compressed files arrive in new partitions, and the condition prunes one of them."""
 
@@ -151,6 +162,7 @@ CASES: dict[str, Callable[[Path], str]] = {
     "copytruncate, folder, condition": rotation("rotate 100, copytruncate, compress", "logs", where=True),
     "copytruncate, pattern": rotation("rotate 20, copytruncate, compress, delaycompress", "logs/*.log"),
     "open writer": open_writer,
+    "late lines": late_lines,
     "partitions": lambda folder: partitions(folder, str(folder / "s3/logs"), None),
     "partitions in S3": partitions_in_s3,
     "old bytes": old_bytes,

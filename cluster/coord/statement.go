@@ -116,7 +116,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 
 // tail runs TAIL.
 func (s *statement) tail(ctx context.Context, st *ast.Tail) (*Result, error) {
-	out, err := s.Tail(ctx, execution.Tail{Rows: st.Rows, Follow: st.Follow, Bind: func(ctx context.Context) (logical.Node, error) {
+	out, err := s.Tail(ctx, execution.Tail{Rows: st.Rows, Follow: st.Follow, Draining: s.conn.coord.Requests.Draining, Bind: func(ctx context.Context) (logical.Node, error) {
 		env, err := s.bindEnv(ctx)
 		if err != nil {
 			return nil, err

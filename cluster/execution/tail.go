@@ -25,6 +25,8 @@ type Tail struct {
 	Follow bool
 	// Bind binds the query on the newest snapshot. Each round calls it, so new partitions are seen and privileges stay in force.
 	Bind func(context.Context) (logical.Node, error)
+	// Draining reports whether the server is about to stop, which would otherwise wait for the statement.
+	Draining func() bool
 }
 
 // The pause between two rounds of a TAIL is this many times as long as the listing took, within these bounds.
@@ -176,6 +178,9 @@ func (t *tail) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
+		if t.Draining() {
+			return diag.Errorf(diag.Unavailable, "the server is shutting down")
+		}
 		began := time.Now()
 		if err := t.nextRound(ctx); err != nil {
 			return err
@@ -191,8 +196,12 @@ func (t *tail) nextRound(ctx context.Context) error {
 	defer cancel()
 	t.s.Reset(nil)
 	n, err := t.Bind(ctx)
-	if err != nil && !mayPass(err) {
-		return err
+	if d, ok := errors.AsType[*diag.Error](err); ok && !mayPass(err) {
+		kind := d.Kind
+		if t.s.hidden && kind == diag.Unknown { // what a user may not read is not there
+			kind = diag.Denied
+		}
+		return diag.Errorf(kind, "a table or your privileges have changed, so the query cannot be followed any longer: %s", d.Msg)
 	}
 	if err == nil {
 		if !slices.EqualFunc(Schema(n).Fields(), t.schema.Fields(), func(a, b arrow.Field) bool { return datatype.Equal(a.Type, b.Type) }) || t.s.hidden != t.metrics.hidden {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/winnowdb/winnow/cluster/splits"
@@ -102,7 +101,9 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 	if err != nil {
 		return nil, err
 	}
-	t.warnOfLasting(found.Warnings())
+	for _, text := range found.Warnings() {
+		t.warn(text)
+	}
 	var files []*file
 	for _, dir := range src.Partitions {
 		store, err := t.set.Store(dir.Location)
@@ -124,17 +125,6 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 		t.describe(f)
 	}
 	return files, nil
-}
-
-// warnOfLasting passes on the warnings of a listing that the first one had, or that have lasted. Others are about a rotation under way.
-func (t *Table) warnOfLasting(warnings []string) {
-	since := map[string]time.Time{}
-	for _, text := range warnings {
-		if since[text] = cmp.Or(t.warnings[text], t.now()); t.round == 1 || t.now().Sub(since[text]) >= rotatedQuiet {
-			t.warn(text)
-		}
-	}
-	t.warnings = since
 }
 
 // describe sets what the name and the store tell of f.

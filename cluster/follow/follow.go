@@ -43,7 +43,6 @@ type Table struct {
 	hot      []*stream // those that are not cold
 	holds    map[uint64]*hold
 	names    map[string]time.Time // when each path was last listed
-	warnings map[string]time.Time // of the last listing, and since when listings have had them
 	families map[string]family    // by path
 }
 
@@ -87,6 +86,7 @@ func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnow
 		return err
 	}
 	t.round++
+	cfg.Empty = true // they are held open, since their writers may go on after a rotation
 	t.files, err = t.list(ctx, src, cfg)
 	return err
 }
@@ -104,7 +104,7 @@ func (t *Table) Skip(ctx context.Context) error {
 		room = mostHotRemote
 	}
 	for _, f := range files {
-		s := &stream{cold: true, offset: f.Size, file: f, live: !f.rotated, grew: true, read: f.ModTime}
+		s := &stream{cold: true, file: f, live: !f.rotated, grew: true, read: f.ModTime}
 		t.note(f, s)
 		if room == 0 || t.format == nil || uncompressed(f.Path) != f.Path {
 			continue
@@ -125,13 +125,17 @@ func (t *Table) warm(ctx context.Context, f *file, s *stream) error {
 		return err
 	}
 	defer text.close()
-	if text.Size < s.offset {
+	switch {
+	case text.Size < f.Size:
 		return connectors.ErrChanged
+	case f.Size == 0: // it is open now, and all that it gets is new
+		t.note(f, nil)
+		return nil
 	}
-	if err = text.inspect(); err != nil || !text.plain || text.cut == serde.Uncut {
+	if err = text.inspect(); err != nil || text.cut == serde.Uncut || !text.plain && !f.grows() {
 		return err
 	}
-	if err = s.warm(text); err == nil {
+	if err = s.warm(text, f.Size); err == nil {
 		t.hot = append(t.hot, s)
 	}
 	return err

@@ -95,15 +95,18 @@ func TestScripts(t *testing.T) {
 		properties map[string]string
 		steps      []string
 	}{
-		"half a line":            {steps: []string{"add a old\nha", "skip", "wait 1h", "want", "add a lf\nne", "want half", "add a xt\r\n", "want next"}},
-		"a file without its end": {steps: []string{"skip", "add a 1\n2", "want 1", "wait 30s", "want", "wait 31s", "want 2", "add a \n3\n", "want 3"}},
-		"half a line is rotated": {steps: []string{"add a old\n", "skip", "add a ha", "want", "move a a.1", "want", "add a.1 lf\nrest", "want half", "wait 6s", "want rest"}},
-		"half a line is lost":    {steps: []string{"add a old\n", "skip", "add a half", "want", "empty a", "add a new\n", "want new", "wait 6s", "want half"}},
-		"the same line again":    {steps: []string{"add a x\n", "skip", "move a a.1", "add a x\nx\n", "want x|x", "copy a a.0", "empty a", "want", "add a x\nx\nx\n", "want x|x|x"}},
-		"a copy is a new file":   {steps: []string{"add a x\n", "skip", "copy a b", "want x"}},
-		"a longer version":       {steps: []string{"add a x\n", "skip", "add .a x\ny\n", "move .a a", "want y", "add .a z\n", "move .a a", "want z"}},
-		"a first line is copied": {steps: []string{"skip", "add a ha", "want", "add a lf\n", "copy a a.1", "empty a", "want half", "wait 6s", "want"}},
-		"renamed when complete":  {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
+		"half a line":             {steps: []string{"add a old\nha", "skip", "wait 1h", "want", "add a lf\nne", "want half", "add a xt\r\n", "want next"}},
+		"a file without its end":  {steps: []string{"skip", "add a 1\n2", "want 1", "wait 30s", "want", "wait 31s", "want 2", "add a \n3\n", "want 3"}},
+		"half a line is rotated":  {steps: []string{"add a old\n", "skip", "add a ha", "want", "move a a.1", "want", "add a.1 lf\nrest", "want half", "wait 6s", "want rest"}},
+		"half a line is lost":     {steps: []string{"add a old\n", "skip", "add a half", "want", "empty a", "add a new\n", "want new", "wait 6s", "want half"}},
+		"the same line again":     {steps: []string{"add a x\n", "skip", "move a a.1", "add a x\nx\n", "want x|x", "copy a a.0", "empty a", "want", "add a x\nx\nx\n", "want x|x|x"}},
+		"a copy is a new file":    {steps: []string{"add a x\n", "skip", "copy a b", "want x"}},
+		"a longer version":        {steps: []string{"add a x\n", "skip", "add .a x\ny\n", "move .a a", "want y", "add .a z\n", "move .a a", "want z"}},
+		"a first line is copied":  {steps: []string{"skip", "add a ha", "want", "add a lf\n", "copy a a.1", "empty a", "want half", "wait 6s", "want"}},
+		"an empty file leaves":    {steps: []string{"add a ", "skip", "move a .a", "want", "add .a x\n", "want x"}},
+		"UTF-16":                  {steps: []string{"add a \xff\xfe1\x00\n\x00", "skip", "add a 2\x00\n\x00", "move a a.1", "want 2"}},
+		"a compressed file grows": {steps: []string{"gzip a.gz 1\n", "skip", "gzip a.gz 2\n", "want 2", "gzip a.gz 3\n", "want 3"}},
+		"renamed when complete":   {steps: []string{"skip", "add a.tmp x\n", "want x", "add a.tmp y\n", "move a.tmp b", "want y"}},
 		"entries": {entries, []string{
 			"add a 0\n", "skip", "add a 1\n a\n", "want", "add a  b\n2\n", "want 1\n a\n b", "wait 1s", "want 2", "add a 3\n", "move a a.1", "want 3",
 		}},
@@ -116,6 +119,8 @@ func TestScripts(t *testing.T) {
 				switch verb {
 				case "add":
 					w.append(name, []byte(text))
+				case "gzip":
+					w.append(name, gzipped([]byte(text)))
 				case "move":
 					w.must(os.Rename(w.path(name), w.path(text)))
 				case "copy":

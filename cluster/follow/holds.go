@@ -46,21 +46,18 @@ func (t *Table) heldFiles() (files []*file) {
 			h.file, h.round = f, t.round
 		}
 	}
-	for inode, h := range t.holds {
+	for _, h := range t.holds {
 		if h.round == t.round {
 			continue
 		}
 		o, err := h.Object()
-		switch {
-		case err != nil:
+		if err != nil {
 			t.warn(err.Error())
-		case o.Size == 0: // listings have no empty files; whatever it gets is new
-			delete(t.latest, identity{inode: inode})
-		default:
-			f := *h.file
-			f.Size, f.ETag, f.ModTime, f.outside, f.rotated, f.number = o.Size, o.ETag, o.ModTime, true, true, max(1, f.number)
-			files = append(files, &f)
+			continue
 		}
+		f := *h.file
+		f.Size, f.ETag, f.ModTime, f.outside, f.rotated, f.number = o.Size, o.ETag, o.ModTime, true, true, max(1, f.number)
+		files = append(files, &f)
 	}
 	return files
 }

@@ -21,7 +21,7 @@ const (
 // Old passes on the records that Skip has made old, or without Skip all records, in parts from the newest to the oldest. Within a part they are in
 // their order. After each part it calls enough, and ends if that returns true.
 func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
-	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool { return f.outside })
+	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool { return f.outside || f.Size == 0 })
 	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
 	read, done := int64(0), false
 	for i, f := range files {
@@ -63,7 +63,7 @@ func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool)
 		return emit(f.whole())
 	}
 	at := &stream{}
-	if k := t.versions[f.version()]; k != nil && !k.stream.cold {
+	if k := t.versions[f.version()]; k != nil && k.stream != nil && !k.stream.cold && text.plain {
 		at = k.stream
 		text.Size = min(text.Size, text.begin+at.offset)
 	}

@@ -23,6 +23,10 @@ func (t *Table) read(text *text, emit Emit) error {
 	} else if k != nil {
 		quiet = t.now().Sub(k.since)
 	}
+	if f.Size == 0 {
+		t.note(f, nil) // whatever it gets is new
+		return nil
+	}
 	var own *stream
 	if before != nil && before.stream != nil && (!before.stream.cold || before.Path == f.Path) { // a new file may have the inode of a deleted one
 		own = before.stream
@@ -43,8 +47,8 @@ func (t *Table) read(text *text, emit Emit) error {
 	if text.cut != serde.Cuttable {
 		return t.readWhole(text, own, quiet, emit)
 	}
-	if own != nil && own.cold && text.plain && f.grows() && f.Size > before.Size {
-		if err := own.warm(text); err != nil {
+	if own != nil && own.cold && f.grows() && f.Size > before.Size {
+		if err := own.warm(text, before.Size); err != nil {
 			return err
 		}
 		t.hot = append(t.hot, own)
@@ -182,10 +186,6 @@ func (t *Table) readWhole(text *text, own *stream, quiet time.Duration, emit Emi
 			return err
 		}
 	}
-	s := &stream{cold: true, file: f}
-	if text.cut == serde.Undecided { // its first line may go on
-		s.offset = f.Size
-	}
-	t.note(f, s)
+	t.note(f, &stream{cold: true, file: f})
 	return nil
 }

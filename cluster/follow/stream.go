@@ -25,6 +25,7 @@ type stream struct {
 	offset int64  // of the first record that has not been passed on
 	head   []byte // the start of the text before offset
 	mark   []byte // the end of the text before offset
+	open   []byte // the record before offset, if it may go on: an entry, or a line without its end
 	cold   bool   // head and mark are not known, so only the identity of its file finds it
 	rest   []byte // the incomplete record at offset
 	file   *file  // in which it was last read
@@ -125,25 +126,39 @@ func (s *stream) skip(b []byte) {
 	if s.offset == int64(len(s.head)) {
 		s.head = append(s.head, b[:min(len(b), headBytes-len(s.head))]...)
 	}
+	s.keepOpen(b)
 	s.mark = slices.Concat(s.mark, b[max(0, len(b)-markBytes):])
 	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
+}
+
+// keepOpen sets open after the text b.
+func (s *stream) keepOpen(b []byte) {
+	if s.framing.Last(b) == 0 {
+		b = slices.Concat(s.open, b)
+	}
+	if s.open = bytes.Clone(b[s.framing.Last(b):]); len(s.open) > pieceBytes {
+		s.open = nil
+	}
 }
 
 // excerpt returns the range with the records that begin at off.
 func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	start := s.head[:min(off, int64(len(s.head)))]
 	if int64(len(start)) < off {
-		start = start[:s.framing.Last(start)]
+		start = slices.Concat(start[:s.framing.Last(start)], s.open)
 	}
 	r := s.file.whole()
 	r.Offset, r.Length, r.Excerpt = off, int64(len(records)), &winnowpb.Excerpt{Start: start, Records: records}
 	return r
 }
 
-// warm sets the head and the mark of a cold stream from its plain file. A position within a line moves back to its start.
-func (s *stream) warm(t *text) error {
+// warm makes a cold stream hot, at the end of the first size bytes of its file. A position within a line moves back to its start.
+func (s *stream) warm(t *text, size int64) error {
+	if !t.plain {
+		return s.warmByReading(t, size)
+	}
 	const longLine = 64 << 10
-	end := max(0, s.offset-t.begin)
+	end := max(0, size-t.begin)
 	from := max(0, end-longLine)
 	before, err := t.at(from, end-from)
 	if err != nil {
@@ -161,10 +176,28 @@ func (s *stream) warm(t *text) error {
 	}
 	s.form, s.cold, s.offset = t.form, false, from+int64(len(before))
 	s.head, s.mark = slices.Clip(t.head[:min(s.offset, int64(len(t.head)))]), bytes.Clone(before[max(0, len(before)-markBytes):])
+	if t.framing.Overlap() < 0 && (from == 0 || t.framing.Last(before) > 0) {
+		s.keepOpen(before)
+	}
+	return nil
+}
+
+// warmByReading is warm for a file whose text can only be read from its start.
+func (s *stream) warmByReading(t *text, size int64) error {
+	old := *t.file
+	old.Size = size
+	read := stream{live: s.live, grew: true, round: s.round, seen: s.seen, read: s.read}
+	_, err := read.advance(&text{form: t.form, file: &old, ctx: t.ctx, format: t.format, held: t.held},
+		func(rest []byte) bool { return bytes.HasSuffix(rest, []byte("\n")) }, func(*winnowpb.FileRange) error { return nil })
+	if err != nil && !isDamaged(err) { // it may have been written just then
+		return err
+	}
+	*s = read
+	s.form, s.file, s.rest = t.form, t.file, nil
 	return nil
 }
 
 // cool frees the memory by which s is recognised.
 func (s *stream) cool() {
-	s.cold, s.offset, s.head, s.mark = true, s.begin+s.offset, nil, nil
+	s.cold, s.head, s.mark, s.open = true, nil, nil, nil
 }

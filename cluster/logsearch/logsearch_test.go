@@ -2,6 +2,7 @@ package logsearch
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 // TestTimes finds the record of 10:30 in Berlin, and not that of an hour before, however a table keeps its times.
 func TestTimes(t *testing.T) {
 	const declared = " tblproperties ('winnow.time.column'='%s')"
+	const mixed = " " // the zones of the table are mixed
 	for i, c := range []struct{ column, early, late, more string }{
 		{"ts timestamp", "2024-05-01 09:30:00", "2024-05-01 10:30:00", ""},
 		{"created timestamp", "2024-05-01T07:30:00Z", "2024-05-01T04:30:00-04:00", ""},
@@ -22,6 +24,9 @@ func TestTimes(t *testing.T) {
 		{"ts string", "2024-05-01T09:30:00", "2024-05-01T10:30:00", ""},
 		{"moment string", "2024-05-01T07:30:00Z", "2024-05-01T08:30:00Z", fmt.Sprintf(declared, "moment")},
 		{"`time` string", "[01/May/2024:07:30:00 +0000]", "[01/May/2024:10:30:00 +0200]", ""},
+		{"ts timestamp", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", mixed},
+		{"ts timestamp", "2024-05-01 08:30:00", "2024-05-01T08:30:00Z", mixed},
+		{"`time` string", "May  1 09:30:00", "May  1 10:30:00", ""},
 		{"ts double", "1714548600.5", "1714552200.5", ""},
 		{"ms bigint", "1714548600000", "1714552200000", " tblproperties ('winnow.time.column'='ms', 'winnow.time.example'='1714548600000')"},
 		{"`date` date, `time` string", "2024-05-01,09:30:00", "2024-05-01,10:30:00", ""},
@@ -29,6 +34,9 @@ func TestTimes(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			dir := t.TempDir()
 			enginetest.Write(t, dir, txtar.File{Name: "t/dt=2024-05-01/a", Data: []byte(c.early + "\n" + c.late + "\n")})
+			if changed := time.Date(2025, 2, 1, 0, 0, 0, 0, time.UTC); os.Chtimes(dir+"/t/dt=2024-05-01/a", changed, changed) != nil {
+				t.Fatal("the time of the file cannot be set")
+			}
 			session := client.Embedded{Conn: enginetest.Connect(t, dir)}
 			run := func(sql string) [][]string {
 				_, rows, err := query(t.Context(), session, sql)
@@ -44,6 +52,9 @@ func TestTimes(t *testing.T) {
 				table, err := Open(t.Context(), session, "", "t")
 				if err != nil {
 					t.Fatal(err)
+				}
+				if c.more == mixed {
+					table.MixedZones()
 				}
 				since := time.Date(2024, 5, 1, 10, 0, 0, 0, time.UTC)
 				sql, err := Search{Since: since, Until: since.Add(time.Hour)}.Records([]*Table{table})

@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/lazyregexp"
@@ -40,6 +41,10 @@ func fromPOSIX(pattern string, basic bool) string {
 			b.WriteByte(c)
 		case c == '[' && !escaped:
 			i += writeBracket(&b, rest)
+		case c == '`' && escaped:
+			b.WriteByte('^')
+		case c == '\'' && escaped:
+			b.WriteByte('$')
 		case c == '<' && escaped:
 			b.WriteString(`\b(?=\w)`)
 		case c == '>' && escaped:
@@ -81,6 +86,9 @@ func writeBracket(b *strings.Builder, text string) int {
 			}
 			b.WriteString(class)
 			i += len(name) + 3
+		case len(text) > i+4 && c == '[' && (text[i+1] == '=' || text[i+1] == '.') && text[i+3] == text[i+1] && text[i+4] == ']': // [=a=] and [.a.] are a
+			fmt.Fprintf(b, `\x%02x`, text[i+2])
+			i += 4
 		case strings.IndexByte(`\[]&^`, c) >= 0, c == '-' && i == start:
 			b.WriteString(`\` + text[i:i+1])
 		default:

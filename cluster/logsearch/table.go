@@ -37,9 +37,11 @@ type Table struct {
 	View    bool
 
 	dialect dialect.Dialect
-	zoned   bool                                  // the type of the time column has a zone
-	details map[string]string                     // see readDetails
-	coarse  func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
+	zoned   bool // the type of the time column has a zone
+	// scanned is the time as the scan reads it, and shifted is that time in the session's zone if it is one of UTC; "" if the zones are the same.
+	scanned, shifted string
+	details          map[string]string                     // see readDetails
+	coarse           func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }
 
 // Open describes the table with this name, which is in the current database if database is "".

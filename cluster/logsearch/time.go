@@ -15,7 +15,6 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/lazyregexp"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
@@ -31,31 +30,6 @@ func (t *Table) FindTime(ctx context.Context, c client.Client) error {
 		return err
 	}
 	return t.toSessionZone(ctx, c)
-}
-
-// offsetTime matches the minutes and seconds of a time with an offset.
-var offsetTime = lazyregexp.New(`\d:(\d\d:\d\d)(?:[.,]\d+)? ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b)`)
-
-// toSessionZone makes Time show the clock of the session if the first records have times with an offset, or seconds since 1970. A scan reads those
-// as UTC, while other times stay as they are written, which is taken to be the session's zone.
-func (t *Table) toSessionZone(ctx context.Context, c client.Client) error {
-	zone := c.State().Zone
-	if zone == "UTC" || t.Time == "" || strings.HasPrefix(t.Time, "from_unixtime_ms(") || !t.Records {
-		return nil
-	}
-	rows, err := t.sample(ctx, c, t.Time, t.Text)
-	inUTC := 0
-	for _, row := range rows {
-		at, err := time.Parse(time.DateTime, row[0])
-		written := offsetTime().FindStringSubmatch(row[1])
-		if err == nil && (written != nil && written[1][3:] == at.Format("05") || strings.Contains(row[1], strconv.FormatInt(at.Unix(), 10))) {
-			inUTC++
-		}
-	}
-	if 2*inUTC > len(rows) && !t.zoned {
-		t.Time = "from_utc_timestamp(" + t.Time + ", " + t.Quote(zone) + ")"
-	}
-	return err
 }
 
 // sample returns some values of the first rows. It has none if the table cannot be read without a condition, or is damaged, which the search
@@ -171,7 +145,19 @@ func (t *Table) readings(x string, typ arrow.DataType) []string {
 			"else try_cast(replace(%[1]s, 'T', ' ') as timestamp) end", x)
 	}
 	apache := fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z'))", x)
-	return []string{iso, apache}
+	if !t.Records {
+		return []string{iso, apache}
+	}
+	return []string{iso, apache, "coalesce(" + syslogTime(x) + ", " + iso + ")"}
+}
+
+// syslogTime returns the expression for a time such as May  1 10:00:08. Its year is the last one in which that month does not come after the last
+// change of the file.
+func syslogTime(x string) string {
+	const changed = "`$file_modified_time` + interval '1' day" // in any zone
+	month := "(strpos('JanFebMarAprMayJunJulAugSepOctNovDec', substr(" + x + ", 1, 3)) + 2) / 3"
+	year := fmt.Sprintf("year(%s) - if(%s > month(%[1]s), 1, 0)", changed, month)
+	return fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(cast(%s as varchar(4)) || ' ' || replace(%s, '  ', ' '), 'yyyy MMM d HH:mm:ss'))", year, x)
 }
 
 // coarseCondition returns Table.coarse for a declared time column.
@@ -205,10 +191,10 @@ func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 			return nil, diag.Errorf(diag.Unknown, "%s has no column with the time of its records", t.Name).
 				WithHint("write a condition on its columns in place of the range of time")
 		}
-		conditions = append(conditions, fmt.Sprintf("%s %s timestamp '%s'", t.Time, bound.op, bound.at.Format("2006-01-02 15:04:05.999999999")))
 		if t.coarse != nil {
-			conditions = append(conditions, t.coarse(bound.op, bound.at.Unix()+bound.margin))
+			conditions = slices.Insert(conditions, 0, t.coarse(bound.op, bound.at.Unix()+bound.margin))
 		}
+		conditions = append(conditions, fmt.Sprintf("%s %s timestamp '%s'", t.Time, bound.op, bound.at.Format("2006-01-02 15:04:05.999999999")))
 	}
 	return conditions, nil
 }

@@ -116,6 +116,13 @@ func (g *Gate) StartDrain() {
 	g.draining = true
 }
 
+// Draining reports whether a drain has begun.
+func (g *Gate) Draining() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.draining
+}
+
 // Wait returns true when no request is open, and false if ctx ends before. It returns no sooner than linger after the end of the last request that
 // was opened before the drain: clients come back at once for warnings, to close a statement, or for a response that they have lost.
 func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {

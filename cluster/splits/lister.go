@@ -38,6 +38,7 @@ type lister struct {
 	src     *winnowpb.ScanSource
 	visible *visibility.Filter
 	table   *catalog.Table // nil: the scan has none in the catalog
+	empty   bool           // see Config.Empty
 	warn    func(string)
 
 	mu    sync.Mutex
@@ -52,7 +53,7 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	if cfg.Visible == nil {
 		cfg.Visible = &visibility.Filter{}
 	}
-	l := &lister{set: set, src: src, visible: cfg.Visible, table: cfg.Visible.Table(src.Table), warn: warn}
+	l := &lister{set: set, src: src, visible: cfg.Visible, table: cfg.Visible.Table(src.Table), empty: cfg.Empty, warn: warn}
 	if len(src.Partitions) == 1 {
 		return l.partition(ctx, src.Partitions[0], each)
 	}
@@ -134,7 +135,7 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 			case matches != nil && !matches(o.Path):
 			case !l.src.Recursive && matches == nil && strings.Contains(rest, "/"):
 				below++
-			case o.Size > 0:
+			case o.Size > 0 || l.empty && !strings.HasSuffix(o.Path, "/"):
 				return archived.leavesOut(o)
 			case textfile.HasCompressedName(o.Path):
 				l.warn(fmt.Sprintf("%s is empty, though its name says that it is compressed", o.Path))

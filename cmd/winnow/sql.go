@@ -92,12 +92,18 @@ func sqlCommand() *cobra.Command {
 	return cmd
 }
 
-// registerSession adds the flags that winnow sql shares with grep and tail.
+// registerSession adds the flags that winnow sql shares with grep and tail. These two get no short forms, whose letters mean other things to their users.
 func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
+	short := func(letter string) string {
+		if !f.statements {
+			return ""
+		}
+		return letter
+	}
 	f.engine.Register(fs)
-	fs.StringVarP(&f.database, "database", "d", "", "database to begin in")
-	fs.StringVarP(&f.server, "server", "s", os.Getenv("WINNOW_SERVER"), "HOST:PORT of a winnow server, grpc+tls://HOST:PORT if it has a certificate; without it the engine runs here")
-	fs.StringVarP(&f.user, "user", "u", "", "user name at the server")
+	fs.StringVarP(&f.database, "database", short("d"), "", "database to begin in")
+	fs.StringVarP(&f.server, "server", short("s"), os.Getenv("WINNOW_SERVER"), "HOST:PORT of a winnow server, grpc+tls://HOST:PORT if it has a certificate; without it the engine runs here")
+	fs.StringVarP(&f.user, "user", short("u"), "", "user name at the server")
 	fs.StringVar(&f.password, "password-file", "", "file with the user's password or token in its first line (default: WINNOW_PASSWORD, else asked for)")
 	fs.StringVar(&f.ca, "tls-ca", "", "PEM file with the certificates to trust of a server at grpc+tls://HOST:PORT (default: the system's)")
 	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with a certificate to log in with, instead of --user")

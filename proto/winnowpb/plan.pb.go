@@ -2227,7 +2227,7 @@ func (x *FileRange) GetExcerpt() *Excerpt {
 // Excerpt is a part of the text of a file, decompressed, that the coordinator has read for TAIL.
 type Excerpt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Start         []byte                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`     // the first records of the file, with its header; empty if the records are the first
+	Start         []byte                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`     // the first records of the file, with its header, and then the beginning of a record that records may continue
 	Records       []byte                 `protobuf:"bytes,2,opt,name=records,proto3" json:"records,omitempty"` // whole records
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -15,9 +15,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/spf13/pflag"
 
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
@@ -118,6 +120,11 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 		return false, s.fail(err)
 	}
 	src.keep(ctx, g.search)
+	for _, t := range src.tables {
+		if t.Time == "" && src.timed && !ranged && len(src.tables) > 1 {
+			s.warning(t.Name + " has no column with the time of its records, so they come last")
+		}
+	}
 	r := &grepRun{Grep: g, shell: s, tables: src.tables, out: s.newRecordWriter(g.labels, len(src.tables))}
 	if re, err := g.search.Pattern.Matches(); err == nil && !g.search.Pattern.Invert {
 		r.out.matches = re.Searcher()
@@ -128,6 +135,8 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	}
 	if errors.Is(err, syscall.EPIPE) {
 		err = nil
+	} else if err == nil && r.long > 0 {
+		err = s.fail(diag.Errorf(diag.Limit, "%d records were too long to be searched", r.long).WithHint("raise the table property '%s'", property.MaxLine.Key))
 	}
 	return r.records > 0, err
 }
@@ -139,6 +148,7 @@ type grepRun struct {
 	tables  []*logsearch.Table
 	out     *recordWriter
 	records int64 // selected so far
+	long    int64 // records that were too long to be searched
 	lines   int   // records that were written or counted as left out
 }
 
@@ -241,10 +251,12 @@ func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each f
 	if !s.agreed(ctx, sql) {
 		return nil
 	}
-	return s.eachRow(ctx, sql, each, func() {
+	return s.eachRow(ctx, sql, each, func(sum coord.Summary) error {
+		r.long = max(r.long, sum.Stats.GetLongLines())
 		if s.isCut(r.lines) {
 			fmt.Fprint(s.out, render.TruncationNote(r.lines, s.most))
 		}
+		return nil
 	})
 }
 

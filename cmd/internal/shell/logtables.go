@@ -123,7 +123,9 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 		if err := src.open(ctx, "", kind.Name); err != nil {
 			return err
 		}
-		src.temporary = append(src.temporary, src.tables[len(src.tables)-1])
+		t := src.tables[len(src.tables)-1]
+		t.MixedZones()
+		src.temporary = append(src.temporary, t)
 	}
 	return nil
 }
@@ -141,8 +143,8 @@ func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 			return fmt.Errorf("%w: %w", errNoFormat, err)
 		}
 	}
-	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true')",
-		ast.QuoteName(kind.Name), ast.Quote(kind.Location), property.Recursive.Key))
+	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true', '%s'='10')",
+		ast.QuoteName(kind.Name), ast.Quote(kind.Location), property.Recursive.Key, property.LineDelimiter.Key)) // only a newline ends a line
 	return err
 }
 

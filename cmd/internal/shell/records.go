@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/exec/javaregex"
 	"github.com/winnowdb/winnow/exec/render"
 )
@@ -68,7 +69,7 @@ func (c cells) number(column, i int) int64 {
 }
 
 // eachRow runs a query, calls each with its rows and then end, and flushes the output after each batch. The error has been shown.
-func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func()) error {
+func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i int) error, end func(coord.Summary) error) error {
 	return s.statement(ctx, sql, func(ctx context.Context, rows client.Rows, bar *progress) error {
 		for rec, err := range render.Batches(ctx, rows.Next) {
 			bar.stop()
@@ -81,8 +82,7 @@ func (s *Shell) eachRow(ctx context.Context, sql string, each func(c cells, i in
 				return err
 			}
 		}
-		end()
-		return s.out.Flush()
+		return cmp.Or(end(rows.Summary()), s.out.Flush())
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/exec/render"
 )
@@ -85,7 +86,7 @@ func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 		defer s.watchWarnings(ctx)()
 	}
 	out := s.newRecordWriter(t.labels, len(src.tables))
-	err = s.eachRow(ctx, "tail "+t.lines+sql, func(c cells, i int) error { return out.record(c.text(0, i), c.text(1, i), c.text(2, i), true) }, func() {})
+	err = s.eachRow(ctx, "tail "+t.lines+sql, func(c cells, i int) error { return out.record(c.text(0, i), c.text(1, i), c.text(2, i), true) }, func(coord.Summary) error { return nil })
 	if errors.Is(err, syscall.EPIPE) {
 		return nil
 	}

@@ -60,13 +60,20 @@ func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	return s.begin(f, f.input, records)
 }
 
-// ofExcerpt returns the part of a chunk that belongs to the records of an excerpt, with its offset in the file; false if there is none.
-func (f *openFile) ofExcerpt(c textfile.Chunk) (textfile.Chunk, bool) {
-	if n := f.dropped - c.Offset; n > 0 {
-		if n >= int64(len(c.Data)) {
+// ofExcerpt returns the part of a chunk that belongs to the records of an excerpt, with its offset in the file; false if there is none. A record that
+// begins in the start and goes on after it is decoded whole, and has an offset before that of the excerpt.
+func (f *openFile) ofExcerpt(c textfile.Chunk, framing textfile.Framing) (textfile.Chunk, bool) {
+	for c.Offset < f.dropped {
+		rec, n := c.Data, len(c.Data)
+		if !c.Single {
+			rec, n = framing.Next(c.Data, true)
+		}
+		if c.Offset+int64(len(rec)) > f.dropped {
+			break
+		}
+		if c.Data, c.Offset = c.Data[n:], c.Offset+int64(n); len(c.Data) == 0 {
 			return c, false
 		}
-		c.Data, c.Offset = c.Data[n:], f.dropped
 	}
 	c.Offset += f.rng.Offset - f.dropped
 	return c, true

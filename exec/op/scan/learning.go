@@ -75,7 +75,7 @@ func IsPlainLocal(f *winnowpb.FileRange) bool {
 // excluded, and otherwise when the columns are read again. Its columns are stored when they are read again, and only if that saves enough.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
-	if s.caching == nil {
+	if s.caching == nil || s.required != nil {
 		return nil
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""

@@ -18,9 +18,13 @@ import (
 )
 
 // requiredLiterals returns literals of which every record has one that passes the scan's filters on $raw, or nil. The other records are not
-// decoded, so their bad values are not counted. A scan that must count them all gets none.
+// decoded, so their bad values are not counted. A scan that must count them all gets none, and so does one that tests other columns than its time
+// column: it may have to decode all rows for their statistics, and its counts must not depend on that.
 func (s *scan) requiredLiterals() *textsearch.Set {
 	if s.records == nil || s.bad.isError() || s.spec.Guessed || !settings.Cache.Get(s.env.Task.GetSession().GetSettings()) {
+		return nil
+	}
+	if s.testsData() {
 		return nil
 	}
 	for _, f := range s.filters {
@@ -40,6 +44,21 @@ func (s *scan) requiredLiterals() *textsearch.Set {
 		}
 	}
 	return nil
+}
+
+// testsData reports whether a condition of the scan reads a column of the files other than the declared time column.
+func (s *scan) testsData() bool {
+	tests := len(s.columns.need.Where) > 0
+	for _, f := range s.filters {
+		expr.Walk(f, func(e expr.Expr) bool {
+			if col, ok := e.(*expr.Column); ok {
+				c := s.spec.Columns[col.Index]
+				tests = tests || c.Source == winnowpb.ScanColumn_DATA && !s.times.mustSee(int(c.Index))
+			}
+			return true
+		})
+	}
+	return tests
 }
 
 // literalsOf returns literals of which a text has one if a function with this second argument is true for it, or nil.

@@ -319,7 +319,7 @@ func (s *scan) decodeNext() (ended, err error) {
 	}
 	if s.file.rng.Excerpt != nil {
 		var ok bool
-		if chunk, ok = s.file.ofExcerpt(chunk); !ok {
+		if chunk, ok = s.file.ofExcerpt(chunk, s.table.Framing); !ok {
 			return nil, nil
 		}
 	}
@@ -397,7 +397,7 @@ func (s *scan) decode(c textfile.Chunk) error {
 		return s.decodeRecord(c.Offset, c.Data)
 	case s.chunks != nil:
 		return s.chunks.DecodeChunk(c.Data, s.cols)
-	case s.required != nil && !s.learning.on:
+	case s.required != nil:
 		return s.decodeCandidates(c)
 	}
 	return s.eachRecord(c, s.decodeRecord)
@@ -426,6 +426,9 @@ func (s *scan) eachRecord(c textfile.Chunk, f func(off int64, rec []byte) error)
 // noteRecord stores the offset and text of a record if it has become a row. before is the number of rows before it.
 func (s *scan) noteRecord(before int, off int64, rec []byte) {
 	if s.records != nil && s.cols.Rows() > before {
+		if rng := s.file.rng; off < rng.Offset && rng.Excerpt != nil { // an earlier excerpt had the start of its text
+			off, rec = rng.Offset, rec[min(int64(len(rec)), rng.Offset-off):]
+		}
 		s.records.add(off, rec)
 	}
 }
