@@ -167,7 +167,7 @@ def check_own(name: str, file: Path, folder: Path) -> None:
 
 
 def check_saved_chart(winnow: str, home: Path, folder: Path) -> None:
-    """A chart of one row that LibreOffice has saved gets later times, their zeros and a new series."""
+    """A chart of one row that LibreOffice has saved gets later times, their gaps and a new series."""
 
     def sql(text: str) -> None:
         subprocess.run([winnow, "sql", "-q", "--warehouse", home, "-e", text], check=True, timeout=60)

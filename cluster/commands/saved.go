@@ -11,6 +11,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/exec/datatype"
+	"github.com/winnowdb/winnow/exec/expr"
 	"github.com/winnowdb/winnow/planner/logical"
 	"github.com/winnowdb/winnow/proto/diag"
 )
@@ -53,13 +55,41 @@ type saved struct {
 }
 
 // SaveRows saves the rows of a scheduled SELECT and returns a plan that reads them.
-func (s *Statement) SaveRows(ctx context.Context, plan logical.Node, t *catalog.Table) (logical.Node, error) {
+// Timestamps with a zone are saved as text, because handlers get and write timestamps without one.
+func (s *Statement) SaveRows(ctx context.Context, plan logical.Node) (logical.Node, error) {
 	s.saved = nil
-	if err := s.save(ctx, plan, t, nil); err != nil {
+	fields := plan.Fields()
+	asText, err := castColumns(plan, func(i int) arrow.DataType {
+		switch fields[i].T.(type) {
+		case *datatype.TimestampTZType, *datatype.TimestampLTZType:
+			return datatype.String
+		}
+		return fields[i].T
+	})
+	if err != nil {
 		return nil, err
 	}
-	scan := s.saved[0].scan
-	return scan, s.deliver(ctx)
+	if err := s.save(ctx, asText, logical.TableOf(asText, "answer"), nil); err != nil {
+		return nil, err
+	}
+	rows, err := castColumns(s.saved[0].scan, func(i int) arrow.DataType { return fields[i].T })
+	if err != nil {
+		return nil, err
+	}
+	return rows, s.deliver(ctx)
+}
+
+// castColumns returns the rows of plan with the type that typeOf returns for each column.
+func castColumns(plan logical.Node, typeOf func(column int) arrow.DataType) (logical.Node, error) {
+	p := &logical.Project{Input: plan}
+	for i, f := range plan.Fields() {
+		e, err := expr.NewCast(f.Column(diag.Span{}), typeOf(i), diag.Span{})
+		if err != nil {
+			return nil, err
+		}
+		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, logical.Field{ID: castIDs + uint32(i), Name: f.Name, T: typeOf(i)})
+	}
+	return p, nil
 }
 
 // save runs plan and writes its rows to a file, unless an earlier attempt has done so. If a spreadsheet needs several attempts, all of them send

@@ -37,7 +37,10 @@ func (s *Statement) insertAll(ctx context.Context, st ast.Statement) error {
 	}
 	tx := s.begin()
 	defer tx.end()
-	for _, t := range targets {
+	for i, t := range targets {
+		if t.Table != nil && t.Table.Handler != "" {
+			t.Table = withSketch(t, st, i)
+		}
 		existing := existingOf(s.Session)
 		if t.Target.Overwrite {
 			existing = appendToExisting // the setting is about INSERT INTO

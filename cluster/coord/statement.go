@@ -103,7 +103,7 @@ func (s *statement) query(ctx context.Context, q *ast.Query) (*Result, error) {
 	}
 	if s.scheduled != nil && s.scheduled.Keep {
 		p = nil
-		if n, err = s.commands().SaveRows(ctx, n, logical.TableOf(n, "answer")); err != nil {
+		if n, err = s.commands().SaveRows(ctx, n); err != nil {
 			return nil, err
 		}
 	}

@@ -126,6 +126,12 @@ func scriptOf(ctx context.Context, e *instance.Engine, conn *coord.Conn, names [
 	if err != nil {
 		return export.Script{}, err
 	}
+	if only == nil {
+		for i, q := range w.Schedules {
+			w.Schedules[i] = new(*q)
+			w.Schedules[i].Props = conn.ScheduleDDL().Effective(ctx, q)
+		}
+	}
 	return export.Dump(w, only)
 }
 

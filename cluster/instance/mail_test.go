@@ -25,6 +25,7 @@ import (
 
 	"github.com/winnowdb/winnow/catalog/schedule"
 	"github.com/winnowdb/winnow/cluster/coord"
+	"github.com/winnowdb/winnow/cluster/ddlexport"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/planner/privileges"
@@ -219,6 +220,57 @@ func TestMailObeysPrivileges(t *testing.T) {
 	o.want(o.run(4), "text/plain", "Attached: traffic.xlsx")
 }
 
+func TestMailKeepsTimeZones(t *testing.T) {
+	o := newOffice(t)
+	o.sql(`set winnow.dialect=athena; create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'attach'='csv')
+		as select from_unixtime(1782900000, 'Europe/Berlin') t, 1 n, null nothing`)
+	l := o.run(1)
+	o.want(l, "text/plain", "2026-07-01 12:00 Europe/Berlin")
+	o.want(l, "q-2026-12-01-0600.csv", "2026-07-01 12:00:00.000 Europe/Berlin,1")
+}
+
+// TestChartOfASheetKnowsItsQuery: the names of the columns suggest the opposite of their functions.
+func TestChartOfASheetKnowsItsQuery(t *testing.T) {
+	o := newOffice(t)
+	o.sql(`create external table s (day date, errors bigint, peak bigint) stored by 'xlsx' location '$DIR/s.xlsx' tblproperties ('chart'='line');
+		create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'attach'='xlsx')
+		as insert into s (peak, errors, day) select count(*), max(d), date_add('2026-12-01', d) from (values (1), (2), (4)) v (d) group by 3`)
+	f, err := excelize.OpenReader(strings.NewReader(o.run(9)["s.xlsx"]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if rows, err := f.GetRows(f.GetSheetName(1)); err != nil || fmt.Sprintf("%q", rows[5][1:]) != `["" "0"]` {
+		t.Errorf("%q, %v", rows, err)
+	}
+}
+
+// TestHistoryIsChosenByTime: the order in which days were added does not change the picture.
+func TestHistoryIsChosenByTime(t *testing.T) {
+	const november, before = "sequence(1, 30)", "sequence(31, 122)"
+	var pictures []string
+	for _, order := range [][]string{{before, november}, {november, before}} {
+		o := newOffice(t)
+		o.sql(`create external table s (day date, n bigint) stored by 'csv' location '$DIR/s.csv';
+			create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'chart'='line') as insert into s select '${run.date}', 5`)
+		for _, days := range order {
+			o.sql("insert into s select date_sub('2026-12-01', d), d from (select explode(" + days + ") d) v")
+		}
+		pictures = append(pictures, o.run(1)["chart1.png"])
+	}
+	if pictures[0] == "" || pictures[0] != pictures[1] {
+		t.Error("the charts differ")
+	}
+}
+
+func TestReportPropertiesOfATableAreWarnedOf(t *testing.T) {
+	o := newOffice(t)
+	_, sum, err := enginetest.Rows(o.root, "create external table s (n int) stored by 'xlsx' location '"+o.dir+"/s.xlsx' tblproperties ('chart.columns'='n')")
+	if got := fmt.Sprint(sum.Stats.GetWarnings()); err != nil || !strings.Contains(got, "PROPERTIES of a scheduled query") {
+		t.Errorf("%s, %v", got, err)
+	}
+}
+
 func TestOnlyIfChanged(t *testing.T) {
 	o := newOffice(t)
 	o.sql(`create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'only.if.changed'='true', 'subject'='Hosts') as select 1`)
@@ -286,6 +338,13 @@ func TestStoredQueryWithIneffectiveProperties(t *testing.T) {
 		t.Errorf("a mail without rows: %s", l["text/plain"])
 	}
 	wantRows(t, o.root, "select n from t", "1\n")
+	dump, err := ddlexport.Warehouse(t.Context(), o.engine, o.root, nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	second := enginetest.Open(t, enginetest.Config(filepath.ToSlash(t.TempDir())), instance.Cluster{}).Coord.Connect("root")
+	defer instance.Close(second)
+	runScript(t, second, "create table t (n int);"+dump.Text[strings.Index(dump.Text, "CREATE SCHEDULED"):])
 	o.sql(`alter scheduled query q enable; alter scheduled query q disable; alter scheduled query q cron '0 7 * * *';
 		alter scheduled query q properties ('retries'='1', 'chart'=''); alter scheduled query q defined as insert into t select assert_true(rand() < 0)`)
 	o.want(o.run(2), "subject", "Failed: ${run.nothing}")

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"github.com/winnowdb/winnow/cluster/coord"
 	"github.com/winnowdb/winnow/cluster/scheduler/picture"
@@ -16,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// The chart of a spreadsheet has its last historyRows rows, or those of about historyRuns runs if that is more.
+// The chart of a spreadsheet has its most recent historyRows rows, or those of about historyRuns runs if that is more.
 const historyRows, historyRuns = 90, 14
 
 // draw adds the chart of p to its table, or the reason why there is none.
@@ -27,17 +28,19 @@ func (r *report) draw(ctx context.Context, p *part) {
 	}
 	var c *chart.Chart
 	var err error
-	if p.sheet == nil {
-		options.Query = r.q.Statement
-	} else if c, err = r.history(ctx, p, columns, options); err != nil {
-		r.note(p, "The chart has only the new rows, because the earlier ones could not be read.", err)
+	if options.Query = r.q.Statement; p.sheet != nil {
+		options.Query = p.sheet.Table.Props[chart.SketchKey]
+		if c, err = r.history(ctx, p, columns, options); err != nil {
+			r.note(p, "The chart has only the new rows, because the earlier ones could not be read.", err)
+		}
 	}
 	if c == nil {
+		options.Partial = int64(len(p.rows)) < p.count
 		if c, err = chart.Describe(columns, p.rows, options); err != nil {
 			r.note(p, fmt.Sprintf("There is no chart (%v).", err), nil)
 			return
 		}
-		if int64(len(p.rows)) < p.count {
+		if options.Partial {
 			c.Note = strings.TrimSpace(fmt.Sprintf("Only the first %s are drawn. %s", counted(int64(len(p.rows)), "row"), c.Note))
 		}
 	} else if p.doc.Behind {
@@ -64,23 +67,25 @@ func (r *report) history(ctx context.Context, p *part, columns []chart.Column, o
 	if err != nil {
 		return nil, err
 	}
-	recent := &excerpt{last: true, keep: int(min(max(historyRows, historyRuns*p.count), maxCharted))}
-	if err := errors.Join(recent.read(ctx, res), res.Close()); err != nil {
+	if res.Schema.NumFields() != len(columns) {
+		return nil, errors.Join(fmt.Errorf("%s may not read all columns of %s", r.q.User, t.FullName()), res.Close())
+	}
+	recent := chart.NewRecent(columns, options, int(min(max(historyRows, historyRuns*p.count), maxCharted)))
+	err = eachRecord(ctx, res, func(rec arrow.Record) {
+		for i := range int(rec.NumRows()) {
+			recent.Add(cellsOf(rec, i, true))
+		}
+	})
+	if err := errors.Join(err, res.Close()); err != nil {
 		return nil, err
 	}
-	if len(recent.fields) != len(columns) {
-		return nil, fmt.Errorf("%s may not read all columns of %s", r.q.User, t.FullName())
+	added := int(p.count)
+	if p.doc.Behind {
+		added = 0
 	}
-	c, err := chart.Describe(columns, recent.rows, options)
+	c, _, err := recent.Describe(added)
 	if err != nil || c.X.Scale != chart.Time {
 		return nil, nil // the chart of the new rows says what is wrong with it
 	}
-	// If older rows were left out, the first time may lack some of its rows.
-	later := slices.IndexFunc(recent.rows, func(row []chart.Cell) bool {
-		return slices.ContainsFunc(c.X.Columns, func(x int) bool { return row[x] != recent.rows[0][x] })
-	})
-	if recent.count == int64(len(recent.rows)) || later < 0 {
-		return c, nil
-	}
-	return chart.Describe(columns, recent.rows[later:], options)
+	return c, nil
 }

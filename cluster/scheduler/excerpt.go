@@ -24,11 +24,10 @@ const (
 	chartedBytes = 200
 )
 
-// excerpt keeps the first or the last rows of a result as exact strings, and counts all.
+// excerpt keeps the first rows of a result as exact strings, and counts all.
 type excerpt struct {
 	fields []arrow.Field
-	keep   int  // the most rows
-	last   bool // keep the last rows, not the first
+	keep   int // the most rows
 	rows   [][]chart.Cell
 	count  int64
 	sum    *[2]uint64 // of the hashes of all rows, so it does not depend on their order; nil if it is not needed
@@ -37,6 +36,10 @@ type excerpt struct {
 // read adds all rows of res.
 func (x *excerpt) read(ctx context.Context, res *coord.Result) error {
 	x.fields = res.Schema.Fields()
+	return eachRecord(ctx, res, x.add)
+}
+
+func eachRecord(ctx context.Context, res *coord.Result, each func(arrow.Record)) error {
 	for {
 		rec, err := res.Next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -45,7 +48,7 @@ func (x *excerpt) read(ctx context.Context, res *coord.Result) error {
 		if err != nil {
 			return err
 		}
-		x.add(rec)
+		each(rec)
 		rec.Release()
 	}
 }
@@ -53,26 +56,26 @@ func (x *excerpt) read(ctx context.Context, res *coord.Result) error {
 func (x *excerpt) add(rec arrow.Record) {
 	n := int(rec.NumRows())
 	x.count += int64(n)
-	from, to := 0, min(n, x.keep-len(x.rows))
-	if x.last {
-		from, to = max(0, n-x.keep), n
+	for i := range min(n, x.keep-len(x.rows)) {
+		x.rows = append(x.rows, cellsOf(rec, i, len(x.rows) >= maxShown))
 	}
-	for i := from; i < to; i++ {
-		row := make([]chart.Cell, rec.NumCols())
-		for c, a := range rec.Columns() {
-			if row[c].Null = isNull(a, i); !row[c].Null {
-				row[c].Text = datatype.Text(a, i)
-			}
-			if len(row[c].Text) > chartedBytes && len(x.rows) >= maxShown {
-				row[c].Text = strings.ToValidUTF8(strings.Clone(row[c].Text[:chartedBytes]), "")
-			}
-		}
-		x.rows = append(x.rows, row)
-	}
-	x.rows = x.rows[max(0, len(x.rows)-x.keep):]
 	if x.sum != nil {
 		x.hash(rec)
 	}
+}
+
+// cellsOf returns row i of rec. Long strings are cut if only a chart shows the row.
+func cellsOf(rec arrow.Record, i int, onlyCharted bool) []chart.Cell {
+	row := make([]chart.Cell, rec.NumCols())
+	for c, a := range rec.Columns() {
+		if row[c].Null = isNull(a, i); !row[c].Null {
+			row[c].Text = datatype.Text(a, i)
+		}
+		if len(row[c].Text) > chartedBytes && onlyCharted {
+			row[c].Text = strings.ToValidUTF8(strings.Clone(row[c].Text[:chartedBytes]), "")
+		}
+	}
+	return row
 }
 
 func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }

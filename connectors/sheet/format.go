@@ -25,13 +25,17 @@ const (
 
 // Format is the look of a column in a new worksheet.
 type Format struct {
-	Code  string // the number format; "" for strings and booleans
-	Named bool   // the property formats has it, so it also applies to worksheets that exist
-	Right bool   // the values, and so the header, are aligned to the right
-	Width int    // in characters, with room for larger numbers
+	Code   string // the number format; "" for strings and booleans
+	Named  bool   // the property formats has it, so it also applies to worksheets that exist
+	Right  bool   // the values, and so the header, are aligned to the right
+	Indent bool   // the values are aligned to the left, and would touch those of the column before
+	Width  int    // in characters, with room for larger numbers
 
 	number *numformat.Format
 }
+
+// InBytes reports whether numbers are shown in kB, MB and so on.
+func (f Format) InBytes() bool { return f.number != nil && f.number.Kind == numformat.Bytes }
 
 // Length returns about how many characters a number has in this format, without formatting it.
 func (f Format) Length(v float64) int {
@@ -68,6 +72,10 @@ func Formats(props map[string]string, columns []Column, records []arrow.Record) 
 		}
 		formats[i] = formatOf(c, named, cells)
 		formats[i].Width = max(formats[i].Width, utf8.RuneCountInString(c.Header))
+		if i > 0 && formats[i-1].Right && !formats[i].Right {
+			formats[i].Indent = true
+			formats[i].Width++
+		}
 	}
 	return formats, nil
 }

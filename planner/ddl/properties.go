@@ -75,6 +75,10 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	case d == property.Formats.Declaration && reads(t, d, inSerDe):
 		return checkFormats(t, value)
 	case d != nil && reads(t, d, inSerDe):
+		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }
+		if d == property.Chart.Declaration && value != "" && len(t.Columns) > 0 && !slices.ContainsFunc(t.Columns, numeric) {
+			e.Warn("the worksheet gets no chart: a chart needs a column of numbers")
+		}
 		return d.CheckProperty(key, value)
 	case inSerDe && d != nil && slices.Contains(property.OfLayout, d):
 		e.Warn(fmt.Sprintf("the SerDe property %q has no effect: it belongs in TBLPROPERTIES", key))
@@ -136,6 +140,8 @@ func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) stri
 	switch {
 	case t.Handler != "" && d != nil:
 		return "the handler " + t.Handler + " takes " + strings.Join(property.OfHandler(strings.ToLower(t.Handler)).Keys(), ", ")
+	case t.Handler != "" && property.Schedules.Find(key) != nil:
+		return "it belongs in the PROPERTIES of a scheduled query"
 	case t.Handler != "":
 		return diag.DidYouMean(key, property.OfHandler(strings.ToLower(t.Handler)).Keys())
 	case d != nil:

@@ -12,8 +12,8 @@ import (
 
 // placement says where rows lie on the x axis.
 type placement struct {
-	index   []int // in Axis.Values, for each row; -1 if it has no place
-	buckets bool  // a place without a row is an empty bucket
+	index   []int  // in Axis.Values, for each row; -1 if it has no place
+	covered []bool // for each place: the query has counted it, so a series without a row there has a count of 0
 }
 
 // layOut makes the x axis, and chooses the kind of the chart if none was asked for.
@@ -49,7 +49,7 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 			c.Kind = Bar
 		}
 	}
-	p := placement{index: make([]int, len(xs)), buckets: g.regular}
+	p := placement{index: make([]int, len(xs)), covered: make([]bool, len(c.X.Values))}
 	missing := 0
 	for n, x := range xs {
 		if p.index[n], _ = slices.BinarySearch(c.X.Values, x); math.IsNaN(x) {
@@ -57,14 +57,33 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 			missing++
 		}
 	}
+	if g.regular {
+		p.cover(o.Earlier)
+	}
 	if missing > 0 {
 		r.note("Not shown: %s without %s.", plural(missing, "row"), c.X.Name)
 	}
 	return p, nil
 }
 
+// cover marks the places that have rows, and all between the rows of the query. Between earlier rows, perhaps no query has run.
+func (p *placement) cover(earlier int) {
+	first, last := len(p.covered), -1
+	for n, i := range p.index {
+		if i < 0 {
+			continue
+		}
+		if p.covered[i] = true; n >= earlier {
+			first, last = min(first, i), max(last, i)
+		}
+	}
+	for i := first; i <= last; i++ {
+		p.covered[i] = true
+	}
+}
+
 func (r *result) layOutCategories(a *Axis) placement {
-	p := placement{index: make([]int, len(r.rows)), buckets: true}
+	p := placement{index: make([]int, len(r.rows))}
 	places := map[string]int{}
 	for n, row := range r.rows {
 		id := identity(row, r.x)
@@ -79,6 +98,7 @@ func (r *result) layOutCategories(a *Axis) placement {
 		}
 		p.index[n] = place
 	}
+	p.covered = slices.Repeat([]bool{true}, len(a.Values))
 	return p
 }
 

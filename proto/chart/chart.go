@@ -79,6 +79,12 @@ type Options struct {
 	Values   []string
 	Series   string // the column whose values make the series
 	NoSeries bool   // no column makes series
+	// Columns are used in the roles that suit them. Numbers are drawn, unless they would be the x axis or make series without this option. Of the
+	// other columns, the first is the x axis and the second makes the series.
+	Columns []string
+
+	Partial bool // the result has more rows than these
+	Earlier int  // how many of the first rows are not from Query, but were in a spreadsheet before it
 
 	MaxPoints, MaxCategories int
 }
@@ -171,7 +177,7 @@ func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
 	if o.Kind != "" && o.Kind != Line && o.Kind != Bar {
 		return nil, fmt.Errorf("a chart is of the kind line or bar, not %q", o.Kind)
 	}
-	r := newResult(columns, rows, o.Query)
+	r := newResult(columns, rows, o)
 	if err := r.assignRoles(o); err != nil {
 		return nil, err
 	}

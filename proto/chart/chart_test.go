@@ -40,6 +40,12 @@ func parseCase(text string) (columns []Column, rows [][]Cell, o Options) {
 			o.X = rest
 		case word == "values":
 			o.Values = strings.Fields(rest)
+		case word == "columns":
+			o.Columns = strings.Fields(rest)
+		case word == "partial":
+			o.Partial = true
+		case word == "earlier":
+			o.Earlier = int(Cell{Text: rest}.number())
 		case word == "series":
 			o.NoSeries = rest == "none"
 		case word == "title":
@@ -169,5 +175,32 @@ func TestPromises(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestRecentRows adds two rows for each of 200 days in a random order.
+func TestRecentRows(t *testing.T) {
+	for seed := range uint64(20) {
+		r := NewRecent([]Column{{Name: "day", Type: Date}, {Name: "host"}, {Name: "n", Type: Integer}}, Options{}, 7)
+		for _, n := range rand.New(rand.NewPCG(seed, 0)).Perm(400) {
+			r.Add([]Cell{{Text: timeOf(float64(n / 2 * day)).Format("2006-01-02")}, {Text: "ab"[n%2:][:1]}, {Text: strconv.Itoa(n)}})
+		}
+		c, rows, err := r.Describe(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(c.Panels[0].Series[0].Values, c.Panels[0].Series[1].Values); rows != 6 || got != "[394 396 398] [395 397 399]" {
+			t.Errorf("seed %d: %d rows: %s", seed, rows, got)
+		}
+	}
+}
+
+func TestRecentRowsWithoutATime(t *testing.T) {
+	r := NewRecent([]Column{{Name: "url"}, {Name: "n", Type: Integer}}, Options{}, 4)
+	for _, key := range strings.Fields("a b b b c d") {
+		r.Add([]Cell{{Text: key}, {Text: "1"}})
+	}
+	if c, _, err := r.Describe(1); err != nil || !slices.Equal(c.X.Labels, []string{"c", "d"}) {
+		t.Errorf("%v, %v, want the last rows without the incomplete b", c, err)
 	}
 }

@@ -15,7 +15,7 @@ const (
 	countWords  = "count cnt n num total sum requests hits errors failures events lines rows views visits calls"
 	uniqueWords = "distinct unique uniq users visitors clients"
 	gaugeWords  = "avg average mean median min max minimum maximum percentile quantile stddev variance rate ratio share pct percent percentage per " +
-		"latency duration ms millis seconds slowest fastest largest temperature usage load depth"
+		"latency duration ms millis seconds slowest fastest largest temperature usage load depth peak highest lowest running cumulative arbitrary"
 	aggregateWords = "count sum avg min max median percentile stddev variance"
 )
 
@@ -25,7 +25,7 @@ type measure int
 const (
 	gauge  measure = iota // such as an average: a missing value is unknown
 	unique                // a number of distinct things: a missing value is 0, but sums mean nothing
-	amount                // other integers: probably counts or sums
+	amount                // other integers, of which nothing is known: a missing value is unknown, and they may be keys
 	count                 // known to be a count or a sum
 )
 
@@ -42,14 +42,7 @@ type column struct {
 
 func newColumn(c Column, expression string) column {
 	col := column{Column: c, label: clean(c.Name, 40), words: wordsOf(c.Name)}
-	var calls []string // the words in the names of the functions
-	for rest := expression; rest != ""; {
-		n := tokenLength(rest)
-		if strings.HasPrefix(strings.TrimSpace(rest[n:]), "(") || strings.EqualFold(rest[:n], "distinct") && calls != nil {
-			calls = append(calls, wordsOf(rest[:n])...)
-		}
-		rest = rest[n:]
-	}
+	calls := callsOf(expression)
 	col.aggregate = hasAny(calls, aggregateWords)
 	if digits, ok := strings.CutPrefix(strings.TrimPrefix(c.Name, "_col"), "_c"); (ok || digits != c.Name) && isDigits(digits) || c.Name == "" {
 		col.unnamed, col.words = true, nil
@@ -65,12 +58,10 @@ func newColumn(c Column, expression string) column {
 	}
 	col.percentile = hasAny(calls, "percentile median") || hasAny(col.words, "median") ||
 		slices.ContainsFunc(col.words, func(w string) bool { return w[0] == 'p' && isDigits(w[1:]) })
-	switch {
-	case c.Percent || col.percentile || hasAny(calls, gaugeWords):
-	case hasAny(calls, "distinct"):
-		col.measure = unique
-	case hasAny(calls, "count sum") && (c.Type == Integer || !strings.Contains(expression, "/")):
-		col.measure = count
+	switch m, known := measureOf(expression); {
+	case c.Percent || col.percentile:
+	case known:
+		col.measure = m
 	case hasAny(col.words, gaugeWords):
 	case hasAny(col.words, uniqueWords):
 		col.measure = unique
@@ -80,6 +71,38 @@ func newColumn(c Column, expression string) column {
 		col.measure = amount
 	}
 	return col
+}
+
+// callsOf returns the words in the names of the functions of an expression, and DISTINCT and OVER.
+func callsOf(expression string) (calls []string) {
+	for rest := expression; rest != ""; {
+		n := tokenLength(rest)
+		if strings.HasPrefix(strings.TrimSpace(rest[n:]), "(") || calls != nil && (strings.EqualFold(rest[:n], "distinct") || strings.EqualFold(rest[:n], "over")) {
+			calls = append(calls, wordsOf(rest[:n])...)
+		}
+		rest = rest[n:]
+	}
+	return calls
+}
+
+// measureOf returns what the functions of an expression say about its values, if anything. A sum over a window is no sum of its bucket, and a
+// quotient is a rate unless the divisor is a constant.
+func measureOf(expression string) (m measure, known bool) {
+	calls := callsOf(expression)
+	divisors := strings.Split(strings.ReplaceAll(strings.ToLower(expression), " div ", "/"), "/")[1:]
+	switch {
+	case hasAny(calls, gaugeWords+" over"):
+		return gauge, true
+	case !hasAny(calls, "count sum distinct"):
+		return gauge, false
+	case slices.ContainsFunc(divisors, func(d string) bool {
+		return callsOf(d) != nil || strings.IndexAny(strings.TrimLeft(d, " ("), "0123456789") != 0
+	}):
+		return gauge, true
+	case hasAny(calls, "distinct"):
+		return unique, true
+	}
+	return count, true
 }
 
 func (c *column) isNumber() bool { return c.Type == Integer || c.Type == Fraction }
@@ -123,6 +146,8 @@ func (c Cell) number() float64 {
 	}
 	return v
 }
+
+func (c Cell) blank() bool { return c.Null || c.Text == "" }
 
 // label returns the cell as the name of a series or a category.
 func (c Cell) label() string {

@@ -1,6 +1,9 @@
 package chart
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Horizontal reports whether the chart has a row of bars for each category.
 func (c *Chart) Horizontal() bool { return c.Kind == Bar && c.X.Scale == Category }
@@ -100,4 +103,14 @@ func Colour(i int) string {
 		return grey
 	}
 	return palette[i]
+}
+
+// UnusedColour returns wanted if it is not among the used colours, and else the first colour of series that is not, if there is one.
+func UnusedColour(wanted string, used []string) string {
+	for _, colour := range append([]string{wanted}, palette[:]...) {
+		if !slices.Contains(used, colour) {
+			return colour
+		}
+	}
+	return wanted
 }

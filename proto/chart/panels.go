@@ -34,7 +34,7 @@ func (r *result) arrange(c *Chart, drawn []Series) []Panel {
 			continue
 		}
 		p.Percent = r.isShare(p.Series[0].Column)
-		p.Stacked = c.Kind == Bar && r.keys != nil && len(set) > 1 && len(c.X.Values) > 1 && r.columns[columns[0]].measure >= amount &&
+		p.Stacked = c.Kind == Bar && r.keys != nil && len(set) > 1 && len(c.X.Values) > 1 && r.columns[columns[0]].measure == count &&
 			!slices.ContainsFunc(p.Series, func(s Series) bool { low, _ := s.Values.extremes(); return low < 0 })
 		p.setTicks(len(sets) > 1)
 		panels = append(panels, p)

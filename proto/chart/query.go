@@ -2,6 +2,7 @@ package chart
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -10,11 +11,13 @@ import (
 type outline struct {
 	items     []string // the outermost select list
 	unordered bool     // there is a query, and it has no ORDER BY
+	filtered  bool     // groups may be left out for their values, as by HAVING
+	limit     int      // of the outermost LIMIT; 0 if there is none
 }
 
 func outlineOf(query string) outline {
 	var o outline
-	depth, start, done := 0, -1, false
+	depth, start, done, grouped := 0, -1, false, false
 	endItem := func(at int) {
 		if start >= 0 && !done {
 			o.items, start = append(o.items, strings.Join(strings.Fields(query[start:at]), " ")), at+1
@@ -22,7 +25,21 @@ func outlineOf(query string) outline {
 	}
 	for i := 0; i < len(query); {
 		n := tokenLength(query[i:])
-		switch token := strings.ToLower(query[i : i+n]); {
+		token := strings.ToLower(query[i : i+n])
+		switch token {
+		case "group":
+			grouped = true
+		case "having", "qualify", "fetch", "offset":
+			o.filtered = true
+		case "where": // on the groups of a subquery
+			o.filtered = o.filtered || grouped
+		case "over": // in a subquery or a CTE, it may rank groups or add them up under any name
+			o.filtered = o.filtered || depth > 0 && (start < 0 || done)
+		case "limit":
+			o.limit, _ = strconv.Atoi(strings.Trim(query[i+n:], "; \t\r\n")) // 0 unless the number ends the query
+			o.filtered = o.filtered || o.limit == 0
+		}
+		switch {
 		case strings.HasPrefix(token, "--") || strings.HasPrefix(token, "/*"):
 			query, n = query[:i]+" "+query[i+n:], 1
 		case token == "(" || token == "[":
@@ -43,7 +60,35 @@ func outlineOf(query string) outline {
 		i += n
 	}
 	endItem(len(query))
+	if slices.ContainsFunc(o.items, func(item string) bool { return strings.HasSuffix(item, "*") }) {
+		o.items = nil
+	}
 	return o
+}
+
+// SketchKey is the property in which the handler of a spreadsheet gets the Sketch of an INSERT.
+const SketchKey = "insert.sketch"
+
+// Sketch reduces the query of an INSERT to what a chart of the table needs as Options.Query, without its names and values. from has the position in
+// the select list for each column of the table, or -1.
+func Sketch(query string, from []int) string {
+	o := outlineOf(query)
+	items := make([]string, len(from))
+	for i, at := range from {
+		if items[i] = "x"; at >= 0 && at < len(o.items) {
+			if m, known := measureOf(o.items[at]); known {
+				items[i] = [...]string{gauge: "max(x)", unique: "count(distinct x)", count: "sum(x)"}[m]
+			}
+		}
+	}
+	sketch := "select " + strings.Join(items, ", ") + " from t"
+	if o.filtered {
+		sketch += " having x"
+	}
+	if sketch += " order by x"; o.limit > 0 { // a table keeps the order of its rows
+		sketch += " limit " + strconv.Itoa(o.limit)
+	}
+	return sketch
 }
 
 // tokenLength returns the length of the word, quoted text, comment or other byte at the start of s.

@@ -11,6 +11,7 @@ type result struct {
 	columns   []column
 	rows      [][]Cell
 	unordered bool
+	partial   bool           // a missing row may have been left out, so it is not a zero
 	counted   map[string]int // the answers of distinct
 
 	x, keys, values []int // the roles of columns
@@ -19,12 +20,13 @@ type result struct {
 	notes           []string
 }
 
-func newResult(columns []Column, rows [][]Cell, query string) *result {
-	o := outlineOf(query)
-	if len(o.items) != len(columns) || slices.ContainsFunc(o.items, func(item string) bool { return strings.HasSuffix(item, "*") }) {
+func newResult(columns []Column, rows [][]Cell, options Options) *result {
+	o := outlineOf(options.Query)
+	if len(o.items) != len(columns) {
 		o.items = make([]string, len(columns))
 	}
 	r := &result{rows: rows, unordered: o.unordered, counted: map[string]int{}}
+	r.partial = options.Partial || o.filtered || o.limit > 0 && (len(rows) >= o.limit || options.Earlier > 0)
 	for i, c := range columns {
 		col := newColumn(c, o.items[i])
 		if col.unnamed && slices.ContainsFunc(r.columns, func(earlier column) bool { return earlier.label == col.label }) {
@@ -46,6 +48,7 @@ func (r *result) assignRoles(o Options) error {
 	if err := r.takeOptions(o); err != nil {
 		return err
 	}
+	named := r.x != nil || r.keys != nil
 	if r.x == nil {
 		r.chooseX()
 	}
@@ -63,11 +66,19 @@ func (r *result) assignRoles(o Options) error {
 		return fmt.Errorf("%w: the result needs a column of numbers, such as count(*)", ErrNothingToDraw)
 	}
 	// Many keys at one time are easier to compare as categories.
-	if o.X == "" && o.Series == "" && r.scale == Time && r.keys != nil && r.distinct(r.x) == 1 && r.distinct(r.keys) > MaxSeries {
+	if !named && r.scale == Time && r.keys != nil && r.distinct(r.x) == 1 && r.distinct(r.keys) > MaxSeries {
 		r.note("All rows are of %s.", clean(r.text(r.rows[0], r.x), 40))
 		r.x, r.keys, r.scale = r.keys, nil, Category
 	}
 	return nil
+}
+
+// find returns the column with a name or a label, or -1.
+func (r *result) find(name string) int {
+	if i := slices.IndexFunc(r.columns, func(c column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(r.columns, func(c column) bool { return strings.EqualFold(c.label, name) })
 }
 
 func (r *result) takeOptions(o Options) error {
@@ -75,10 +86,7 @@ func (r *result) takeOptions(o Options) error {
 		if name == "" {
 			return nil
 		}
-		i := slices.IndexFunc(r.columns, func(c column) bool { return strings.EqualFold(c.Name, name) })
-		if i < 0 {
-			i = slices.IndexFunc(r.columns, func(c column) bool { return strings.EqualFold(c.label, name) })
-		}
+		i := r.find(name)
 		if i < 0 {
 			return fmt.Errorf("no column %q in the result", name)
 		}
@@ -87,6 +95,30 @@ func (r *result) takeOptions(o Options) error {
 		}
 		*role = append(*role, i)
 		return nil
+	}
+	auto := *r
+	if o.Columns != nil {
+		auto.chooseX()
+		auto.chooseScale()
+		auto.chooseKeys()
+	}
+	for _, name := range o.Columns {
+		i, role := r.find(name), &r.values
+		switch {
+		case i < 0:
+		case r.columns[i].isNumber() && slices.Contains(auto.keys, i):
+			role = &r.keys
+		case r.columns[i].isNumber() && !slices.Contains(auto.x, i):
+		case auto.scale == Time && slices.Index(auto.x, i) > 0 && slices.ContainsFunc(o.Columns, func(s string) bool { return r.find(s) == auto.x[0] }):
+			continue // a part of the time, such as the month after the year
+		case r.x == nil:
+			role = &r.x
+		case r.keys == nil || r.columns[r.keys[len(r.keys)-1]].isNumber():
+			role = &r.keys
+		}
+		if err := take(role, name); err != nil {
+			return err
+		}
 	}
 	for _, name := range o.Values {
 		if err := take(&r.values, name); err != nil {
@@ -118,9 +150,9 @@ func (r *result) free(condition func(*column) bool) (found []int) {
 	return found
 }
 
-// any reports whether a value of a column that is not NULL meets a condition.
+// any reports whether a value of a column that is neither NULL nor empty meets a condition.
 func (r *result) any(i int, condition func(Cell) bool) bool {
-	return slices.ContainsFunc(r.rows, func(row []Cell) bool { return !row[i].Null && condition(row[i]) })
+	return slices.ContainsFunc(r.rows, func(row []Cell) bool { return !row[i].blank() && condition(row[i]) })
 }
 
 // spare reports whether something is left to draw if the columns get another role.

@@ -60,7 +60,7 @@ func (r *result) gather(c *Chart, p placement) ([]Series, error) {
 				s.Name = r.columns[column].label
 			}
 			if g.rest {
-				if s.Colour = grey; r.columns[column].measure < amount {
+				if s.Colour = grey; r.columns[column].measure != count {
 					continue
 				}
 			}
@@ -110,7 +110,7 @@ func (r *result) largest(groups []group) []group {
 		rest.rows = append(rest.rows, g.rows...)
 	}
 	others := "the others are left out"
-	if slices.ContainsFunc(r.values, func(i int) bool { return r.columns[i].measure >= amount }) {
+	if slices.ContainsFunc(r.values, func(i int) bool { return r.columns[i].measure == count }) {
 		others = `"other" is the sum of the rest`
 	}
 	r.note("Of %s series, the %d with the highest peaks are shown; %s.", separated(float64(len(groups))), kept, others)
@@ -121,8 +121,8 @@ func (r *result) largest(groups []group) []group {
 func (r *result) valuesOf(g group, column int, p placement, places int) Numbers {
 	col := &r.columns[column]
 	values, seen := make(Numbers, places), make([]bool, places)
-	if col.measure == gauge || !p.buckets {
-		for i := range values {
+	for i := range values {
+		if r.partial || !p.covered[i] || col.measure != count && col.measure != unique {
 			values[i] = math.NaN()
 		}
 	}

@@ -28,13 +28,18 @@ func (r *result) timelineAt(i int) *timeline {
 	t := &timeline{columns: []int{i}, seconds: make([]float64, len(r.rows))}
 	parts := []string{"hour", "minute"}
 	read := parseTime
-	first := slices.IndexFunc(r.rows, func(row []Cell) bool { return !row[i].Null })
+	first := slices.IndexFunc(r.rows, func(row []Cell) bool { return !row[i].blank() })
 	switch {
 	case c.Type == Date || c.Type == Timestamp:
 	case first < 0 || c.aggregate && c.isNumber():
 		return nil
 	case c.endsWith("year") && r.part("month") >= 0:
 		parts = []string{"month", "day", "hour", "minute"}
+		read = func(text string) (float64, bool) { return parseTime(text + "-01") }
+	case c.endsWith("year") && (r.part("week") >= 0 || r.part("quarter") >= 0):
+		if parts = []string{"week"}; r.part("week") < 0 {
+			parts = []string{"quarter"}
+		}
 		read = func(text string) (float64, bool) { return parseTime(text + "-01") }
 	case c.endsWith("time ts timestamp epoch date dt day hour minute bucket") && !math.IsNaN(r.rows[first][i].number()):
 		read = parseNumericTime
@@ -50,7 +55,7 @@ func (r *result) timelineAt(i int) *timeline {
 		if t.seconds[n] = v; !ok || row[i].Null {
 			t.seconds[n] = math.NaN()
 		}
-		if !ok && !row[i].Null {
+		if !ok && !row[i].blank() {
 			unreadable++
 		}
 		// A column of text may have a few other values, such as the name of the default partition.
@@ -88,6 +93,11 @@ func (t *timeline) refine(r *result, name string) bool {
 			t.seconds[n] = math.NaN()
 		case name == "month":
 			t.seconds[n] = addMonths(t.seconds[n], int(v)-1)
+		case name == "quarter":
+			t.seconds[n] = addMonths(t.seconds[n], 3*(int(v)-1))
+		case name == "week": // its Monday; as in ISO 8601, the first week is that of January 4
+			fourth := t.seconds[n] + 3*day
+			t.seconds[n] = fourth - float64((timeOf(fourth).Weekday()+6)%7)*day + (v-1)*7*day
 		case name == "day":
 			t.seconds[n] += (v - 1) * day
 		case name == "hour":

@@ -25,9 +25,8 @@ func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Fo
 	return formats
 }
 
-// ChartOf returns what the properties of q say about the chart of rows with these fields. Of the columns in chart.columns, the numeric ones are
-// drawn, the first other one is the x axis, and the second makes the series. ok is false if chart.columns names none of the fields: it is about
-// another target of the statement.
+// ChartOf returns what the properties of q say about the chart of rows with these fields. ok is false if chart.columns names none of the
+// fields: it is about another target of the statement.
 func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
 	for _, f := range fields {
 		percent := formats[strings.ToLower(f.Name)].Kind == numformat.Percent
@@ -38,18 +37,11 @@ func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numform
 	}
 	names := property.ChartColumns.Get(q.Props)
 	for _, name := range names {
-		f := fieldOf(fields, name)
-		switch ok = ok || f != nil; {
-		case f == nil:
-		case !datatype.IsNumeric(f.Type) && o.X == "":
-			o.X = name
-		case !datatype.IsNumeric(f.Type) && o.Series == "":
-			o.Series = name
-		default:
-			o.Values = append(o.Values, name)
+		if fieldOf(fields, name) != nil {
+			o.Columns = append(o.Columns, name)
 		}
 	}
-	return columns, o, ok || len(names) == 0
+	return columns, o, o.Columns != nil || len(names) == 0
 }
 
 // fieldOf returns the field with a name in any case, or nil.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -54,6 +55,19 @@ func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definitio
 		return nil, err
 	}
 	return ineffective(q, b, plan, run, now), nil
+}
+
+// Effective returns the properties of q without those that CREATE would refuse because they cannot take effect. An earlier release has accepted them.
+// If the statement of q cannot be bound now, nothing is known about them, and all are returned.
+func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]string {
+	r.CheckReceiver = nil // the receivers do not depend on this process
+	props := maps.Clone(q.Props)
+	if found, err := r.check(ctx, q, ast.Definition{}, diag.Span{}, r.Values.Now.UTC()); err == nil {
+		for _, p := range found {
+			delete(props, p.Key)
+		}
+	}
+	return props
 }
 
 // checkAltered checks q, which st has made of old. It refuses the properties that st sets or deprives of their effect. It only warns of those that

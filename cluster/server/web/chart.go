@@ -99,6 +99,7 @@ func (u *run) draw(ctx context.Context, in chartRequest) (*drawing, error) {
 	if in.Y != "" {
 		o.Values = []string{in.Y}
 	}
+	o.Partial = stored.count() > int64(len(rows)) || incomplete != ""
 	var notes []string
 	if n := stored.count(); n > int64(len(rows)) {
 		notes = append(notes, fmt.Sprintf("Only the first %d of %d rows are drawn.", len(rows), n))

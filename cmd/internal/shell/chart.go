@@ -18,8 +18,9 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// maxKept is the number of rows of a result that \chart can draw.
-const maxKept = 50_000
+// maxKept is the number of rows of a result that \chart can draw. Keeping them takes time, so a script that does not mention \chart keeps only
+// fewKept, in case a later script draws its result.
+const maxKept, fewKept = 50_000, 1000
 
 // kept has the last result, for \chart.
 type kept struct {
@@ -27,6 +28,7 @@ type kept struct {
 	schema *arrow.Schema
 	cells  render.Cells
 	rows   [][]chart.Cell
+	limit  int   // of rows
 	total  int64 // rows of the result
 }
 
@@ -35,7 +37,7 @@ func (k *kept) add(rec arrow.Record) {
 		return
 	}
 	k.total += rec.NumRows()
-	for i := 0; i < int(rec.NumRows()) && len(k.rows) < maxKept; i++ {
+	for i := 0; i < int(rec.NumRows()) && len(k.rows) < k.limit; i++ {
 		row := make([]chart.Cell, rec.NumCols())
 		for j, col := range rec.Columns() {
 			row[j] = chart.Cell{Text: k.cells.Text(col, i), Null: render.IsNull(col, i)}
@@ -61,12 +63,13 @@ func (s *Shell) chart(_ context.Context, arg string) error {
 	if o.Query, o.MaxCategories = k.query, s.most; s.most == 0 {
 		o.MaxCategories = maxKept
 	}
+	o.Partial = k.total > int64(len(k.rows))
 	c, err := chart.Describe(columns, k.rows, o)
 	if err != nil {
 		return s.fail(err)
 	}
-	if k.total > maxKept {
-		c.Note = fmt.Sprintf("Only the first %s of %s rows are drawn. %s", render.Thousands(maxKept), render.Thousands(k.total), c.Note)
+	if o.Partial {
+		c.Note = fmt.Sprintf("Only the first %s of %s rows are drawn. %s", render.Thousands(int64(len(k.rows))), render.Thousands(k.total), c.Note)
 	}
 	width := TerminalWidth(s.opts.Out)
 	if width < textchart.MinWidth {

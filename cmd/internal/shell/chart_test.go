@@ -1,9 +1,14 @@
 package shell
 
 import (
+	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
+	"github.com/winnowdb/winnow/cluster/client"
+	"github.com/winnowdb/winnow/cluster/instance"
+	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
@@ -24,5 +29,20 @@ func TestChartArguments(t *testing.T) {
 		if _, err := chartOptions(arg, columns); err == nil {
 			t.Errorf("%q is accepted", arg)
 		}
+	}
+}
+
+func TestChartInAScript(t *testing.T) {
+	engine := enginetest.Open(t, enginetest.Config(filepath.ToSlash(t.TempDir())), instance.Cluster{})
+	conn := engine.Coord.Connect("ann")
+	defer instance.Close(conn)
+	var out strings.Builder
+	s, err := New(Options{Client: client.Embedded{Conn: conn}, Out: &out, Err: &out, Quiet: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = s.Run(t.Context(), `select 'a' url, 1 n from (select explode(sequence(1, 2000))) s \chart`)
+	if _, drawn, _ := strings.Cut(out.String(), "n by url"); err != nil || !strings.Contains(drawn, "█ 2,000") {
+		t.Errorf("%v: %s", err, drawn)
 	}
 }

@@ -43,6 +43,7 @@ func (s *Shell) RunFile(ctx context.Context, name, text string) error {
 func (s *Shell) run(ctx context.Context, file, text string) error {
 	outer := s.place
 	defer func() { s.place = outer }()
+	s.draws = s.draws || strings.Contains(text, `\chart`)
 	var first error
 	s.dialect = s.opts.Client.State().Dialect
 	for rest, ended := text, true; ended; {

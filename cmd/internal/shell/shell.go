@@ -69,6 +69,7 @@ type Shell struct {
 	draft  string     // what the next prompt begins with
 	most   int        // rows that a table shows; 0: all
 	kept   kept       // for \chart
+	draws  bool       // a script has mentioned \chart
 	aside  sync.Mutex // held by what asks beside the statements: completion and prices
 	priced priced
 	speed  speed
@@ -233,11 +234,11 @@ func (s *Shell) print(ctx context.Context, rows client.Rows, bar *progress) erro
 func (s *Shell) writer(schema *arrow.Schema) (render.Writer, error) {
 	cells := render.Cells{Null: s.opts.Null, Zone: zoneOf(s.opts.Client, schema)}
 	opts := render.Options{Cells: cells, Header: s.opts.Header, Guard: s.opts.Guard, Width: TerminalWidth(s.opts.Out)}
-	if s.person != nil {
-		s.kept = kept{schema: schema, cells: cells}
-		if isTerminal(s.opts.Out) {
-			opts.MaxRows = s.most
-		}
+	if s.kept = (kept{schema: schema, cells: cells, limit: fewKept}); s.person != nil || s.draws {
+		s.kept.limit = maxKept
+	}
+	if s.person != nil && isTerminal(s.opts.Out) {
+		opts.MaxRows = s.most
 	}
 	format := func() (render.Writer, error) { return render.NewWriter(s.out, s.opts.Format, schema, opts) }
 	if s.opts.byDefault && len(schema.Fields()) == 1 && schema.Field(0).Name == "explain" {

@@ -69,8 +69,8 @@ func (b *book) firstFormats(t *target, p *section) []aboveCell {
 		above[i].style = -1
 	}
 	for i, f := range t.formats {
-		if f.Code != "" {
-			above[p.positions[i]].style = b.styles.with(likeStyle{code: f.Code})
+		if f.Code != "" || f.Indent && p.header != nil {
+			above[p.positions[i]].style = b.styles.with(likeStyle{code: f.Code, indent: f.Indent})
 		}
 	}
 	return above

@@ -47,6 +47,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		err := sheet.RewriteWith(ctx, h.machine, t.store, t.path, rows, func(rows array.RecordReader) (err error) {
 			fresh := *t // add changes it
 			added.Rows, err = h.add(ctx, &fresh, run, rows)
+			added.Warnings = fresh.warnings
 			return err
 		})
 		return added, err

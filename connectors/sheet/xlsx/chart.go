@@ -2,16 +2,13 @@ package xlsx
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"strings"
 
-	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/chart"
-	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
 const (
@@ -23,34 +20,22 @@ const (
 	chartPoints  = 2000
 )
 
-// checkChart returns an error for a chart of a table without numbers.
-func (t *target) checkChart() error {
-	isNumber := func(c sheet.Column) bool { return typeInChart(c) == chart.Integer || typeInChart(c) == chart.Fraction }
-	if t.chart != "" && len(t.columns) > 0 && !slices.ContainsFunc(t.columns, isNumber) {
-		return diag.Errorf(diag.Config, "cannot add a chart: it needs a column of numbers")
-	}
-	return nil
-}
-
 // updateCharts derives the chart of the rows of p, and writes its values to a hidden worksheet. Each panel is a chart of the workbook that reads
 // from there. They are written anew as long as no other program has touched them; after that, only what they show is updated.
 func (b *book) updateCharts(t *target, p *section) error {
-	if p.recent == nil {
-		return nil
-	}
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
 		return err
+	}
+	if p.recent == nil {
+		return b.warnOfFrozen(t, p, charts)
 	}
 	own, err := b.areSealed(append(charts, drawing))
 	if err != nil {
 		return err
 	}
-	old, err := b.readChartData(p.chartData)
-	if err != nil {
-		return err
-	}
-	data, err := deriveChart(t, p, cmp.Or(t.chart, old.kind), b.date1904)
+	old := p.recent.old
+	data, err := deriveChart(t, p.recent, b.date1904)
 	if errors.Is(err, chart.ErrNothingToDraw) {
 		return nil // later rows may have values
 	} else if err != nil {
@@ -81,15 +66,35 @@ func (b *book) updateCharts(t *target, p *section) error {
 	return nil
 }
 
-// watchRows makes p keep its last rows, if it has charts of ours or is to get them.
+var cellReference = lazyregexp.New(`f>[^<#]+!\$?[A-Za-z]`)
+
+// warnOfFrozen warns if the hidden worksheet of charts was deleted. Programs then keep its name in them, or write #REF!, or copy the values.
+func (b *book) warnOfFrozen(t *target, p *section, charts []string) error {
+	for _, part := range charts {
+		text, err := b.text(part)
+		if err != nil {
+			return err
+		}
+		if name := chartDataName(p.ref.name); bytes.Contains(text, []byte(name)) || t.chart != "" && !cellReference().Match(text) {
+			t.warnings = append(t.warnings, fmt.Sprintf("a chart of the worksheet %q in %s no longer follows the rows, because the hidden worksheet %q is missing: "+
+				"delete the charts, and the next INSERT adds new ones", p.ref.name, t.path, name))
+			break
+		}
+	}
+	return nil
+}
+
+// watchRows makes p keep its recent rows, if it has charts of ours or is to get them.
 func (b *book) watchRows(t *target, p *section) (err error) {
 	drawing, charts, err := b.chartsOf(p.ref)
 	if err != nil {
 		return err
 	}
-	if p.chartData, err = b.findChartData(p, charts); p.chartData != nil || t.chart != "" && drawing == "" {
-		p.recent = &recentRows{}
+	if p.chartData, err = b.findChartData(p, charts); p.chartData == nil && (t.chart == "" || drawing != "") || err != nil {
+		return err
 	}
+	old, err := b.readChartData(p.chartData)
+	p.recent = newRecentRows(t, old)
 	return err
 }
 

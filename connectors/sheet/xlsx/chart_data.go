@@ -50,11 +50,12 @@ type dataColumn struct {
 type chartData struct {
 	*chart.Chart
 	summary
-	name    string   // of the worksheet
-	sources []string // the headers of the table's columns
-	epoch   float64  // the serial day of 1970-01-01
-	plot    string   // the element of the plot, such as lineChart
-	axis    string   // the element of the x axis
+	name    string         // of the worksheet
+	sources []string       // the headers of the table's columns
+	formats []sheet.Format // of these columns
+	epoch   float64        // the serial day of 1970-01-01
+	plot    string         // the element of the plot, such as lineChart
+	axis    string         // the element of the x axis
 }
 
 // findChartData returns the hidden worksheet of p, or nil. It is the one that the charts of p read, unless they are copies from the worksheet

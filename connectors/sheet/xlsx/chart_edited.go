@@ -5,7 +5,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/winnowdb/winnow/proto/chart"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
@@ -33,6 +35,7 @@ var dataRange = lazyregexp.New(`^'(winnow chart [0-9a-f]{8})'!\$([A-Z]+)\$([0-9]
 func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	var edits, axis []edit // the edits of an axis wait until it is known to be ours
 	var last *element      // series that reads the hidden worksheet
+	var colours []string   // of the series
 	shown, ends, index := map[int]bool{}, 0, 0
 	set := func(e *element, name, value string) []edit {
 		return e.withAttr(name, func(string) string { return value })
@@ -54,6 +57,8 @@ func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 			if e.parent.is("val", "yVal") && column > 0 {
 				shown[column-1], last = true, e.parent.parent
 			}
+		case e.is("srgbClr") && e.within("ser"):
+			colours = append(colours, "#"+strings.ToLower(e.attr("val")))
 		case e.is("idx", "order") && e.parent.is("ser"):
 			index = max(index, int(value)+1)
 		case e.is("t") && e.text == old.caption:
@@ -81,7 +86,8 @@ func (d *chartData) refresh(text []byte, old summary) ([]byte, error) {
 	added := ""
 	for i := len(old.columns); i < len(d.columns) && last != nil; i++ {
 		if last.parent.is("scatterChart", "lineChart", "areaChart", "barChart") && d.belongsWith(i, shown, len(old.columns)) {
-			added += d.seriesXML(i, index+i, last.parent.Name.Local)
+			colour := chart.UnusedColour(d.columns[i].series.Colour, colours)
+			added, colours = added+d.seriesXML(i, index+i, last.parent.Name.Local, colour), append(colours, colour)
 		}
 	}
 	if added != "" {

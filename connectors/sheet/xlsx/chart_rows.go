@@ -22,60 +22,69 @@ const (
 	days1970    = 25569 // the serial day of 1970-01-01
 )
 
-// recentRows has the last rows of a worksheet, by the columns of the table. A nil recentRows ignores them.
+// recentRows collects the rows of a worksheet for its chart, by the columns of the table. A nil recentRows ignores them.
 type recentRows struct {
-	ring  [][]sheet.Cell
-	total int
+	*chart.Recent
+	columns      []chart.Column
+	old          summary // of the chart before the append
+	kind         string  // a value of the property chart
+	total, added int
 }
 
-func (r *recentRows) add(columns int, cell func(column int) sheet.Cell) {
-	if r == nil {
+func newRecentRows(t *target, old summary) *recentRows {
+	r := &recentRows{old: old, kind: cmp.Or(t.chart, old.kind)}
+	for i, c := range t.columns {
+		percent := t.formats != nil && strings.HasSuffix(t.formats[i].Code, "%")
+		r.columns = append(r.columns, chart.Column{Name: c.Header, Type: typeInChart(c), Percent: percent})
+	}
+	o := chart.Options{Query: t.props[chart.SketchKey], Kind: chart.Bar, MaxPoints: chartPoints}
+	switch r.kind {
+	case "area", "column", "bar":
+	case "pie":
+		o.NoSeries, o.MaxCategories, o.MaxPoints = true, recentCells, 3*recentCells
+	default:
+		r.kind, o.Kind = "line", chart.Line
+	}
+	r.Recent = chart.NewRecent(r.columns, o, recentCells/max(len(r.columns), 1))
+	return r
+}
+
+func (r *recentRows) add(cell func(column int) sheet.Cell) {
+	if r == nil || r.columns == nil {
 		return
 	}
-	if len(r.ring)*columns < recentCells {
-		r.ring = append(r.ring, make([]sheet.Cell, columns))
-	}
-	row := r.ring[r.total%len(r.ring)]
+	row := make([]chart.Cell, len(r.columns))
 	for i := range row {
-		if row[i] = cell(i); len(row[i].Text) > recentText {
+		c := cell(i)
+		row[i].Null = c.Kind == sheet.Empty
+		if c.Kind == sheet.Date || c.Kind == sheet.DateTime || c.Kind == sheet.Number && r.columns[i].Type >= chart.Date {
+			// Digits below milliseconds are rounding errors, which would hide the width of the buckets.
+			at := time.UnixMilli(int64(math.Round((c.Number - days1970) * millisPerDay))).UTC()
+			row[i].Text = strings.TrimSuffix(at.Format("2006-01-02 15:04:05.999"), " 00:00:00")
+		} else if row[i].Text = c.String(); len(row[i].Text) > recentText {
 			row[i].Text = strings.Clone(row[i].Text[:recentText])
 		}
 	}
+	r.Add(row)
 	r.total++
+}
+
+// addNew adds a row of the append.
+func (r *recentRows) addNew(cells []sheet.Cell, positions []int) {
+	if r != nil {
+		r.add(func(column int) sheet.Cell { return cells[positions[column]] })
+		r.added++
+	}
 }
 
 // addOld adds a row that the worksheet has already.
 func (r *recentRows) addOld(cells []cell, positions []int) {
-	r.add(len(positions), func(column int) sheet.Cell {
+	r.add(func(column int) sheet.Cell {
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == positions[column] }); i >= 0 {
 			return cells[i].value
 		}
 		return sheet.Cell{}
 	})
-}
-
-// rows returns the rows in their order. If earlier ones are missing, it leaves out those of the first key too, which may be incomplete.
-func (r *recentRows) rows(columns []chart.Column) (rows [][]chart.Cell) {
-	if r.total == 0 {
-		return nil
-	}
-	ordered := slices.Concat(r.ring[r.total%len(r.ring):], r.ring[:r.total%len(r.ring)])
-	if r.total > len(ordered) {
-		ordered = ordered[max(0, slices.IndexFunc(ordered, func(row []sheet.Cell) bool { return row[0] != ordered[0][0] })):]
-	}
-	for _, row := range ordered {
-		cells := make([]chart.Cell, len(row))
-		for i, c := range row {
-			cells[i] = chart.Cell{Text: c.String(), Null: c.Kind == sheet.Empty}
-			if c.Kind == sheet.Date || c.Kind == sheet.DateTime || c.Kind == sheet.Number && columns[i].Type >= chart.Date {
-				// Digits below milliseconds are rounding errors, which would hide the width of the buckets.
-				at := time.UnixMilli(int64(math.Round((c.Number - days1970) * millisPerDay))).UTC()
-				cells[i].Text = strings.TrimSuffix(at.Format("2006-01-02 15:04:05.999"), " 00:00:00")
-			}
-		}
-		rows = append(rows, cells)
-	}
-	return rows
 }
 
 func typeInChart(c sheet.Column) chart.Type {
@@ -92,32 +101,20 @@ func typeInChart(c sheet.Column) chart.Type {
 	return chart.Text
 }
 
-// deriveChart returns the chart of the recent rows of p. kind is a value of the property chart.
-func deriveChart(t *target, p *section, kind string, date1904 bool) (*chartData, error) {
-	columns := make([]chart.Column, len(t.columns))
-	for i, c := range t.columns {
-		columns[i] = chart.Column{Name: c.Header, Type: typeInChart(c), Percent: strings.HasSuffix(t.formats[i].Code, "%")}
-	}
-	o := chart.Options{Kind: chart.Bar, MaxPoints: chartPoints}
-	switch kind {
-	case "area", "column", "bar":
-	case "pie":
-		o.NoSeries, o.MaxCategories, o.MaxPoints = true, recentCells, 3*recentCells
-	default:
-		kind, o.Kind = "line", chart.Line
-	}
-	rows := p.recent.rows(columns)
-	c, err := chart.Describe(columns, rows, o)
+// deriveChart returns the chart of the recent rows.
+func deriveChart(t *target, recent *recentRows, date1904 bool) (*chartData, error) {
+	columns, kind := recent.columns, recent.kind
+	c, rows, err := recent.Describe(recent.added)
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) < p.recent.total {
-		c.Note = strings.TrimSpace("The last " + strconv.Itoa(len(rows)) + " rows are drawn. " + c.Note)
+	if rows < recent.total {
+		c.Note = strings.TrimSpace("The latest " + strconv.Itoa(rows) + " rows are drawn. " + c.Note)
 	}
 	if kind == "pie" {
 		slice(c)
 	}
-	d := &chartData{Chart: c, summary: summary{kind: kind, rows: len(c.X.Values)}, epoch: days1970}
+	d := &chartData{Chart: c, summary: summary{kind: kind, rows: len(c.X.Values)}, formats: t.formats, epoch: days1970}
 	if date1904 {
 		d.epoch -= days1904
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,8 +13,6 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/winnowdb/winnow/connectors"
-	"github.com/winnowdb/winnow/connectors/sheet"
-	"github.com/winnowdb/winnow/proto/chart"
 	"github.com/winnowdb/winnow/proto/diag"
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
@@ -38,12 +35,12 @@ func TestChart(t *testing.T) {
 			t.Errorf("%s: %s", kind, got)
 		}
 	}
-	for kind, columns := range map[string]string{"lines": "hits int", "line": "host string"} {
-		props := table("x.xlsx", columns)
-		props[property.Chart.Key] = kind
-		if _, err := h.Append(t.Context(), props, connectors.Run{}, nil); diag.KindOf(err) != diag.Config {
-			t.Errorf("%v: %v", props, err)
-		}
+	props := table(t.TempDir()+"/x.xlsx", "host string")
+	props[property.Chart.Key] = "line"
+	appendRows(t, h, props, "no numbers, so no chart")
+	props[property.Chart.Key] = "lines"
+	if _, err := h.Append(t.Context(), props, connectors.Run{}, nil); diag.KindOf(err) != diag.Config {
+		t.Errorf("%v: %v", props, err)
 	}
 }
 
@@ -100,7 +97,7 @@ func resave(t *testing.T, file string, pairs ...string) {
 
 // TestChartsFollowTheRows appends one row, changes the file, and appends more.
 func TestChartsFollowTheRows(t *testing.T) {
-	const together, apart = "200=900,0,800 500=0,0,7", "200=900,0,800 | 500=0,0,7"
+	const together, apart = "200=900,,800 500=0,,7", "200=900,,800 | 500=0,,7" // no INSERT has covered 11:00
 	for name, c := range map[string]struct {
 		changes    []string
 		unset      bool
@@ -151,18 +148,62 @@ func TestAPanelThatIsNoLongerNeededIsRemoved(t *testing.T) {
 	}
 }
 
-func TestOnlyRecentRowsAreDrawn(t *testing.T) {
-	const columns = recentCells / 4
-	var r recentRows
-	for _, key := range []string{"a", "b", "b", "b", "c", "d"} {
-		r.add(columns, func(int) sheet.Cell { return sheet.Cell{Kind: sheet.Text, Text: key} })
+func TestAxisFormats(t *testing.T) {
+	h, _ := newHandler()
+	for _, c := range []struct{ value, formats, want string }{
+		{"-450", "", "General"},
+		{"-45000", "", "#,##0"},
+		{"2500000000", "", `#,##0.0#,,,"G";-#,##0.0#,,,"G";0`},
+		{"-250000000", "v: bytes", `#,##0,," MB";-#,##0,," MB";0`},
+	} {
+		file := t.TempDir() + "/x.xlsx"
+		props := table(file, "day date", "v bigint")
+		if props[property.Chart.Key] = "line"; c.formats != "" {
+			props[property.Formats.Key] = c.formats
+		}
+		appendRows(t, h, props, "2024-05-01|"+c.value)
+		if got := partText(t, file, "xl/charts/chart1.xml"); !strings.Contains(got, "</c:majorGridlines>"+numberFormat(c.want)) {
+			t.Errorf("%v: %s", c, got)
+		}
 	}
-	var keys []string
-	for _, row := range r.rows(make([]chart.Column, columns)) {
-		keys = append(keys, row[0].Text)
+}
+
+func TestSeriesThatJoinASavedChart(t *testing.T) {
+	h, _ := newHandler()
+	file := t.TempDir() + "/x.xlsx"
+	props := table(file, "day date", "host string", "n int")
+	props[property.Chart.Key] = "line"
+	appendRows(t, h, props, "2024-05-01|b|1", "2024-05-01|NULL|2")
+	resave(t, file, "<!-- winnow", "<!--")
+	appendRows(t, h, props, "2024-05-02|a|3", "2024-05-02||4")
+	if got, want := drawn(t, file), "(empty)=2,4 b=1,0 a=0,3"; got != want {
+		t.Errorf("%s, want %s", got, want)
 	}
-	if !slices.Equal(keys, []string{"c", "d"}) {
-		t.Errorf("%q, want the last rows without the incomplete b", keys)
+	colours := map[string]bool{}
+	for _, m := range regexp.MustCompile(`cap="rnd"><a:solidFill><a:srgbClr val="(\w+)"`).FindAllStringSubmatch(partText(t, file, "xl/charts/chart1.xml"), -1) {
+		colours[m[1]] = true
+	}
+	if len(colours) != 3 {
+		t.Errorf("three series have the colours %v", colours)
+	}
+	if styles := partText(t, file, "xl/styles.xml"); strings.Count(styles, `indent="1"`) != 2 {
+		t.Errorf("the hosts and their header are not set off from the days: %s", styles)
+	}
+}
+
+func TestADeletedHiddenWorksheetIsReported(t *testing.T) {
+	h, _ := newHandler()
+	name := chartDataName("Sheet1")
+	for _, reference := range []string{"'" + name + "'!", "#REF!"} {
+		file := t.TempDir() + "/x.xlsx"
+		props := table(file, "day date", "n int")
+		props[property.Chart.Key] = "line"
+		appendRows(t, h, props, "2024-05-01|1")
+		resave(t, file, regexp.MustCompile(`<sheet name="winnow[^>]*>`).FindString(partText(t, file, "xl/workbook.xml")), "", "'"+name+"'!", reference)
+		added, err := h.Append(t.Context(), props, connectors.Run{}, rowsOf(t, props, "2024-05-02|2"))
+		if err != nil || !strings.Contains(fmt.Sprint(added.Warnings), "no longer follows the rows") {
+			t.Errorf("%s: %v, %v", reference, added, err)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package xlsx
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/connectors/sheet"
@@ -54,11 +55,30 @@ func numberFormat(code string) string {
 	return `<c:numFmt formatCode="` + escapeXML(code) + `" sourceLinked="0"/>`
 }
 
-func valueFormat(p *chart.Panel) string {
-	if p.Percent {
-		return numberFormat("0.0##%")
+// valueFormat returns the format of a y axis, with one unit for all ticks. It has no conditions: with them, programs can drop the minus sign.
+func (d *chartData) valueFormat(p *chart.Panel) string {
+	size, units := max(p.Max, -p.Min), []string{"k", "M", "G", "T", "P"}
+	inBytes := !slices.ContainsFunc(p.Series, func(s chart.Series) bool { return !d.formats[s.Column].InBytes() })
+	if inBytes {
+		units = []string{" kB", " MB", " GB", " TB", " PB"}
 	}
-	return numberFormat("[>=1000]#,##0;General")
+	switch {
+	case p.Percent:
+		return numberFormat("0.0##%")
+	case size < 1000 || size >= 1e18:
+		return numberFormat("General")
+	case size < 1e6 && !inBytes:
+		return numberFormat("#,##0")
+	}
+	code, unit := "#,##0", 0
+	for size /= 1000; size >= 1000; size /= 1000 {
+		unit++
+	}
+	if size < 20 {
+		code += ".0#"
+	}
+	code += strings.Repeat(",", unit+1) + `"` + units[unit] + `"` // each comma divides by 1,000
+	return numberFormat(code + ";-" + code + ";0")
 }
 
 // chartXML returns the part of a panel's chart.
@@ -68,7 +88,7 @@ func (d *chartData) chartXML(panel int) string {
 	for _, s := range p.Series {
 		for i, c := range d.columns {
 			if c.series != nil && c.panel == panel && c.series.Name == s.Name && c.series.Column == s.Column {
-				series.WriteString(d.seriesXML(i, i, d.plot))
+				series.WriteString(d.seriesXML(i, i, d.plot, s.Colour))
 			}
 		}
 	}
@@ -155,32 +175,32 @@ func (d *chartData) axesXML(p *chart.Panel) string {
 		numberFormat(d.format) + values("majorTickMark", "out", "minorTickMark", "none", "tickLblPos", "low") + stroke("999999") + labels +
 		values("crossAx", 2, "crosses", "autoZero") + xEnd + `</c:` + d.axis + `>` +
 		`<c:valAx>` + values("axId", 2) + `<c:scaling>` + yScale + `</c:scaling>` + values("delete", 0, "axPos", ySide) +
-		`<c:majorGridlines>` + stroke("e6e6e6") + `</c:majorGridlines>` + yTitle + valueFormat(p) +
+		`<c:majorGridlines>` + stroke("e6e6e6") + `</c:majorGridlines>` + yTitle + d.valueFormat(p) +
 		values("majorTickMark", "none", "minorTickMark", "none", "tickLblPos", "nextTo") + `<c:spPr><a:ln><a:noFill/></a:ln></c:spPr>` +
 		values("crossAx", 1, "crosses", crosses, "crossBetween", between) + `</c:valAx>`
 }
 
 // seriesXML returns the series of the i-th of d.columns, in a plot.
-func (d *chartData) seriesXML(i, index int, plot string) string {
+func (d *chartData) seriesXML(i, index int, plot, colour string) string {
 	s, p := d.columns[i].series, &d.Panels[d.columns[i].panel]
 	fill := func(colour, changes string) string { return `<c:spPr>` + solid(colour, changes) + `</c:spPr>` }
 	shown := func(what string) string {
 		return values("showLegendKey", 0, "showVal", what == "values", "showCatName", 0, "showSerName", 0, "showPercent", what == "shares", "showBubbleSize", 0)
 	}
-	look, x, y, end := fill(s.Colour, ""), "cat", "val", ""
+	look, x, y, end := fill(colour, ""), "cat", "val", ""
 	switch plot {
 	case "scatterChart", "lineChart":
 		marker := values("symbol", "none")
 		if len(s.Values) <= 40 || s.Values.HasLonePoint() {
-			marker = values("symbol", "circle", "size", 4) + `<c:spPr>` + solid(s.Colour, "") + `<a:ln><a:noFill/></a:ln></c:spPr>`
+			marker = values("symbol", "circle", "size", 4) + `<c:spPr>` + solid(colour, "") + `<a:ln><a:noFill/></a:ln></c:spPr>`
 		}
-		look, end = `<c:spPr><a:ln w="22225" cap="rnd">`+solid(s.Colour, "")+`<a:round/></a:ln></c:spPr><c:marker>`+marker+`</c:marker>`, values("smooth", 0)
+		look, end = `<c:spPr><a:ln w="22225" cap="rnd">`+solid(colour, "")+`<a:round/></a:ln></c:spPr><c:marker>`+marker+`</c:marker>`, values("smooth", 0)
 		if plot == "scatterChart" {
 			x, y = "xVal", "yVal"
 		}
 	case "areaChart":
 		if !p.Stacked && len(p.Series) > 1 {
-			look = fill(s.Colour, `<a:alpha val="55000"/>`)
+			look = fill(colour, `<a:alpha val="55000"/>`)
 		}
 	case "barChart":
 		if look += values("invertIfNegative", 0); d.kind == "bar" && d.Horizontal() && !p.Stacked {
@@ -202,6 +222,8 @@ func labelFormat(p *chart.Panel) string {
 		return numberFormat("0.00%")
 	case p.Max-p.Min < 1:
 		return numberFormat("0.0000")
+	case p.Max > 1e6: // longer labels are wrapped; negative numbers keep their sign only in the first section
+		return numberFormat(`[<1000000]#,##0;[<1000000000]0.0,,"M";#,##0.0,,,"G"`)
 	}
 	for _, s := range p.Series {
 		for _, v := range s.Values {

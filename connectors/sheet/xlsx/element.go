@@ -63,6 +63,11 @@ func rewrite(data []byte, change func(*element) []edit) ([]byte, error) {
 // is reports whether e exists and has one of these names, whatever its prefix.
 func (e *element) is(names ...string) bool { return e != nil && slices.Contains(names, e.Name.Local) }
 
+// within reports whether e is inside an element with this name.
+func (e *element) within(name string) bool {
+	return e != nil && (e.parent.is(name) || e.parent.within(name))
+}
+
 func (e *element) attr(name string) string { return attr(e.StartElement, name) }
 
 // closesItself reports whether e is written as <e/>.

@@ -48,7 +48,7 @@ func (w *rowWriter) begin(p *section) error {
 	above := p.above
 	p.above = make([]aboveCell, len(titles))
 	for i := range p.above {
-		p.above[i].style = w.book.styles.with(likeStyle{bold: true, right: w.target.formats[i].Right})
+		p.above[i].style = w.book.styles.with(likeStyle{bold: true, right: w.target.formats[i].Right, indent: w.target.formats[i].Indent})
 	}
 	err := w.write(titles)
 	p.above, p.headRow = above, p.row
@@ -99,7 +99,7 @@ func (w *rowWriter) writeAll(ctx context.Context, rows array.RecordReader) (int6
 			if err := w.write(cells); err != nil {
 				return 0, err
 			}
-			w.recent.add(len(w.positions), func(c int) sheet.Cell { return cells[w.positions[c]] })
+			w.recent.addNew(cells, w.positions)
 			n++
 		}
 	}

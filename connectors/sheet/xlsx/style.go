@@ -39,10 +39,11 @@ type styleList struct {
 
 // likeStyle describes a derived style: a cell style with another number format, or in bold.
 type likeStyle struct {
-	base  int
-	code  string // "" keeps the number format
-	bold  bool
-	right bool // aligned to the right
+	base   int
+	code   string // "" keeps the number format
+	bold   bool
+	right  bool // aligned to the right
+	indent bool // aligned to the left, with an indent
 }
 
 func readStyles(data []byte) (*styles, error) {
@@ -224,9 +225,13 @@ func (s *styles) with(key likeStyle) int {
 		xf = fontAttrs().ReplaceAllString(xf, "")
 		xf = xfTag().ReplaceAllString(xf, fmt.Sprintf(`$0 fontId="%d" applyFont="1"`, s.boldFont(font)))
 	}
-	if key.right { // the start tag stays; the alignment takes the place of what the element contains
+	if key.right || key.indent { // the start tag stays; the alignment takes the place of what the element contains
+		alignment := `horizontal="left" indent="1"`
+		if key.right {
+			alignment = `horizontal="right"`
+		}
 		start, _, _ := strings.Cut(alignAttr().ReplaceAllString(xf, ""), ">")
-		xf = fmt.Sprintf(`%s applyAlignment="1"><%salignment horizontal="right"/></%[2]sxf>`, strings.TrimSuffix(start, "/"), s.prefix)
+		xf = fmt.Sprintf(`%s applyAlignment="1"><%salignment %s/></%[2]sxf>`, strings.TrimSuffix(start, "/"), s.prefix, alignment)
 	}
 	id := slices.Index(xfs.items, xf)
 	if id < 0 {

@@ -58,15 +58,16 @@ func New(set *connectors.Set, m *sys.Machine) *Handler {
 
 // target is the worksheet that the properties name.
 type target struct {
-	store   connectors.Store
-	path    string
-	sheet   string // "" is the first
-	period  sheet.Period
-	chart   string
-	columns []sheet.Column
-	props   map[string]string
-	formats []sheet.Format // of columns, when the rows to add are known
-	start   *start         // nil: the columns are found by their headers
+	store    connectors.Store
+	path     string
+	sheet    string // "" is the first
+	period   sheet.Period
+	chart    string
+	columns  []sheet.Column
+	props    map[string]string
+	formats  []sheet.Format // of columns, when the rows to add are known
+	warnings []string       // of the append
+	start    *start         // nil: the columns are found by their headers
 }
 
 func (h *Handler) target(props map[string]string) (*target, error) {
@@ -113,7 +114,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	if !period.Always() {
 		t.sheet = cutName(t.sheet, maxSheetName-len("2011-12-06 01.02.03 (10)"))
 	}
-	return t, t.checkChart()
+	return t, nil
 }
 
 // cleanName returns name as a valid name of a worksheet: without forbidden characters, and short.

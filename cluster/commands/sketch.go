@@ -1,0 +1,38 @@
+package commands
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/winnowdb/winnow/catalog"
+	"github.com/winnowdb/winnow/planner/ast"
+	"github.com/winnowdb/winnow/planner/bind"
+	"github.com/winnowdb/winnow/proto/chart"
+)
+
+// withSketch returns the spreadsheet of the n-th target of an INSERT, with a property that tells its charts how the columns are computed.
+func withSketch(b *bind.Target, st ast.Statement, n int) *catalog.Table {
+	var with []ast.CTE
+	var text string
+	switch st := st.(type) {
+	case *ast.Insert:
+		with, text = st.With, ast.Print(st.Query)
+	case *ast.MultiInsert:
+		with, text = st.With, "("+ast.Print(st.From)+") "+ast.Print(st.Inserts[n].Query)
+	}
+	for _, cte := range slices.Backward(with) {
+		text = "(" + ast.Print(cte.Query) + ") " + text
+	}
+	from := make([]int, len(b.Table.Columns))
+	for i, c := range b.Table.Columns {
+		if from[i] = i; len(b.Target.Columns) > 0 {
+			from[i] = slices.IndexFunc(b.Target.Columns, func(name ast.Ident) bool { return strings.EqualFold(name.Name, c.Name) })
+		}
+	}
+	t := b.Table.Clone()
+	t.Props = map[string]string{}
+	maps.Copy(t.Props, b.Table.Props)
+	t.Props[chart.SketchKey] = chart.Sketch(text, from)
+	return t
+}
