@@ -122,7 +122,7 @@ def old_link(b: Browser, url: str) -> None:
 def room(b: Browser) -> None:
     message = "request failed: pool exhausted after 12 s, " * 3
     run(b, f"select timestamp '2024-03-17 14:20:00' as time, 'ERROR' as level, 503 as status, '{message}' as message")
-    b.wait("(c => c && c.getBoundingClientRect().right > innerWidth - 20)([...document.querySelectorAll('.grid .cell')].at(-1))")
+    b.wait("(c => c?.textContent && c.getBoundingClientRect().right > innerWidth - 20)([...document.querySelectorAll('.grid .cell')].at(-1))")
     b.run("document.querySelector('.grid').focus()")
     b.key("Enter")
     assert b.texts(".record .value") == ["2024-03-17 14:20:00", "ERROR", "503", message]
