@@ -27,6 +27,7 @@ func TestTimes(t *testing.T) {
 		{"ts timestamp", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", mixed},
 		{"ts timestamp", "2024-05-01 08:30:00", "2024-05-01T08:30:00Z", mixed},
 		{"`time` string", "May  1 09:30:00", "May  1 10:30:00", ""},
+		{"ts timestamp", "01/May/2024:07:30:00 +0000", "01/May/2024:08:30:00 +0000", " tblproperties ('timestamp.formats'='dd/MMM/yyyy:HH:mm:ss Z')"},
 		{"ts double", "1714548600.5", "1714552200.5", ""},
 		{"ms bigint", "1714548600000", "1714552200000", " tblproperties ('winnow.time.column'='ms', 'winnow.time.example'='1714548600000')"},
 		{"`date` date, `time` string", "2024-05-01,09:30:00", "2024-05-01,10:30:00", ""},

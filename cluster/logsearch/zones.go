@@ -14,8 +14,8 @@ import (
 // A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone.
 // Only the text of a record tells which kind it has.
 
-// writtenTime matches a time of day. Its group has the seconds, and the offset if there is one.
-const writtenTime = `\d:\d\d:(\d\d(?:[.,]\d+)?(?: ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?)`
+// writtenTime matches a time of day, also after a year as in 2024:10:30:00. Its group has the seconds, and the offset if there is one.
+const writtenTime = `\d:\d\d:(\d\d(?:[.,]\d+)?(?: ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?)(?:[^:]|:\D|:?$)`
 
 var (
 	findTimes = lazyregexp.New(writtenTime)
