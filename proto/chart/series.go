@@ -3,6 +3,7 @@ package chart
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -149,6 +150,9 @@ func (r *result) valuesOf(g group, column int, p placement, places int) Numbers 
 	return values
 }
 
+// levels are the places of log levels in the palette, so that they look the same in all charts.
+var levels = map[string]int{"info": 0, "warn": 1, "warning": 1, "notice": 2, "debug": 4, "fatal": 5, "critical": 5, "trace": 6}
+
 // colour gives the same colour to the series of one key. Red goes to the first that stands for errors.
 func colour(drawn []Series) {
 	colours := map[string]string{}
@@ -158,12 +162,21 @@ func colour(drawn []Series) {
 	}); i >= 0 {
 		colours[drawn[i].Name] = red
 	}
+	taken := func(colour string) bool { return slices.Contains(slices.Collect(maps.Values(colours)), colour) }
+	for _, s := range drawn {
+		if i, ok := levels[strings.ToLower(s.Name)]; ok && !taken(palette[i]) {
+			colours[s.Name] = palette[i]
+		}
+	}
 	for i := range drawn {
 		s := &drawn[i]
 		if s.Colour != "" {
 			continue
 		}
 		if colours[s.Name] == "" {
+			for next < len(palette)-1 && taken(palette[next]) {
+				next++
+			}
 			colours[s.Name] = palette[next]
 			next++
 		}
