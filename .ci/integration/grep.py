@@ -117,6 +117,18 @@ def privileges(folder: Path) -> None:
         check("no privilege", as_user("nobody", "grep", "late", "sales"), (2, ""))
 
 
+def zones(folder: Path) -> None:
+    """The hour that repeats is in the order of instants, and grep warns where it cannot see how times are written."""
+    times = [f"2026-11-01T{clock}:00Z" for clock in ("05:10", "05:50", "06:10", "06:50")]
+    (folder / "autumn").mkdir()
+    (folder / "autumn/a").write_text("\n".join(times) + "\n")
+    flags = ["--warehouse", "zones", "--time-zone", "America/New_York"]
+    run(folder, WINNOW, "sql", *flags, "-e", f"create external table t (ts timestamp) location '{folder}/autumn'; create view v as select * from t")
+    table, view = (run(folder, WINNOW, "grep", *flags, "--since", "2026-11-01", "2026", name) for name in ("t", "v"))
+    check("the repeated hour", table.stdout.split(), times)
+    check("the warning about offsets", ["It is not known" in done.stderr for done in (table, view)], [False, True])
+
+
 def main() -> int:
     if not WINNOW:
         print(__doc__)
@@ -126,6 +138,7 @@ def main() -> int:
         outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
         privileges(Path(folder))
+        zones(Path(folder))
     print(f"{len(failures)} checks failed")
     return 1 if failures else 0
 

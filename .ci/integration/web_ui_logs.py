@@ -7,6 +7,7 @@ It finds the start of the outage that outage_logs.py plants, its new message, on
 Then it filters on values with markup, quotes and terminal escape codes in both dialects, and checks that a replaced search is cancelled.
 """
 
+import base64
 import json
 import os
 import subprocess
@@ -22,6 +23,7 @@ from support.serving import Server, web_ui
 from web_ui import TEXTS
 
 PLOT = ".histogram .u-over"
+PASSWORD = "only for this test"
 
 
 class Pictures:
@@ -254,6 +256,57 @@ def archive(b: Browser, winnow: str, folder: Path) -> None:
     print("an old archive begins with its last day, and asks before all of it is read")
 
 
+def latest_part(b: Browser, winnow: str, folder: Path) -> None:
+    """The filter of a first view ends with the choice of a range, and a record is found again after a rotation."""
+    for day in ("2019-05-01", "2019-05-05"):
+        file = folder / f"dt={day}" / "app.log"
+        file.parent.mkdir(parents=True)
+        file.write_text(f"{day} 10:00:00\n" * 3)
+    hole = folder / "dt=2019-05-01/app.log"
+    os.truncate(hole, 3_000_000_000)
+    sql = f"create external table parts (ts timestamp) partitioned by (dt string) location '{folder}'; create table plain as select 'x' as line"
+    with Server(winnow) as server:
+        subprocess.run([winnow, "sql", "--server", server.flight, "-q", "-e", sql], check=True)
+        b.open(f"http://{server.http}/#/logs")
+        total(b, 3)
+        b.click(".grid .cell", "2019-05-05 10:00:00")
+        file.rename(file.with_name("app.log.1"))
+        file.write_text("2019-05-05 11:00:00\n" * 3)
+        b.click(".record button", "Lines around")
+        assert b.texts(".around .on .value") == ["2019-05-05 10:00:00"] and b.texts(".file .path")[0].endswith("app.log.1")
+        hole.write_text("2019-05-01 10:00:00\n")
+        b.choose("Time range", "all")
+        total(b, 7)
+        b.open(f"http://{server.http}/#/logs/table=plain")
+        shown(b, "from `plain`")
+        assert first_row(b)[-1] == "x" and not b.run("!!document.querySelector('.histogram')")
+        b.open("about:blank")
+    print("a range ends the filter of the first view; a rotated record is found; a table without a time is shown")
+
+
+def tabs_of_users(b: Browser, winnow: str, folder: Path) -> None:
+    """Users of one browser have their own tabs, and the first gets those that were stored without a name."""
+    users = str(folder / "users")
+    for user in ("root", "ann"):
+        subprocess.run([winnow, "user", "add", user, "--users-file", users], check=True, env={**os.environ, "WINNOW_PASSWORD": PASSWORD})
+    with Server(winnow, "--users-file", users) as server:
+
+        def visit(user: str, path: str = "") -> None:
+            b.open("about:blank")
+            b.call("Network.setExtraHTTPHeaders", headers={"Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()})
+            b.open(f"http://{server.http}/{path}")
+
+        visit("root", "ui/licenses.txt")
+        b.wait("document.body?.textContent.includes('preact')")
+        stored = json.dumps({"tabs": [{"id": "a", "name": "", "sql": "select 42"}], "at": "a", "when": 1})
+        b.run(f"localStorage.setItem('winnow.window.1', {json.dumps(stored)})")
+        for user in ("root", "ann", "root"):
+            visit(user)
+            assert ("select 42" in b.texts(".cm-content")[0]) == (user == "root"), user
+        b.open("about:blank")
+    print("each user has their own tabs")
+
+
 def main() -> None:
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
@@ -271,6 +324,8 @@ def main() -> None:
         odd_values(b, winnow, folder)
         replaced(b, winnow)
         archive(b, winnow, folder / "archive")
+        latest_part(b, winnow, folder / "parts")
+        tabs_of_users(b, winnow, folder)
         assert not b.errors, "\n".join(b.errors)
     print("ok")
 

@@ -59,7 +59,7 @@ func (s Search) Around(tables []*Table, places []Place, c Context) (string, erro
 		"  min(%[2]s) over (%[1]s rows between current row and %[4]d following) as `next` from (\n%[5]s\n) candidates", file, match, c.After, c.Before, sql)
 	sql = fmt.Sprintf("select *, `n` - row_number() over (%s) as `run` from (\n%s\n) numbered where `offset` - `last` <= %d or `next` - `offset` <= %[3]d", file, sql, c.reach())
 	return "select `time`, `source`, `path`, `offset`, `text`, `matches`, `run` from (\n" + sql + "\n) shown\n" +
-		"order by min(case when `matches` then `time` end) over (partition by `source`, `path`, `run`) nulls last, `source`, `changed`, `path`, `offset`", err
+		"order by min(case when `matches` then `instant` end) over (partition by `source`, `path`, `run`) nulls last, `source`, `changed`, `path`, `offset`", err
 }
 
 // mostListed is the length of the longest list of values in a condition. Longer ones are left out, which only costs time.

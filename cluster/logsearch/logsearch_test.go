@@ -11,12 +11,12 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
+	"github.com/winnowdb/winnow/proto/timezone"
 )
 
 // TestTimes finds the record of 10:30 in Berlin, and not that of an hour before, however a table keeps its times.
 func TestTimes(t *testing.T) {
 	const declared = " tblproperties ('winnow.time.column'='%s')"
-	const mixed = " " // the zones of the table are mixed
 	for i, c := range []struct{ column, early, late, more string }{
 		{"ts timestamp", "2024-05-01 09:30:00", "2024-05-01 10:30:00", ""},
 		{"created timestamp", "2024-05-01T07:30:00Z", "2024-05-01T04:30:00-04:00", ""},
@@ -24,8 +24,10 @@ func TestTimes(t *testing.T) {
 		{"ts string", "2024-05-01T09:30:00", "2024-05-01T10:30:00", ""},
 		{"moment string", "2024-05-01T07:30:00Z", "2024-05-01T08:30:00Z", fmt.Sprintf(declared, "moment")},
 		{"`time` string", "[01/May/2024:07:30:00 +0000]", "[01/May/2024:10:30:00 +0200]", ""},
-		{"ts timestamp", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", mixed},
-		{"ts timestamp", "2024-05-01 08:30:00", "2024-05-01T08:30:00Z", mixed},
+		{"ts timestamp", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", ""},
+		{"ts timestamp", "2024-05-01 08:30:00", "2024-05-01T08:30:00Z", ""},
+		{"ts string", "2024-05-01T10:30:00Z", "2024-05-01 10:30:00", ""},
+		{"ts string", "2024-05-01 08:30:00", "2024-05-01T04:30:00-04:00", ""},
 		{"`time` string", "May  1 09:30:00", "May  1 10:30:00", ""},
 		{"ts timestamp", "01/May/2024:07:30:00 +0000", "01/May/2024:08:30:00 +0000", " tblproperties ('timestamp.formats'='dd/MMM/yyyy:HH:mm:ss Z')"},
 		{"ts double", "1714548600.5", "1714552200.5", ""},
@@ -54,8 +56,8 @@ func TestTimes(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if c.more == mixed {
-					table.MixedZones()
+				if got := run("select " + table.Instant + " from t where `$offset` > 0"); len(got) != 1 || !strings.HasPrefix(got[0][0], "2024-05-01 08:30:00") {
+					t.Errorf("%s: the instant is %q by %s", dialect, got, table.Instant)
 				}
 				since := time.Date(2024, 5, 1, 10, 0, 0, 0, time.UTC)
 				sql, err := Search{Since: since, Until: since.Add(time.Hour)}.Records([]*Table{table})
@@ -67,6 +69,25 @@ func TestTimes(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestWiden: the bound that prunes is wider by no more than the offset of the zone.
+func TestWiden(t *testing.T) {
+	for _, c := range []struct {
+		zone, day    string
+		since, until time.Duration
+	}{
+		{"America/New_York", "2026-12-27", 0, 5}, {"America/New_York", "2026-11-01", 0, 5}, {"Europe/Berlin", "2026-07-01", -2, 0}, {"Europe/London", "2026-01-01", 0, 0},
+	} {
+		zone, err := timezone.Load(c.zone)
+		at, badDay := time.Parse(time.DateOnly, c.day)
+		if err != nil || badDay != nil {
+			t.Fatal(err, badDay)
+		}
+		if since, until := widen(">=", at, zone).Sub(at), widen("<", at, zone).Sub(at); since != c.since*time.Hour || until != c.until*time.Hour {
+			t.Errorf("%+v: %v, %v", c, since, until)
+		}
 	}
 }
 

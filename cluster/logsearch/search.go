@@ -27,7 +27,7 @@ func (s Search) Condition(t *Table) (string, error) {
 	if match != "" {
 		all = append(all, match)
 	}
-	return cmp.Or(strings.Join(all, " and "), "true"), err
+	return cmp.Or(strings.Join(all, "\n  and "), "true"), err
 }
 
 // Records returns the query for the selected records of some tables in the order of their times; those without a time come last. Its columns are
@@ -36,7 +36,7 @@ func (s Search) Records(tables []*Table) (string, error) {
 	sql, err := s.union(tables, func(t *Table, condition string) string {
 		return "select " + t.recordColumns() + " from " + t.From + " where " + condition
 	})
-	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `time` nulls last, `source`, `changed`, `path`, `offset`", err
+	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `instant` nulls last, `source`, `changed`, `path`, `offset`", err
 }
 
 // Unsorted returns the query for the selected records in which each row stands alone, as TAIL needs it. Its columns are source, path and text.
@@ -70,12 +70,16 @@ func (s Search) union(tables []*Table, query func(t *Table, condition string) st
 	return strings.Join(queries, "\nunion all\n"), nil
 }
 
-// recordColumns returns the select list for the columns of Records, and for changed: the time of the file, which orders rotated files.
+// NoTime stands for the time of a record that has none.
+const NoTime = "cast(null as timestamp)"
+
+// recordColumns returns the select list for the columns of Records, for instant, and for changed: the time of the file, which orders
+// rotated files.
 func (t *Table) recordColumns() string {
 	changed, path, offset := "`$file_modified_time`", "`$path`", "`$offset`"
 	if !t.Records {
-		changed, path, offset = "cast(null as timestamp)", t.asText("null"), "cast(null as bigint)"
+		changed, path, offset = NoTime, t.asText("null"), "cast(null as bigint)"
 	}
-	return fmt.Sprintf("%s as `time`, %s as `source`, %s as `changed`, %s as `path`, %s as `offset`, %s as `text`",
-		cmp.Or(t.Time, "cast(null as timestamp)"), t.Quote(t.Name), changed, path, offset, t.Text)
+	return fmt.Sprintf("%s as `time`, %s as `instant`, %s as `source`, %s as `changed`, %s as `path`, %s as `offset`, %s as `text`",
+		cmp.Or(t.Time, NoTime), cmp.Or(t.Instant, NoTime), t.Quote(t.Name), changed, path, offset, t.Text)
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/winnowdb/winnow/exec/render"
 	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Table describes a table or a view as a log. Its expressions are SQL in the dialect of the session that opened it.
@@ -28,7 +30,11 @@ type Table struct {
 	Columns []arrow.Field
 	// Time is the time of a record as a timestamp that shows the session's clock; "" if the table has none.
 	Time string
-	// TimeColumn is the name of the column that Time is, if it needs no conversion.
+	// Instant is the time in UTC, which orders the records of several tables. Unlike Time it does not repeat when the clocks go back.
+	Instant string
+	// Order gives the records of this table the same order, and may be simpler.
+	Order string
+	// TimeColumn is the name of the column of type timestamp that Time comes from, if there is one and the table declares none.
 	TimeColumn string
 	// Text is the text of a record: as it is in its file if Records is true, or else the values that the user may see, with tabs between them.
 	Text string
@@ -37,11 +43,9 @@ type Table struct {
 	View    bool
 
 	dialect dialect.Dialect
-	zoned   bool // the type of the time column has a zone
-	// scanned is the time as the scan reads it, and shifted is that time in the session's zone if it is one of UTC; "" if the zones are the same.
-	scanned, shifted string
-	details          map[string]string                     // see readDetails
-	coarse           func(op string, seconds int64) string // a condition that prunes partitions where one on Time does not; nil: none is needed
+	assumed string                                  // the zone that its times are taken to be in, if nothing tells whether they have offsets
+	details map[string]string                       // see readDetails
+	coarse  func(op string, bound time.Time) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }
 
 // Open describes the table with this name, which is in the current database if database is "".
@@ -67,7 +71,7 @@ func Describe(ctx context.Context, c client.Client, database, name string) (*Tab
 	if t.details, err = t.readDetails(ctx, c); err != nil {
 		return nil, err
 	}
-	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet") {
+	if t.View = t.details["Table Type:"] == "VIRTUAL_VIEW"; !t.View && !t.isParquet() {
 		_, _, err := query(ctx, c, "select `$raw`, `$path`, `$offset`, `$partition`, `$file_modified_time` from "+t.From+" where false")
 		if t.Records = err == nil; err != nil && !refused(err) {
 			return nil, err
@@ -77,6 +81,16 @@ func Describe(ctx context.Context, c client.Client, database, name string) (*Tab
 		t.Text = t.values()
 	}
 	return t, nil
+}
+
+func (t *Table) isParquet() bool {
+	return strings.Contains(strings.ToLower(t.details["SerDe Library:"]), "parquet")
+}
+
+// DeclaresTime reports whether the table names its time column, so that a range of time prunes its partitions.
+func (t *Table) DeclaresTime() bool {
+	_, typ := t.field(t.details[property.TimeColumn.Key])
+	return typ != nil
 }
 
 // refused reports whether err says that a statement is not possible for this table or this user.

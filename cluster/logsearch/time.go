@@ -26,42 +26,50 @@ var timeNames = []string{
 // FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
 // a usual name whose first values are times, or the first date.
 func (t *Table) FindTime(ctx context.Context, c client.Client) error {
-	if err := t.chooseTime(ctx, c); err != nil {
+	r, err := t.chooseTime(ctx, c)
+	if err != nil || r.time == "" {
 		return err
 	}
-	return t.toSessionZone(ctx, c)
+	return t.setTime(ctx, c, r)
 }
 
-// sample returns some values of the first rows. It has none if the table cannot be read without a condition, or is damaged, which the search
+// reading is a way to get the time of a record.
+type reading struct {
+	time    string // a timestamp
+	instant string // the same in UTC, if time is known to show the session's clock
+	written string // the text that time is read from, if the column has it
+	date    bool   // it has no time of day, and so no zone
+}
+
+// sample returns some values of the first rows. It returns nil if the table cannot be read without a condition, or is damaged, which the search
 // itself reports.
 func (t *Table) sample(ctx context.Context, c client.Client, values ...string) ([][]string, error) {
 	_, rows, err := query(ctx, c, "select "+strings.Join(values, ", ")+" from "+t.From+" limit 50")
 	if refused(err) || diag.KindOf(err) == diag.BadFile {
 		return nil, nil
 	}
-	return rows, err
+	return append([][]string{}, rows...), err
 }
 
-func (t *Table) chooseTime(ctx context.Context, c client.Client) error {
+func (t *Table) chooseTime(ctx context.Context, c client.Client) (reading, error) {
 	if x, typ := t.field(t.details[property.TimeColumn.Key]); typ != nil {
-		t.Time = t.readings(x, typ)[0]
 		t.coarse = t.coarseCondition(x, typ, t.details[property.TimeExample.Key])
-		return nil
+		return t.readings(x, typ)[0], nil
 	}
 	rank := func(f arrow.Field) int { return int(uint8(slices.Index(timeNames, strings.ToLower(f.Name)))) }
 	columns := slices.Clone(t.Columns)
 	slices.SortStableFunc(columns, func(a, b arrow.Field) int { return rank(a) - rank(b) })
-	var guesses []string
-	date := ""
+	var guesses []reading
+	var date reading
 	for _, f := range columns {
 		x := ast.QuoteName(f.Name)
 		switch {
 		case isTimestamp(f.Type):
-			if t.Time = t.readings(x, f.Type)[0]; t.Time == x {
+			if datatype.IsTimestamp(f.Type) {
 				t.TimeColumn = f.Name
 			}
-			return nil
-		case f.Type.ID() == arrow.DATE32 && date == "":
+			return t.readings(x, f.Type)[0], nil
+		case f.Type.ID() == arrow.DATE32 && !date.date:
 			date = t.readings(x, f.Type)[0]
 		case slices.Contains(timeNames, strings.ToLower(f.Name)) && (datatype.IsText(f.Type) || datatype.IsNumeric(f.Type)):
 			guesses = append(guesses, t.readings(x, f.Type)...)
@@ -69,28 +77,27 @@ func (t *Table) chooseTime(ctx context.Context, c client.Client) error {
 	}
 	day, dayType := t.field("date")
 	if clock, clockType := t.field("time"); dayType != nil && clockType != nil && !datatype.IsNested(dayType) && !datatype.IsNested(clockType) {
-		guesses = slices.Insert(guesses, 0, fmt.Sprintf("try_cast(%s || ' ' || %s as timestamp)", t.asText(day), t.asText(clock)))
+		guesses = slices.Insert(guesses, 0, reading{time: fmt.Sprintf("try_cast(%s || ' ' || %s as timestamp)", t.asText(day), t.asText(clock)), written: t.asText(clock)})
 	}
-	t.Time = date
-	return t.guess(ctx, c, guesses)
+	return t.guess(ctx, c, guesses, date)
 }
 
 func isTimestamp(t arrow.DataType) bool {
 	return datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
 }
 
-// guess sets Time to the first of some expressions that is a likely time in most of the table's first rows, if there is one.
-func (t *Table) guess(ctx context.Context, c client.Client, guesses []string) error {
+// guess returns the first of some readings that gives a likely time in most of the table's first rows, or else otherwise.
+func (t *Table) guess(ctx context.Context, c client.Client, guesses []reading, otherwise reading) (reading, error) {
 	if len(guesses) == 0 {
-		return nil
+		return otherwise, nil
 	}
 	tests := make([]string, len(guesses))
 	for i, x := range guesses {
-		tests[i] = "year(" + x + ") between 1990 and 2200"
+		tests[i] = "year(" + x.time + ") between 1990 and 2200"
 	}
 	rows, err := t.sample(ctx, c, tests...)
 	if err != nil {
-		return err
+		return reading{}, err
 	}
 	for i, x := range guesses {
 		likely := 0
@@ -100,11 +107,10 @@ func (t *Table) guess(ctx context.Context, c client.Client, guesses []string) er
 			}
 		}
 		if 2*likely > len(rows) {
-			t.Time = x
-			break
+			return x, nil
 		}
 	}
-	return nil
+	return otherwise, nil
 }
 
 // field returns the expression and the type of a column, or of a field such as event.time. The type is nil if the user sees none of that name.
@@ -127,28 +133,34 @@ func (t *Table) field(name string) (string, arrow.DataType) {
 	return strings.Join(path, "."), typ
 }
 
-// readings returns the expressions that may turn x into a timestamp, the most usual one first.
-func (t *Table) readings(x string, typ arrow.DataType) []string {
+// readings returns the readings that may turn x into a timestamp, the most usual one first.
+func (t *Table) readings(x string, typ arrow.DataType) []reading {
 	switch {
 	case datatype.IsTimestamp(typ):
-		return []string{x}
+		return []reading{{time: x}}
 	case datatype.IsNumeric(typ): // seconds, milliseconds, microseconds or nanoseconds
-		return []string{strings.ReplaceAll(
-			"from_unixtime_ms(try_cast(case when X < 1e11 then X * 1e3 when X < 1e14 then X * 1e0 when X < 1e17 then X / 1e3 else X / 1e6 end as bigint))", "X", x)}
+		return []reading{fromMillis(strings.ReplaceAll(
+			"try_cast(case when X < 1e11 then X * 1e3 when X < 1e14 then X * 1e0 when X < 1e17 then X / 1e3 else X / 1e6 end as bigint)", "X", x))}
+	case isTimestamp(typ):
+		return []reading{{time: "cast(" + x + " as timestamp)", instant: "cast(" + x + " at time zone 'UTC' as timestamp)"}}
 	case !datatype.IsText(typ):
-		t.zoned = t.zoned || isTimestamp(typ)
-		return []string{"cast(" + x + " as timestamp)"}
+		return []reading{{time: "cast(" + x + " as timestamp)", date: true}}
 	}
 	iso := "cast(" + x + " as timestamp)"
 	if t.dialect.OwnZones { // its cast knows no T
 		iso = fmt.Sprintf(`case when regexp_like(%s, 'T.*(Z|[+-]\d\d:?\d\d)$') then cast(try(from_iso8601_timestamp(%[1]s)) at time zone 'UTC' as timestamp) `+
 			"else try_cast(replace(%[1]s, 'T', ' ') as timestamp) end", x)
 	}
-	apache := fmt.Sprintf("from_unixtime_ms(1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z'))", x)
+	apache := fromMillis(fmt.Sprintf("1000 * unix_timestamp(replace(replace(%s, '[', ''), ']', ''), 'dd/MMM/yyyy:HH:mm:ss Z')", x))
 	if !t.Records {
-		return []string{iso, apache}
+		return []reading{{time: iso, written: x}, apache}
 	}
-	return []string{iso, apache, "coalesce(" + syslogTime(x) + ", " + iso + ")"}
+	return []reading{{time: iso, written: x}, apache, {time: "coalesce(" + syslogTime(x) + ", " + iso + ")", written: x}}
+}
+
+// fromMillis returns the reading of a number of milliseconds since 1970.
+func fromMillis(x string) reading {
+	return reading{time: "from_unixtime_ms(" + x + ")", instant: "date_add('millisecond', " + x + ", timestamp '1970-01-01 00:00:00')"}
 }
 
 // syslogTime returns the expression for a time such as May  1 10:00:08. Its year is the last one in which that month does not come after the last
@@ -161,10 +173,17 @@ func syslogTime(x string) string {
 }
 
 // coarseCondition returns Table.coarse for a declared time column.
-func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) func(string, int64) string {
+func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) func(string, time.Time) string {
+	wide := func(op string, bound time.Time) time.Time {
+		const margin = 48 * time.Hour // covers every time zone, and the rounding to a date
+		if op == "<" {
+			return bound.Add(margin)
+		}
+		return bound.Add(-margin)
+	}
 	if datatype.IsText(typ) {
-		return func(op string, seconds int64) string {
-			return fmt.Sprintf("%s %s '%s'", x, op, time.Unix(seconds, 0).UTC().Format(time.DateOnly))
+		return func(op string, bound time.Time) string {
+			return fmt.Sprintf("%s %s '%s'", x, op, wide(op, bound).Format(time.DateOnly))
 		}
 	}
 	v, err := strconv.ParseFloat(example, 64)
@@ -172,18 +191,18 @@ func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) fu
 		return nil
 	}
 	zeros := strings.Repeat("000", int(math.Log10(v/1e8))/3)
-	return func(op string, seconds int64) string { return fmt.Sprintf("%s %s %d%s", x, op, seconds, zeros) }
+	return func(op string, bound time.Time) string {
+		return fmt.Sprintf("%s %s %d%s", x, op, wide(op, bound).Unix(), zeros)
+	}
 }
 
 // Range returns the conditions for the records from since on and before until. Both are what a clock shows, whatever their zones; a zero time
 // sets no bound.
 func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
-	const margin = 2 * 24 * 60 * 60 // covers every time zone, and the rounding to a date
 	for _, bound := range []struct {
-		at     time.Time
-		op     string
-		margin int64
-	}{{since, ">=", -margin}, {until, "<", margin}} {
+		at time.Time
+		op string
+	}{{since, ">="}, {until, "<"}} {
 		if bound.at.IsZero() {
 			continue
 		}
@@ -192,9 +211,13 @@ func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 				WithHint("write a condition on its columns in place of the range of time")
 		}
 		if t.coarse != nil {
-			conditions = slices.Insert(conditions, 0, t.coarse(bound.op, bound.at.Unix()+bound.margin))
+			conditions = slices.Insert(conditions, 0, t.coarse(bound.op, bound.at))
 		}
-		conditions = append(conditions, fmt.Sprintf("%s %s timestamp '%s'", t.Time, bound.op, bound.at.Format("2006-01-02 15:04:05.999999999")))
+		conditions = append(conditions, compare(t.Time, bound.op, bound.at))
 	}
 	return conditions, nil
+}
+
+func compare(x, op string, bound time.Time) string {
+	return fmt.Sprintf("%s %s timestamp '%s'", x, op, bound.Format("2006-01-02 15:04:05.999999999"))
 }

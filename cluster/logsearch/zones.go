@@ -1,6 +1,7 @@
 package logsearch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/client"
 	"github.com/winnowdb/winnow/proto/lazyregexp"
+	"github.com/winnowdb/winnow/proto/timezone"
 )
 
 // A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone.
@@ -17,29 +19,94 @@ import (
 // writtenTime matches a time of day, also after a year as in 2024:10:30:00. Its group has the seconds, and the offset if there is one.
 const writtenTime = `\d:\d\d:(\d\d(?:[.,]\d+)?(?: ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?)(?:[^:]|:\D|:?$)`
 
+// endsInOffset matches a value that is a time with an offset.
+const endsInOffset = `:.*(Z|UTC|GMT|[+-][0-9:]+)$`
+
 var (
 	findTimes = lazyregexp.New(writtenTime)
 	hasOffset = lazyregexp.New(`[ZT+-]`)
 )
 
-// toSessionZone makes Time show the clock of the session, judged by the first records.
-func (t *Table) toSessionZone(ctx context.Context, c client.Client) error {
-	zone := c.State().Zone
-	if zone == "UTC" || t.Time == "" || strings.HasPrefix(t.Time, "from_unixtime_ms(") || t.zoned || !t.Records {
+// setTime sets Time, Instant and Order. Each record is judged by its own text, unless the table declares its time column: such an expression would not
+// prune its partitions as well, so there the first records decide for all.
+func (t *Table) setTime(ctx context.Context, c client.Client, r reading) error {
+	name := c.State().Zone
+	zone, err := timezone.Load(name)
+	t.Time, t.Instant, t.Order = r.time, r.time, r.time
+	if err != nil || isUTC(zone) {
+		return err
+	}
+	if r.instant != "" {
+		t.Instant, t.Order = r.instant, r.instant
 		return nil
 	}
-	rows, err := t.sample(ctx, c, t.Time, t.Text)
-	inUTC := 0
-	for _, row := range rows {
-		if at, err := time.Parse(time.DateTime, row[0]); err == nil && isInUTC(at, row[1]) {
-			inUTC++
-		}
+	shifted := "from_utc_timestamp(" + r.time + ", " + t.Quote(name) + ")"
+	t.Instant = fmt.Sprintf("coalesce(to_utc_timestamp(%s, %s), %[1]s)", r.time, t.Quote(name)) // it is NULL after the year 9999
+	switch {
+	case r.date || r.written == "" && t.isParquet():
+		return nil
+	case r.written == "" && !t.Records:
+		t.assumed = name
+		return nil
 	}
-	t.scanned, t.shifted = t.Time, "from_utc_timestamp("+t.Time+", "+t.Quote(zone)+")"
-	if 2*inUTC > len(rows) {
-		t.Time = t.shifted
+	rows, err := t.sample(ctx, c, r.time, cmp.Or(r.written, t.Text))
+	switch {
+	case !t.DeclaresTime():
+		inUTC := t.inUTC(r, mostlyInUTC(rows))
+		t.Time = fmt.Sprintf("if(%s, %s, %s)", inUTC, shifted, r.time)
+		t.Instant = fmt.Sprintf("if(%s, %s, %s)", inUTC, r.time, t.Instant)
+		t.Order = t.Instant
+		t.coarse = func(op string, bound time.Time) string { return compare(r.time, op, widen(op, bound, zone)) }
+	case rows == nil:
+		t.assumed = name
+	case mostlyInUTC(rows):
+		t.Time, t.Instant = shifted, r.time
 	}
 	return err
+}
+
+// isUTC reports whether a zone is UTC by any of its names.
+func isUTC(zone *time.Location) bool {
+	at := time.Unix(0, 0).In(zone)
+	_, offset := at.Zone()
+	_, change := at.ZoneBounds()
+	return offset == 0 && change.IsZero()
+}
+
+// inUTC returns the condition that the scan has read the time of a record as UTC. If the column does not have the text, the first time in the record
+// tells, provided that it has the same seconds. Otherwise the condition is usual.
+func (t *Table) inUTC(r reading, usual bool) string {
+	if r.written != "" {
+		return "regexp_like(" + r.written + ", " + t.Quote(endsInOffset) + ")"
+	}
+	written := "regexp_extract(" + t.Text + ", " + t.Quote(writtenTime) + ", 1)"
+	return fmt.Sprintf("if(substr(%s, 1, 2) = substr(%s, 18, 2),\n    regexp_like(%[1]s, '%[3]s'), %t)", written, t.asText(r.time), hasOffset(), usual)
+}
+
+// widen moves a bound on the clock of a zone so that it also holds for the same times in UTC.
+func widen(op string, bound time.Time, zone *time.Location) time.Time {
+	wide := bound
+	for _, days := range []int{-1, 1} { // the offset may change near the bound
+		_, offset := bound.AddDate(0, 0, days).In(zone).Zone()
+		if at := bound.Add(-time.Duration(offset) * time.Second); at.After(wide) == (op == "<") {
+			wide = at
+		}
+	}
+	if wide.Year() > 9999 { // the last literal
+		return time.Date(9999, 12, 31, 23, 59, 59, 999999999, time.UTC)
+	}
+	return wide
+}
+
+// mostlyInUTC reports whether isInUTC holds for most of some rows with a time and its text.
+func mostlyInUTC(rows [][]string) bool {
+	n := 0
+	for _, row := range rows {
+		if at, err := time.Parse(time.DateTime, row[0]); err == nil && isInUTC(at, row[1]) {
+			n++
+		}
+	}
+	return 2*n > len(rows)
 }
 
 // isInUTC reports whether a record writes its time with an offset or as a number.
@@ -52,18 +119,19 @@ func isInUTC(at time.Time, record string) bool {
 	return strings.Contains(record, strconv.FormatInt(at.Unix(), 10))
 }
 
-// MixedZones is for a table whose files may come from several programs, of which only some write offsets. It makes Time look at the first time in
-// the text of each record, which takes longer.
-func (t *Table) MixedZones() {
-	if t.shifted == "" {
-		return
-	}
-	written := "regexp_extract(" + t.Text + ", " + t.Quote(writtenTime) + ", 1)"
-	t.Time = fmt.Sprintf("case when coalesce(substr(%s, 1, 2) <> substr(%s, 18, 2), true) then %s when regexp_like(%[1]s, '%[4]s') then %s else %s end",
-		written, t.asText(t.scanned), t.Time, hasOffset(), t.shifted, t.scanned)
-	if t.coarse == nil {
-		t.coarse = func(op string, seconds int64) string {
-			return fmt.Sprintf("%s %s timestamp '%s'", t.scanned, op, time.Unix(seconds, 0).UTC().Format(time.DateTime))
+// ZoneWarning returns what users must be told about the tables whose times may be off by the offset of the session's zone; "" if there are none.
+func ZoneWarning(tables []*Table) string {
+	var names []string
+	zone := ""
+	for _, t := range tables {
+		if t.assumed != "" {
+			names, zone = append(names, t.Name), t.assumed
 		}
 	}
+	if names == nil {
+		return ""
+	}
+	return fmt.Sprintf("It is not known whether the files of %s write times with an offset, such as Z or +02:00. Their times are taken to be in %s. "+
+		"If they have offsets, time ranges and the order are off by that zone's distance from UTC: then declare the column as "+
+		"timestamp with local time zone (as string if only some have offsets), or use the time zone UTC.", strings.Join(names, ", "), zone)
 }

@@ -158,14 +158,18 @@ func newDrawing(c *chart.Chart, in chartRequest) *drawing {
 // fill adds a row with a count of 0 for each bucket that has none, so that the chart covers the whole time range. It removes the rows without a
 // time, and returns the sum of their counts. The time is the first column, and the count the last.
 func fill(b *logview.Buckets, rows [][]chart.Cell) (_ [][]chart.Cell, untimed int64) {
+	if len(rows) == 0 {
+		return nil, 0
+	}
+	keys := rows[0][1:]
 	rows = slices.DeleteFunc(rows, func(row []chart.Cell) bool {
 		if n, err := strconv.ParseInt(row[len(row)-1].Text, 10, 64); err == nil && row[0].Null {
 			untimed += n
 		}
 		return row[0].Null
 	})
-	if len(rows) == 0 {
-		return nil, untimed
+	if len(rows) > 0 { // a series that has no time would be empty
+		keys = rows[0][1:]
 	}
 	have := map[string]bool{}
 	for _, row := range rows {
@@ -173,7 +177,7 @@ func fill(b *logview.Buckets, rows [][]chart.Cell) (_ [][]chart.Cell, untimed in
 	}
 	for i := range b.Count {
 		if at := time.Unix(b.First+i*b.Step, 0).UTC().Format(time.DateTime); !have[at] {
-			row := append([]chart.Cell{{Text: at}}, rows[0][1:]...)
+			row := append([]chart.Cell{{Text: at}}, keys...)
 			row[len(row)-1] = chart.Cell{Text: "0"}
 			rows = append(rows, row)
 		}

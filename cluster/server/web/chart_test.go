@@ -22,6 +22,14 @@ func TestChartOfResult(t *testing.T) {
 			errors + " union all select null, 'INFO', 7", chartRequest{Buckets: &logview.Buckets{First: 60, Step: 60, Count: 1}},
 			"[1970-01-01 00:01] [[1,200]]Records without a time are not counted here: 7.",
 		},
+		{
+			"select cast(null as timestamp) as time, 7 as records", chartRequest{Buckets: &logview.Buckets{First: 60, Step: 60, Count: 1}},
+			"[1970-01-01 00:01] [[0]]Records without a time are not counted here: 7.",
+		},
+		{
+			"select timestamp '0001-01-01 00:00:00' as time, 7 as records", chartRequest{Buckets: &logview.Buckets{First: -62135596800, Step: 86400, Count: 2}},
+			"[0001-01-01 0001-01-02] [[7 0]]",
+		},
 		{errors, chartRequest{X: "level"}, "[ERROR] [[1,200]]"},
 		{errors, chartRequest{Y: "none"}, `no column "none" in the result`},
 		{errors + " where false", chartRequest{}, "nothing to draw: the result has no rows"},

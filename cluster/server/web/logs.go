@@ -28,10 +28,7 @@ func (s *Server) latestLogs(w http.ResponseWriter, r *http.Request) {
 // linesAround returns the query for the lines around a record.
 func (s *Server) linesAround(w http.ResponseWriter, r *http.Request) {
 	var in logview.Place
-	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) {
-		sql, err := p.Around(r.Context(), in)
-		return map[string]string{"sql": sql}, err
-	})
+	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Around(r.Context(), in) })
 }
 
 // withPlanner decodes the request into in, and responds with what f returns. The planner has a new connection, as have the queries that it writes.

@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -143,19 +144,23 @@ const indexHTML = `<!doctype html>
 <link rel="stylesheet" href="ui/app.css?%s">
 <script src="ui/app.js?%s" nonce="%s" defer></script>
 </head>
-<body><noscript>The page of winnow needs JavaScript. The shell, winnow sql, does not.</noscript></body>
+<body data-user="%s"><noscript>The page of winnow needs JavaScript. The shell, winnow sql, does not.</noscript></body>
 </html>
 `
 
 // index sends the HTML page. The library of the editor creates its style sheet at run time, which only the nonce allows.
-func (s *Server) index(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) index(w http.ResponseWriter, r *http.Request) {
+	user := "" // whose tabs the browser shows
+	if s.cfg.Authenticated {
+		user = url.QueryEscape(s.user(r))
+	}
 	nonce := rand.Text()
 	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")
 	h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-"+nonce+"'; img-src 'self' data: blob:; "+
 		"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
-	fmt.Fprintf(w, indexHTML, s.assets["app.css"].tag, s.assets["app.js"].tag, nonce)
+	fmt.Fprintf(w, indexHTML, s.assets["app.css"].tag, s.assets["app.js"].tag, nonce, user)
 }
 
 func (s *Server) file(w http.ResponseWriter, r *http.Request) {

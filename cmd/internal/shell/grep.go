@@ -125,6 +125,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 			s.warning(t.Name + " has no column with the time of its records, so they come last")
 		}
 	}
+	if warning := logsearch.ZoneWarning(src.tables); warning != "" && (ranged || len(src.tables) > 1) {
+		s.warning(warning)
+	}
 	r := &grepRun{Grep: g, shell: s, tables: src.tables, out: s.newRecordWriter(g.labels, len(src.tables))}
 	if re, err := g.search.Pattern.Matches(); err == nil && !g.search.Pattern.Invert {
 		r.out.matches = re.Searcher()

@@ -123,9 +123,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 		if err := src.open(ctx, "", kind.Name); err != nil {
 			return err
 		}
-		t := src.tables[len(src.tables)-1]
-		t.MixedZones()
-		src.temporary = append(src.temporary, t)
+		src.temporary = append(src.temporary, src.tables[len(src.tables)-1])
 	}
 	return nil
 }

@@ -1,18 +1,19 @@
 package logview
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/proto/diag"
-	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
 // Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large one. Without a name it
-// takes the first table that has a time column.
+// takes the first table that has a time column, or else the first of all.
 func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	src, err := p.sourceOrFirst(ctx, name)
 	if err != nil || src.table == nil {
@@ -28,10 +29,33 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 		s.Filters, err = p.newestFile(ctx, src)
 		return s, err
 	}
-	if s.Filters, err = p.lastPartition(ctx, src); err != nil || property.TimeColumn.Get(t.Props) == "" {
+	if size == nil {
+		if few, err := p.hasFewRecords(ctx, src); few || err != nil {
+			return s, err
+		}
+	}
+	if s.Filters, err = p.lastPartition(ctx, src); err != nil || !src.logs[0].DeclaresTime() {
 		return s, err // a time range would not spare the other partitions
 	}
 	return p.lastHours(ctx, src, s)
+}
+
+// hasFewRecords stands in for the size of a table that privileges hide. It counts the records that the user sees, and gives up early.
+func (p Planner) hasFewRecords(ctx context.Context, src *source) (bool, error) {
+	const recordBytes, patience = 256, 3 * time.Second
+	most := p.Small / recordBytes
+	brief, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	row, err := p.row(brief, fmt.Sprintf("select count(*) < %d from (select 1 as one from %s limit %[1]d) seen", most, src.logs[0].From))
+	if err != nil && (brief.Err() != nil || diag.KindOf(err) == diag.Limit) {
+		return false, ctx.Err()
+	}
+	return err == nil && *row[0] == "true", err
+}
+
+// isFirstView reports whether s still has filters from Latest.
+func (s Search) isFirstView() bool {
+	return slices.ContainsFunc(s.Filters, func(f Filter) bool { return f.First })
 }
 
 func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error) {
@@ -42,12 +66,18 @@ func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error
 	if err != nil {
 		return nil, err
 	}
+	var untimed *source
 	for _, t := range list[:min(len(list), maxTables)] {
-		if src, err := p.open(ctx, t); err == nil { // the user who chooses one of the others gets its error
+		if src, err := p.open(ctx, t); err == nil && src.time != "" {
 			return src, nil
+		} else if err == nil { // the user who chooses one of the others gets its error
+			untimed = cmp.Or(untimed, src)
 		}
 	}
-	return nil, diag.Errorf(diag.NotFound, "no table with a time column was found").WithHint("choose one above, or run winnow ui PATH for the log files at a path")
+	if untimed != nil {
+		return untimed, nil
+	}
+	return nil, diag.Errorf(diag.NotFound, "no table that can be read was found").WithHint("run winnow ui PATH for the log files at a path")
 }
 
 // lastPartition returns the filters for the last partition that has rows. The maximum of a partition column is found by reading one row.
@@ -60,7 +90,7 @@ func (p Planner) lastPartition(ctx context.Context, src *source) (filters []Filt
 		if err != nil || last == nil {
 			return filters, err
 		}
-		filters = append(filters, Filter{Column: f.Name, Value: last})
+		filters = append(filters, Filter{Column: f.Name, Value: last, First: true})
 	}
 	return filters, nil
 }
@@ -80,7 +110,7 @@ func (p Planner) aggregate(ctx context.Context, src *source, aggregate string, f
 
 // lastHours replaces the filters of s by the day before the last record that passes them, or by the hour if a day is too much to read.
 func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, error) {
-	text, err := p.aggregate(ctx, src, "max("+src.fields[0].sql+")", s.Filters)
+	text, err := p.aggregate(ctx, src, "max("+src.time+")", s.Filters)
 	if err != nil || text == nil {
 		return s, err
 	}
@@ -104,7 +134,7 @@ func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, 
 // newestFile returns the filter for the file with records that was written last; none if the table or its user has no access to files.
 func (p Planner) newestFile(ctx context.Context, src *source) ([]Filter, error) {
 	sizes, err := p.Conn.Browser().PartitionSizes(ctx, src.table.Database, src.table.Name, 0)
-	if err != nil || src.path == "" || len(sizes) == 0 {
+	if err != nil || src.place == nil || len(sizes) == 0 {
 		return nil, err
 	}
 	for _, before := range []time.Duration{time.Second, 25 * time.Hour} { // the newest file is empty just after a rotation
@@ -113,7 +143,7 @@ func (p Planner) newestFile(ctx context.Context, src *source) ([]Filter, error) 
 			return nil, err
 		}
 		if row[0] != nil {
-			return []Filter{{Column: file, Value: row[0]}}, nil
+			return []Filter{{Column: file, Value: row[0], First: true}}, nil
 		}
 	}
 	return nil, nil

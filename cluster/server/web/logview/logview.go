@@ -43,6 +43,8 @@ type Filter struct {
 	Value    *string `json:"value"` // as results show it; nil: NULL
 	Not      bool    `json:"not,omitempty"`
 	Template bool    `json:"template,omitempty"` // the value is one of message_template
+	// First marks a filter with which Latest keeps the first view of a table small. The browser drops it when the user chooses a time range.
+	First bool `json:"first,omitempty"`
 }
 
 // Planner writes queries for the user and in the dialect of a connection.
@@ -94,7 +96,7 @@ func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (l
 	return list, nil
 }
 
-// open returns a table with a time column as a source.
+// open returns a table as a source.
 func (p Planner) open(ctx context.Context, t *catalog.Table) (*source, error) {
 	var log *logsearch.Table
 	err := p.Conn.Quietly(func() (err error) {
@@ -104,20 +106,20 @@ func (p Planner) open(ctx context.Context, t *catalog.Table) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if log.Time == "" {
-		return nil, diag.Errorf(diag.Unsupported, "%s %w", log.Name, errNoTime).WithHint("choose another table, or name the column in the table property winnow.time.column")
-	}
 	return tableSource(t, log), nil
 }
-
-var errNoTime = errors.New("has no column with the time of its records")
 
 // source returns the table or the tables with a name.
 func (p Planner) source(ctx context.Context, name string) (*source, error) {
 	all := name == "*" || strings.HasSuffix(name, ".*")
+	var views []string
 	list, err := p.tables(ctx, func(t *catalog.Table) bool {
-		if all { // a view would repeat the records of its tables
-			return t.Kind != catalog.View && nameOf(t.Database, "*") == name
+		if all && nameOf(t.Database, "*") == name && t.Kind == catalog.View { // it would repeat the records of its tables
+			views = append(views, t.Name)
+			return false
+		}
+		if all {
+			return nameOf(t.Database, "*") == name
 		}
 		return nameOf(t.Database, t.Name) == name
 	})
@@ -139,12 +141,16 @@ func (p Planner) source(ctx context.Context, name string) (*source, error) {
 			return nil, ctx.Err()
 		case err == nil:
 			logs = append(logs, s.logs...)
-		case !errors.Is(err, errNoTime):
+		default:
 			notes = append(notes, fmt.Sprintf("%s is not searched: %v", t.Name, err))
 		}
 	}
 	if len(logs) == 0 {
-		return nil, diag.Errorf(diag.NotFound, "no table has a time column").WithHint("%s", strings.Join(notes, "; "))
+		return nil, diag.Errorf(diag.NotFound, "no table can be searched").WithHint("%s", strings.Join(notes, "; "))
+	}
+	if views != nil {
+		sortby.Func(views, strings.Compare)
+		notes = append(notes, "Views are not searched: "+strings.Join(views, ", ")+".")
 	}
 	return unionSource(logs, notes), nil
 }

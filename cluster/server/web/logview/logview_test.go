@@ -3,6 +3,7 @@ package logview
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -24,9 +25,11 @@ type fixture struct {
 	dir         string
 }
 
-// newFixture writes files, and runs statements in which $DIR is their folder. The user clerk sees the column secret of the table t masked.
+// newFixture writes files, and runs statements in which $DIR is their folder. The user clerk sees the column secret of the table t masked,
+// and has a row filter on the table declared.
 func newFixture(t *testing.T, files map[string]string, statements ...string) fixture {
-	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "t", "columns": [{"name": "secret", "mask": "'hidden'"}]}]}`))
+	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "t", "columns": [{"name": "secret", "mask": "'hidden'"}]},
+		{"user": "clerk", "table": "declared", "filter": "level = 'INFO'"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,6 +135,8 @@ var twoHours = map[string]string{
 	"u/a": "1710675001,saw R77\n",
 }
 
+func crc(text string) string { return fmt.Sprint(crc32.ChecksumIEEE([]byte(text))) }
+
 func TestQueries(t *testing.T) {
 	f := newFixture(t, twoHours, "create external table t "+columns+" row format delimited fields terminated by ',' location '$DIR/t'",
 		"create external table u (ts bigint, line string) row format delimited fields terminated by ',' location '$DIR/u'",
@@ -144,13 +149,13 @@ func TestQueries(t *testing.T) {
 	kind := f.values(hour.Kinds)[0]
 	for _, c := range [][2]string{
 		{hour.From + " " + hour.Bar, "2024-03-17 11:00:01 1 minute"},
-		{f.first(hour.Records), "2024-03-17 11:30:00|ERROR|lost 4 of r77|s4|/t/a|111"},
+		{f.first(hour.Records), "2024-03-17 11:30:00|ERROR|lost 4 of r77|s4|/t/a|111|" + crc("2024-03-17 11:30:00,ERROR,lost 4 of r77,s4")},
 		{f.first(hour.Histogram), "2024-03-17 11:10:00|INFO|1"},
 		{strings.TrimPrefix(f.first(hour.Kinds), *kind), "|1|2024-03-17 11:30:00|2024-03-17 11:30:00|0"}, // the new one comes first
 		{f.count(f.plan(Search{Table: "t", Range: "1h", Filters: []Filter{{Column: "message", Value: kind, Template: true, Not: true}}}).Records), "2"},
-		{f.first(all.Records) + " " + f.count(all.Records), "2024-03-17 11:30:01|u|1710675001,saw R77|/u/a|0 2"},
-		{f.first(f.plan(Search{Table: "u", From: "2024-03-17T11:30"}).Records), "2024-03-17 11:30:01|1710675001|saw R77|/u/a|0"},
-		{f.first(around) + " " + f.count(around), "0|2024-03-17 10:10:00,INFO,served 1,s1 3"},
+		{f.first(all.Records) + " " + f.count(all.Records), "2024-03-17 11:30:01|u|1710675001,saw R77|/u/a|0|" + crc("1710675001,saw R77") + " 2"},
+		{f.first(f.plan(Search{Table: "u", From: "2024-03-17T11:30"}).Records), "2024-03-17 11:30:01|1710675001|saw R77|/u/a|0|" + crc("1710675001,saw R77")},
+		{f.first(around.SQL) + " " + f.count(around.SQL), "0|2024-03-17 10:10:00,INFO,served 1,s1 3"},
 	} {
 		if c[0] != c[1] {
 			t.Errorf("got %q, want %q", c[0], c[1])
@@ -163,7 +168,7 @@ func TestQueries(t *testing.T) {
 		t.Errorf("more than is allowed: %+v, %v", plan, err)
 	}
 	for _, s := range []Search{
-		{Table: "none"}, {Table: "a_plain"}, {Table: "t", From: "yesterday"}, {Table: "t", From: "2024-02-01", To: "2024-01-01"}, {Table: "t", Range: "-1h"},
+		{Table: "none"}, {Table: "t", From: "yesterday"}, {Table: "t", From: "2024-02-01", To: "2024-01-01"}, {Table: "t", Range: "-1h"},
 		{Table: "t", Split: "1; drop table t"}, {Table: "t", Kinds: "none"}, {Table: "t", Filters: []Filter{{Column: "true or level"}}},
 	} {
 		if _, err := f.Plan(t.Context(), s, 1<<30); err == nil || diag.KindOf(err) == diag.Internal {
@@ -204,8 +209,8 @@ func TestLatest(t *testing.T) {
 	f.Small = size
 	for table, want := range map[string]string{
 		"declared":   `{"table":"declared","from":"2020-02-02 10:01:00","to":"2020-02-03 10:01:00"}`,
-		"undeclared": `{"table":"undeclared","range":"all","filters":[{"column":"dt","value":"2020-02-03"}]}`,
-		"rotated":    `{"table":"rotated","range":"all","filters":[{"column":"$path","value":"/rotated/2020-02-03"}]}`,
+		"undeclared": `{"table":"undeclared","range":"all","filters":[{"column":"dt","value":"2020-02-03","first":true}]}`,
+		"rotated":    `{"table":"rotated","range":"all","filters":[{"column":"$path","value":"/rotated/2020-02-03","first":true}]}`,
 	} {
 		s, err := f.Latest(t.Context(), table)
 		if err != nil {
@@ -216,6 +221,18 @@ func TestLatest(t *testing.T) {
 		}
 		if plan := f.plan(s); plan.Bytes != size || !strings.HasPrefix(f.first(plan.Records), "2020-02-03") {
 			t.Errorf("%s reads %d bytes", plan.Records, plan.Bytes)
+		}
+		s.Range, s.From, s.To = "", "2020-02-03", "2020-02-04"
+		if plan := f.plan(s); strings.Contains(plan.Kinds, "records_before") != (s.Filters == nil) {
+			t.Errorf("%s: kinds are compared with a range that the filters hide, or not at all: %s", table, plan.Kinds)
+		}
+	}
+	f.first("grant select on table declared to user clerk")
+	clerk := f.as("clerk")
+	for small, filters := range map[int64]int{1 << 20: 0, 512: 1} {
+		clerk.Small = small
+		if s, err := clerk.Latest(t.Context(), "declared"); err != nil || len(s.Filters) != filters {
+			t.Errorf("with a row filter, up to %d bytes: %+v, %v", small, s, err)
 		}
 	}
 }

@@ -10,14 +10,12 @@ import (
 
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/planner/ast"
-	"github.com/winnowdb/winnow/proto/diag"
 )
 
 // Limits of the queries.
 const (
 	maxRecords   = 1000 // and kinds of messages
 	maxTopValues = 10
-	maxLines     = 1000 // before and after a record
 )
 
 // Plan has the queries of a search.
@@ -31,9 +29,10 @@ type Plan struct {
 	Message  string   `json:"message"`  // the field whose kinds are counted
 	Messages []string `json:"messages"` // the fields that it can be
 	Notes    []string `json:"notes,omitempty"`
+	Untimed  bool     `json:"untimed,omitempty"` // the records have no time, so there is no range and no histogram
 
 	Limit     int    `json:"limit"`
-	Records   string `json:"records"`   // its columns are Fields, and then the path and the offset if the records have them
+	Records   string `json:"records"`   // its columns are Fields, and then path, offset and checksum if the records have them
 	Histogram string `json:"histogram"` // time, the value of Split if there is one, and records; "" if no record has a time
 	Kinds     string `json:"kinds"`     // kind, records, first, last, and if the range has a beginning, the records before it
 
@@ -51,6 +50,19 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	if err != nil {
 		return nil, err
 	}
+	if src.time == "" {
+		from, to = time.Time{}, time.Time{}
+		src.notes = append(src.notes, "No column with the time of the records was found, so no time range applies and there is no histogram.")
+	} else if !from.IsZero() || !to.IsZero() {
+		src.dropUntimed()
+	}
+	if warning := logsearch.ZoneWarning(src.logs); warning != "" {
+		src.notes = append(src.notes, warning)
+	}
+	if s.isFirstView() {
+		src.notes = append(src.notes, "The table may be large, so only its latest part is searched, and no kind of message is marked as new. "+
+			"Remove the filters or choose a time range to search the rest.")
+	}
 	match := logsearch.Search{Since: from, Until: to}
 	if s.Text != "" {
 		match.Pattern = logsearch.Pattern{Text: s.Text, IgnoreCase: true}
@@ -59,7 +71,7 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	if err != nil {
 		return nil, err
 	}
-	plan := &Plan{Fields: []Field{}, Limit: maxRecords, Records: src.records(selected, s.Order == "oldest"), Notes: src.notes}
+	plan := &Plan{Fields: []Field{}, Limit: maxRecords, Records: src.records(selected, s.Order == "oldest"), Notes: src.notes, Untimed: src.time == ""}
 	if plan.Bytes, err = p.bytes(ctx, plan.Records); err != nil {
 		return nil, err
 	}
@@ -75,7 +87,7 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	if err := plan.setKinds(src, s, match); err != nil {
 		return nil, err
 	}
-	if from.IsZero() || to.IsZero() {
+	if !plan.Untimed && (from.IsZero() || to.IsZero()) {
 		if from, to, err = p.closeRange(ctx, src, match, selected); err != nil {
 			return nil, err
 		}
@@ -92,12 +104,15 @@ func (s *source) records(selected string, oldestFirst bool) string {
 	if oldestFirst {
 		direction = ""
 	}
-	order := ast.QuoteName(s.fields[0].Name) + direction + " nulls last"
-	if s.path != "" { // records of the same time keep the order of their file
-		items = append(items, s.path, s.offset)
-		order += ", " + s.path + ", " + s.offset + direction
+	order := ""
+	if len(s.order) > 0 {
+		order = "order by " + s.order[0] + direction + " nulls last"
+		for _, x := range s.order[1:] {
+			order += ", " + x + direction
+		}
+		order += " "
 	}
-	return fmt.Sprintf("select %s\n%s\norder by %s limit %d", strings.Join(items, ", "), selected, order, maxRecords)
+	return fmt.Sprintf("select %s\n%s\n%slimit %d", strings.Join(append(items, s.place...), ", "), selected, order, maxRecords)
 }
 
 // closeRange returns the range of match with the times of the first and the last record for its missing bounds; zero times if there is no record.
@@ -107,7 +122,7 @@ func (p Planner) closeRange(ctx context.Context, src *source, match logsearch.Se
 	if err != nil {
 		return from, to, err
 	}
-	head := fmt.Sprintf("select min(%s), max(%[1]s) ", src.fields[0].sql)
+	head := fmt.Sprintf("select min(%s), max(%[1]s) ", src.time)
 	if all != selected && (src.table == nil || !src.table.IsPartitioned()) { // the estimate would list all partitions
 		n, err := p.bytes(ctx, head+all)
 		if err != nil {
@@ -148,12 +163,18 @@ func (plan *Plan) setHistogram(src *source, split, selected string, from, to tim
 		return nil
 	}
 	b, n, unit := bucketsOf(from, to)
+	origin := ""
+	if b.First < firstSecond { // no time can name that bucket
+		b.First, origin = from.Unix(), ", "+timestamp(from)
+		b.Count = (to.Unix() - b.First + b.Step - 1) / b.Step
+	}
+	to = time.Unix(min(to.Unix(), lastSecond), 0).UTC()
 	plan.From, plan.To, plan.Buckets, plan.Bar = from.Format(time.DateTime), to.Format(time.DateTime), b, fmt.Sprint(n, " ", unit)
 	if n > 1 {
 		plan.Bar += "s"
 	}
-	plan.Histogram = fmt.Sprintf("select time_bucket(interval '%d' %s, %s) as %s, %scount(*) as records\n%s\ngroup by %s\norder by %[7]s",
-		n, unit, src.fields[0].sql, ast.QuoteName("time"), series, selected, keys)
+	plan.Histogram = fmt.Sprintf("select time_bucket(interval '%d' %s, %s%s) as %s, %scount(*) as records\n%s\ngroup by %s\norder by %[8]s",
+		n, unit, src.time, origin, ast.QuoteName("time"), series, selected, keys)
 	return nil
 }
 
@@ -174,8 +195,8 @@ func (plan *Plan) setKinds(src *source, s Search, match logsearch.Search) error 
 		return err
 	}
 	const names = "select message_template(%s) as kind, %s as records,\n  %s as first_seen, max(%s) as last_seen"
-	at, from := src.fields[0].sql, match.Since
-	if from.IsZero() || match.Until.IsZero() {
+	at, from := cmp.Or(src.time, logsearch.NoTime), match.Since
+	if from.IsZero() || match.Until.IsZero() || s.isFirstView() { // its filters would hide the range before
 		selected, err := src.selection(match, s.Filters)
 		plan.Kinds = fmt.Sprintf(names+"\n%s\ngroup by 1\norder by 2 desc, 1\nlimit %d", message.sql, "count(*)", "min("+at+")", at, selected, maxRecords)
 		return err
@@ -186,30 +207,4 @@ func (plan *Plan) setKinds(src *source, s Search, match logsearch.Search) error 
 	plan.Kinds = fmt.Sprintf(names+",\n  %s as records_before\n%s\ngroup by 1\nhaving %[2]s > 0\norder by %[5]s > 0, 2 desc, 1\nlimit %[7]d",
 		message.sql, "count_if("+within+")", "min(case when "+within+" then "+at+" end)", at, before, selected, maxRecords)
 	return err
-}
-
-// Place is where a record is in its file.
-type Place struct {
-	Table, Path string
-	Offset      int64    `json:",string"`
-	Partition   []Filter // they spare the listing of other partitions
-	Lines       int      // before and after the record
-}
-
-// Around returns the query for the offset and the text of a record and of its neighbours in its file.
-func (p Planner) Around(ctx context.Context, at Place) (string, error) {
-	if at.Lines < 1 || at.Lines > maxLines {
-		return "", diag.Errorf(diag.Limit, "from 1 to %d lines around a record can be shown", maxLines)
-	}
-	src, err := p.source(ctx, at.Table)
-	if err != nil {
-		return "", err
-	}
-	if _, err := src.field(file); err != nil {
-		return "", diag.Errorf(diag.Unsupported, "%s has no lines around a record: it is not a table of text files, or you may read only some of its values", at.Table)
-	}
-	selected, err := src.selection(logsearch.Search{}, append(at.Partition, Filter{Column: file, Value: &at.Path}))
-	lines := "select `$offset`, `$raw` " + selected
-	return fmt.Sprintf("(%[1]s and `$offset` <= %[2]d order by 1 desc limit %[3]d)\nunion all\n(%[1]s and `$offset` > %[2]d order by 1 limit %[4]d)\norder by 1",
-		lines, at.Offset, at.Lines+1, at.Lines), err
 }

@@ -1,6 +1,7 @@
 package logview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,12 +18,14 @@ import (
 
 // source is what a search reads: one table, or the records of several.
 type source struct {
-	table        *catalog.Table // nil for several
-	logs         []*logsearch.Table
-	fields       []Field // the columns of the records; the first is the time
-	hidden       []Field // what else filters can name
-	path, offset string  // of a record; "": it has none
-	notes        []string
+	table  *catalog.Table // nil for several
+	logs   []*logsearch.Table
+	fields []Field  // the columns of the records; the first is the time, if they have one
+	hidden []Field  // what else filters can name
+	time   string   // of a record; "": no table has one
+	order  []string // what sorts the records from old to new
+	place  []string // path, offset and checksum of a record; nil: it has none
+	notes  []string
 }
 
 // Field is a column, or a field of a struct.
@@ -49,12 +52,16 @@ func newField(name, sql string, typ arrow.DataType) Field {
 func tableSource(t *catalog.Table, log *logsearch.Table) *source {
 	s := &source{table: t, logs: []*logsearch.Table{log}, hidden: []Field{newField(wholeRecord, log.Text, datatype.String)}}
 	if log.Records {
-		s.path, s.offset = "`$path`", "`$offset`"
-		s.hidden = append(s.hidden, newField(file, s.path, datatype.String))
+		s.place = placeOf(log.Text)
+		s.order = []string{"`$file_modified_time`", "`$path`", "`$offset`"} // as in winnow grep
+		s.hidden = append(s.hidden, newField(file, "`$path`", datatype.String))
 	}
 	s.addFields("", "", log.Columns)
 	for i, f := range s.fields {
 		s.fields[i].Partition = slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return c.Name == f.Name })
+	}
+	if s.time = log.Time; s.time == "" {
+		return s
 	}
 	time := newField(s.unusedName("time"), log.Time, datatype.Timestamp)
 	if i := slices.IndexFunc(s.fields, func(f Field) bool { return f.sql == log.Time }); i >= 0 {
@@ -62,8 +69,20 @@ func tableSource(t *catalog.Table, log *logsearch.Table) *source {
 		s.fields = slices.Delete(s.fields, i, i+1)
 	}
 	s.fields = slices.Insert(s.fields, 0, time)
+	order := log.Order
+	if order == log.Time {
+		order = ast.QuoteName(time.Name)
+	}
+	s.order = slices.Insert(s.order, 0, order)
 	return s
 }
+
+func placeOf(text string) []string {
+	return []string{"`$path`", "`$offset`", checksum(text) + " as `$checksum`"}
+}
+
+// checksum returns the expression that tells a record from the one that has its place after a rotation.
+func checksum(text string) string { return "crc32(to_utf8(" + text + "))" }
 
 // addFields adds columns, and for a struct each of its fields.
 func (s *source) addFields(namePrefix, sqlPrefix string, columns []arrow.Field) {
@@ -88,9 +107,27 @@ func (s *source) unusedName(name string) string {
 
 // unionSource has the columns of union.
 func unionSource(logs []*logsearch.Table, notes []string) *source {
-	return &source{logs: logs, notes: notes, path: "`$path`", offset: "`$offset`", fields: []Field{
+	s := &source{logs: logs, notes: notes, place: placeOf("text"), order: []string{"instant", "source", "changed", "`$path`", "`$offset`"}, fields: []Field{
 		newField("time", "time", datatype.Timestamp), newField("source", "source", datatype.String), newField("text", "text", datatype.String),
 	}}
+	if slices.ContainsFunc(logs, func(t *logsearch.Table) bool { return t.Time != "" }) {
+		s.time = "time"
+	}
+	return s
+}
+
+// dropUntimed leaves out the tables without a time, which no time range can select from.
+func (s *source) dropUntimed() {
+	var names []string
+	s.logs = slices.DeleteFunc(s.logs, func(t *logsearch.Table) bool {
+		if t.Time == "" {
+			names = append(names, t.Name)
+		}
+		return t.Time == ""
+	})
+	if names != nil {
+		s.notes = append(s.notes, "Tables without a time column are searched only in All time: "+strings.Join(names, ", ")+".")
+	}
 }
 
 // union returns the query for the records of all tables that match. Unlike logsearch.Search.Records it does not sort, which counts do not need.
@@ -101,11 +138,12 @@ func (s *source) union(match logsearch.Search) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		place := "`$path`, `$offset`"
+		place := "`$file_modified_time` as changed, `$path`, `$offset`"
 		if !t.Records {
-			place = "cast(null as string) as `$path`, cast(null as bigint) as `$offset`"
+			place = logsearch.NoTime + " as changed, cast(null as string) as `$path`, cast(null as bigint) as `$offset`"
 		}
-		queries[i] = fmt.Sprintf("  select %s as time, %s as source, %s as text, %s from %s\n  where %s", t.Time, t.Quote(t.Name), t.Text, place, t.From, condition)
+		queries[i] = fmt.Sprintf("  select %s as time, %s as instant, %s as source, %s as text, %s from %s\n  where %s",
+			cmp.Or(t.Time, logsearch.NoTime), cmp.Or(t.Instant, logsearch.NoTime), t.Quote(t.Name), t.Text, place, t.From, condition)
 	}
 	return strings.Join(queries, "\n  union all\n"), nil
 }

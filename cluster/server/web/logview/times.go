@@ -62,6 +62,9 @@ const maxBuckets = 120
 // bucketOrigin is where time_bucket begins to count: Monday, 2000-01-03.
 const bucketOrigin = 946857600
 
+// The first and the last second of the years 1 to 9999.
+const firstSecond, lastSecond = -62135596800, 253402300799
+
 // bucketsOf returns the narrowest round buckets that cover a range, and their width as a number of units of SQL's intervals.
 func bucketsOf(from, to time.Time) (b Buckets, n int64, unit string) {
 	for _, u := range []struct {

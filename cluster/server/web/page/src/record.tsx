@@ -54,7 +54,7 @@ export function RecordPanel(p: Props) {
         <button type="button" class="plain" aria-label="Close the record" onClick={p.onClose}><Icon name="x" /></button>
       </div>
       {trouble && <p class="bad" role="alert">{trouble}</p>}
-      {cells.map((cell, i) => {
+      {cells.slice(0, p.columns.length).map((cell, i) => {
         const c = { row: at, column: i, cell };
         const load = Array.isArray(cell) && (long++ < mostLoaded || i === column);
         return (

@@ -30,8 +30,11 @@ interface Kept {
   when: number;
 }
 
-const prefix = "winnow.window.";
-const closedKey = "winnow.closed";
+// Each user who logs in has keys of their own. The name is escaped as in an address.
+const owner = document.body.dataset.user ? `${document.body.dataset.user}/` : "";
+const windowKey = `${owner}winnow.window`;
+const prefix = `${windowKey}.`;
+const closedKey = `${owner}winnow.closed`;
 const mostClosed = 30;
 
 export const id = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
@@ -54,6 +57,15 @@ function save(store: Storage, key: string, value: unknown) {
   }
 }
 
+/** adopt gives the user what the browser has kept without the name of a user. */
+function adopt(store: Storage) {
+  for (const key of Object.keys(store).filter((k) => /^winnow\.(window|closed)[.\w]*$/.test(k) && !store.getItem(owner + k))) {
+    const value = load(store, key);
+    store.removeItem(key); // first, to make room
+    save(store, owner + key, value);
+  }
+}
+
 /** windows are the keys of what windows have kept, the latest first. */
 function windows(): string[] {
   const keys = Object.keys(localStorage).filter((k) => k.startsWith(prefix));
@@ -68,13 +80,14 @@ export class Tabs {
   private timer = 0;
 
   constructor(private changed: () => void) {
+    if (owner) for (const store of [localStorage, sessionStorage]) adopt(store);
     let kept: Kept | undefined;
-    this.window = load<string>(sessionStorage, "winnow.window") ?? "";
+    this.window = load<string>(sessionStorage, windowKey) ?? "";
     if (this.window) kept = load<Kept>(localStorage, prefix + this.window);
     else {
       // A new window begins with copies of what the last one had.
       this.window = id();
-      save(sessionStorage, "winnow.window", this.window);
+      save(sessionStorage, windowKey, this.window);
       const last = windows()[0];
       kept = last ? load<Kept>(localStorage, last) : undefined;
       if (kept) kept = { ...kept, tabs: kept.tabs.map((t) => ({ ...t, id: t.id === kept?.at ? "at" : id(), session: undefined })) };

@@ -8,7 +8,8 @@ import type { Change, Place } from "./search";
 
 const mostLines = 640;
 
-export function Around({ query, place, change }: { query: Query; place: Place; change: Change }) {
+/** Around shows the lines of path, the file that has the record now. */
+export function Around({ query, place, path, change }: { query: Query; place: Place; path: string; change: Change }) {
   const q = useRows(query);
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -20,7 +21,8 @@ export function Around({ query, place, change }: { query: Query; place: Place; c
   return (
     <>
       <p class="row file">
-        <bdi class="soft path grow">{place.path}</bdi>
+        <bdi class="soft path grow">{path}</bdi>
+        {path !== place.path && <span class="warn" role="status">The file has been rotated. The record is now in this one.</span>}
         {at < 0 && <span class="warn" role="alert">The record is no longer at this place. The file may have been rotated.</span>}
         {place.lines < mostLines && <button type="button" class="plain" onClick={() => change({ around: { ...place, lines: Math.min(place.lines * 4, mostLines) } })}>More lines</button>}
       </p>

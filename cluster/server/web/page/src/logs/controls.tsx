@@ -17,6 +17,8 @@ export function Controls(p: { catalog: Catalog; search: Search; plan?: Plan; cha
   const from = typed.from ?? (s.range ? p.plan?.from : s.from) ?? "";
   const to = typed.to ?? (s.range ? p.plan?.to : s.to) ?? "";
   const text = typed.text ?? s.text ?? "";
+  const range = s.range === "all" && s.filters.some((f) => f.first) ? "first" : (s.range ?? "");
+  const untimed = p.plan?.untimed;
   const databases = [...new Set(p.catalog.tables.map((t) => t.database))].sort();
   const type = (k: keyof Search) => (e: Event) => setTyped({ ...typed, [k]: (e.currentTarget as HTMLInputElement).value });
   const submit = (e: Event) => {
@@ -36,12 +38,12 @@ export function Controls(p: { catalog: Catalog; search: Search; plan?: Plan; cha
         ])}
       </select>
       <input class="find" type="search" placeholder="Search for a text" aria-label="Search for a text" value={text} onInput={type("text")} />
-      <select aria-label="Time range" value={s.range ?? ""} onChange={(e) => p.change({ text, range: e.currentTarget.value, from: undefined, to: undefined })}>
-        {!Object.hasOwn(ranges, s.range ?? "") && <option value={s.range ?? ""}>{s.range ? `Last ${s.range}` : "Between"}</option>}
+      <select aria-label="Time range" disabled={untimed} value={range} onChange={(e) => p.change({ text, range: e.currentTarget.value, from: undefined, to: undefined })}>
+        {!Object.hasOwn(ranges, range) && <option value={range}>{range === "first" ? "Latest part" : range ? `Last ${range}` : "Between"}</option>}
         {Object.entries(ranges).map(([k, name]) => <option key={k} value={k}>{name}</option>)}
       </select>
       <span class="times">
-        <input aria-label="From" placeholder="from" value={from} onInput={type("from")} />–<input aria-label="To" placeholder="to" value={to} onInput={type("to")} />
+        <input aria-label="From" placeholder="from" disabled={untimed} value={from} onInput={type("from")} />–<input aria-label="To" placeholder="to" disabled={untimed} value={to} onInput={type("to")} />
       </span>
       <button type="submit" class="main">Search</button>
     </form>
@@ -58,7 +60,7 @@ export function Chips({ filters, change }: { filters: Filter[]; change: Change }
         return (
           <li key={JSON.stringify(f)} class={f.not ? "not" : ""}>
             <button type="button" class="text" title={f.not ? "Show only this value" : "Exclude this value"}
-              onClick={() => change({ filters: filters.map((o) => (o === f ? { ...f, not: !f.not || undefined } : o)) })}>
+              onClick={() => change({ filters: filters.map((o) => (o === f ? { ...f, not: !f.not || undefined, first: undefined } : o)) })}>
               <bdi>{name}</bdi> {f.not ? "≠" : "="} <b><bdi>{value}</bdi></b>
             </button>
             <button type="button" class="plain" aria-label={`Remove the filter on ${name}`} onClick={() => change({ filters: filters.filter((o) => o !== f) })}><Icon name="x" /></button>

@@ -16,7 +16,8 @@ export function Histogram({ tools, back }: { tools: Tools; back?: () => void }) 
   const [from, to] = [secondsOf(plan.from), secondsOf(plan.to)];
   const zoomIn = (first: number, last: number) => {
     const starts = drawing?.chart.x.values ?? [];
-    change(between(Math.max(starts[first] ?? from, from), Math.min((starts[last] ?? to) + plan.buckets.step, to)));
+    // The filters of a first view stay, because the range is within them.
+    change({ ...between(Math.max(starts[first] ?? from, from), Math.min((starts[last] ?? to) + plan.buckets.step, to)), filters: search.filters });
   };
   const half = Math.ceil((to - from) / 2);
   return (
@@ -34,7 +35,7 @@ export function Histogram({ tools, back }: { tools: Tools; back?: () => void }) 
       </div>
       <div class="bars" ref={box}>
         {drawing ? <Figure drawing={drawing} height={100} onSelect={zoomIn} />
-          : query.done?.rows === 0 || (!plan.histogram && !tools.stale) ? <div class="waiting soft">No records</div> : <Waiting of={{ ...query, trouble: query.trouble ?? reason }} />}
+          : query.done?.rows === 0 || (!plan.histogram && !tools.stale) ? <div class="waiting soft">No records with a time</div> : <Waiting of={{ ...query, trouble: query.trouble ?? reason }} />}
       </div>
     </section>
   );

@@ -9,7 +9,7 @@ import type { Tools } from "./tools";
 export function Kinds({ query, tools }: { query: Query; tools: Tools }) {
   const q = useRows(query);
   if (!q.rows) return <Waiting of={q} />;
-  if (!q.rows.length) return <div class="blank">No records match in this time range.</div>;
+  if (!q.rows.length) return <div class="blank">No records match{!tools.plan.untimed && " in this time range"}.</div>;
   const { plan } = tools;
   const [from, to] = [secondsOf(plan.from), secondsOf(plan.to)];
   const percent = (time: string) => ((secondsOf(time) - from) / (to - from)) * 100;

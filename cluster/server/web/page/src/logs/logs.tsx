@@ -1,4 +1,4 @@
-// The view Logs: a search in a table with a time column, without typed SQL. Each part shows the query that it runs.
+// The view Logs: a search in a table, without typed SQL. Each part shows the query that it runs.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Catalog, message } from "../api";
 import { bytes, count, duration, plural } from "../format";
@@ -31,8 +31,8 @@ export function Logs({ catalog, onOpen }: { catalog: Catalog; onOpen: (t: Partia
   const first = usePost<Partial<Search>>("ui/logs/latest", !complete && { table: search.table }, turn);
   useEffect(() => {
     if (!first.now) return;
-    const range = search.range || search.from || search.to ? {} : first.now;
-    settle({ ...range, table: first.now.table, filters: search.filters.length ? search.filters : (first.now.filters ?? []) });
+    const start = search.range || search.from || search.to ? {} : first.now;
+    settle({ ...start, table: first.now.table, filters: search.filters.length ? search.filters : (start.filters ?? []) });
   }, [first.now]);
   const planned = usePost<Plan>("ui/logs", complete && { ...search, view: undefined, around: undefined, allowed }, turn);
   const plan = planned.now ?? (planned.old?.held ? undefined : planned.old); // the controls stay while the next one is on its way
@@ -74,7 +74,7 @@ export function Logs({ catalog, onOpen }: { catalog: Catalog; onOpen: (t: Partia
       <div class="work" ref={work}>
         <Chips filters={search.filters} change={change} />
         {plan?.notes?.map((note) => <p key={note} class="note"><Icon name="warn" /> {note}</p>)}
-        {tools ? <><Histogram tools={tools} back={back} /><Results tools={tools} said={said} onSay={setSaid} /></>
+        {tools ? <>{!plan?.untimed && <Histogram tools={tools} back={back} />}<Results tools={tools} said={said} onSay={setSaid} /></>
           : plan ? <Held plan={plan} onAllow={() => setAllowed(Math.ceil(plan.bytes * 1.5))} onEdit={() => onOpen({ sql: `${plan.records};` })} />
           : <Waiting of={{ trouble }} />}
       </div>
@@ -119,7 +119,7 @@ function Results({ tools, said, onSay }: { tools: Tools; said: string; onSay: (t
   const { search, plan, change, turn } = tools;
   const place = search.view === "around" ? search.around : undefined;
   const view = place ? "around" : search.view === "kinds" ? "kinds" : "records";
-  const around = usePost<{ sql: string }>("ui/logs/around", place, turn);
+  const around = usePost<{ sql: string; path: string }>("ui/logs/around", place, turn);
   const sql = tools.stale ? "" : { records: plan.records, kinds: plan.kinds, around: around.now?.sql ?? "" }[view];
   const query = useQuery("results", sql, turn);
   const s = query.done;
@@ -135,7 +135,7 @@ function Results({ tools, said, onSay }: { tools: Tools; said: string; onSay: (t
         <span class="grow" />
         <Options view={view} search={search} plan={plan} change={change} />
       </div>
-      {place ? <Around query={around.trouble ? around : query} place={place} change={change} />
+      {place ? <Around query={around.trouble ? around : query} place={place} path={around.now?.path ?? place.path} change={change} />
         : view === "kinds" ? <Kinds query={query} tools={tools} />
         : s ? <Records key={s.id} status={s} tools={tools} onTrouble={(e) => onSay(message(e))} /> : <Waiting of={query} />}
       <div class="foot sql">

@@ -15,17 +15,18 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
   const { plan, search, change } = tools;
   const [sight, setSight] = useState<Sight>({});
   const [chosen, setChosen] = useState<Chosen>();
-  const [table, path, offset] = [1, plan.fields.length, plan.fields.length + 1]; // columns; the first only in a search of all tables
+  const [table, path, offset, checksum] = [1, plan.fields.length, plan.fields.length + 1, plan.fields.length + 2]; // columns; the first only in a search of all tables
 
   const around = async (row: number, cells: Cell[]) => {
     const value = (column: number) => wholeValue(s.id, { row, column, cell: cells[column] ?? null });
     const partition: Filter[] = [];
     for (const [i, f] of plan.fields.entries()) if (f.partition) partition.push({ column: f.name, value: await value(i) });
     const of = isAll(search.table) ? await value(table) : search.table;
-    change({ view: "around", around: { table: of ?? "", path: (await value(path)) ?? "", offset: (await value(offset)) ?? "", partition, lines: firstLines } });
+    const place = { path: (await value(path)) ?? "", offset: (await value(offset)) ?? "", checksum: (await value(checksum)) ?? undefined };
+    change({ view: "around", around: { table: of ?? "", ...place, partition, lines: firstLines } });
   };
   // Other columns sort the rows that are here. The time sorts all records, because the oldest may be beyond the limit.
-  const sort = (next: Sight) => (next.sort === 0 ? change({ order: search.order === "oldest" ? undefined : "oldest" }) : setSight(next));
+  const sort = (next: Sight) => (next.sort === 0 && !plan.untimed ? change({ order: search.order === "oldest" ? undefined : "oldest" }) : setSight(next));
   const actions = (c: Chosen) => {
     const field = plan.fields[c.column];
     const title = "Search all tables for this value, or for the part of it that is selected";
@@ -39,8 +40,8 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
   if (!s.rows)
     return (
       <div class="blank">
-        <p>No records match in this time range.</p>
-        {search.range !== "all" && (
+        <p>No records match{!plan.untimed && " in this time range"}.</p>
+        {search.range !== "all" && !plan.untimed && (
           <p class="row">
             <button type="button" onClick={() => change({ range: undefined, from: undefined, to: undefined })}>Go to the latest records</button>
             <button type="button" onClick={() => change({ range: "all", from: undefined, to: undefined })}>Search all time</button>
@@ -55,7 +56,7 @@ export function Records({ status: s, tools, onTrouble }: { status: Status; tools
         actions={actions} onCopy={tools.copy(s.id)} onLost={onTrouble} />
       <aside class="side">
         {chosen && (
-          <RecordPanel run={s.id} columns={s.columns} chosen={chosen} onClose={() => setChosen(undefined)} actions={actions}
+          <RecordPanel run={s.id} columns={s.columns.slice(0, checksum)} chosen={chosen} onClose={() => setChosen(undefined)} actions={actions}
             tools={(row, cells) => cells[path] && cells[offset] && <button type="button" onClick={() => void around(row, cells).catch(onTrouble)}>Lines around</button>} />
         )}
         <Faults status={s} />

@@ -11,6 +11,7 @@ export interface Filter {
   value: string | null;
   not?: boolean;
   template?: boolean; // the value is a kind of message
+  first?: boolean; // it only keeps the first view of a table small, and ends when a time range is chosen
 }
 
 /** Place is where a record is in its file. */
@@ -18,6 +19,7 @@ export interface Place {
   table: string;
   path: string;
   offset: string;
+  checksum?: string; // of its text
   partition: Filter[];
   lines: number; // to show before and after it
 }
@@ -54,6 +56,7 @@ export interface Plan {
   message: string; // the column whose kinds are counted
   messages: string[]; // the columns that it can be
   notes?: string[];
+  untimed?: boolean; // the records have no time, so there is no range and no histogram
   limit: number; // of records and of kinds
   records: string;
   histogram: string;
@@ -83,6 +86,7 @@ function object(json: string): Record<string, unknown> {
 const text = (v: unknown) => (typeof v === "string" ? v : (JSON.stringify(v) ?? ""));
 const filterOf = (f: Record<string, unknown>): Filter => ({
   column: text(f.column), value: f.value === null ? null : text(f.value), not: f.not ? true : undefined, template: f.template ? true : undefined,
+  first: f.first ? true : undefined,
 });
 
 function searchOf(hash: string): Search {
@@ -90,9 +94,9 @@ function searchOf(hash: string): Search {
   const s: Search = { filters: query.getAll("filter").map((f) => filterOf(object(f))) };
   for (const k of texts) s[k] = query.get(k) ?? undefined;
   if (query.has("around")) {
-    const { table, path, offset, partition, lines } = object(query.get("around") ?? "");
+    const { table, path, offset, checksum, partition, lines } = object(query.get("around") ?? "");
     const filters = Array.isArray(partition) ? partition.map((f) => filterOf(Object(f))) : [];
-    s.around = { table: text(table), path: text(path), offset: text(offset), partition: filters, lines: Number(text(lines)) || 0 };
+    s.around = { table: text(table), path: text(path), offset: text(offset), checksum: text(checksum) || undefined, partition: filters, lines: Number(text(lines)) || 0 };
   }
   return s;
 }
@@ -114,7 +118,8 @@ export function useSearch(): { search: Search; change: Change; settle: Change; b
   }, []);
   last = hash;
   const go = (step: boolean) => (change: Partial<Search>) => {
-    const to = addressOf({ ...searchOf(location.hash), ...change });
+    const old = searchOf(location.hash);
+    const to = addressOf({ ...old, filters: old.filters.filter((f) => !(f.first && "range" in change)), ...change });
     if (to === location.hash || !location.hash.startsWith("#/logs")) return;
     if (step) history.pushState("step", "", to);
     else history.replaceState(history.state, "", to);

@@ -1,0 +1,80 @@
+package logview
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/winnowdb/winnow/cluster/logsearch"
+	"github.com/winnowdb/winnow/proto/diag"
+)
+
+const (
+	maxLines   = 1000 // before and after a record
+	maxRotated = 1e9  // bytes that are read to find a record again
+)
+
+// Place is where a record was in its file when it was found.
+type Place struct {
+	Table, Path string
+	Offset      int64    `json:",string"`
+	Checksum    *int64   `json:",string"` // nil: the record at that place is taken
+	Partition   []Filter // they spare the listing of other partitions
+	Lines       int      // before and after the record
+}
+
+// Lines are a record and its neighbours.
+type Lines struct {
+	Path string `json:"path"` // of the file that has them now
+	SQL  string `json:"sql"`  // for their offsets and texts
+}
+
+// Around returns the lines around a record.
+func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
+	if at.Lines < 1 || at.Lines > maxLines {
+		return Lines{}, diag.Errorf(diag.Limit, "from 1 to %d lines around a record can be shown", maxLines)
+	}
+	src, err := p.source(ctx, at.Table)
+	if err != nil {
+		return Lines{}, err
+	}
+	if _, err := src.field(file); err != nil {
+		return Lines{}, diag.Errorf(diag.Unsupported, "%s has no lines around a record: it is not a table of text files, or you may read only some of its values", at.Table)
+	}
+	if at.Checksum != nil {
+		if at.Path, err = p.currentPath(ctx, src, at); err != nil {
+			return Lines{}, err
+		}
+	}
+	selected, err := src.selection(logsearch.Search{}, append(at.Partition, Filter{Column: file, Value: &at.Path}))
+	lines := "select `$offset`, `$raw` " + selected
+	return Lines{at.Path, fmt.Sprintf("(%[1]s and `$offset` <= %[2]d order by 1 desc limit %[3]d)\nunion all\n(%[1]s and `$offset` > %[2]d order by 1 limit %[4]d)\norder by 1",
+		lines, at.Offset, at.Lines+1, at.Lines)}, err
+}
+
+// currentPath returns the file that has a record at its offset: its own, or else one whose name begins as that does, such as app.log.1 for app.log.
+func (p Planner) currentPath(ctx context.Context, src *source, at Place) (string, error) {
+	folder, name := path.Split(at.Path)
+	stem := name[:strings.IndexAny(name+".", ".-_")]
+	quote := src.logs[0].Quote
+	for i, files := range []string{"`$path` = " + quote(at.Path), "strpos(`$path`, " + quote(folder+stem) + ") = 1"} {
+		record := fmt.Sprintf("%s and `$offset` = %d and %s = %d", files, at.Offset, checksum("`$raw`"), *at.Checksum)
+		selected, err := src.selection(logsearch.Search{Where: record}, at.Partition)
+		if err != nil {
+			return "", err
+		}
+		sql := "select `$path` " + selected + " limit 1"
+		if n, err := p.bytes(ctx, sql); err != nil {
+			return "", err
+		} else if i > 0 && n > maxRotated {
+			break
+		}
+		if row, err := p.row(ctx, sql); err != nil {
+			return "", err
+		} else if row[0] != nil {
+			return *row[0], nil
+		}
+	}
+	return "", diag.Errorf(diag.Changed, "%s has changed, and the record is no longer at its place there", at.Path).WithHint("search again")
+}
