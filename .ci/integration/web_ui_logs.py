@@ -135,6 +135,9 @@ def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictur
 
     # Where the id is only a part of the message, it is selected first.
     b.open(f"{url}#/logs/table=worker&text={facts.request}")
+    shown(b, "from `worker`")
+    total(b, 1)
+    b.wait(f"!!document.querySelector('{PLOT}')")  # a click that misses a moving button would end the selection
     b.click(".grid .cell", facts.request)
     start = b.texts(".field.on .value")[0].index(facts.request)
     b.run(f"(t => getSelection().setBaseAndExtent(t, {start}, t, {start + len(facts.request)}))(document.querySelector('.field.on .value').firstChild)")
@@ -144,6 +147,7 @@ def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictur
 
 def by_keys(b: Browser, url: str, pictures: Pictures) -> None:
     """Zooms and filters without the mouse, in rotated and packed files."""
+    b.open("about:blank")  # or the former histogram would be taken for the new one
     b.open(f"{url}#/logs/table=nginx&from=2024-03-15&to=2024-03-15+02:00")
     b.wait(f"!!document.querySelector('{PLOT}')")
     b.run("document.querySelector('.figure').focus()")
