@@ -54,9 +54,13 @@ class Tail:
         self.process.terminate()
         self.process.wait()
 
+    def wait_for(self, count: int) -> None:
+        """Waits for some lines after the first one."""
+        wait_until(lambda: len(self.lines) > count, 30)
+
     def compare(self, want: list[str]) -> str:
         """Waits for the lines after the first one, and then for any that come twice. Returns what is wrong."""
-        wait_until(lambda: len(self.lines) > len(want), 30)
+        self.wait_for(len(want))
         time.sleep(1.5)
         lost, extra = Counter(want) - Counter(self.lines[1:]), Counter(self.lines[1:]) - Counter(want)
         return f"{lost.total()} lines lost {list(lost)[:2]}, {extra.total()} too many {list(extra)[:2]}" if lost or extra else ""
@@ -96,10 +100,13 @@ def open_writer(folder: Path) -> str:
     with log.open("w", buffering=1) as file:
         file.write("first\n")
         with Tail(folder, str(log)) as tail:
-            for n, change in enumerate([lambda: os.truncate(log, 0), lambda: os.truncate(log, 0), log.unlink]):
-                change()
+            for n in range(3):
+                if n < 2:
+                    os.truncate(log, 0)
+                else:
+                    log.unlink()
                 file.write(line(n) + "\n")
-                wait_until(lambda count=n + 2: len(tail.lines) >= count, 10)  # type: ignore[misc]
+                tail.wait_for(n + 1)
             append(log, line(3) + "\n")
             return tail.compare([line(n) for n in range(4)])
 
