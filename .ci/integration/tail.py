@@ -122,6 +122,23 @@ def late_lines(folder: Path) -> str:
         return tail.compare(["  at 1", "2024-03-17 10:00:03,000 ERROR second", "  at 3"])
 
 
+def directives(folder: Path) -> str:
+    """The last #Fields line holds, however far back it is."""
+    log, head = folder / "u.log", "#Software: Microsoft Internet Information Services 10.0\n#Fields: date time cs-uri-stem {}\n"
+    orders = [("sc-status time-taken", "{0} {1}"), ("time-taken sc-status", "{1} {0}")]
+
+    def lines(order: int, status: int, count: int) -> str:
+        return ("2024-05-01 10:00:00 /a " + orders[order][1].format(status, 700 - status) + "\n") * count
+
+    append(log, head.format(orders[0][0]) + lines(0, 200, 50_000) + head.format(orders[1][0]) + lines(1, 503, 1) + lines(1, 200, 50_000))
+    with Tail(folder, str(log), "--where", "sc_status >= 500") as tail:
+        for text in [lines(1, 200, 1) + lines(1, 501, 1), head.format(orders[0][0]), lines(0, 200, 1) + lines(0, 502, 1)]:
+            append(log, text)
+            time.sleep(0.5)
+        first = "" if tail.lines[0] + "\n" == lines(0, 503, 1) else f"the first line is {tail.lines[0]}"
+        return first or tail.compare((lines(0, 501, 1) + lines(0, 502, 1)).splitlines())
+
+
 def partitions(folder: Path, location: str, env: dict[str, str] | None) -> str:
     """Compressed files arrive in new partitions, and the condition prunes one of them."""
 
@@ -170,6 +187,7 @@ CASES: dict[str, Callable[[Path], str]] = {
     "copytruncate, pattern": rotation("rotate 20, copytruncate, compress, delaycompress", "logs/*.log"),
     "open writer": open_writer,
     "late lines": late_lines,
+    "directives": directives,
     "partitions": lambda folder: partitions(folder, str(folder / "s3/logs"), None),
     "partitions in S3": partitions_in_s3,
     "old bytes": old_bytes,

@@ -163,6 +163,7 @@ func (t *tail) run(ctx context.Context) error {
 			return err
 		}
 	}
+	var listing time.Duration // how long the last one took
 	for pause := tailPause; t.Follow; {
 		for _, scan := range t.scans {
 			if err := t.poll(ctx, scan); err != nil {
@@ -185,7 +186,9 @@ func (t *tail) run(ctx context.Context) error {
 		if err := t.nextRound(ctx); err != nil {
 			return err
 		}
-		pause = min(max(tailPause, tailIdleFactor*time.Since(began)), tailMaxPause)
+		before := listing // one slow listing may be due to a process that was stopped
+		listing = time.Since(began)
+		pause = min(max(tailPause, tailIdleFactor*min(listing, before)), tailMaxPause)
 	}
 	return nil
 }

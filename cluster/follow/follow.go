@@ -171,6 +171,9 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	var changed []*file
 	for _, f := range slices.Concat(t.heldFiles(), t.files) {
 		if k := t.versions[f.version()]; k != nil {
+			if f.rotated && !k.rotated && k.stream != nil && len(k.stream.rest) > 0 {
+				k.waiting, k.since = true, t.now()
+			}
 			if t.see(k, f); !k.waiting {
 				continue
 			}

@@ -98,6 +98,7 @@ func TestScripts(t *testing.T) {
 		"half a line":             {steps: []string{"add a old\nha", "skip", "wait 1h", "want", "add a lf\nne", "want half", "add a xt\r\n", "want next"}},
 		"a file without its end":  {steps: []string{"skip", "add a 1\n2", "want 1", "wait 30s", "want", "wait 31s", "want 2", "add a \n3\n", "want 3"}},
 		"half a line is rotated":  {steps: []string{"add a old\n", "skip", "add a ha", "want", "move a a.1", "want", "add a.1 lf\nrest", "want half", "wait 6s", "want rest"}},
+		"half a line stays":       {steps: []string{"add a old\n", "skip", "add a half", "want", "wait 9s", "move a a.1", "want", "wait 6s", "want half"}},
 		"half a line is lost":     {steps: []string{"add a old\n", "skip", "add a half", "want", "empty a", "add a new\n", "want new", "wait 6s", "want half"}},
 		"the same line again":     {steps: []string{"add a x\n", "skip", "move a a.1", "add a x\nx\n", "want x|x", "copy a a.0", "empty a", "want", "add a x\nx\nx\n", "want x|x|x"}},
 		"a copy is a new file":    {steps: []string{"add a x\n", "skip", "copy a b", "want x"}},

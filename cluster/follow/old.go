@@ -72,38 +72,21 @@ func (t *Table) old(ctx context.Context, f *file, emit Emit, enough func() bool)
 		return err
 	}
 	s := &stream{form: text.form, file: f, head: text.head}
+	directiveFrom := text.length() + 1
 	for end, size := text.length(), int64(64<<10); end > 0; size = min(4*size, pieceBytes) {
 		records, err := text.before(end, size)
+		if end -= int64(len(records)); err == nil && end < directiveFrom {
+			s.directive, directiveFrom, err = text.directiveBefore(end)
+		}
 		if err == nil {
 			err = at.check(text, nil)
 		}
 		if err != nil {
 			return err
 		}
-		end -= int64(len(records))
 		if err := emit(s.excerpt(end, records)); err != nil || enough() {
 			return err
 		}
 	}
 	return nil
-}
-
-// before returns the last records before end: those of about size bytes, and at least one.
-func (t *text) before(end, size int64) ([]byte, error) {
-	defer t.close()
-	for ; ; size *= 2 {
-		from := max(0, end-size)
-		b, err := t.at(from, end-from)
-		switch {
-		case err != nil:
-			return nil, err
-		case int64(len(b)) < end-from:
-			return nil, connectors.ErrChanged
-		case from == 0 || len(b) > t.format.MaxLine:
-			return b, nil
-		}
-		if _, first := t.framing.Next(b, false); first > 0 && first < len(b) {
-			return b[first:], nil
-		}
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
@@ -26,14 +27,17 @@ type stream struct {
 	head   []byte // the start of the text before offset
 	mark   []byte // the end of the text before offset
 	open   []byte // the record before offset, if it may go on: an entry, or a line without its end
-	cold   bool   // head and mark are not known, so only the identity of its file finds it
-	rest   []byte // the incomplete record at offset
-	file   *file  // in which it was last read
-	live   bool   // it has been in a file that is not rotated
-	grew   bool   // more than one version of its file has been seen
-	round  int    // the last one whose listing had it
-	seen   time.Time
-	read   time.Time // when it last had something new
+	// directive is the last line before offset that names the fields. If midway is true, the text before offset has not been searched for it.
+	directive []byte
+	midway    bool
+	cold      bool   // head and mark are not known, so only the identity of its file finds it
+	rest      []byte // the incomplete record at offset
+	file      *file  // in which it was last read
+	live      bool   // it has been in a file that is not rotated
+	grew      bool   // more than one version of its file has been seen
+	round     int    // the last one whose listing had it
+	seen      time.Time
+	read      time.Time // when it last had something new
 }
 
 // match is how a text compares with what has been read of a stream.
@@ -67,6 +71,15 @@ func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (matc
 		return shorter, nil
 	case err != nil:
 		return differs, err
+	}
+	if s.midway && t.plain {
+		if s.directive, _, err = t.directiveBefore(s.offset); err == nil {
+			s.midway = false
+			r, err = t.from(s.offset)
+		}
+		if err != nil {
+			return differs, err
+		}
 	}
 	for buf = nil; ; {
 		buf, err = readUpTo(r, buf, max(pieceBytes, len(buf)))
@@ -126,6 +139,11 @@ func (s *stream) skip(b []byte) {
 	if s.offset == int64(len(s.head)) {
 		s.head = append(s.head, b[:min(len(b), headBytes-len(s.head))]...)
 	}
+	if s.directives {
+		if line := logfields.LastDirective(b); line != nil {
+			s.directive = bytes.Clone(line)
+		}
+	}
 	s.keepOpen(b)
 	s.mark = slices.Concat(s.mark, b[max(0, len(b)-markBytes):])
 	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
@@ -145,7 +163,7 @@ func (s *stream) keepOpen(b []byte) {
 func (s *stream) excerpt(off int64, records []byte) *winnowpb.FileRange {
 	start := s.head[:min(off, int64(len(s.head)))]
 	if int64(len(start)) < off {
-		start = slices.Concat(start[:s.framing.Last(start)], s.open)
+		start = slices.Concat(start[:s.framing.Last(start)], s.directive, s.open)
 	}
 	r := s.file.whole()
 	r.Offset, r.Length, r.Excerpt = off, int64(len(records)), &winnowpb.Excerpt{Start: start, Records: records}
@@ -174,7 +192,7 @@ func (s *stream) warm(t *text, size int64) error {
 	if n := lines.Last(before); n > 0 || from == 0 {
 		before = before[:n]
 	}
-	s.form, s.cold, s.offset = t.form, false, from+int64(len(before))
+	s.form, s.cold, s.midway, s.offset = t.form, false, t.directives, from+int64(len(before))
 	s.head, s.mark = slices.Clip(t.head[:min(s.offset, int64(len(t.head)))]), bytes.Clone(before[max(0, len(before)-markBytes):])
 	if t.framing.Overlap() < 0 && (from == 0 || t.framing.Last(before) > 0) {
 		s.keepOpen(before)

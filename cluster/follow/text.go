@@ -8,16 +8,18 @@ import (
 	"sort"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/logfields"
 	"github.com/winnowdb/winnow/exec/serde"
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
 // form says how records are found in the text of a file.
 type form struct {
-	cut     serde.Cut
-	framing textfile.Framing
-	plain   bool  // the text is the bytes of the file from begin on, so it can be read at any offset
-	begin   int64 // bytes of NULs before the text, which a writer leaves that does not notice a truncation
+	cut        serde.Cut
+	framing    textfile.Framing
+	directives bool  // see serde.Table.HasDirectives
+	plain      bool  // the text is the bytes of the file from begin on, so it can be read at any offset
+	begin      int64 // bytes of NULs before the text, which a writer leaves that does not notice a truncation
 }
 
 // text reads the text of one version of a file.
@@ -66,7 +68,7 @@ func (t *text) decoded() (io.Reader, error) {
 		return nil, err
 	}
 	t.open = append(t.open, in.Close)
-	t.cut, t.framing, t.plain = cut, t.format.Framing, in.Verbatim
+	t.cut, t.framing, t.directives, t.plain = cut, t.format.Framing, t.format.HasDirectives(), in.Verbatim
 	return in, nil
 }
 
@@ -143,6 +145,41 @@ func (t *text) at(off, n int64) ([]byte, error) {
 		err = nil
 	}
 	return b, err
+}
+
+// before returns the last records before end: those of about size bytes, and at least one.
+func (t *text) before(end, size int64) ([]byte, error) {
+	defer t.close()
+	for ; ; size *= 2 {
+		from := max(0, end-size)
+		b, err := t.at(from, end-from)
+		switch {
+		case err != nil:
+			return nil, err
+		case int64(len(b)) < end-from:
+			return nil, connectors.ErrChanged
+		case from == 0 || len(b) > t.format.MaxLine:
+			return b, nil
+		}
+		if _, first := t.framing.Next(b, false); first > 0 && first < len(b) {
+			return b[first:], nil
+		}
+	}
+}
+
+// directiveBefore returns the last directive of a plain file before end, or nil, and the offset from which on it is surely the last one.
+func (t *text) directiveBefore(end int64) (line []byte, at int64, err error) {
+	for t.directives && end > 0 {
+		records, err := t.before(end, pieceBytes)
+		if err != nil {
+			return nil, 0, err
+		}
+		if line := logfields.LastDirective(records); line != nil {
+			return bytes.Clone(line), end, nil
+		}
+		end -= int64(len(records))
+	}
+	return nil, 0, nil
 }
 
 // length returns the length of the text of a plain file.

@@ -25,6 +25,21 @@ func Directive(line string) []string {
 	return names
 }
 
+// LastDirective returns the last line of some whole lines that is a directive, with its end; nil if there is none.
+func LastDirective(lines []byte) []byte {
+	for end := len(lines); ; {
+		if end = bytes.LastIndexByte(lines[:end], '#'); end < 0 {
+			return nil
+		}
+		if end > 0 && lines[end-1] != '\n' {
+			continue
+		}
+		if n := bytes.IndexByte(lines[end:], '\n'); n > 0 && Directive(string(lines[end:end+n])) != nil {
+			return lines[end : end+n+1]
+		}
+	}
+}
+
 // Places returns the index in known of each of names, and known with those appended that it lacked. Case and punctuation do not count.
 func Places(known, names []string) (places []int, all []string) {
 	all = slices.Clip(known)

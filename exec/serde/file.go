@@ -85,6 +85,9 @@ func (t *Table) OpenText(path string, raw io.Reader) (*textfile.Input, Cut, erro
 	return text, cut, nil
 }
 
+// HasDirectives reports whether lines anywhere in a file may say which field belongs to which column; see logfields.Directive.
+func (t *Table) HasDirectives() bool { return t.Format.reorders(t.spec.props) }
+
 // reorders reports whether lines in the files say which field belongs to which column.
 func (f *Format) reorders(p props) bool {
 	return p[property.LogFields.Key] != "" && f.heeds(property.LogFields.Key)
