@@ -87,6 +87,12 @@ def like_gnu_grep(folder: Path, patterns: int, seed: int) -> None:
         check(f"grep {flags}", (got.returncode, got.stdout or got.stderr), (want.returncode, want.stdout))
 
 
+def first_line(folder: Path) -> None:
+    """A first line that looks like a header is searched."""
+    (folder / "notes.txt").write_text("disk;full\nfan;slow\n")
+    check("the first line", run(folder, WINNOW, "grep", "full", "notes.txt").stdout, "disk;full\n")
+
+
 def privileges(folder: Path) -> None:
     """A mask, a hidden column and a row filter hold for grep, for its context and for tail."""
     (folder / "sales").mkdir()
@@ -137,6 +143,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="winnow-test-") as folder:
         outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
+        first_line(Path(folder))
         privileges(Path(folder))
         zones(Path(folder))
     print(f"{len(failures)} checks failed")

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,6 +92,12 @@ func (t *Table) isParquet() bool {
 func (t *Table) DeclaresTime() bool {
 	_, typ := t.field(t.details[property.TimeColumn.Key])
 	return typ != nil
+}
+
+// MayHideText reports whether t leaves out a header or comments, and has no timestamp to show that its other lines are records of another kind.
+func (t *Table) MayHideText() bool {
+	skips := t.details[property.Header.Key] != "" || t.details[property.CommentPrefix.Key] != ""
+	return skips && t.Records && !slices.ContainsFunc(t.Columns, func(f arrow.Field) bool { return isTimestamp(f.Type) || f.Type.ID() == arrow.DATE32 })
 }
 
 // refused reports whether err says that a statement is not possible for this table or this user.

@@ -115,6 +115,8 @@ func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, 
 	}
 	b.st = list[0]
 	switch st := b.st.(type) {
+	case *ast.Tail:
+		return diag.At(st.Span(), diag.Unsupported, "TAIL cannot be scheduled").WithHint("write a SELECT with a condition on the time, such as ts >= '${run.previous}'")
 	case *ast.Query:
 		if property.Notify.Get(q.Props) == "" {
 			return diag.At(st.Span(), diag.BadValue, "nobody gets these rows").

@@ -111,7 +111,7 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 		return false, s.fail(err)
 	}
 	ranged := g.since != "" || g.until != ""
-	src := &logTables{shell: s, timed: ranged || !g.count && !g.silent}
+	src := &logTables{shell: s, timed: ranged || !g.count && !g.silent, needsFormat: ranged || g.search.Where != ""}
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
 	if err = src.add(ctx, g.Sources(args)); err == nil && ranged {
 		err = src.pruneByTime(ctx)

@@ -24,7 +24,7 @@ type logTables struct {
 	temporary   []*logsearch.Table // those of tables that stand for a path
 	made        []string           // names of the temporary tables
 	timed       bool               // the time of records is needed
-	needsFormat bool               // lines of text cannot stand in for a format that is not inferred
+	needsFormat bool               // columns are needed, so lines of text cannot stand in for them
 	lines       bool               // a path is read as lines of text, without inferring its formats
 }
 
@@ -130,14 +130,23 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 
 var errNoFormat = errors.New("the format of the files is not known")
 
-// create makes the temporary table for some files. Files without a format that can be inferred, such as empty ones, are lines.
+// create makes the temporary table for some files. Files without a format that can be inferred, such as empty ones, are lines. So are those
+// whose first line may have been mistaken for a header.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
 		_, err := src.shell.do(ctx, kind.Statement())
-		if k := diag.KindOf(err); k != diag.NotFound && k != diag.BadFile {
+		switch k := diag.KindOf(err); {
+		case err == nil && !src.needsFormat:
+			t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name)
+			if err != nil || !t.MayHideText() {
+				return err
+			}
+			if _, err := src.shell.do(ctx, "drop table "+t.From); err != nil {
+				return err
+			}
+		case k != diag.NotFound && k != diag.BadFile:
 			return err
-		}
-		if src.needsFormat {
+		case src.needsFormat:
 			return fmt.Errorf("%w: %w", errNoFormat, err)
 		}
 	}
