@@ -38,7 +38,7 @@ func fromPOSIX(pattern string, basic bool) string {
 			b.WriteByte(c)
 			first = true
 		case c == '$' && !escaped && (!basic || rest == "" || strings.HasPrefix(rest, `\)`) || strings.HasPrefix(rest, `\|`)):
-			b.WriteByte(c)
+			b.WriteString(`\r?$`) // the inner lines of an entry keep their CR
 		case c == '[' && !escaped:
 			i += writeBracket(&b, rest)
 		case c == '`' && escaped:

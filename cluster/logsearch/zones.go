@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,15 +17,19 @@ import (
 // A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone.
 // Only the text of a record tells which kind it has.
 
-// writtenTime matches a time of day, also after a year as in 2024:10:30:00. Its group has the seconds, and the offset if there is one.
-const writtenTime = `\d:\d\d:(\d\d(?:[.,]\d+)?(?: ?(?:Z\b|UTC|GMT|[+-]\d\d:?\d\d\b))?)(?:[^:]|:\D|:?$)`
+// A record in which the clock of its time column is written was read as UTC if zeroOffset follows that clock. In another record the clock has been
+// converted if there is an anyOffset.
+const (
+	zeroOffset = `[.,\d]* ?(Z|UTC|GMT|[+-]00(:?00)?)\b`
+	anyOffset  = `\d:\d\d[.,\d]* ?(Z|UTC|GMT|[A-Z]{1,2}[ESD]T|[+-]\d\d(:?\d\d)?)\b`
+)
 
 // endsInOffset matches a value that is a time with an offset.
 const endsInOffset = `:.*(Z|UTC|GMT|[+-][0-9:]+)$`
 
 var (
-	findTimes = lazyregexp.New(writtenTime)
-	hasOffset = lazyregexp.New(`[ZT+-]`)
+	beginsZero = lazyregexp.New("^" + zeroOffset)
+	hasOffset  = lazyregexp.New(anyOffset)
 )
 
 // setTime sets Time, Instant and Order. Each record is judged by its own text, unless the table declares its time column: such an expression would not
@@ -73,14 +78,17 @@ func isUTC(zone *time.Location) bool {
 	return offset == 0 && change.IsZero()
 }
 
-// inUTC returns the condition that the scan has read the time of a record as UTC. If the column does not have the text, the first time in the record
-// tells, provided that it has the same seconds. Otherwise the condition is usual.
+// inUTC returns the condition that the scan has read the time of a record as UTC. If the text shows neither its clock nor an offset, it is usual.
 func (t *Table) inUTC(r reading, usual bool) string {
 	if r.written != "" {
 		return "regexp_like(" + r.written + ", " + t.Quote(endsInOffset) + ")"
 	}
-	written := "regexp_extract(" + t.Text + ", " + t.Quote(writtenTime) + ", 1)"
-	return fmt.Sprintf("if(substr(%s, 1, 2) = substr(%s, 18, 2),\n    regexp_like(%[1]s, '%[3]s'), %t)", written, t.asText(r.time), hasOffset(), usual)
+	otherwise := "true"
+	if !usual {
+		otherwise = "regexp_like(" + t.Text + ", " + t.Quote(anyOffset) + ")"
+	}
+	return fmt.Sprintf("if(contains(%s, %s),\n    regexp_like(replace(%[1]s, %[2]s, '<clock>'), %[3]s), %s)",
+		t.Text, "substr("+t.asText(r.time)+", 12, 8)", t.Quote("<clock>"+zeroOffset), otherwise)
 }
 
 // widen moves a bound on the clock of a zone so that it also holds for the same times in UTC.
@@ -111,12 +119,10 @@ func mostlyInUTC(rows [][]string) bool {
 
 // isInUTC reports whether a record writes its time with an offset or as a number.
 func isInUTC(at time.Time, record string) bool {
-	for _, written := range findTimes().FindAllStringSubmatch(record, -1) {
-		if strings.HasPrefix(written[1], at.Format("05")) {
-			return hasOffset().MatchString(written[1])
-		}
+	if after := strings.Split(record, at.Format(time.TimeOnly))[1:]; len(after) > 0 {
+		return slices.ContainsFunc(after, beginsZero().MatchString)
 	}
-	return strings.Contains(record, strconv.FormatInt(at.Unix(), 10))
+	return hasOffset().MatchString(record) || strings.Contains(record, strconv.FormatInt(at.Unix(), 10))
 }
 
 // ZoneWarning returns what users must be told about the tables whose times may be off by the offset of the session's zone; "" if there are none.

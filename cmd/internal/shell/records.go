@@ -105,6 +105,9 @@ func (w *recordWriter) record(source, path, text string, match bool) error {
 			w.write(labelColor, label)
 			w.write(separatorColor, separator)
 		}
+		if w.escape {
+			line = strings.TrimSuffix(line, "\r")
+		}
 		w.line(line, match)
 		if err := w.out.WriteByte('\n'); err != nil {
 			return err
