@@ -128,6 +128,11 @@ type Message struct {
 	Attempts int
 	After    time.Time // earliest time of the next attempt
 	Notice   []byte    // JSON
+
+	// The key of the execution that it reports. Notices that earlier releases have queued have none.
+	Query   uint64    `json:",omitempty"`
+	Planned time.Time `json:",omitzero"`
+	Repeat  int       `json:",omitempty"`
 }
 
 // Find returns the query called name. Case does not count.

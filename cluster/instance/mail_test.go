@@ -294,6 +294,40 @@ func TestOnlyIfChanged(t *testing.T) {
 	}
 }
 
+func TestUndeliveredNoticesAreNotSent(t *testing.T) {
+	hook := httptest.NewServer(http.NotFoundHandler())
+	defer hook.Close()
+	o := newOffice(t)
+	now := time.Now()
+	o.engine.Reports.Now = func() time.Time { return now }
+	o.sql(`create scheduled query q cron '0 6 * * *' disabled properties ('notify'='` + hook.URL + `', 'only.if.changed'='true') as select 1`)
+	logged := func(runs int, want string) {
+		t.Helper()
+		o.sql(fmt.Sprintf(`select assert_true(count(*) = %d) from information_schema.scheduled_executions where warnings like '%%%s%%'`, runs, want))
+	}
+	o.run(1)
+	o.run(2)
+	logged(1, "failed at attempt 1 and will be tried again")
+	logged(1, "has not been delivered yet")
+	for range 9 {
+		now = now.Add(24 * time.Hour)
+		o.runDue()
+	}
+	logged(1, "was given up at attempt 10")
+	logged(0, "will be tried again")
+	o.run(3)
+	logged(1, "will be tried again")
+}
+
+func TestFormatsOfACSVTable(t *testing.T) {
+	o := newOffice(t)
+	o.sql(`create external table c (r double) stored by 'csv' location '$DIR/c.csv' tblproperties ('formats'='r: percent');
+		create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'message'='Rates') as insert into c select 0.5`)
+	o.want(o.run(1), "text/plain", "50.00%")
+	o.sql(`alter table c set tblproperties ('formats'='r: percent, nope: zzz')`)
+	o.want(o.run(2), "text/plain", "The formats of the table are not valid")
+}
+
 func TestProgramsGetExactValues(t *testing.T) {
 	bodies := make(chan string, 2)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -97,3 +97,12 @@ func TestDefaultHasNoEffect(t *testing.T) {
 		t.Errorf("the warnings are %q", w)
 	}
 }
+
+func TestPropertiesOfTextSheetsWarn(t *testing.T) {
+	dir := t.TempDir()
+	w := processIn(t, dir).warns("create external table t (r double) stored by 'html' location '" + filepath.ToSlash(dir) +
+		"/t.html' tblproperties ('formats'='r: percent, nope: zzz', 'chart'='line')")
+	if !strings.Contains(w, `"chart" has no effect`) || !strings.Contains(w, "mails cannot use all formats") {
+		t.Errorf("the warnings are %q", w)
+	}
+}

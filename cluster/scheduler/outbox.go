@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/winnowdb/winnow/catalog/schedule"
@@ -33,8 +35,13 @@ func (r *report) queue(s schedule.State) error {
 			return err
 		}
 		if status == schedule.Success && digest != "" && digest == before {
-			e.Warnings = append(e.Warnings, "nothing was sent, because the rows equal those that were sent last (only.if.changed)")
-			return nil
+			text := "nothing was sent, because the rows equal those of the last notice (only.if.changed)"
+			waiting, err := s.Messages()
+			if slices.ContainsFunc(waiting, func(m *schedule.Message) bool { return m.Query == q.ID }) {
+				text += "; an earlier notice has not been delivered yet"
+			}
+			e.Warnings = append(e.Warnings, text)
+			return err
 		}
 		n.Message = r.expand(property.Message)
 	}
@@ -46,7 +53,7 @@ func (r *report) queue(s schedule.State) error {
 		if err != nil {
 			return err
 		}
-		if err := s.PutMessage(&schedule.Message{To: to, Notice: b}); err != nil {
+		if err := s.PutMessage(&schedule.Message{To: to, Notice: b, Query: e.Query, Planned: e.Planned, Repeat: e.Repeat}); err != nil {
 			return err
 		}
 	}
@@ -134,10 +141,14 @@ func (r *Runner) deliver(ctx context.Context) error {
 			r.Log.Warn("notice", "run", n.ID, "to", redact.Receivers(m.To), "attempt", m.Attempts, "err", err)
 		}
 		err = r.Schedules.ChangeSchedules(context.WithoutCancel(ctx), func(s schedule.State) error {
+			last := m.Attempts >= maxAttempts || diag.KindOf(err) == diag.Denied
+			if err := recordAttempt(s, m, err, last); err != nil {
+				return err
+			}
 			if err == nil {
 				return s.DropMessage(m.ID)
 			}
-			if m.Attempts >= maxAttempts || diag.KindOf(err) == diag.Denied {
+			if last {
 				_, err := swapSent(s, n.Report, "") // the rows have not arrived, so the next run sends them even if they are unchanged
 				return errors.Join(err, s.DropMessage(m.ID))
 			}
@@ -149,4 +160,24 @@ func (r *Runner) deliver(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// recordAttempt keeps the state of a notice that has failed at least once among the warnings of its run.
+func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bool) error {
+	if failure == nil && m.Attempts == 1 {
+		return nil
+	}
+	e, err := s.Find(m.Query, m.Planned, m.Repeat)
+	if err != nil || e == nil {
+		return err
+	}
+	about := fmt.Sprintf("notice %d to %s ", m.ID, redact.Receivers(m.To))
+	state := fmt.Sprintf("was delivered at attempt %d", m.Attempts)
+	if failure != nil && last {
+		state = fmt.Sprintf("was given up at attempt %d: %v", m.Attempts, failure)
+	} else if failure != nil {
+		state = fmt.Sprintf("failed at attempt %d and will be tried again: %v", m.Attempts, failure)
+	}
+	e.Warnings = append(slices.DeleteFunc(e.Warnings, func(w string) bool { return strings.HasPrefix(w, about) }), about+oneLine(state))
+	return s.Put(e)
 }

@@ -74,6 +74,10 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	case t.Kind == catalog.View:
 	case d == property.Formats.Declaration && reads(t, d, inSerDe):
 		return checkFormats(t, value)
+	case d == property.Formats.Declaration && t.Handler != "": // for the mails of reports; dumps of earlier releases can have any value
+		if err := checkFormats(t, value); err != nil {
+			e.Warn("mails cannot use all formats of the table: " + err.Error())
+		}
 	case d != nil && reads(t, d, inSerDe):
 		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }
 		if d == property.Chart.Declaration && value != "" && len(t.Columns) > 0 && !slices.ContainsFunc(t.Columns, numeric) {

@@ -50,9 +50,10 @@ func TypeOf(name string) Type {
 
 // Column is a column of a result.
 type Column struct {
-	Name    string
-	Type    Type
-	Percent bool // its values are shares, and 0.25 is shown as 25 %
+	Name      string
+	Type      Type
+	Percent   bool // its values are shares, and 0.25 is shown as 25 %
+	Formatted bool // the user has given it a format, so only Percent makes it a percentage
 }
 
 // Cell is a value of a result, as the shell prints it: numbers without separators, and times such as 2024-05-01 10:00:00.
@@ -183,6 +184,20 @@ func Describe(columns []Column, rows [][]Cell, o Options) (*Chart, error) {
 	}
 	if len(rows) == 0 {
 		return nil, fmt.Errorf("%w: the result has no rows", ErrNothingToDraw)
+	}
+	if r.totals {
+		var parts [][]Cell
+		if parts, o.Earlier = r.withoutTotals(o.Earlier); parts == nil {
+			return nil, fmt.Errorf("%w: each row is a total or has a NULL key", ErrNothingToDraw)
+		}
+		partial := r.partial
+		r = newResult(columns, parts, o)
+		if err := r.assignRoles(o); err != nil {
+			return nil, err
+		}
+		if r.partial = partial; len(parts) < len(rows) {
+			r.note("Not shown: %s with a total or a NULL key.", plural(len(rows)-len(parts), "row"))
+		}
 	}
 	c := &Chart{Kind: o.Kind, Keys: r.keys, By: r.by(), Title: clean(o.Title, 120)}
 	if c.Title == "" {

@@ -34,6 +34,8 @@ func parseCase(text string) (columns []Column, rows [][]Cell, o Options) {
 			rows = append(rows, row)
 		case word == "query":
 			o.Query = rest
+		case word == "insert":
+			o.Query = Sketch(rest, []int{0, 1, 2})
 		case word == "kind":
 			o.Kind = Kind(rest)
 		case word == "x":
@@ -57,7 +59,7 @@ func parseCase(text string) (columns []Column, rows [][]Cell, o Options) {
 		default:
 			for text := range strings.SplitSeq(line, "|") {
 				name, typeName, _ := strings.Cut(text, ":")
-				columns = append(columns, Column{Name: name, Type: TypeOf(typeName)})
+				columns = append(columns, Column{Name: name, Type: TypeOf(typeName), Formatted: strings.HasSuffix(typeName, " formatted")})
 			}
 		}
 	}
@@ -106,6 +108,14 @@ func TestCases(t *testing.T) {
 	if *update {
 		if err := os.WriteFile(path, txtar.Format(archive), 0o644); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+func TestLabelsAreNotRoundedToOneOrAHundred(t *testing.T) {
+	for v, want := range map[float64]string{99.996: "99.996", 0.99996: "0.99996", 100: "100", 12.3456: "12.35", 0.23749: "0.237"} {
+		if got := figure(v); got != want {
+			t.Errorf("%v is labelled %s", v, got)
 		}
 	}
 }

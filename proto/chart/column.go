@@ -38,10 +38,13 @@ type column struct {
 	unnamed    bool
 	measure    measure
 	percentile bool
+	quotient   bool // of two amounts, without a factor
 }
 
-func newColumn(c Column, expression string) column {
-	col := column{Column: c, label: clean(c.Name, 40), words: wordsOf(c.Name)}
+// newColumn returns the column of the i-th item of a query.
+func newColumn(c Column, o *outline, i int) column {
+	expression := o.items[i]
+	col := column{Column: c, quotient: o.quotient(i), label: clean(c.Name, 40), words: wordsOf(c.Name)}
 	calls := callsOf(expression)
 	col.aggregate = hasAny(calls, aggregateWords)
 	if digits, ok := strings.CutPrefix(strings.TrimPrefix(c.Name, "_col"), "_c"); (ok || digits != c.Name) && isDigits(digits) || c.Name == "" {
@@ -58,11 +61,12 @@ func newColumn(c Column, expression string) column {
 	}
 	col.percentile = hasAny(calls, "percentile median") || hasAny(col.words, "median") ||
 		slices.ContainsFunc(col.words, func(w string) bool { return w[0] == 'p' && isDigits(w[1:]) })
-	switch m, known := measureOf(expression); {
+	switch m, known := o.measure(i); {
 	case c.Percent || col.percentile:
 	case known:
 		col.measure = m
 	case hasAny(col.words, gaugeWords):
+	case (o.union || o.renamed) && hasAny(col.words, uniqueWords+" "+countWords): // the name may not hold for all rows
 	case hasAny(col.words, uniqueWords):
 		col.measure = unique
 	case hasAny(col.words, countWords) && (c.Type == Integer || hasAny(col.words, "sum total")):

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/winnowdb/winnow/proto/numformat"
 )
 
 // Label returns a value for people, as at the end of a bar: 12,345, 0.237 or 1.25 %.
@@ -21,10 +23,12 @@ func figure(v float64) string {
 		return strconv.FormatFloat(v, 'g', 3, 64)
 	case size >= 1000 || v == 0:
 		return separated(v)
-	case size >= 1:
-		return strconv.FormatFloat(v, 'g', 4, 64)
 	}
-	return decimals(v, 2-int(math.Floor(math.Log10(math.Abs(v)))))
+	digits := 2 - int(math.Floor(math.Log10(math.Abs(v))))
+	if math.Abs(v) >= 1 {
+		digits++
+	}
+	return decimals(v, numformat.Format{Digits: digits}.Widened([]float64{v}).Digits)
 }
 
 // separated returns v as a whole number with commas.

@@ -80,7 +80,8 @@ func (r *result) byMagnitude(drawn []Series) (sets [][]int) {
 }
 
 func (r *result) isShare(i int) bool {
-	return r.columns[i].Percent || r.columns[i].namedAsShare() && !r.any(i, func(c Cell) bool { return c.number() < 0 || c.number() > 1 })
+	col := &r.columns[i]
+	return col.Percent || !col.Formatted && col.quotient && col.namedAsShare() && !r.any(i, func(c Cell) bool { return c.number() < 0 || c.number() > 1 })
 }
 
 // extremes returns the range of the values and 0.

@@ -13,10 +13,27 @@ type outline struct {
 	unordered bool     // there is a query, and it has no ORDER BY
 	filtered  bool     // groups may be left out for their values, as by HAVING
 	limit     int      // of the outermost LIMIT; 0 if there is none
+
+	branches  [][]string // the select lists after each outermost UNION; nil for one in parentheses
+	union     bool       // at any depth
+	subtotals bool       // ROLLUP, CUBE or GROUPING SETS
+	renamed   bool       // there are subtotals, and their NULL keys may have been replaced
 }
 
+// outlineOf returns the outline of a query with all branches of a UNION.
 func outlineOf(query string) outline {
-	var o outline
+	o, rest := firstOutline(query)
+	for rest != "" {
+		var branch outline
+		branch, rest = firstOutline(rest)
+		o.branches = append(o.branches, branch.items)
+	}
+	return o
+}
+
+// firstOutline returns an outline without branches, and the text after the first outermost UNION.
+func firstOutline(query string) (o outline, rest string) {
+	previous := "" // token
 	depth, start, done, grouped := 0, -1, false, false
 	endItem := func(at int) {
 		if start >= 0 && !done {
@@ -27,6 +44,18 @@ func outlineOf(query string) outline {
 		n := tokenLength(query[i:])
 		token := strings.ToLower(query[i : i+n])
 		switch token {
+		case "union":
+			if o.union = true; depth == 0 && rest == "" {
+				rest = query[i+n:]
+			}
+		case "rollup", "cube":
+			o.subtotals = o.subtotals || previous == "with" || strings.HasPrefix(strings.TrimSpace(query[i+n:]), "(")
+		case "sets":
+			o.subtotals = o.subtotals || previous == "grouping"
+		case "coalesce", "nvl", "ifnull", "grouping__id", "null":
+			o.renamed = true
+		case "(":
+			o.renamed = o.renamed || previous == "grouping"
 		case "group":
 			grouped = true
 		case "having", "qualify", "fetch", "offset":
@@ -57,13 +86,45 @@ func outlineOf(query string) outline {
 		case token == "order" || token == "sort":
 			o.unordered = false
 		}
-		i += n
+		if i += n; strings.TrimSpace(token) != "" {
+			previous = token
+		}
 	}
 	endItem(len(query))
+	o.renamed = o.renamed && o.subtotals
 	if slices.ContainsFunc(o.items, func(item string) bool { return strings.HasSuffix(item, "*") }) {
 		o.items = nil
 	}
-	return o
+	return o, rest
+}
+
+// measure returns what all branches say about the values of the i-th item, if anything. The rows of one branch may be totals of those of
+// another, so their counts are not added up.
+func (o *outline) measure(i int) (m measure, known bool) {
+	m, known = measureOf(o.items[i])
+	for _, items := range o.branches {
+		if len(items) != len(o.items) {
+			return gauge, known
+		}
+		if other, _ := measureOf(items[i]); other == gauge {
+			return gauge, known
+		}
+	}
+	if m == count && (o.branches != nil || o.renamed) {
+		m = unique
+	}
+	return m, known
+}
+
+// quotient reports whether the i-th item divides one amount by another without a factor, as errors / requests does.
+func (o *outline) quotient(i int) bool {
+	item := strings.NewReplacer("(*)", "()", "*1.0/", "/").Replace(strings.ReplaceAll(o.items[i], " ", ""))
+	item = strings.TrimPrefix(item, "1.0*")
+	_, divisor, _ := strings.Cut(item, "/")
+	alias := strings.LastIndexAny(o.items[i], " )")
+	words := wordsOf(o.items[i][:max(0, alias)])
+	return o.branches == nil && divisor != "" && !strings.Contains(divisor, "/") && !strings.Contains(item, "*") &&
+		strings.IndexAny(strings.TrimLeft(divisor, "("), "0123456789.") != 0 && !hasAny(words, "100 1000 rate ratio pct percent percentage")
 }
 
 // SketchKey is the property in which the handler of a spreadsheet gets the Sketch of an INSERT.
@@ -76,12 +137,23 @@ func Sketch(query string, from []int) string {
 	items := make([]string, len(from))
 	for i, at := range from {
 		if items[i] = "x"; at >= 0 && at < len(o.items) {
-			if m, known := measureOf(o.items[at]); known {
+			if m, known := o.measure(at); known {
 				items[i] = [...]string{gauge: "max(x)", unique: "count(distinct x)", count: "sum(x)"}[m]
+			}
+			if o.quotient(at) {
+				items[i] += " / y as z"
 			}
 		}
 	}
 	sketch := "select " + strings.Join(items, ", ") + " from t"
+	if o.union {
+		sketch += ", (t union t)"
+	}
+	if o.renamed {
+		sketch += " group by rollup(coalesce(x))"
+	} else if o.subtotals {
+		sketch += " group by rollup(x)"
+	}
 	if o.filtered {
 		sketch += " having x"
 	}

@@ -11,6 +11,7 @@ type Recent struct {
 	columns []Column
 	options Options
 	limit   int
+	blank   Cell // stands for NULL and the empty string, which spreadsheet programs do not keep apart
 
 	rows      [][]Cell
 	positions []int // of rows in the sheet
@@ -20,14 +21,15 @@ type Recent struct {
 
 // NewRecent returns a Recent that keeps at most limit rows.
 func NewRecent(columns []Column, o Options, limit int) *Recent {
-	return &Recent{columns: columns, options: o, limit: max(limit, 1), dropped: math.Inf(-1)}
+	blank := Cell{Null: newResult(columns, nil, o).totals}
+	return &Recent{columns: columns, options: o, blank: blank, limit: max(limit, 1), dropped: math.Inf(-1)}
 }
 
 // Add adds the next row of the sheet, and takes ownership of it.
 func (r *Recent) Add(row []Cell) {
 	for i, c := range row {
-		if c.Null && r.columns[i].Type == Text {
-			row[i] = Cell{} // spreadsheet programs do not keep NULL and the empty string apart
+		if c.blank() && r.columns[i].Type == Text {
+			row[i] = r.blank
 		}
 	}
 	r.rows, r.positions = append(r.rows, row), append(r.positions, r.total)

@@ -11,6 +11,7 @@ type result struct {
 	columns   []column
 	rows      [][]Cell
 	unordered bool
+	totals    bool           // rows that are totals of others are left out
 	partial   bool           // a missing row may have been left out, so it is not a zero
 	counted   map[string]int // the answers of distinct
 
@@ -26,9 +27,10 @@ func newResult(columns []Column, rows [][]Cell, options Options) *result {
 		o.items = make([]string, len(columns))
 	}
 	r := &result{rows: rows, unordered: o.unordered, counted: map[string]int{}}
+	r.totals = o.subtotals || o.union && options.NoSeries
 	r.partial = options.Partial || o.filtered || o.limit > 0 && (len(rows) >= o.limit || options.Earlier > 0)
 	for i, c := range columns {
-		col := newColumn(c, o.items[i])
+		col := newColumn(c, &o, i)
 		if col.unnamed && slices.ContainsFunc(r.columns, func(earlier column) bool { return earlier.label == col.label }) {
 			col.label = fmt.Sprintf("%s (column %d)", col.label, i+1)
 		}

@@ -1,6 +1,7 @@
 package numformat
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -30,6 +31,7 @@ func Choose(formats map[string]Format, c Column) Format {
 	}
 	switch {
 	case f.Digits != Auto:
+		return f
 	case f.Kind == Percent:
 		f.Digits = 2
 		if sizes := sizesOf(c.Values); len(sizes) > 0 {
@@ -41,6 +43,27 @@ func Choose(formats map[string]Format, c Column) Format {
 		f.Digits = min(c.Scale, c.digits())
 	default:
 		f.Digits = c.Scale
+	}
+	return f.Widened(c.Values)
+}
+
+// Widened returns f with enough digits that no value is shown as 0, 1 or 100 unless it is that, apart from the errors of floating point.
+func (f Format) Widened(values []float64) Format {
+	const noise = 1e-12
+	sizes, factor := sizesOf(values), 1.0
+	if f.Kind == Percent {
+		factor = 100
+	}
+	for _, v := range sizes {
+		for _, mark := range []float64{0, 1, 100} {
+			distance := math.Abs(v*factor - mark)
+			if distance <= noise*cmp.Or(mark, min(1, sizes[len(sizes)-1]*factor)) {
+				continue
+			}
+			for f.Digits < maxDigits && distance <= 0.5000001*math.Pow10(-f.Digits) {
+				f.Digits++
+			}
+		}
 	}
 	return f
 }

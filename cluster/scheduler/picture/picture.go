@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"image/png"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/winnowdb/winnow/proto/chart"
@@ -157,26 +158,31 @@ func (p *picture) lines(pl plot) {
 			if i == 0 || math.IsNaN(s.Values[i-1]) {
 				lines = append(lines, nil)
 			}
-			lines[len(lines)-1] = extend(lines[len(lines)-1], point{pl.x(pl.axis.Values[i]), pl.y(v)})
+			lines[len(lines)-1] = append(lines[len(lines)-1], point{pl.x(pl.axis.Values[i]), pl.y(v)})
+		}
+		for i := range lines {
+			lines[i] = reduced(lines[i])
 		}
 		p.stroke(pl.box, lines, radius, s.Colour)
 	}
 }
 
-// extend adds a point to a line. Of the points within the line's own width, it keeps the highest and the lowest.
-func extend(line []point, p point) []point {
-	n := len(line)
-	if n < 2 || math.Floor(line[n-2].x/stroke) != math.Floor(p.x/stroke) {
-		return append(line, p)
+// reduced returns a line with fewer points. Of those within the line's own width, it keeps the first, the highest, the lowest and the last.
+func reduced(line []point) (kept []point) {
+	for from, to := 0, 0; from < len(line); from = to {
+		low, high := from, from
+		for ; to < len(line) && line[to].x-line[from].x < stroke; to++ {
+			if line[to].y < line[low].y {
+				low = to
+			} else if line[to].y > line[high].y {
+				high = to
+			}
+		}
+		for _, i := range slices.Compact([]int{from, min(low, high), max(low, high), to - 1}) {
+			kept = append(kept, line[i])
+		}
 	}
-	switch a, b := line[n-2], line[n-1]; {
-	case (p.y-a.y)*(p.y-b.y) <= 0: // between them
-	case math.Abs(p.y-a.y) > math.Abs(p.y-b.y):
-		line[n-1] = p
-	default:
-		line[n-2], line[n-1] = b, p
-	}
-	return line
+	return kept
 }
 
 // columns draws vertical bars. Of those that fall on one pixel, the tallest is drawn.

@@ -54,6 +54,13 @@ func TestAPeakIsNarrowAndAtItsTime(t *testing.T) {
 	}
 }
 
+func TestALineReturnsToZeroAfterAPeak(t *testing.T) {
+	c := describe(t, chart.Timestamp, chart.Line, "2024-01-01 00:00:00", "1", "2024-01-03 12:01:00", "100", "2024-01-09 00:00:00", "1")
+	if peak := coloured(t, c, c.Panels[0].Series[0].Colour, 200); peak.Empty() || peak.Dx() > 10 {
+		t.Errorf("a peak of one minute covers %v", peak)
+	}
+}
+
 func TestBarsOfCategoriesAreInProportion(t *testing.T) {
 	c := describe(t, chart.Text, "", "a", "25", "b", "100")
 	colour := c.Panels[0].Series[0].Colour

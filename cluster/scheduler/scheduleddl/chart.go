@@ -29,8 +29,8 @@ func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Fo
 // fields: it is about another target of the statement.
 func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
 	for _, f := range fields {
-		percent := formats[strings.ToLower(f.Name)].Kind == numformat.Percent
-		columns = append(columns, chart.Column{Name: f.Name, Type: chart.TypeOf(datatype.Name(f.Type)), Percent: percent})
+		format, named := formats[strings.ToLower(f.Name)]
+		columns = append(columns, chart.Column{Name: f.Name, Type: chart.TypeOf(datatype.Name(f.Type)), Percent: format.Kind == numformat.Percent, Formatted: named})
 	}
 	if kind := property.MailChart.Get(q.Props); kind != "auto" {
 		o.Kind = chart.Kind(kind)

@@ -34,8 +34,11 @@ type recentRows struct {
 func newRecentRows(t *target, old summary) *recentRows {
 	r := &recentRows{old: old, kind: cmp.Or(t.chart, old.kind)}
 	for i, c := range t.columns {
-		percent := t.formats != nil && strings.HasSuffix(t.formats[i].Code, "%")
-		r.columns = append(r.columns, chart.Column{Name: c.Header, Type: typeInChart(c), Percent: percent})
+		var f sheet.Format
+		if t.formats != nil {
+			f = t.formats[i]
+		}
+		r.columns = append(r.columns, chart.Column{Name: c.Header, Type: typeInChart(c), Percent: strings.HasSuffix(f.Code, "%"), Formatted: f.Named})
 	}
 	o := chart.Options{Query: t.props[chart.SketchKey], Kind: chart.Bar, MaxPoints: chartPoints}
 	switch r.kind {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/winnowdb/winnow/connectors/sheet"
 	"github.com/winnowdb/winnow/proto/chart"
+	"github.com/winnowdb/winnow/proto/numformat"
 )
 
 // namespaces is repeated on the elements that are added to charts of other programs, which may use other prefixes.
@@ -217,22 +218,22 @@ func (d *chartData) seriesXML(i, index int, plot, colour string) string {
 }
 
 func labelFormat(p *chart.Panel) string {
+	var values []float64
+	for _, s := range p.Series {
+		values = append(values, s.Values...)
+	}
+	var f numformat.Format
 	switch {
 	case p.Percent:
-		return numberFormat("0.00%")
+		f = numformat.Format{Kind: numformat.Percent, Digits: 2}
 	case p.Max-p.Min < 1:
-		return numberFormat("0.0000")
+		f = numformat.Format{Kind: numformat.Plain, Digits: 4}
 	case p.Max > 1e6: // longer labels are wrapped; negative numbers keep their sign only in the first section
 		return numberFormat(`[<1000000]#,##0;[<1000000000]0.0,,"M";#,##0.0,,,"G"`)
+	case slices.ContainsFunc(values, func(v float64) bool { return math.Abs(v-math.Trunc(v)) > 0 }):
+		f.Digits = 2
 	}
-	for _, s := range p.Series {
-		for _, v := range s.Values {
-			if math.Abs(v-math.Trunc(v)) > 0 {
-				return numberFormat("#,##0.00")
-			}
-		}
-	}
-	return numberFormat("#,##0")
+	return numberFormat(f.Widened(values).Code())
 }
 
 // reference returns the reference to a column's name or values, by the first of their rows. It has a copy of them for programs that only show files.
