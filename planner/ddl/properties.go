@@ -76,7 +76,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 		return checkFormats(t, value)
 	case d == property.Formats.Declaration && t.Handler != "": // for the mails of reports; dumps of earlier releases can have any value
 		if err := checkFormats(t, value); err != nil {
-			e.Warn("mails cannot use all formats of the table: " + err.Error())
+			e.Warn("mails cannot use all formats of the table: " + err.Msg)
 		}
 	case d != nil && reads(t, d, inSerDe):
 		numeric := func(c catalog.Column) bool { return datatype.IsNumeric(c.Type) }

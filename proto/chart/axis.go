@@ -155,10 +155,15 @@ func thin(a *Axis, drawn []Series, parts int) {
 	xs := a.Values
 	width := (xs[len(xs)-1] - xs[0]) / float64(parts)
 	partOf := func(x float64) int { return min(parts-1, int((x-xs[0])/width)) }
+	// The points on both sides of an empty part are kept as they are, or the line would slope from a peak across it.
+	atHole := func(i int) bool {
+		return i > 0 && partOf(xs[i])-partOf(xs[i-1]) > 1 || i+1 < len(xs) && partOf(xs[i+1])-partOf(xs[i]) > 1
+	}
 	kept := make([]Numbers, len(drawn))
 	a.Values, a.Step, a.Months = nil, width/2, 0
 	for from, to := 0, 0; from < len(xs); from = to {
-		for to < len(xs) && partOf(xs[to]) == partOf(xs[from]) {
+		to++
+		for to < len(xs) && partOf(xs[to]) == partOf(xs[from]) && !atHole(from) && !atHole(to) {
 			to++
 		}
 		ends := slices.Compact([]float64{xs[from], xs[to-1]})
