@@ -93,6 +93,15 @@ def first_line(folder: Path) -> None:
     check("the first line", run(folder, WINNOW, "grep", "full", "notes.txt").stdout, "disk;full\n")
 
 
+def mixed_times(folder: Path) -> None:
+    """Programs call their times differently, and a time that cannot be read is reported."""
+    (folder / "mixed").mkdir()
+    for name, time in [("a", '"time":"2024-05-01T10:00:00Z"'), ("b", '"ts":"2024-05-01T10:00:00Z"'), ("c", '"time":null')]:
+        (folder / f"mixed/{name}.log").write_text(f'{{{time},"level":"error","msg":"failed","service":"{name}"}}\n')
+    done = run(folder, WINNOW, "grep", "-c", "failed", "./mixed", "--since", "2024-05-01")
+    check("times with two names", (done.stdout, "1 matching records of mixed have no time" in done.stderr), ("2\n", True))
+
+
 def privileges(folder: Path) -> None:
     """A mask, a hidden column and a row filter hold for grep, for its context and for tail."""
     (folder / "sales").mkdir()
@@ -144,6 +153,7 @@ def main() -> int:
         outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
         first_line(Path(folder))
+        mixed_times(Path(folder))
         privileges(Path(folder))
         zones(Path(folder))
     print(f"{len(failures)} checks failed")

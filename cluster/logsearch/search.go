@@ -57,6 +57,14 @@ func (s Search) Counts(tables []*Table) (string, error) {
 	})
 }
 
+// Timeless returns the query of Counts for the records that the range of s leaves out because they have no time.
+func (s Search) Timeless(tables []*Table) (string, error) {
+	s.Since, s.Until = time.Time{}, time.Time{}
+	return s.union(tables, func(t *Table, condition string) string {
+		return fmt.Sprintf("select %s as `source`, count(*) as `records` from %s where %s is null and %s", t.Quote(t.Name), t.From, t.scanned, condition)
+	})
+}
+
 // union returns the UNION ALL of a query for each table.
 func (s Search) union(tables []*Table, query func(t *Table, condition string) string) (string, error) {
 	queries := make([]string, len(tables))

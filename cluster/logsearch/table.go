@@ -44,6 +44,7 @@ type Table struct {
 	View    bool
 
 	dialect dialect.Dialect
+	scanned string                                  // Time before its zone is considered
 	assumed string                                  // the zone that its times are taken to be in, if nothing tells whether they have offsets
 	details map[string]string                       // see readDetails
 	coarse  func(op string, bound time.Time) string // a condition that prunes partitions where one on Time does not; nil: none is needed

@@ -59,6 +59,9 @@ func (t *Table) chooseTime(ctx context.Context, c client.Client) (reading, error
 	rank := func(f arrow.Field) int { return int(uint8(slices.Index(timeNames, strings.ToLower(f.Name)))) }
 	columns := slices.Clone(t.Columns)
 	slices.SortStableFunc(columns, func(a, b arrow.Field) int { return rank(a) - rank(b) })
+	if named := t.namedTimestamps(columns); len(named) > 1 {
+		return reading{time: "coalesce(" + strings.Join(named, ", ") + ")"}, nil
+	}
 	var guesses []reading
 	var date reading
 	for _, f := range columns {
@@ -80,6 +83,16 @@ func (t *Table) chooseTime(ctx context.Context, c client.Client) (reading, error
 		guesses = slices.Insert(guesses, 0, reading{time: fmt.Sprintf("try_cast(%s || ' ' || %s as timestamp)", t.asText(day), t.asText(clock)), written: t.asText(clock)})
 	}
 	return t.guess(ctx, c, guesses, date)
+}
+
+// namedTimestamps returns the timestamps with usual names of an inferred table. Its files may come from programs that call their times differently.
+func (t *Table) namedTimestamps(columns []arrow.Field) (named []string) {
+	for _, f := range columns {
+		if property.Exact.Get(t.details) && datatype.IsTimestamp(f.Type) && slices.Contains(timeNames, strings.ToLower(f.Name)) {
+			named = append(named, ast.QuoteName(f.Name))
+		}
+	}
+	return named
 }
 
 func isTimestamp(t arrow.DataType) bool {

@@ -37,7 +37,7 @@ var (
 func (t *Table) setTime(ctx context.Context, c client.Client, r reading) error {
 	name := c.State().Zone
 	zone, err := timezone.Load(name)
-	t.Time, t.Instant, t.Order = r.time, r.time, r.time
+	t.Time, t.Instant, t.Order, t.scanned = r.time, r.time, r.time, r.time
 	if err != nil || isUTC(zone) {
 		return err
 	}

@@ -136,6 +136,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 	if diag.KindOf(err) == diag.BadFile && len(src.temporary) > 0 && r.records == 0 && s.failIf(src.salvage(ctx)) == nil {
 		_ = r.run(ctx) // like grep, it prints what it can read, and fails with the first error
 	}
+	if tables := src.unpruned(); err == nil && ranged && len(tables) > 0 && !g.showSQL {
+		err = r.warnOfTimeless(ctx, tables)
+	}
 	if errors.Is(err, syscall.EPIPE) {
 		err = nil
 	} else if err == nil && r.long > 0 {
@@ -203,6 +206,29 @@ func (r *grepRun) counts(ctx context.Context) error {
 		}
 	}
 	return r.shell.out.Flush()
+}
+
+// warnOfTimeless tells of the matches that the range has left out because their times cannot be read.
+func (r *grepRun) warnOfTimeless(ctx context.Context, tables []*logsearch.Table) error {
+	s := r.shell
+	sql, err := r.search.Timeless(tables)
+	if err != nil {
+		return s.fail(err)
+	}
+	var warnings []string
+	quiet := s.opts.Quiet
+	s.opts.Quiet = true // the search has shown the warnings of these files
+	err = s.eachRow(ctx, sql, func(c cells, i int) error {
+		if n := c.number(1, i); n > 0 {
+			warnings = append(warnings, fmt.Sprintf("%d matching records of %s have no time that can be read, so --since and --until leave them out", n, c.text(0, i)))
+		}
+		return nil
+	}, func(coord.Summary) error { return nil })
+	s.opts.Quiet = quiet
+	for _, text := range warnings {
+		s.warning(text)
+	}
+	return err
 }
 
 func (r *grepRun) withContext(ctx context.Context) error {

@@ -22,6 +22,7 @@ type logTables struct {
 	shell       *Shell
 	tables      []*logsearch.Table
 	temporary   []*logsearch.Table // those of tables that stand for a path
+	pruned      []*logsearch.Table // those of temporary whose time prunes folders
 	made        []string           // names of the temporary tables
 	timed       bool               // the time of records is needed
 	needsFormat bool               // columns are needed, so lines of text cannot stand in for them
@@ -190,7 +191,9 @@ func (src *logTables) pruneByTime(ctx context.Context) error {
 		}
 		warnings, err := src.shell.do(ctx, fmt.Sprintf("alter table %s set tblproperties ('%s'=%s, '%s'='1d')",
 			t.From, property.TimeColumn.Key, ast.Quote(t.TimeColumn), property.TimeSlack.Key))
-		if err == nil && len(warnings) > 0 {
+		if err == nil && len(warnings) == 0 {
+			src.pruned = append(src.pruned, t)
+		} else if err == nil {
 			_, err = src.shell.do(ctx, fmt.Sprintf("alter table %s unset tblproperties ('%s', '%s')", t.From, property.TimeColumn.Key, property.TimeSlack.Key))
 		}
 		if err != nil && diag.KindOf(err) != diag.Config { // it has no such folders
@@ -198,6 +201,11 @@ func (src *logTables) pruneByTime(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// unpruned returns the tables of which a range of time prunes no folders.
+func (src *logTables) unpruned() []*logsearch.Table {
+	return slices.DeleteFunc(slices.Clone(src.tables), func(t *logsearch.Table) bool { return t.DeclaresTime() || slices.Contains(src.pruned, t) })
 }
 
 // salvage makes the tables that stand for paths read what they can of damaged files.
