@@ -31,8 +31,8 @@ def run(folder: Path, *command: str, **env: str) -> subprocess.CompletedProcess[
     return subprocess.run(command, cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
 
 
-def outage(folder: Path) -> None:
-    """Four commands, each of which uses only what the earlier ones have shown."""
+def outage(folder: Path) -> str:
+    """Four commands, each of which uses only what the earlier ones have shown. Returns the id of the first failed request."""
     facts = json.loads(run(folder, sys.executable, str(Path(__file__).resolve().with_name("outage_logs.py")), "logs").stdout)
 
     def sql(text: str) -> list[list[str]]:
@@ -50,6 +50,7 @@ def outage(folder: Path) -> None:
     check("its records in time order", [line.partition(":")[0] for line in lines if request in line], ["nginx", "app", "worker"])
     check("its whole traceback", sum(line.startswith("worker:") for line in lines), 7)
     check("the lines around it", [facts[side] in line for side, line in zip(("before", "after"), [x for x in lines if x.startswith("app-")], strict=True)], [True] * 2)
+    return str(request)
 
 
 WORDS = ["a", "b", "ab", "Ab", "abc", "foo", "foo_bar", "1", "42", "é", "Étè", "k", "a.b", "a+b", "(a)", "[x]", "$", "^", "\\", "'", "%", "{1}", "${x}", "a|b", "*", "-"]
@@ -102,8 +103,8 @@ def mixed_times(folder: Path) -> None:
     check("times with two names", (done.stdout, "1 matching records of mixed have no time" in done.stderr), ("2\n", True))
 
 
-def privileges(folder: Path) -> None:
-    """A mask, a hidden column and a row filter hold for grep, for its context and for tail."""
+def privileges(folder: Path, request: str) -> None:
+    """A mask, a hidden column and a row filter hold for grep, for its context and for tail. request is in each log of the outage."""
     (folder / "sales").mkdir()
     (folder / "sales/a.csv").write_text("north,4111,late\nsouth,4222,late\nnorth,4333,fine\n")
     rules = [{"user": "masked", "columns": [{"name": "card", "mask": "'****'"}]}, {"user": "northern", "filter": "region = 'north'"}]
@@ -129,6 +130,9 @@ def privileges(folder: Path) -> None:
         for user in ("nobody", "masked"):
             check(f"grep of the path by {user}", as_user(user, "grep", "late", str(folder / "sales")), (2, ""))
             check(f"tail of the path by {user}", as_user(user, "tail", str(folder / "sales")), (1, ""))
+        found = as_user("root", "grep", "-c", request, str(folder / "logs"))
+        check("a folder of several kinds", found, (0, "3\n"))
+        check("the same with a condition", as_user("root", "grep", "x", str(folder / "logs"), "--where", "true"), (2, ""))
         check("no privilege", as_user("nobody", "grep", "late", "sales"), (2, ""))
 
 
@@ -150,11 +154,11 @@ def main() -> int:
         return 2
     patterns, seed = ([int(text) for text in sys.argv[2:]] + [150, 1][len(sys.argv) - 2 :])[:2]
     with tempfile.TemporaryDirectory(prefix="winnow-test-") as folder:
-        outage(Path(folder))
+        request = outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
         first_line(Path(folder))
         mixed_times(Path(folder))
-        privileges(Path(folder))
+        privileges(Path(folder), request)
         zones(Path(folder))
     print(f"{len(failures)} checks failed")
     return 1 if failures else 0

@@ -313,6 +313,9 @@ func lookOf(g *infer.Guess, class string) look {
 	return l
 }
 
+// OtherKinds precedes, in the warning about an inferred table, the files that it does not read.
+const OtherKinds = "files of other kinds are left out: "
+
 // largestKind returns the kind with the most data among the files at location, and a location that has only them. The notes tell what is left out.
 func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
 	at string, chosen []connectors.Object, notes []string, err error) {
@@ -350,7 +353,7 @@ func largestKind(ctx context.Context, store connectors.Store, location string, f
 	if len(others) > 0 {
 		left = append(left, someNames(others)+" (no data)")
 	}
-	return at, first.files, append(notes, fmt.Sprintf("only '%s' is read, and files of other kinds are left out: %s", at, strings.Join(left, ", "))), nil
+	return at, first.files, append(notes, fmt.Sprintf("only '%s' is read, and "+OtherKinds+"%s", at, strings.Join(left, ", "))), nil
 }
 
 // maxNamed is the most files or kinds that a message names.

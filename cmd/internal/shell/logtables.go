@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,29 +132,42 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 
 var errNoFormat = errors.New("the format of the files is not known")
 
-// create makes the temporary table for some files. Files without a format that can be inferred, such as empty ones, are lines. So are those
-// whose first line may have been mistaken for a header.
+// create makes the temporary table for some files: one of their format if that serves, or else one of lines.
 func (src *logTables) create(ctx context.Context, kind sample.Named) error {
 	if !src.lines || strings.HasSuffix(kind.Location, ".parquet") {
-		_, err := src.shell.do(ctx, kind.Statement())
-		switch k := diag.KindOf(err); {
-		case err == nil && !src.needsFormat:
-			t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name)
-			if err != nil || !t.MayHideText() {
-				return err
-			}
-			if _, err := src.shell.do(ctx, "drop table "+t.From); err != nil {
-				return err
-			}
-		case k != diag.NotFound && k != diag.BadFile:
+		if made, err := src.infer(ctx, kind); made || err != nil {
 			return err
-		case src.needsFormat:
-			return fmt.Errorf("%w: %w", errNoFormat, err)
 		}
 	}
 	_, err := src.shell.do(ctx, fmt.Sprintf("create temporary external table %s (line string) row format serde 'lines' location %s tblproperties ('%s'='true', '%s'='10')",
 		ast.QuoteName(kind.Name), ast.Quote(kind.Location), property.Recursive.Key, property.LineDelimiter.Key)) // only a newline ends a line
 	return err
+}
+
+// infer makes the table of the format of some files. It makes none if that is not known, as of empty files, or if the table would hide some of their
+// text. That is an error if columns are needed.
+func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, err error) {
+	warnings, err := src.shell.do(ctx, kind.Statement())
+	if k := diag.KindOf(err); (k == diag.NotFound || k == diag.BadFile) && src.needsFormat {
+		return false, fmt.Errorf("%w: %w", errNoFormat, err)
+	} else if k == diag.NotFound || k == diag.BadFile {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	var refusal error
+	if _, others, mixed := strings.Cut(strings.Join(warnings, "; "), sample.OtherKinds); mixed { // the files of a server are not sorted into kinds
+		others, _, _ = strings.Cut(others, "; ")
+		if src.needsFormat {
+			refusal = diag.Errorf(diag.Unsupported, "%s has several kinds of files, such as %s", kind.Location, others).WithHint("give a path for each kind")
+		} else {
+			src.shell.warning(kind.Location + " has several kinds of files, so it is searched line by line, and not in the order of time; a path for each kind avoids that")
+		}
+	} else if t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name); err != nil || src.needsFormat || !t.MayHideText() {
+		return true, err
+	}
+	_, err = src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name))
+	return false, cmp.Or(err, refusal)
 }
 
 // keep leaves out the tables that lack a time or a column which the search needs. If all do, they stay, and the query reports it.
