@@ -133,6 +133,8 @@ def privileges(folder: Path, request: str) -> None:
         found = as_user("root", "grep", "-c", request, str(folder / "logs"))
         check("a folder of several kinds", found, (0, "3\n"))
         check("the same with a condition", as_user("root", "grep", "x", str(folder / "logs"), "--where", "true"), (2, ""))
+        zoned = as_user("root", "grep", "-c", request, str(folder / "logs/nginx"), "--time-zone", "Asia/Tokyo", "--since", "2024-03-17 23:00")
+        check("the time zone at a server", zoned, (0, "1\n"))
         check("no privilege", as_user("nobody", "grep", "late", "sales"), (2, ""))
 
 

@@ -21,6 +21,7 @@ import (
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
 	"github.com/winnowdb/winnow/cmd/internal/shell"
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/planner/ast"
 	"github.com/winnowdb/winnow/proto/diag"
 	sessionsettings "github.com/winnowdb/winnow/proto/settings"
 )
@@ -291,6 +292,9 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	}
 	if f.server != "" && f.engine.Engine != "" {
 		first = append(first, "set "+sessionsettings.Engine.Key+"="+f.engine.Engine)
+	}
+	if f.server != "" && f.engine.TimeZone != "" {
+		first = append(first, "set time zone "+ast.StandardText(f.engine.TimeZone))
 	}
 	for _, kv := range f.settings {
 		first = append(first, "set "+kv)
