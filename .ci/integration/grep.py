@@ -89,9 +89,11 @@ def like_gnu_grep(folder: Path, patterns: int, seed: int) -> None:
 
 
 def first_line(folder: Path) -> None:
-    """A first line that looks like a header is searched."""
+    """A first line that looks like a header is searched, and so is a file whose name would hide it."""
     (folder / "notes.txt").write_text("disk;full\nfan;slow\n")
     check("the first line", run(folder, WINNOW, "grep", "full", "notes.txt").stdout, "disk;full\n")
+    (folder / "_notes.txt").write_text("full stop\n")
+    check("a hidden file that is named", run(folder, WINNOW, "grep", "-h", "stop", "_notes.txt", "notes.txt").stdout, "full stop\n")
 
 
 def mixed_times(folder: Path) -> None:

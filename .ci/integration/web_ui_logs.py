@@ -308,6 +308,7 @@ def tabs_of_users(b: Browser, winnow: str, folder: Path) -> None:
             visit(user)
             assert ("select 42" in b.texts(".cm-content")[0]) == (user == "root"), user
         b.open("about:blank")
+    b.errors[:] = [error for error in b.errors if not error.endswith("/favicon.ico")]  # Chromium asks for one beside a text file
     print("each user has their own tabs")
 
 

@@ -76,7 +76,7 @@ func placesOf(ctx context.Context, set *connectors.Set, paths []string) (places 
 		if p.files, _, err = listFiles(ctx, p.store, p.location, searchedFiles); err != nil {
 			return nil, err
 		}
-		if len(p.files) == 1 && p.files[0].Path == p.location {
+		if len(p.files) == 1 && p.files[0].Path == p.location && !connectors.Hidden(path.Base(p.location)) { // a pattern would leave a hidden one out
 			p.folder, _ = path.Split(p.location)
 		}
 		i := slices.IndexFunc(places, func(known *place) bool {
