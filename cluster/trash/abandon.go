@@ -47,7 +47,30 @@ func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string,
 		return err
 	}
 	for _, folder := range slices.DeleteFunc(data, owned) { // the write has created them
+		if err := t.removeEmptyBelow(ctx, folder); err != nil {
+			return err
+		}
 		if err := t.Set.RemoveEmpty(ctx, folder, folder[:strings.LastIndexByte(folder, '/')]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeEmptyBelow removes the folders without files below a folder of the warehouse. A write that is killed just before it moves the first file of a
+// partition leaves one.
+func (t *Trash) removeEmptyBelow(ctx context.Context, folder string) error {
+	store, err := t.Set.Store(folder)
+	lister, lists := store.(connectors.DirLister)
+	dirs, hasFolders := store.(connectors.DirMaker)
+	if err != nil || !lists || !hasFolders || !t.InWarehouse(folder) {
+		return err
+	}
+	for o, err := range lister.ListDir(ctx, folder+"/") {
+		if below, isFolder := strings.CutSuffix(o.Path, "/"); err == nil && isFolder && strings.Contains(path.Base(below), "=") {
+			err = errors.Join(t.removeEmptyBelow(ctx, below), dirs.RemoveDir(ctx, below))
+		}
+		if err != nil {
 			return err
 		}
 	}
