@@ -139,6 +139,20 @@ def directives(folder: Path) -> str:
         return first or tail.compare((lines(0, 501, 1) + lines(0, 502, 1)).splitlines())
 
 
+def named_files(folder: Path, *flags: str) -> str:
+    """The shell has expanded a pattern to a log, its rotated file and an empty one."""
+    log, rotated, empty = (folder / name for name in ("app.log", "app.log.1", "error.log"))
+    for path, text in [(rotated, line(-2) + "\n"), (log, line(-1) + "\n"), (empty, "")]:
+        append(path, text)
+    with Tail(folder, "-h", *flags, str(log), str(rotated), str(empty)) as tail:
+        append(log, line(1) + "\n")
+        tail.wait_for(1)
+        rotated.rename(folder / "app.log.2")
+        log.rename(rotated)
+        append(log, line(2) + "\n")
+        return tail.compare([line(1), line(2)])
+
+
 def partitions(folder: Path, location: str, env: dict[str, str] | None) -> str:
     """Compressed files arrive in new partitions, and the condition prunes one of them."""
 
@@ -188,6 +202,8 @@ CASES: dict[str, Callable[[Path], str]] = {
     "open writer": open_writer,
     "late lines": late_lines,
     "directives": directives,
+    "named files": named_files,
+    "named files, condition": lambda folder: named_files(folder, "--where", "n is not null"),
     "partitions": lambda folder: partitions(folder, str(folder / "s3/logs"), None),
     "partitions in S3": partitions_in_s3,
     "old bytes": old_bytes,

@@ -95,6 +95,12 @@ func familyOf(name string) (family string, number int) {
 	return folder + parts[1] + parts[3], number
 }
 
+// Origin returns the path that a file had before it was rotated, judged by its name. Following that path follows the file too.
+func Origin(name string) string {
+	family, _ := familyOf(name)
+	return family
+}
+
 // list returns the files of src, and the rotated files beside them that its locations do not include.
 func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.Config) ([]*file, error) {
 	found, err := splits.Find(ctx, t.set, src, cfg)

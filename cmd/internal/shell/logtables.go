@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
+	"github.com/winnowdb/winnow/cluster/follow"
 	"github.com/winnowdb/winnow/cluster/logsearch"
 	"github.com/winnowdb/winnow/cluster/sample"
 	"github.com/winnowdb/winnow/connectors"
@@ -25,6 +27,7 @@ type logTables struct {
 	temporary   []*logsearch.Table // those of tables that stand for a path
 	pruned      []*logsearch.Table // those of temporary whose time prunes folders
 	made        []string           // names of the temporary tables
+	follows     bool               // the tables are followed
 	timed       bool               // the time of records is needed
 	needsFormat bool               // columns are needed, so lines of text cannot stand in for them
 	lines       bool               // a path is read as lines of text, without inferring its formats
@@ -102,6 +105,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	if len(paths) == 0 {
 		return nil
 	}
+	paths = src.distinct(paths)
 	kinds, notes := sample.Unsorted(paths), []string(nil)
 	taken, err := logsearch.Tables(ctx, src.shell.opts.Client)
 	if stores := src.shell.opts.Stores; err == nil && stores != nil && !src.lines {
@@ -113,12 +117,16 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 	for _, note := range notes {
 		src.shell.warning(note)
 	}
+	var unknown []error // why kinds have no format
 	for _, kind := range kinds {
 		for slices.Contains(taken, kind.Name) {
 			kind.Name += "_files"
 		}
 		taken = append(taken, kind.Name)
-		if err := src.create(ctx, kind); err != nil {
+		if err := src.create(ctx, kind); errors.Is(err, errNoFormat) {
+			unknown = append(unknown, err)
+			continue
+		} else if err != nil {
 			return err
 		}
 		src.made = append(src.made, kind.Name)
@@ -127,7 +135,32 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 		}
 		src.temporary = append(src.temporary, src.tables[len(src.tables)-1])
 	}
+	if len(src.tables) == 0 {
+		return errors.Join(unknown...)
+	}
+	for _, err := range unknown {
+		src.shell.warning("a path is left out, because " + err.Error())
+	}
 	return nil
+}
+
+// distinct returns paths without those that another one includes, so that no record comes twice.
+func (src *logTables) distinct(paths []string) (kept []string) {
+	given, seen := map[string]bool{}, map[string]bool{}
+	for _, p := range paths {
+		given[path.Clean(p)] = true
+	}
+	for _, p := range paths {
+		clean := path.Clean(p)
+		included := seen[clean] || src.follows && follow.Origin(clean) != clean && given[follow.Origin(clean)]
+		for at := clean; !included && at != path.Dir(at) && !connectors.Hidden(path.Base(at)); at = path.Dir(at) {
+			included = given[path.Dir(at)]
+		}
+		if seen[clean] = true; !included {
+			kept = append(kept, p)
+		}
+	}
+	return kept
 }
 
 var errNoFormat = errors.New("the format of the files is not known")

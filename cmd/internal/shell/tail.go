@@ -55,7 +55,7 @@ func (t *Tail) Check(args []string) error {
 func (s *Shell) Tail(ctx context.Context, t Tail, args []string) (err error) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
-	src := &logTables{shell: s, lines: t.where == "", needsFormat: t.where != ""}
+	src := &logTables{shell: s, follows: t.follow, lines: t.where == "", needsFormat: t.where != ""}
 	defer func() { err = cmp.Or(err, s.failIf(src.close(ctx))) }()
 	for err = src.add(ctx, args); t.follow && errors.Is(err, errNoFormat); err = src.add(ctx, args) {
 		if t.lines != "all" {
