@@ -96,6 +96,15 @@ def first_line(folder: Path) -> None:
     check("a hidden file that is named", run(folder, WINNOW, "grep", "-h", "stop", "_notes.txt", "notes.txt").stdout, "full stop\n")
 
 
+def linked(folder: Path) -> None:
+    """A link to the current log doubles its records for a query, which says so, and not for tail."""
+    (folder / "linked").mkdir()
+    (folder / "linked/app-1.log").write_text("one\n")
+    (folder / "linked/app.log").symlink_to("app-1.log")
+    check("the warning of a link", "are the same file" in run(folder, WINNOW, "grep", "one", "./linked").stderr, True)
+    check("tail of a link", run(folder, WINNOW, "tail", "./linked").stdout, "one\n")
+
+
 def mixed_times(folder: Path) -> None:
     """Programs call their times differently, and a time that cannot be read is reported."""
     (folder / "mixed").mkdir()
@@ -161,6 +170,7 @@ def main() -> int:
         request = outage(Path(folder))
         like_gnu_grep(Path(folder), patterns, seed)
         first_line(Path(folder))
+        linked(Path(folder))
         mixed_times(Path(folder))
         privileges(Path(folder), request)
         zones(Path(folder))

@@ -86,7 +86,7 @@ func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnow
 		return err
 	}
 	t.round++
-	cfg.Empty = true // they are held open, since their writers may go on after a rotation
+	cfg.Following = true
 	t.files, err = t.list(ctx, src, cfg)
 	return err
 }

@@ -21,7 +21,12 @@ const (
 // Old passes on the records that Skip has made old, or without Skip all records, in parts from the newest to the oldest. Within a part they are in
 // their order. After each part it calls enough, and ends if that returns true.
 func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
-	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool { return f.outside || f.Size == 0 })
+	seen := map[identity]bool{} // a link is a second name of a file
+	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool {
+		again := seen[f.identity()]
+		seen[f.identity()] = again || !f.outside
+		return again || f.outside || f.Size == 0
+	})
 	slices.SortStableFunc(files, func(a, b *file) int { return byAge(b, a) })
 	read, done := int64(0), false
 	for i, f := range files {

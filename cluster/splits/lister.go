@@ -34,12 +34,12 @@ const partitionsAhead = 128
 
 // lister lists the partitions of one scan.
 type lister struct {
-	set     *connectors.Set
-	src     *winnowpb.ScanSource
-	visible *visibility.Filter
-	table   *catalog.Table // nil: the scan has none in the catalog
-	empty   bool           // see Config.Empty
-	warn    func(string)
+	set       *connectors.Set
+	src       *winnowpb.ScanSource
+	visible   *visibility.Filter
+	table     *catalog.Table // nil: the scan has none in the catalog
+	following bool           // see Config.Following
+	warn      func(string)
 
 	mu    sync.Mutex
 	next  int            // the first partition that nobody has taken
@@ -53,7 +53,7 @@ func list(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, cf
 	if cfg.Visible == nil {
 		cfg.Visible = &visibility.Filter{}
 	}
-	l := &lister{set: set, src: src, visible: cfg.Visible, table: cfg.Visible.Table(src.Table), empty: cfg.Empty, warn: warn}
+	l := &lister{set: set, src: src, visible: cfg.Visible, table: cfg.Visible.Table(src.Table), following: cfg.Following, warn: warn}
 	if len(src.Partitions) == 1 {
 		return l.partition(ctx, src.Partitions[0], each)
 	}
@@ -135,7 +135,7 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 			case matches != nil && !matches(o.Path):
 			case !l.src.Recursive && matches == nil && strings.Contains(rest, "/"):
 				below++
-			case o.Size > 0 || l.empty && !strings.HasSuffix(o.Path, "/"):
+			case o.Size > 0 || l.following && !strings.HasSuffix(o.Path, "/"):
 				return archived.leavesOut(o)
 			case textfile.HasCompressedName(o.Path):
 				l.warn(fmt.Sprintf("%s is empty, though its name says that it is compressed", o.Path))
@@ -148,6 +148,7 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 			}
 			objects = slices.DeleteFunc(objects, archived.leavesOut)
 		}
+		l.warnOfLinks(objects)
 		if len(next.objects) >= manyFiles {
 			err, next = each(next), part{dir: dir}
 		}
@@ -167,6 +168,25 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 	}
 	next.last = true
 	return each(next)
+}
+
+// warnOfLinks warns if two of some neighbouring objects are the same file, as a link to the current log is.
+func (l *lister) warnOfLinks(objects []connectors.Object) {
+	if len(objects) < 2 || l.following || l.src.Links {
+		return
+	}
+	store, err := l.set.Store(objects[0].Path)
+	if _, hasLinks := store.(connectors.Holder); err != nil || !hasLinks {
+		return
+	}
+	paths := make(map[string]string, len(objects)) // by version, which has the number of the file
+	for _, o := range objects {
+		if other, ok := paths[o.ETag]; ok && store.(connectors.Holder).FileID(o) != 0 {
+			l.warn(fmt.Sprintf("%s and %s are the same file, so its rows are read twice: a pattern in the location can leave one out", other, o.Path))
+			return
+		}
+		paths[o.ETag] = o.Path
+	}
 }
 
 // gather announces the folders to a store that can list many folders with few requests.

@@ -25,7 +25,7 @@ type Config struct {
 	TargetBytes int64 // of a split
 	MaxFiles    int   // in a split
 	Listings    int   // LIST calls under way at once
-	Empty       bool  // empty files are listed too
+	Following   bool  // the listing is for TAIL, which holds empty files open and reads a file with two names once
 	// Visible decides which files are read; nil: those that count for a catalog without writes.
 	Visible *visibility.Filter
 	// Begun is a time before the listing. Only files that were settled by then belong to a pack; none does if it is zero.
