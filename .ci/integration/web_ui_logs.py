@@ -241,13 +241,20 @@ def replaced(b: Browser, winnow: str) -> None:
     print("the queries of a search that is replaced are cancelled")
 
 
-def archive(b: Browser, winnow: str, folder: Path) -> None:
-    """The first view of an old archive has its last day, and the rest is not read unasked."""
+def two_days(folder: Path, name: str) -> Path:
+    """Writes two partitions with three records each. Returns the older file, which ends in a hole of 3 GB that takes no space."""
     for day in ("2019-05-01", "2019-05-05"):
-        file = folder / f"dt={day}" / "a.log"
+        file = folder / f"dt={day}" / name
         file.parent.mkdir(parents=True)
         file.write_text(f"{day} 10:00:00\n" * 3)
-    os.truncate(folder / "dt=2019-05-01/a.log", 3_000_000_000)  # a hole, which takes no space
+    older = folder / "dt=2019-05-01" / name
+    os.truncate(older, 3_000_000_000)
+    return older
+
+
+def archive(b: Browser, winnow: str, folder: Path) -> None:
+    """The first view of an old archive has its last day, and the rest is not read unasked."""
+    two_days(folder, "a.log")
     sql = f"create external table archive (ts timestamp) partitioned by (dt string) location '{folder}' tblproperties ('winnow.time.column'='ts')"
     with Server(winnow) as server:
         subprocess.run([winnow, "sql", "--server", server.flight, "-q", "-e", sql], check=True)
@@ -262,12 +269,7 @@ def archive(b: Browser, winnow: str, folder: Path) -> None:
 
 def latest_part(b: Browser, winnow: str, folder: Path) -> None:
     """The filter of a first view ends with the choice of a range, and a record is found again after a rotation."""
-    for day in ("2019-05-01", "2019-05-05"):
-        file = folder / f"dt={day}" / "app.log"
-        file.parent.mkdir(parents=True)
-        file.write_text(f"{day} 10:00:00\n" * 3)
-    hole = folder / "dt=2019-05-01/app.log"
-    os.truncate(hole, 3_000_000_000)
+    hole, file = two_days(folder, "app.log"), folder / "dt=2019-05-05/app.log"
     sql = f"create external table parts (ts timestamp) partitioned by (dt string) location '{folder}'; create table plain as select 'x' as line"
     with Server(winnow) as server:
         subprocess.run([winnow, "sql", "--server", server.flight, "-q", "-e", sql], check=True)

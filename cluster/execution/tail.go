@@ -43,6 +43,7 @@ type tail struct {
 	scans   []*tailScan // of planned
 	tables  map[string]*follow.Table
 	metrics tailMetrics
+	hidden  bool // its statistics were hidden from the user at the start
 }
 
 // tailScan is a scan of the plan with its follower.
@@ -78,7 +79,8 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	for _, text := range s.Warnings {
 		t.metrics.warn(text)
 	}
-	t.publish(nil)
+	t.hidden = s.hidden
+	t.publish(dispatch.New(t.planned.Plan, s.queryConfig(t.planned, s.executor.Set, nil)))
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	go func() {
 		err := t.run(ctx)
@@ -207,7 +209,7 @@ func (t *tail) nextRound(ctx context.Context) error {
 		return diag.Errorf(kind, "a table or your privileges have changed, so the query cannot be followed any longer: %s", d.Msg)
 	}
 	if err == nil {
-		if !slices.EqualFunc(Schema(n).Fields(), t.schema.Fields(), func(a, b arrow.Field) bool { return datatype.Equal(a.Type, b.Type) }) || t.s.hidden != t.metrics.hidden {
+		if !slices.EqualFunc(Schema(n).Fields(), t.schema.Fields(), func(a, b arrow.Field) bool { return datatype.Equal(a.Type, b.Type) }) || t.s.hidden != t.hidden {
 			return diag.Errorf(diag.Changed, "the columns of the query, or your privileges for them, have changed").WithHint("run the statement again")
 		}
 		if err := checkTail(n); err != nil {

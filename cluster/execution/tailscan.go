@@ -33,7 +33,6 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 	cfg := t.s.queryConfig(t.planned, t.s.executor.Set, listed)
 	cfg.Cache, cfg.Fragments = nil, false
 	q := dispatch.New(t.planned.Plan, cfg)
-	t.query.Store(q)
 	t.publish(q)
 	err := q.Run(ctx, func(_ uint32, rec arrow.Record) error { return each(rec) })
 	t.metrics.add(q.Progress().Stats)
@@ -44,13 +43,9 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 	return err
 }
 
-// publish shows the plan and its last run, which may be nil, to those who watch the statement.
+// publish shows the plan and its last run to those who watch the statement.
 func (t *tail) publish(q *dispatch.Query) {
-	if q == nil {
-		t.metrics.hidden = t.s.hidden
-		q = dispatch.New(t.planned.Plan, t.s.queryConfig(t.planned, t.s.executor.Set, nil))
-		t.query.Store(q)
-	}
+	t.query.Store(q)
 	t.s.Tracked.SetPlan(&tracker.Plan{Planned: t.planned, Query: q, Engine: t.s.remote.Identity, Progress: t.Progress})
 }
 
@@ -63,8 +58,6 @@ func (t *tail) Progress() dispatch.Progress {
 
 // tailMetrics are the metrics of all runs of a TAIL, with its newest warnings.
 type tailMetrics struct {
-	hidden bool // they are hidden from the user
-
 	mu       sync.Mutex
 	stats    winnowpb.Stats
 	warnings []string

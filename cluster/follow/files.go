@@ -71,17 +71,9 @@ var (
 	infixed  = lazyregexp.New(`^(.+?)(?:[._-]\d{4}-?\d\d-?\d\d[\d._T:-]*|\.(\d+))(\.[A-Za-z]\w*)$`)
 )
 
-// uncompressed returns a path without the extension of a compressed file.
-func uncompressed(name string) string {
-	if textfile.HasCompressedName(name) {
-		return strings.TrimSuffix(name, path.Ext(name))
-	}
-	return name
-}
-
 // familyOf returns the path that a file would have had before it was rotated, and the number of rotations if its name has one.
 func familyOf(name string) (family string, number int) {
-	folder, base := path.Split(uncompressed(name))
+	folder, base := path.Split(textfile.UncompressedName(name))
 	parts := suffixed().FindStringSubmatch(base)
 	if parts == nil {
 		parts = infixed().FindStringSubmatch(base)
@@ -138,7 +130,7 @@ func (t *Table) describe(f *file) {
 	if holder, ok := f.store.(connectors.Holder); ok {
 		f.inode = holder.FileID(f.Object)
 	}
-	if _, ok := f.store.(connectors.Mover); !ok {
+	if !f.grows() {
 		t.remote = true
 	}
 	name, ok := t.families[f.Path]

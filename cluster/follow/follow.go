@@ -19,6 +19,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/op/scan"
 	"github.com/winnowdb/winnow/exec/serde"
+	"github.com/winnowdb/winnow/exec/textfile"
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
@@ -106,7 +107,7 @@ func (t *Table) Skip(ctx context.Context) error {
 	for _, f := range files {
 		s := &stream{cold: true, file: f, live: !f.rotated, grew: true, read: f.ModTime}
 		t.note(f, s)
-		if room == 0 || t.format == nil || uncompressed(f.Path) != f.Path {
+		if room == 0 || t.format == nil || textfile.HasCompressedName(f.Path) {
 			continue
 		}
 		room--

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/winnowdb/winnow/connectors"
+	"github.com/winnowdb/winnow/exec/textfile"
 )
 
 // hold is an open file. Its writer may go on after it has been moved away or deleted.
@@ -73,7 +74,7 @@ func (t *Table) release() {
 	holds := slices.SortedFunc(maps.Values(t.holds), func(a, b *hold) int { return b.file.ModTime.Compare(a.file.ModTime) })
 	for i, h := range holds {
 		done := (h.file.rotated || h.round != t.round) && t.now().Sub(h.changed) > holdQuiet
-		if i >= mostHot || done || uncompressed(h.file.Path) != h.file.Path {
+		if i >= mostHot || done || textfile.HasCompressedName(h.file.Path) {
 			h.Close() // nothing was written
 			delete(t.holds, h.file.inode)
 		}

@@ -73,7 +73,7 @@ func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	if own != nil && own.cold && f.grows() && f.Size == before.Size {
 		return own
 	}
-	name := uncompressed(f.Path)
+	name := textfile.UncompressedName(f.Path)
 	if _, wasThere := t.names[name]; name == f.Path || !wasThere {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 		if s.offset == 0 && (s != own || !bytes.HasPrefix(text.head, s.rest[:min(len(s.rest), headBytes)])) || !s.begins(text) {
 			continue
 		}
-		related := s.file.family == f.family && (f.number > 0 || uncompressed(s.file.Path) == uncompressed(f.Path))
+		related := s.file.family == f.family && (f.number > 0 || textfile.UncompressedName(s.file.Path) == textfile.UncompressedName(f.Path))
 		gone := s.round < t.round
 		switch {
 		case s == own:
@@ -121,7 +121,7 @@ func (t *Table) advance(s *stream, text *text, quiet time.Duration, emit Emit) (
 	_, entries := text.framing.(textfile.Entries)
 	m, err := s.advance(text, func(rest []byte) bool {
 		switch {
-		case !f.grows() || uncompressed(f.Path) != f.Path:
+		case !f.grows() || textfile.HasCompressedName(f.Path):
 			return true
 		case entries && bytes.HasSuffix(rest, []byte("\n")): // more lines of the entry may come
 			return f.rotated || quiet >= entryQuiet

@@ -18,9 +18,7 @@ var rotation = lazyregexp.New(`(\.\d{1,3}|(\.[A-Za-z]+)[-._]\d[\d_.-]*)$`)
 
 // unrotated returns a path without the suffixes of compression and rotation.
 func unrotated(p string) string {
-	if textfile.HasCompressedName(p) {
-		p = strings.TrimSuffix(p, path.Ext(p))
-	}
+	p = textfile.UncompressedName(p)
 	if last := p[len(p)-1]; last < '0' || last > '9' {
 		return p
 	}

@@ -136,6 +136,14 @@ func HasCompressedName(path string) bool {
 	return ok
 }
 
+// UncompressedName returns a path without the extension of a compressed file.
+func UncompressedName(name string) string {
+	if HasCompressedName(name) {
+		return name[:strings.LastIndexByte(name, '.')]
+	}
+	return name
+}
+
 // MagicBytes is how many bytes of a file's start decide whether it is compressed.
 const MagicBytes = 512
 

@@ -129,6 +129,9 @@ func (s *Shell) Grep(ctx context.Context, g Grep, args []string) (found bool, er
 		s.warning(warning)
 	}
 	r := &grepRun{Grep: g, shell: s, tables: src.tables, out: s.newRecordWriter(g.labels, len(src.tables))}
+	if s.person != nil && isTerminal(s.opts.Out) {
+		r.most = s.most
+	}
 	if re, err := g.search.Pattern.Matches(); err == nil && !g.search.Pattern.Invert {
 		r.out.matches = re.Searcher()
 	}
@@ -153,6 +156,7 @@ type grepRun struct {
 	shell   *Shell
 	tables  []*logsearch.Table
 	out     *recordWriter
+	most    int   // records that are shown; 0: all
 	records int64 // selected so far
 	long    int64 // records that were too long to be searched
 	lines   int   // records that were written or counted as left out
@@ -174,16 +178,14 @@ func (r *grepRun) run(ctx context.Context) error {
 
 // write writes row i of a result with the columns of Search.Records, unless a person at a terminal has got enough rows.
 func (r *grepRun) write(c cells, i int, match bool) error {
-	if r.lines++; r.shell.isCut(r.lines) {
+	if r.lines++; r.isCut(r.lines) {
 		return nil
 	}
 	return r.out.record(c.text(1, i), c.text(2, i), c.text(4, i), match)
 }
 
 // isCut reports whether row n of a result, counted from 1, is beyond what the shell shows.
-func (s *Shell) isCut(n int) bool {
-	return s.most > 0 && n > s.most && s.person != nil && isTerminal(s.opts.Out)
-}
+func (r *grepRun) isCut(n int) bool { return r.most > 0 && n > r.most }
 
 func (r *grepRun) counts(ctx context.Context) error {
 	if r.labels.paths && r.count {
@@ -250,7 +252,7 @@ func (r *grepRun) withContext(ctx context.Context) error {
 	err = r.query(ctx, sql, err, func(c cells, i int) error {
 		if c.text(1, i) != source || c.text(2, i) != path || c.number(6, i) != run {
 			source, path, run = strings.Clone(c.text(1, i)), strings.Clone(c.text(2, i)), c.number(6, i)
-			if r.lines > 0 && !r.shell.isCut(r.lines+1) {
+			if r.lines > 0 && !r.isCut(r.lines+1) {
 				r.out.gap()
 			}
 		}
@@ -282,8 +284,8 @@ func (r *grepRun) query(ctx context.Context, sql string, unwritten error, each f
 	}
 	return s.eachRow(ctx, sql, each, func(sum coord.Summary) error {
 		r.long = max(r.long, sum.Stats.GetLongLines())
-		if s.isCut(r.lines) {
-			fmt.Fprint(s.out, render.TruncationNote(r.lines, s.most))
+		if r.isCut(r.lines) {
+			fmt.Fprint(s.out, render.TruncationNote(r.lines, r.most))
 		}
 		return nil
 	})

@@ -196,7 +196,9 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 		} else {
 			src.shell.warning(kind.Location + " has several kinds of files, so it is searched line by line, and not in the order of time; a path for each kind avoids that")
 		}
-	} else if t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name); err != nil || src.needsFormat || !t.MayHideText() {
+	} else if src.needsFormat {
+		return true, nil
+	} else if t, err := logsearch.Describe(ctx, src.shell.opts.Client, "", kind.Name); err != nil || !t.MayHideText() {
 		return true, err
 	}
 	_, err = src.shell.do(ctx, "drop table "+ast.QuoteName(kind.Name))

@@ -5,8 +5,6 @@ import (
 	"context"
 	"io"
 	"math"
-	"path"
-	"strings"
 
 	"github.com/winnowdb/winnow/connectors"
 	"github.com/winnowdb/winnow/exec/serde"
@@ -33,10 +31,7 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 // openExcerpt is open for a range that brings its text. The start of the file is read before it, as in the file itself, because its header may
 // say what the fields mean; the records of that start are dropped.
 func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
-	e, name := f.rng.Excerpt, f.rng.Path
-	if textfile.HasCompressedName(name) { // the text is not compressed any more
-		name = strings.TrimSuffix(name, path.Ext(name))
-	}
+	e, name := f.rng.Excerpt, textfile.UncompressedName(f.rng.Path) // the text is not compressed any more
 	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
 	if err == nil {
 		f.dropped, err = io.Copy(io.Discard, start) // a format may change its length
