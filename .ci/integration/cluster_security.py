@@ -21,13 +21,14 @@ import time
 import urllib.error
 import urllib.request
 from pathlib import Path
+from typing import NamedTuple
 
 from support.hosts import Hosts, ip_of, isolate, run
 from support.servers import SERVERS, class_path, client_python
 from support.serving import wait_until
 
 HOSTS = {"db1": 1, "db2": 2, "db3": 3}
-MOST = 8  # commands
+MOST = 8  # commands that set the cluster up, without those that check a step
 FOLLOWED = "the key of gossip has changed"  # what the manual says to wait for
 QUERY = "select sum(n) as answer from t"
 ANSWER = "120"
@@ -42,14 +43,22 @@ with f.connect(uri, db_kwargs=options, autocommit=True) as c, c.cursor() as cur:
 """
 
 
-def commands() -> list[tuple[str, str]]:
-    """The commands of the manual with the hosts that they run on."""
+class Step(NamedTuple):
+    """A command of the manual. One that checks a step has the output that the manual shows."""
+
+    host: str
+    command: str
+    output: str
+
+
+def commands() -> list[Step]:
+    """The commands of the manual's console blocks. A prompt names the host, and the lines up to the next prompt are the output."""
     page = Path(__file__).resolve().parents[2] / "docs/security.md"
-    block = re.search(r"^## From nothing.*?^```\n(.*?)^```$", page.read_text(), re.MULTILINE | re.DOTALL)
-    if block is None:
+    blocks = "".join(re.findall(r"^```console\n(.*?)^```$", page.read_text(), re.MULTILINE | re.DOTALL))
+    steps = [Step(*found) for found in re.findall(r"^(db\d)\$ (.*)\n((?:(?!db\d\$ ).*\n)*)", blocks, re.MULTILINE)]
+    if not steps:
         sys.exit(f"{page} has no commands")
-    lines = [line.partition("$ ") for line in block[1].splitlines()]
-    return [(host, command) for host, _, command in lines]
+    return steps
 
 
 class Cluster(Hosts):
@@ -70,15 +79,15 @@ class Cluster(Hosts):
         for name in HOSTS:
             (folder / name).mkdir()
 
-    def type(self, host: str, command: str) -> None:
-        """Runs a command at a terminal. The password of ann is ann's."""
+    def type(self, host: str, command: str) -> str:
+        """Runs a command at a terminal, and returns what it printed there. The password of ann is ann's."""
         line = [*self.at(host), "sh", "-c", f"cd {self.folder / host} && exec {command}"]
         if command.startswith("winnow serve"):
             ready = self.folder / f"{host}.ready"
             with (self.folder / f"{host}.log").open("wb") as log:
                 self.nodes.append(subprocess.Popen(line, stdout=log, stderr=log, env={**self.env, "WINNOW_READY_FILE": str(ready)}))
             wait_until(lambda: ready.exists() or self.nodes[-1].poll() is not None)
-            return
+            return ""
         pid, terminal = pty.fork()
         if pid == 0:
             os.execvpe(line[0], line, self.env)
@@ -94,6 +103,15 @@ class Cluster(Hosts):
                 said += "\n"
         if os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]):
             sys.exit(f"{command}: {said}")
+        return said.replace("\r\n", "\n")
+
+    def follow(self, step: Step) -> None:
+        """Runs a command of the manual. A check is repeated for a while, because nodes take a moment to see each other."""
+        end = time.monotonic() + 30
+        while not ("\n" + (said := self.type(step.host, step.command))).endswith("\n" + step.output) and step.output:
+            if time.monotonic() > end:
+                sys.exit(f"{step.command}: the manual shows\n{step.output}but it prints\n{said}")
+            time.sleep(0.5)
 
     def stop(self) -> None:
         for node in self.nodes:
@@ -226,19 +244,20 @@ def main() -> int:
     client_python()
     isolate()
     steps = commands()
-    failed = int(len(steps) > MOST)
+    setup = [step.command for step in steps if not step.output]
+    failed = int(len(setup) > MOST)
     with tempfile.TemporaryDirectory(prefix="winnow-test-") as text:
         cluster = Cluster(os.path.abspath(sys.argv[1]), Path(text))
         try:
             begun = time.monotonic()
-            for host, command in steps:
-                cluster.type(host, command)
+            for step in steps:
+                cluster.follow(step)
             clients = Clients(cluster)
             alive = 0
             while alive < 3 and time.monotonic() < begun + 60:
                 alive = len(clients.shell("root's", "select name from sys.nodes where state = 'alive'", "root").split())
                 time.sleep(0.2)
-            print(f"{len(steps)} commands, {max(len(c) for _, c in steps)} characters at most: {alive} nodes after {time.monotonic() - begun:.0f} s", flush=True)
+            print(f"{len(setup)} commands, {max(map(len, setup))} characters at most: {alive} nodes after {time.monotonic() - begun:.0f} s", flush=True)
             failed += alive != 3
             rows = ", ".join(f"({n})" for n in range(16))
             for sql in ("create table t (n int)", "insert into t values " + rows, "grant select on table t to user ann"):

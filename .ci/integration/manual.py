@@ -58,6 +58,7 @@ STAND_INS = {
     "scp": '#!/bin/sh\n[ -f "$1" ] && [ "${2%:}" != "$2" ]\n',
     "systemctl": """#!/bin/sh
 [ "$1 $2" = "enable --now" ] || exit 1
+case $3 in *.timer) [ -f "/etc/systemd/system/$3" ] && exec $(sed -n 's/^ExecStart=//p' "/etc/systemd/system/${3%.timer}.service"); exit 1 ;; esac
 $(sed -n 's/^ExecStart=//p' "/etc/systemd/system/$3.service") >/var/lib/service.log 2>&1 &
 echo $! >/var/lib/service.pid
 for i in $(seq 600); do winnow nodes >/dev/null 2>&1 && exit; sleep 0.1; done

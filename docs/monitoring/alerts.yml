@@ -1,4 +1,4 @@
-# Alert rules of winnow for Prometheus: name this file under rule_files in prometheus.yml.
+# Prometheus alert rules for winnow. List this file under rule_files in prometheus.yml.
 groups:
   - name: winnow
     rules:
@@ -7,50 +7,50 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "The node is stopped or cut off: see its log, and `winnow nodes` on another one."
+          summary: "{{ $labels.instance }} is not responding"
+          description: "The node is stopped or unreachable. Check its log, and run `winnow nodes` on another node."
       - alert: WinnowNoWorkers
         expr: winnow_workers == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} sees no workers"
-          description: "Queries wait. `winnow nodes` says why."
+          description: "Queries are waiting for a worker. Run `winnow nodes` to see the cause."
       - alert: WinnowNodeInTrouble
         expr: sum by (instance) (winnow_nodes{state="trouble"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot work with {{ $value }} nodes"
-          description: "`winnow nodes` says why, such as another version."
+          description: "Run `winnow nodes` to see the cause, such as an incompatible version."
       - alert: WinnowStatementsFail
         expr: sum by (instance) (rate(winnow_statements_total{state="failed"}[10m])) > 0.2 * sum by (instance) (rate(winnow_statements_total[10m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanize }} statements a second fail on {{ $labels.instance }}"
+          summary: "{{ $value | humanize }} statements per second are failing on {{ $labels.instance }}"
           description: "select error_kind, error, query from sys.queries where state = 'failed'"
       - alert: WinnowStatementsWait
         expr: winnow_statements{state="queued"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} statements wait for their turn on {{ $labels.instance }}"
+          summary: "{{ $value }} statements are queued on {{ $labels.instance }}"
           description: "Raise --max-running, or add workers."
       - alert: WinnowMemoryFull
         expr: winnow_memory_used_bytes / (winnow_memory_limit_bytes > 0) > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "queries hold {{ $value | humanizePercentage }} of their memory on {{ $labels.instance }}"
-          description: "They spill to disk. Add memory or workers."
+          summary: "queries are using {{ $value | humanizePercentage }} of the memory limit on {{ $labels.instance }}"
+          description: "Queries spill to disk at the limit. Add memory or workers."
       - alert: WinnowServiceRefused
         expr: winnow_service_refused == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} leaves {{ $labels.kind }} {{ $labels.name }} alone"
-          description: "It has failed again and again: select * from sys.breakers"
+          summary: "the circuit breaker for {{ $labels.kind }} {{ $labels.name }} is open on {{ $labels.instance }}"
+          description: "Calls to the service have failed repeatedly: select * from sys.breakers"
       - alert: WinnowReportsFailed
         expr: winnow_reports{state="failed"} > 0
         for: 1m
@@ -63,5 +63,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} reports should have begun"
-          description: "They wait for files, for other reports or for a server that runs them: select * from information_schema.scheduled_executions"
+          summary: "{{ $value }} reports are late"
+          description: "The reports are waiting for files, for other reports or for a server to run them: select * from information_schema.scheduled_executions"

@@ -13,8 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: winnow, instance: a}
             exp_annotations:
-              summary: a does not answer
-              description: "The node is stopped or cut off: see its log, and `winnow nodes` on another one."
+              summary: a is not responding
+              description: "The node is stopped or unreachable. Check its log, and run `winnow nodes` on another node."
   - interval: 1m
     input_series: # c has lost its workers, d has one
       - {series: 'winnow_workers{instance="c"}', values: "2 2 0x8"}
@@ -26,12 +26,12 @@ tests:
         alertname: WinnowNoWorkers
         exp_alerts:
           - exp_labels: {severity: critical, instance: c}
-            exp_annotations: {summary: c sees no workers, description: "Queries wait. `winnow nodes` says why."}
+            exp_annotations: {summary: c sees no workers, description: "Queries are waiting for a worker. Run `winnow nodes` to see the cause."}
       - eval_time: 9m
         alertname: WinnowNodeInTrouble
         exp_alerts:
           - exp_labels: {severity: warning, instance: d}
-            exp_annotations: {summary: d cannot work with 1 nodes, description: "`winnow nodes` says why, such as another version."}
+            exp_annotations: {summary: d cannot work with 1 nodes, description: "Run `winnow nodes` to see the cause, such as an incompatible version."}
   - interval: 1m
     input_series: # half of e's statements fail, one in ten of f's
       - {series: 'winnow_statements_total{instance="e", state="failed"}', values: "0+60x40"}
@@ -52,23 +52,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: e}
             exp_annotations:
-              summary: 1 statements a second fail on e
+              summary: 1 statements per second are failing on e
               description: "select error_kind, error, query from sys.queries where state = 'failed'"
       - eval_time: 30m
         alertname: WinnowStatementsWait
         exp_alerts:
           - exp_labels: {severity: warning, instance: e, state: queued}
-            exp_annotations: {summary: 3 statements wait for their turn on e, description: "Raise --max-running, or add workers."}
+            exp_annotations: {summary: 3 statements are queued on e, description: "Raise --max-running, or add workers."}
       - eval_time: 30m
         alertname: WinnowMemoryFull
         exp_alerts:
           - exp_labels: {severity: warning, instance: e}
-            exp_annotations: {summary: queries hold 95% of their memory on e, description: They spill to disk. Add memory or workers.}
+            exp_annotations: {summary: queries are using 95% of the memory limit on e, description: Queries spill to disk at the limit. Add memory or workers.}
       - eval_time: 30m
         alertname: WinnowServiceRefused
         exp_alerts:
           - exp_labels: {severity: critical, instance: e, kind: s3, name: logs}
-            exp_annotations: {summary: e leaves s3 logs alone, description: "It has failed again and again: select * from sys.breakers"}
+            exp_annotations: {summary: the circuit breaker for s3 logs is open on e, description: "Calls to the service have failed repeatedly: select * from sys.breakers"}
       - eval_time: 30m
         alertname: WinnowReportsFailed
         exp_alerts:
@@ -81,5 +81,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: e, state: late}
             exp_annotations:
-              summary: 1 reports should have begun
-              description: "They wait for files, for other reports or for a server that runs them: select * from information_schema.scheduled_executions"
+              summary: 1 reports are late
+              description: "The reports are waiting for files, for other reports or for a server to run them: select * from information_schema.scheduled_executions"
