@@ -27,7 +27,7 @@ script_style() {
   git grep --untracked -lE '^(#!.*[ /](ba)?sh$|# shellcheck shell=bash)' -- .ci '*.sh' | xargs shellcheck
   "$(tool actionlint)" .github/workflows/*.yml
   ruff check --no-cache .ci
-  (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib)
+  (cd .ci/integration && mypy --config-file ../mypy.ini --cache-dir "$scratch" . ../lib ../mkdocs)
 }
 
 web_ui_style() { bash cluster/server/web/page/build.sh check; }
