@@ -68,6 +68,7 @@ check restored_catalog "$bin" 'fault restored_catalog' 'a catalog that is restor
 
 stage background
 check packages "$bin program:rpm2cpio program:cpio program:man" 'integration packages' 'the release packages install and run'
+check site 'venv:site program:chromium' '"$(venv site)/python" .ci/integration/manual_site.py' "the manual's site builds, and its search finds pages"
 check embedding '' .ci/integration/embedding.sh 'the program of docs/go.md, in a module that gets winnow from a git URL'
 check arm64_kernels program:qemu-aarch64 arm64_kernels "the text scanner's tests on emulated arm64"
 check parquet "$bin venv:peers" 'use_venv peers; integration parquet' 'Parquet files to and from DuckDB and Polars'
@@ -111,6 +112,7 @@ check old_warehouses "$bin" 'bash .ci/suites/old_warehouses.sh "$winnow"' 'wareh
 stage named
 check vulnerabilities "$bin" 'integration vulnerabilities' 'known vulnerabilities in the binary (downloads the current database)'
 check reproducible "$bin" 'integration reproducible' 'two builds are identical (one without a build cache)'
+check platforms "$bin program:qemu-aarch64 venv:site" 'integration platforms' 'the release files for macOS and arm64, and the archive of the site (cross-compiles)'
 check memory_limit "$bin" 'as_root python3 .ci/integration/memory_limit.py "$winnow"' 'a server survives in 512 MiB (creates a cgroup as root)'
 check web_ui_load_time "$browser" 'integration web_ui_load_time' 'measures how long the web UI takes to load'
 check security_overhead "$bin" 'integration security_overhead "$scratch"' 'measures the CPU cost of TLS, authentication and privileges'

@@ -53,3 +53,20 @@ jobs:
       - name: Known vulnerabilities
         if: ${{ github.event_name == 'push' && !cancelled() }}
         run: .ci/run vulnerabilities
+
+  macos:
+    if: github.event_name == 'push'
+    runs-on: macos-15
+    timeout-minutes: 30
+    env:
+      CGO_ENABLED: 0
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version: '1.26'
+          check-latest: true
+      - run: go build -tags grpcnotrace -o "$RUNNER_TEMP/winnow" ./cmd/winnow
+      - run: .ci/integration/smoke.sh "$RUNNER_TEMP/winnow"

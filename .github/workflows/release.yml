@@ -10,7 +10,7 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,8 +20,11 @@ jobs:
           go-version: '1.26'
           check-latest: true
           cache: false
-      - run: .ci/run vulnerabilities reproducible
-      - run: .ci/package "$RUNNER_TEMP/dist" "${GITHUB_REF_NAME#v}" amd64 arm64
+      - uses: actions/setup-python@v5
+        with:
+          python-version: '3.11'
+      - run: .ci/run vulnerabilities reproducible platforms
+      - run: .ci/package "$RUNNER_TEMP/dist" "${GITHUB_REF_NAME#v}" amd64 arm64 darwin/amd64 darwin/arm64 manual
       - uses: actions/upload-artifact@v4
         with:
           name: packages
@@ -30,9 +33,36 @@ jobs:
             !${{ runner.temp }}/dist/*.oci/**
           if-no-files-found: error
 
+  macos:
+    needs: build
+    strategy:
+      matrix:
+        include:
+          - {arch: arm64, runner: macos-15}
+          - {arch: amd64, runner: macos-15-intel}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: dist
+      - name: Smoke test of the archive
+        working-directory: dist
+        env:
+          ARCH: ${{ matrix.arch }}
+        run: |
+          name=winnow_${GITHUB_REF_NAME#v}_darwin_$ARCH
+          shasum -a 256 --check --ignore-missing SHA256SUMS
+          tar -xzf "$name.tar.gz"
+          ../.ci/integration/smoke.sh "$PWD/$name/winnow"
+
   # Only this job may write, and it runs no code of the repository.
   draft:
-    needs: build
+    needs: [build, macos]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
