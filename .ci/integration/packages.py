@@ -6,6 +6,7 @@ usage: packages.py WINNOW     (WINNOW gives the expected result; needs dpkg-deb,
 import hashlib
 import json
 import os
+import re
 import subprocess
 import sys
 import tarfile
@@ -17,7 +18,7 @@ QUERY = ["sql", "-q", "-e", "select upper('ok') as answer, 6 * 7 as n"]
 
 
 def output(*command: str | Path, **more: str | Path) -> str:
-    """What a command prints; it must end well."""
+    """Returns the output of a command, which must succeed."""
     return subprocess.run([str(part) for part in command], check=True, capture_output=True, text=True, cwd=more.get("cwd")).stdout
 
 
@@ -27,18 +28,28 @@ def unpack_image(layout: Path, into: Path) -> dict[str, object]:
     def blob(at: dict[str, str]) -> bytes:
         data = (layout / "blobs" / "sha256" / at["digest"].removeprefix("sha256:")).read_bytes()
         if "sha256:" + hashlib.sha256(data).hexdigest() != at["digest"] or len(data) != int(at["size"]):
-            raise ValueError(f"a blob is not what {at} says")
+            raise ValueError(f"a blob does not match {at}")
         return data
 
     index = json.loads((layout / "index.json").read_text())
     manifest = json.loads(blob(index["manifests"][0]))
     config: dict[str, object] = json.loads(blob(manifest["config"]))
     for number, layer in enumerate(manifest["layers"]):
-        packed = into.with_suffix(f".layer{number}")
-        packed.write_bytes(blob(layer))
-        with tarfile.open(packed) as tar:
+        compressed = into.with_suffix(f".layer{number}")
+        compressed.write_bytes(blob(layer))
+        with tarfile.open(compressed) as tar:
             tar.extractall(into, filter="tar")
     return config
+
+
+def install_as_documented(built: Path, home: Path) -> Path:
+    """Runs the commands of docs/install.md that install an archive, and returns the installed binary."""
+    section = (TREE / "docs/install.md").read_text().split("\n## Install from an archive\n")[1].split("\n## ")[0]
+    commands = "".join(re.findall(r"^```sh\n(.*?)^```$", section, re.MULTILINE | re.DOTALL))
+    name = next(built.glob("*.tar.gz")).name.removesuffix(".tar.gz")
+    commands = re.sub(r"winnow_[\d.]+_linux_amd64", name, commands)
+    output("env", f"HOME={home}", f"PATH={home}/.local/bin:/usr/bin:/bin", "bash", "-ec", commands, cwd=built)
+    return home / ".local/bin/winnow"
 
 
 def main() -> int:
@@ -72,20 +83,22 @@ def main() -> int:
             program = next(path for path in root.rglob("winnow") if path.is_file() and os.access(path, os.X_OK))
             start = ["unshare", "--map-root-user", f"--root={root}"] if kind == "image" else []
             run = [*start, "/" + str(program.relative_to(root)) if start else str(program)]
-            said = output(*run, "version")
-            check(f"{kind}: the version names the commit", f"commit {commit}," in said, said)
-            answer = output(*run, *query)
-            check(f"{kind}: a query", answer == want and "OK\t42" in answer, answer)
+            version = output(*run, "version")
+            check(f"{kind}: the version names the commit", f"commit {commit}," in version, version)
+            result = output(*run, *query)
+            check(f"{kind}: a query", result == want and "OK\t42" in result, result)
             if kind == "image":
                 continue
             pages = sorted(root.rglob("*.1.gz"))
             check(f"{kind}: man pages", len(pages) > 10, str(pages))
             for page in pages:
-                told = subprocess.run(["man", "-l", "--warnings", str(page)], check=True, capture_output=True, text=True, env={**os.environ, "MANPAGER": "cat"})
-                if told.stderr or "NAME" not in told.stdout:
-                    check(f"{kind}: {page.name}", False, told.stderr + told.stdout)
+                shown = subprocess.run(["man", "-l", "--warnings", str(page)], check=True, capture_output=True, text=True, env={**os.environ, "MANPAGER": "cat"})
+                if shown.stderr or "NAME" not in shown.stdout:
+                    check(f"{kind}: {page.name}", False, shown.stderr + shown.stdout)
             names = " ".join(path.name for path in root.rglob("*") if "complet" in str(path))
             check(f"{kind}: completions", all(part in names for part in ("winnow", "fish")), names)
+        result = output(install_as_documented(built, work / "home"), *query)
+        check("the commands of docs/install.md install the archive", result == want, result)
         tar_root = roots["tar"]
         script = next(tar_root.rglob("winnow.bash"))
         done = output("bash", "-c", f"PATH={next(tar_root.rglob('winnow.bash')).parents[1]}:$PATH; source {script}; winnow __complete sql --form")

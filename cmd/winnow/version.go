@@ -25,11 +25,11 @@ func versionCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&materials, "bom", false, "print the bill of materials as JSON of CycloneDX: all modules and packages in this program")
+	cmd.Flags().BoolVar(&materials, "bom", false, "print the software bill of materials (SBOM) of this binary as CycloneDX JSON")
 	return cmd
 }
 
-// source returns the commit that this program was built from, if it is known.
+// source returns the commit that this binary was built from, if it is known.
 func source() string {
 	if commit != "" {
 		return "commit " + commit
@@ -44,14 +44,14 @@ func source() string {
 		case s.Key == "vcs.revision":
 			text = "commit " + s.Value[:min(12, len(s.Value))] + text
 		case s.Key == "vcs.modified" && s.Value == "true":
-			text += " with changes"
+			text += " with uncommitted changes"
 		}
 	}
 	switch {
 	case text != "":
 		return text
 	case info.Main.Version != "" && info.Main.Version != "(devel)":
-		return "module " + info.Main.Version // by go install; it ends with the commit, or is a release
+		return "module " + info.Main.Version // set by go install: a release, or a pseudo-version that ends with the commit
 	}
 	return "commit unknown"
 }

@@ -1,8 +1,8 @@
-// Package buildinfo has the version of winnow.
+// Package buildinfo holds the version of winnow.
 package buildinfo
 
-// Version and Commit are set by the linker for release packages.
+// Version is the latest release, and Commit is empty, unless the linker sets them, as it does for packages.
 var (
-	Version = "0.1.0-dev"
+	Version = "0.1.0"
 	Commit  = ""
 )
