@@ -41,6 +41,7 @@ check web_ui_charts "$browser" 'integration web_ui_charts' "the web UI's charts 
 check web_ui_stress "$browser" 'integration web_ui_stress' 'the web UI with huge values, restarts and a proxy'
 check web_ui_tools "$browser" 'integration web_ui_tools' "the web UI's tools, with the keyboard"
 check manual "$hosts" 'integration manual' 'the commands in the README and the manual'
+check deploy "$hosts venv:deploy program:systemd-analyze program:useradd" 'use_venv deploy; integration deploy' 'the files for systemd, Compose and Kubernetes are valid, and their nodes form a cluster'
 check sessions "$bin clients:base program:openssl" 'suite sessions' 'the cases of statements that go test does not run'
 check torture_shuffles $torture 'torture broken-shuffles 300' 'shuffles survive killed, frozen and cut-off workers'
 check torture_s3_reads $torture 'torture broken-s3-reads 20' 'broken reads of S3 resume'

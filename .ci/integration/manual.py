@@ -11,13 +11,13 @@ on three hosts db1, db2 and db3. They are network namespaces with copies of /etc
     ```crontab          commands that cron would run
     ```yaml /etc/x      a file, in any language, that exists from the start
 
-ELSEWHERE lists the commands that other checks run. cluster_security.py runs those of docs/security.md.
+ELSEWHERE lists the commands that other checks run. deploy.py runs all those of docs/deploy.md.
+cluster_security.py runs those of docs/security.md.
 """
 
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -45,7 +45,7 @@ ELSEWHERE = {
     "winnow serve --kerberos-keytab": "kerberos",
     ".ci/bench/run": "",
 }
-# The reader's tables, which pages ask without making them.
+# The reader's tables, which pages query without creating them.
 TABLES = """
 create external table if not exists logs (status int) partitioned by (day string) location 'logs' tblproperties ('winnow.partitions'='path');
 create external table if not exists shared (status int) location 'shared'
@@ -57,16 +57,12 @@ HIVE_SITE = """<configuration>
 # The server with users for the statements of a named user.
 USERS = "winnow key new cluster.key; winnow key cert db1; winnow user add root ann bob --users-file users"
 SECURED = "winnow serve --listen 0.0.0.0 --cluster-key-file cluster.key --users-file users --tls-cert db1.crt"
-# Programs that need more than a host of this test: a copy to another one, and systemd, which runs ExecStart.
+# Substitutes for programs that cannot work here. scp only checks its arguments, and systemctl runs the service of a timer once.
 STAND_INS = {
-    "scp": '#!/bin/sh\n[ -f "$1" ] && [ "${2%:}" != "$2" ]\n',
+    "scp": '#!/bin/sh\n[ -f "$1" ] && [ "${2%:*}" != "$2" ]\n',
     "systemctl": """#!/bin/sh
 [ "$1 $2" = "enable --now" ] || exit 1
-case $3 in *.timer) [ -f "/etc/systemd/system/$3" ] && exec $(sed -n 's/^ExecStart=//p' "/etc/systemd/system/${3%.timer}.service"); exit 1 ;; esac
-$(sed -n 's/^ExecStart=//p' "/etc/systemd/system/$3.service") >/var/lib/service.log 2>&1 &
-echo $! >/var/lib/service.pid
-for i in $(seq 600); do winnow nodes >/dev/null 2>&1 && exit; sleep 0.1; done
-exit 1
+[ -f "/etc/systemd/system/$3" ] && exec $(sed -n 's/^ExecStart=//p' "/etc/systemd/system/${3%.timer}.service")
 """,
 }
 
@@ -106,16 +102,13 @@ class Machines:
         for server in self.servers:
             server.wait(60)
         self.servers = []
-        if (pid := Path("/var/lib/service.pid")).exists():
-            os.kill(int(pid.read_text()), signal.SIGKILL)
-            pid.unlink()
 
     def serve(self, line: str, folder: Path) -> str:
-        """Starts a server and waits until it is ready. A worker runs on a host of its own. The answer is what went wrong, or nothing."""
+        """Starts a server and waits until it is ready. A worker runs on a host of its own. Returns an error message, or an empty string."""
         ready = folder / f"ready-{len(self.servers)}"
         ready.unlink(missing_ok=True)
         log = folder / f"log-{len(self.servers)}"
-        host = "db2" if "--role worker" in line else "db1"
+        host = "db2" if "--role worker" in line or "worker.yaml" in line else "db1"
         with log.open("wb") as out:
             command = [*self.on(host), "bash", "-c", "exec " + line]
             server = subprocess.Popen(command, cwd=folder, stdout=out, stderr=out, env={**environment(folder), "WINNOW_READY_FILE": str(ready)})
@@ -128,7 +121,7 @@ class Machines:
         return ""
 
     def execute(self, line: str, folder: Path, stdin: str = "") -> str:
-        """Runs a command on db1. The answer is what went wrong, or nothing."""
+        """Runs a command on db1. Returns an error message, or an empty string."""
         done = subprocess.run([*self.on("db1"), "bash", "-ec", line], cwd=folder, env=environment(folder), input=stdin, text=True, capture_output=True,
                               timeout=120, check=False)
         return "" if done.returncode == 0 else f"exit code {done.returncode}: {done.stderr.strip()[-500:]}"
@@ -141,7 +134,7 @@ def environment(folder: Path) -> dict[str, str]:
 
 
 def surroundings(machines: Machines, folder: Path) -> None:
-    """Makes what the reader of a page has: files, users, tables and the folders of shells."""
+    """Creates what a page assumes that its reader has: files, users, tables and the folders of shells."""
     for place in ("logs/day=2024-05-01", "shared", ".local/share/bash-completion/completions", ".config/fish/completions", ".local/share/man/man1"):
         (folder / place).mkdir(parents=True)
     (folder / "logs/day=2024-05-01/a").write_text("200\n404\n")
@@ -154,7 +147,7 @@ def surroundings(machines: Machines, folder: Path) -> None:
 
 
 def commands(language: str, text: str, folder: Path) -> list[str]:
-    """The commands of a block: one a line unless it ends with a backslash, without comments. The folder that the reader stands in is /data."""
+    """The commands of a block: one a line unless it ends with a backslash, without comments. /data stands for the page's folder."""
     lines = [re.sub(r"\s+#\s.*$", "", line).replace("/data", str(folder)) for line in text.replace("\\\n", "").splitlines()]
     if language == "crontab":
         lines = [line.split(maxsplit=5)[5] for line in lines]
@@ -162,16 +155,18 @@ def commands(language: str, text: str, folder: Path) -> list[str]:
 
 
 def blocks_of(page: Path) -> list[tuple[str, str, str]]:
-    """The language, name and text of each block. Where the output follows, TestManual runs it, and so it does what has no name in SQL."""
+    """The language, name and text of each block. Blocks that are followed by their output are left to TestManual."""
     text = page.read_text()
     found = list(re.finditer(r"^```(\w*) ?([^\n]*)\n(.*?)^```$", text, re.MULTILINE | re.DOTALL))
-    shown = {m.start() for m in found if not m[1]}  # what is printed, if it stands right below
+    shown = {m.start() for m in found if not m[1]}  # blocks without a language show output
     return [(m[1], m[2], m[3]) for m in found if m.end() + 1 not in shown]
 
 
 def run_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[str]]:
-    """Runs the blocks of a page. The answer is how many commands ran, and what went wrong."""
+    """Runs the blocks of a page. Returns the number of commands that ran, and the failures."""
     blocks = blocks_of(page)
+    for left in ("/etc/winnow", "/var/lib/winnow"):  # by the page before
+        shutil.rmtree(left, ignore_errors=True)
     surroundings(machines, folder)
     for _, name, text in blocks:
         if name.startswith("/"):
@@ -189,7 +184,7 @@ def run_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[st
         if language not in ("sh", "crontab"):
             continue
         lines = [line for line in commands(language, text, folder) if not any(line.startswith(begin) for begin in ELSEWHERE)]
-        if any(SERVER.match(line) or line.startswith("systemctl") for line in lines):
+        if any(SERVER.match(line) for line in lines):
             machines.stop()
         elif "127.0.0.1:32010" in text and not machines.servers:
             machines.serve("winnow serve", folder)
@@ -202,7 +197,7 @@ def run_page(machines: Machines, page: Path, folder: Path) -> tuple[int, list[st
 
 
 def stale() -> list[str]:
-    """What ELSEWHERE says and is not so any more."""
+    """Returns the entries of ELSEWHERE that are out of date."""
     checks = (ROOT / ".ci/checks.sh").read_text()
     text = "".join(p.read_text() for p in [ROOT / "README.md", *ROOT.glob("docs/*.md")])
     return [f"no page has {begin!r}" for begin in ELSEWHERE if "\n" + begin not in text] + [
@@ -214,7 +209,7 @@ def main() -> int:
     if len(sys.argv) < 2 or not os.access(sys.argv[1], os.X_OK):
         sys.exit("usage: manual.py WINNOW [PAGE…]")
     isolate()
-    pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if not sys.argv[2:] or p.stem in sys.argv[2:]]
+    pages = [p for p in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))] if p.stem != "deploy" and p.stem in (sys.argv[2:] or [p.stem])]
     total, failed = 0, stale()
     with tempfile.TemporaryDirectory() as text:
         machines = Machines(os.path.abspath(sys.argv[1]), Path(text))
@@ -228,7 +223,7 @@ def main() -> int:
             machines.stop()
             for host in machines.hosts.values():
                 host.kill()
-            run("umount", "--lazy", "/etc", "/var/lib", "/usr/local/bin")  # a service may still run
+            run("umount", "--lazy", "/etc", "/var/lib", "/usr/local/bin")
     print("\n".join(failed))
     print(f"{total} commands of {len(pages)} pages, {len(failed)} broken")
     return min(len(failed), 1)
