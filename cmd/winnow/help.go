@@ -2,7 +2,7 @@ package main
 
 import (
 	"fmt"
-	"io/fs"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,42 +13,36 @@ import (
 
 // helpCommand prints the help of a command, or a page of the manual.
 func helpCommand(root *cobra.Command) *cobra.Command {
-	pages := manualPages()
 	return &cobra.Command{
 		Use:     "help [COMMAND | PAGE]",
 		Short:   "explain a command, or print a page of the manual",
-		Long:    "Explains a command, or prints a page of the manual: " + strings.Join(pages, ", ") + ".",
-		Example: "  winnow help serve\n  winnow help functions | less",
+		Long:    "Explains a command, or prints a page of the manual. winnow help manual prints the table of contents.\nThe pages are: " + strings.Join(docs.Names(), ", ") + ".",
+		Example: "  winnow help serve\n  winnow help tutorial\n  winnow help functions | less",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name := strings.ToLower(strings.Join(args, " "))
-			page, noPage := docs.Pages.ReadFile(name + ".md")
+			page, isPage := docs.Page(strings.ToLower(strings.Join(args, "-")))
 			if found, rest, err := root.Find(args); err == nil && len(rest) == 0 {
-				if err := found.Help(); err != nil || noPage != nil {
+				if err := found.Help(); err != nil || !isPage {
 					return err
 				}
-				page = append([]byte("\n"), page...) // a page with the name of the command follows its help
+				page = "\n" + page // a page with the name of the command follows its help
 			}
-			if noPage != nil {
-				hint := diag.DidYouMean(name, pages)
-				if hint == "" {
-					hint = "there are " + strings.Join(pages, ", ")
-				}
-				return &usageError{fmt.Errorf("no command and no page %q: %s", name, hint)}
+			if !isPage {
+				topic := strings.ToLower(strings.Join(args, " "))
+				return &usageError{fmt.Errorf("no command and no page %q: %s", topic, pagesHint(topic))}
 			}
-			_, err := cmd.OutOrStdout().Write(page)
+			_, err := io.WriteString(cmd.OutOrStdout(), page)
 			return err
 		},
 	}
 }
 
-// manualPages returns the names of the manual's pages.
-func manualPages() []string {
-	files, err := fs.Glob(docs.Pages, "*.md")
-	if err != nil {
-		return nil // the pattern is right
+// pagesHint suggests pages for a topic that is not the name of a page.
+func pagesHint(topic string) string {
+	if pages := docs.Search(topic); len(pages) > 0 {
+		return "for this topic, see winnow help " + strings.Join(pages, ", winnow help ")
 	}
-	for i, f := range files {
-		files[i] = strings.TrimSuffix(f, ".md")
+	if hint := diag.DidYouMean(topic, docs.Names()); hint != "" {
+		return hint
 	}
-	return files
+	return "winnow help manual lists the pages"
 }

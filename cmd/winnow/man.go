@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/docs"
 )
 
 // manCommand writes the manual pages that packages bring along, from the same texts as --help.
@@ -80,7 +82,7 @@ func manPage(cmd *cobra.Command, name string) string {
 	if cmd.HasParent() {
 		b.WriteString(".BR winnow (1),\n")
 	}
-	b.WriteString(roff("winnow help PAGE prints a page of the manual: "+strings.Join(manualPages(), ", ")) + "\n")
+	b.WriteString(roff("winnow help PAGE prints a page of the manual: "+strings.Join(docs.Names(), ", ")) + "\n")
 	return b.String()
 }
 

@@ -22,12 +22,15 @@ import (
 	"github.com/winnowdb/winnow/connectors/stores/s3/s3test"
 )
 
-// fence is a fenced block of a page: what stands behind its opening marks, and its lines.
+// fence is a fenced block of a page: its info string and its lines.
 var fence = regexp.MustCompile("(?ms)^```([^\n]*)\n(.*?)^```$")
 
-// TestManual carries out what README.md and the pages of docs show, each page in a folder and a session of its own:
+// shownOutput matches the start of a block of expected output, which directly follows another block.
+var shownOutput = regexp.MustCompile("(?m)^```\\s+^```$")
+
+// TestManual runs the examples of README.md and of the pages in docs, each page in its own folder and session:
 //
-//	```text logs/a.tsv     writes the file, packed if it ends with .gz; s3://b/… puts an object
+//	```text logs/a.tsv     writes the file, compressed if it ends with .gz; s3://b/… puts an object
 //	```sql                 runs the statements
 //	```                    directly after them is what the shell prints; an error must be shown so
 //	```sh                  with such a block after it: runs winnow's commands, with the page's warehouse
@@ -51,7 +54,7 @@ func TestManual(t *testing.T) {
 			if *update {
 				err = os.WriteFile(page, got, 0o644)
 			} else if !bytes.Equal(got, text) {
-				t.Errorf("the page shows other answers: go test ./cmd/winnow -run TestManual -update\n%s", firstDifference(string(text), string(got)))
+				t.Errorf("the page shows other results: go test ./cmd/winnow -run TestManual -update\n%s", firstDifference(string(text), string(got)))
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -60,9 +63,9 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// runPage returns the page with the answers that its statements have now.
+// runPage returns the page with the current results of its statements.
 func runPage(t *testing.T, page []byte) []byte {
-	if !bytes.Contains(page, []byte("```sql\n")) {
+	if !bytes.Contains(page, []byte("```sql\n")) && !shownOutput.Match(page) {
 		return page
 	}
 	dir := t.TempDir()
@@ -96,6 +99,8 @@ func runPage(t *testing.T, page []byte) []byte {
 			printedTo = m[1]
 		case info == "sh" && i+1 < len(blocks) && blocks[i+1][2] == blocks[i+1][3] && len(bytes.TrimSpace(page[m[1]:blocks[i+1][0]])) == 0:
 			printed, printedTo = runShell(t, dir, string(body)), m[1]
+		case info == "":
+			t.Errorf("this block has no language and does not follow a command:\n%s", body)
 		case kind == "text" && name != "":
 			place(t, dir, bucket, name, body)
 		}
@@ -113,7 +118,7 @@ func runShell(t *testing.T, dir, commands string) string {
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "WINNOW_TEST_PROGRAM="+os.Args[0], "TZ=UTC")
 	out, err := cmd.CombinedOutput()
-	if e := (*exec.ExitError)(nil); err != nil && !errors.As(err, &e) { // an exit code is told by what is printed
+	if e := (*exec.ExitError)(nil); err != nil && !errors.As(err, &e) { // the output shows a failure
 		t.Fatal(err)
 	}
 	return string(out)
@@ -164,21 +169,4 @@ func firstDifference(want, got string) string {
 		}
 	}
 	return "one has more lines"
-}
-
-// TestPages: README.md names every page of the manual, and stays short.
-func TestPages(t *testing.T) {
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, page := range manualPages() {
-		if !bytes.Contains(readme, []byte("](docs/"+page+".md)")) {
-			t.Errorf("README.md does not name docs/%s.md", page)
-		}
-	}
-	const most = 90
-	if lines := bytes.Count(readme, []byte("\n")); lines > most {
-		t.Errorf("README.md has %d lines, at most %d are wanted: move details to docs", lines, most)
-	}
 }

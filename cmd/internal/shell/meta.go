@@ -119,13 +119,10 @@ func (s *Shell) help(context.Context, string) error {
 
 // syntax shows the forms of statements that contain all words of topic, or describes the function of that name.
 func (s *Shell) syntax(ctx context.Context, topic string) error {
-	page, err := docs.Pages.ReadFile("statements.md")
-	if err != nil {
-		return s.fail(err)
-	}
+	page, _ := docs.Page("statements")
 	var forms, others []string // those that begin with the topic's first word, and the rest
 	first, _, _ := strings.Cut(strings.ToLower(topic), " ")
-	lines := strings.Split(string(page), "\n")
+	lines := strings.Split(page, "\n")
 	for i, line := range lines {
 		if title, ok := strings.CutPrefix(line, "## "); ok && topic == "" {
 			fmt.Fprintln(s.opts.Err, "  "+title)
