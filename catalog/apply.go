@@ -29,7 +29,7 @@ func (s *Snapshot) Apply(c Change) (*Snapshot, error) {
 			if c.IfNotExists {
 				return s, nil
 			}
-			return nil, diag.Errorf(diag.Exists, "database %q exists", c.Database.Name).WithHint("add IF NOT EXISTS to keep it as it is")
+			return nil, diag.Errorf(diag.Exists, "database %q already exists", c.Database.Name).WithHint("add IF NOT EXISTS to leave it unchanged")
 		}
 		return s.withDatabase(c.Database), nil
 	case DropDatabase:
@@ -100,7 +100,7 @@ func (s *Snapshot) NoDatabase(name string) *diag.Error {
 		if !errors.As(s.Away[within], &why) {
 			why = diag.Errorf(diag.Unavailable, "%w", s.Away[within])
 		}
-		err := diag.Errorf(why.Kind, "no database of %s is known: %s", within, why.Msg)
+		err := diag.Errorf(why.Kind, "cannot list the databases of %s: %s", within, why.Msg)
 		err.Hint, err.Err = why.Hint, why
 		return err
 	}
@@ -120,11 +120,11 @@ func (s *Snapshot) NoTable(database, name string) *diag.Error {
 		return err
 	}
 	if db.Catalog != "" {
-		return err.WithHint("SHOW TABLES IN %s lists those that there are", db.Name)
+		return err.WithHint("SHOW TABLES IN %s lists the tables", db.Name)
 	}
 	for _, other := range slices.Sorted(maps.Keys(s.Databases)) {
 		if s.Databases[other].Catalog == "" && s.Table(other, name) != nil {
-			return err.WithHint("there is %s.%s", other, name)
+			return err.WithHint("did you mean %s.%s?", other, name)
 		}
 	}
 	if d := s.Database(DefaultDatabase); d != nil && d.Location != "" && s.Whole == nil { // users need not know the server's folders
@@ -218,7 +218,7 @@ func (s *Snapshot) dropDatabase(c DropDatabase) (*Snapshot, error) {
 	case db.Name == DefaultDatabase:
 		return nil, diag.Errorf(diag.Denied, "the default database cannot be dropped")
 	case !c.Cascade && len(db.Tables.Names()) > 0:
-		return nil, diag.Errorf(diag.Conflict, "database %q has %d tables", c.Name, len(db.Tables.Names())).
+		return nil, diag.Errorf(diag.Conflict, "cannot drop database %q: it contains %d tables", c.Name, len(db.Tables.Names())).
 			WithHint("drop them first, or add CASCADE")
 	}
 	out := *s
@@ -244,7 +244,7 @@ func (s *Snapshot) createTable(c CreateTable) (*Snapshot, error) {
 		if old.Kind == View {
 			what = "view"
 		}
-		return nil, diag.Errorf(diag.Exists, "%s %s exists", what, t.FullName()).WithHint("choose another name, or add IF NOT EXISTS to keep it as it is")
+		return nil, diag.Errorf(diag.Exists, "%s %s already exists", what, t.FullName()).WithHint("choose another name, or add IF NOT EXISTS to leave it unchanged")
 	}
 	return s.withTable(t.Database, t.Name, t), nil
 }
@@ -262,7 +262,7 @@ func (s *Snapshot) replaceTable(c ReplaceTable) (*Snapshot, error) {
 		return nil, s.NoDatabase(t.Database)
 	}
 	if t.FullName() != old.FullName() && s.Table(t.Database, t.Name) != nil {
-		return nil, diag.Errorf(diag.Exists, "table %s exists", t.FullName()).WithHint("choose another name")
+		return nil, diag.Errorf(diag.Exists, "table %s already exists", t.FullName()).WithHint("choose another name")
 	}
 	return s.withTable(old.Database, old.Name, nil).withTable(t.Database, t.Name, t), nil
 }
@@ -276,10 +276,10 @@ func (t *Table) same(u *Table) bool {
 func (s *Snapshot) into(c Into) error {
 	t := s.Table(c.Table.Database, c.Table.Name)
 	if t == nil || t.ID != c.Table.ID {
-		return diag.Errorf(diag.Conflict, "table %s was dropped while rows were written for it", c.Table.FullName()).WithHint("nothing was written")
+		return diag.Errorf(diag.Conflict, "table %s was dropped while this statement was writing to it", c.Table.FullName()).WithHint("nothing was written")
 	}
 	if t != c.Table && !reflect.DeepEqual(t.written(), c.Table.written()) {
-		return diag.Errorf(diag.Conflict, "table %s was altered while rows were written for it", t.FullName()).WithHint("nothing was written: run the statement again")
+		return diag.Errorf(diag.Conflict, "table %s was altered while this statement was writing to it", t.FullName()).WithHint("nothing was written: run the statement again")
 	}
 	return nil
 }

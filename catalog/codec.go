@@ -84,7 +84,7 @@ func (p PartitionSpec) Defined(t *Table) (*Table, error) {
 	}
 	d, err := p.Own.Definition()
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "the definition of partition %s of %s: %w", t.PartitionName(p.Values), t.FullName(), err)
+		return nil, diag.Errorf(diag.Config, "cannot read the definition of partition %s of %s: %w", t.PartitionName(p.Values), t.FullName(), err)
 	}
 	out.Format, out.Columns = d.Format, d.Columns
 	return out, nil

@@ -165,7 +165,7 @@ func (s *Snapshot) Displaced(location string) *Table {
 
 // DisplacedWarning returns the warning for a statement that uses the default folder of t, which Displaced has returned.
 func DisplacedWarning(t *Table) string {
-	return "the statement uses a folder that has the name of " + t.FullName() + " but is not its own, and may have old rows: the rows of that table are in " + t.Location
+	return "the statement uses a folder that is named after " + t.FullName() + " but does not belong to it and may contain old rows: that table is stored in " + t.Location
 }
 
 // NamedFolder returns the default folder in parent for a table or database. A name can have any characters, so those are escaped that would lead to

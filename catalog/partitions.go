@@ -298,7 +298,7 @@ func ChangePartitions(t *Table, get func([]Value) *PartitionSpec, c Change) (put
 		}
 		if CompareValues(c.Old, c.New.Values) != 0 {
 			if get(c.New.Values) != nil {
-				return nil, nil, diag.Errorf(diag.Exists, "partition %s of %s exists", t.PartitionName(c.New.Values), t.FullName()).
+				return nil, nil, diag.Errorf(diag.Exists, "partition %s of %s already exists", t.PartitionName(c.New.Values), t.FullName()).
 					WithHint("drop it first, or choose other values")
 			}
 			drop = [][]Value{c.Old}
@@ -317,14 +317,14 @@ func added(t *Table, get func([]Value) *PartitionSpec, c AddPartitions) ([]Parti
 			continue
 		}
 		if c.Written && (have.Location != p.Location || have.Own != p.Own) {
-			return nil, diag.Errorf(diag.Conflict, "partition %s of %s was altered while rows were written for it", t.PartitionName(p.Values), t.FullName()).
+			return nil, diag.Errorf(diag.Conflict, "partition %s of %s was altered while this statement was writing to it", t.PartitionName(p.Values), t.FullName()).
 				WithHint("nothing was written: run the statement again")
 		}
 		if Canonical(have.Location) != Canonical(p.Location) && p.Location != t.PartitionLocation(p.Values) {
-			return nil, diag.Errorf(diag.Conflict, "partition %s of %s exists at %s", t.PartitionName(p.Values), t.FullName(), have.Location)
+			return nil, diag.Errorf(diag.Conflict, "partition %s of %s already exists at %s", t.PartitionName(p.Values), t.FullName(), have.Location)
 		}
 		if !c.IfNotExists {
-			return nil, diag.Errorf(diag.Exists, "partition %s of %s exists", t.PartitionName(p.Values), t.FullName()).
+			return nil, diag.Errorf(diag.Exists, "partition %s of %s already exists", t.PartitionName(p.Values), t.FullName()).
 				WithHint("add IF NOT EXISTS to skip it")
 		}
 	}

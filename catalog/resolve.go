@@ -72,7 +72,7 @@ func (r *Resolver) follow(local string) resolved {
 // Spelled is Resolve without following symbolic links.
 func Spelled(location string) (string, error) {
 	if strings.ContainsRune(location, 0) {
-		return strings.ReplaceAll(location, "\x00", "%00"), errors.New("it holds a zero byte")
+		return strings.ReplaceAll(location, "\x00", "%00"), errors.New("it contains a NUL byte")
 	}
 	if connectors.Scheme(location) == "file" {
 		location = "/" + strings.TrimLeft(location[len("file:"):], "/")
@@ -89,7 +89,7 @@ func Spelled(location string) (string, error) {
 	_, rest, _ := strings.Cut(folder, ":/")
 	host, key, _ := strings.Cut(strings.TrimPrefix(rest, "/"), "/")
 	if slices.Contains(strings.Split(rest, "/"), "..") {
-		err = errors.New("it has .. for a folder")
+		err = errors.New("it contains the folder name ..")
 	}
 	if scheme == "s3a" || scheme == "s3n" {
 		scheme = "s3"

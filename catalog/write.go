@@ -107,8 +107,8 @@ type Access struct {
 func (a Access) Conflict(earlier Access) error {
 	mine, theirs := slices.Concat(a.Added, a.Replaced, a.Moved), slices.Concat(earlier.Added, earlier.Replaced, earlier.Moved)
 	conflict := func(what, folder string) error {
-		return diag.Errorf(diag.Conflict, "another statement has %s %s since this one began", what, folder).
-			WithHint("nothing was written: run the statement again if it is still wanted")
+		return diag.Errorf(diag.Conflict, "write conflict: another statement has %s %s since this one began", what, folder).
+			WithHint("nothing was written: run the statement again if you still need it")
 	}
 	if folder := common(a.Replaced, earlier.Replaced, false); folder != "" {
 		return conflict("replaced the files of", folder)

@@ -291,7 +291,7 @@ func (s *Set) Store(path string) (Store, error) {
 	}
 	slices.Sort(known)
 	return nil, diag.Errorf(diag.Denied, "no connector reads %q locations", scheme+"://").
-		WithHint("known are %s and plain paths", strings.Join(known, ", "))
+		WithHint("supported are %s and plain paths", strings.Join(known, ", "))
 }
 
 // Open returns a reader of the whole object at path in its present version, and its size in bytes. The error is of kind NotFound if there is no
@@ -312,7 +312,7 @@ func (s *Set) Open(ctx context.Context, path string) (io.ReadCloser, int64, erro
 		r, err := store.OpenRange(ctx, o, 0, o.Size)
 		return r, o.Size, err
 	}
-	return nil, 0, diag.Errorf(diag.NotFound, "no file is at %s", path)
+	return nil, 0, diag.Errorf(diag.NotFound, "no file found at %s", path)
 }
 
 // Handler returns the handler called name.
@@ -325,7 +325,7 @@ func (s *Set) Handler(name string) (Handler, error) {
 		known = append(known, k)
 	}
 	slices.Sort(known)
-	return nil, diag.Errorf(diag.Unsupported, "no storage handler %q", name).WithHint("known are %s", strings.Join(known, ", "))
+	return nil, diag.Errorf(diag.Unsupported, "no storage handler %q", name).WithHint("the handlers are %s", strings.Join(known, ", "))
 }
 
 // Scheme returns the lower-case scheme of path without "://", or "" for a plain path. Hive's

@@ -33,7 +33,7 @@ def request(node: Node, path: str, body: str | None = None) -> str:
             raise Refused(node.name) from e
         except (OSError, http.client.HTTPException) as e:
             raise Failed(f"{node.name}: {e!r}") from e
-    if response.status == 503 and "takes no new statements" in text:
+    if response.status == 503 and "accepts no new statements" in text:
         raise Refused(node.name)
     if response.status != 200:
         raise Failed(f"{node.name}: {response.status} {text}")

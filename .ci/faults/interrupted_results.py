@@ -141,10 +141,10 @@ def drain(node, clients):
     node.process.terminate()
     tally(wait_until(lambda: status(node, "/readyz") == "503", 5) and status(node, "/healthz") == "200", "a draining node is alive and not ready")
     refusal = curl(node, "/v1/query", "-i", "--data-binary", "select 1")
-    tally(" 503" in refusal and "takes no new statements" in refusal, "curl is not refused", refusal)
+    tally(" 503" in refusal and "accepts no new statements" in refusal, "curl is not refused", refusal)
     for name in clients.keys() & {*DRIVERS, "the shell"}:
         _, message = clients[name](node, "select 1", lambda: None)
-        tally(("error 503" if name == "Trino" else "takes no new statements") in message, f"{name} is not refused", message)
+        tally(("error 503" if name == "Trino" else "accepts no new statements") in message, f"{name} is not refused", message)
 
 
 def outlast_drain(node):
@@ -166,7 +166,7 @@ def check(clients):
     tally(node.process.wait(60) == 0, "a drain that times out fails")
 
     node = start(clients, "--client-timeout", "3s")
-    interrupt("no fetch", node, clients, SQL + "t", lambda: tally(wait_until(lambda: not running(node)), "statements wait for ever"), "took no rows for 3s")
+    interrupt("no fetch", node, clients, SQL + "t", lambda: tally(wait_until(lambda: not running(node)), "statements wait for ever"), "fetched no rows for 3s")
     node.kill()
 
 

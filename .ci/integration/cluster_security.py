@@ -97,7 +97,7 @@ class Cluster(Hosts):
                 said += os.read(terminal, 1000).decode()
             except OSError:  # the command has ended
                 break
-            if asked := re.search(r"(?:password of (\w+)|the same again): $", said):
+            if asked := re.search(r"(?:password for (\w+)|repeat the password): $", said):
                 password = f"{asked[1]}'s" if asked[1] else password
                 os.write(terminal, password.encode() + b"\n")
                 said += "\n"

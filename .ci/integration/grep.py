@@ -111,7 +111,7 @@ def mixed_times(folder: Path) -> None:
     for name, time in [("a", '"time":"2024-05-01T10:00:00Z"'), ("b", '"ts":"2024-05-01T10:00:00Z"'), ("c", '"time":null')]:
         (folder / f"mixed/{name}.log").write_text(f'{{{time},"level":"error","msg":"failed","service":"{name}"}}\n')
     done = run(folder, WINNOW, "grep", "-c", "failed", "./mixed", "--since", "2024-05-01")
-    check("times with two names", (done.stdout, "1 matching records of mixed have no time" in done.stderr), ("2\n", True))
+    check("times with two names", (done.stdout, "1 matching records of mixed have no readable time" in done.stderr), ("2\n", True))
 
 
 def privileges(folder: Path, request: str) -> None:

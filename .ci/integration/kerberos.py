@@ -103,7 +103,7 @@ def check(winnow: str, folder: Path, hdfs: str) -> None:
     run("kdestroy")
     for sql in answers:
         assert "run kinit" in (said := shell(sql)), f"without a ticket, {sql}: {said}"
-        assert "other keys" in (said := shell(sql, "--kerberos-keytab", f"{folder}/bob.keytab")), f"with an old keytab, {sql}: {said}"
+        assert "do not match those of the KDC" in (said := shell(sql, "--kerberos-keytab", f"{folder}/bob.keytab")), f"with an old keytab, {sql}: {said}"
 
     with Server(winnow, "--metastore", conf, "--kerberos-keytab", f"{folder}/ann.keytab") as server:
         ask(server, logs)

@@ -111,7 +111,7 @@ def breaker(node: Node) -> None:
     before = node.ask(requests)
     _, err = node.ask("select * from far")
     after = node.ask(requests)
-    holds("a bucket that has failed again and again is left alone", "gets no calls until" in err and before == after != ([], ""), (err, before, after))
+    holds("a bucket that has failed again and again is left alone", "are suspended until" in err and before == after != ([], ""), (err, before, after))
     rows, err = node.ask("select kind, name, state, errors > 0 from sys.breakers")
     holds("sys.breakers shows it", rows == ["s3\tbucket\topen\ttrue"], (rows, err))
     rows, err = node.ask("select count(*) from t")

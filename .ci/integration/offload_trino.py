@@ -131,7 +131,7 @@ def refusals(p: Checker) -> None:
     os.makedirs(f"{p.folder}/days/year=2025")
     p.refused("a partition that the engine does not know", "alter table days add partition (year=2025); select count(*) from days", "CONFLICT", "year=2025", "sync_partition_metadata")
     p.trino.run("CALL system.sync_partition_metadata('default', 'days', 'FULL')")
-    p.refused("a file", f"select * from '{p.folder}/many/a'", "UNSUPPORTED", "only winnow has it")
+    p.refused("a file", f"select * from '{p.folder}/many/a'", "UNSUPPORTED", "exists only in winnow")
     p.refused("a table of winnow's own", "select * from sys.nodes, many", "UNSUPPORTED", "sys.nodes")
     p.refused("an error of the engine", "select array[1][n] from days where n > 2", options=("--set", "winnow.dialect=athena"))
 

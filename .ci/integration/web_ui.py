@@ -94,7 +94,7 @@ def story(b: Browser, url: str, pictures: Path | None) -> None:
     b.wait("document.querySelectorAll('.plan .op').length > 2")
     picture("running")
     b.click("button", "Cancel")
-    b.wait("document.querySelector('h1 + span')?.textContent.includes('is cancelled')")
+    b.wait("document.querySelector('h1 + span')?.textContent.includes('was cancelled')")
     b.run("location.hash = '#/history'")
     b.wait("[...document.querySelectorAll('.hist tr')].some(r => r.textContent.includes('cancelled') && r.textContent.includes('cross join'))")
     picture("history")

@@ -160,7 +160,7 @@ def saved(b: Browser, server: Server, url: str, pictures: Path | None) -> None:
     b.wait("document.querySelector('.cm-content').textContent === 'select 2 as second'")
     b.click("button", "Saved queries")
     b.click(".saved li button", "Delete")
-    b.click(".saved li button", "Really delete")
+    b.click(".saved li button", "Confirm delete")
     b.wait("document.querySelector('.saved').textContent.includes('not saved a query yet')")
     print("a query is saved, replaced, opened after a restart, and deleted")
 

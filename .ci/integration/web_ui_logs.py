@@ -117,7 +117,7 @@ def investigate(b: Browser, url: str, facts: outage_logs.Facts, pictures: Pictur
 
     b.click(".grid .cell[aria-colindex='3']", "app")
     b.wait(f"document.querySelector('{field('source')} .value')?.textContent === 'app'")
-    b.click(".record button", "Lines around")
+    b.click(".record button", "Context lines")
     lines = [json.loads(line) for line in b.texts(".around .value")]
     assert len(lines) == 21 and json.loads(b.texts(".around .on .value")[0]) == lines[10], lines
     assert (lines[9]["message"], lines[10]["request_id"], lines[11]["message"]) == (facts.before, facts.request, facts.after), lines[9:12]
@@ -173,7 +173,7 @@ def by_keys(b: Browser, url: str, pictures: Pictures) -> None:
     b.key("Enter")
     b.wait(f"document.querySelector('{field('$path')} .value')?.textContent.endsWith('access.log.2.gz')")
     pictures.take("nginx")
-    b.click(".record button", "Lines around")
+    b.click(".record button", "Context lines")
     assert "[15/Mar/2024:00:" in b.texts(".around .on .value")[0]
 
     b.choose("Time range", "1h")
@@ -278,7 +278,7 @@ def latest_part(b: Browser, winnow: str, folder: Path) -> None:
         b.click(".grid .cell", "2019-05-05 10:00:00")
         file.rename(file.with_name("app.log.1"))
         file.write_text("2019-05-05 11:00:00\n" * 3)
-        b.click(".record button", "Lines around")
+        b.click(".record button", "Context lines")
         assert b.texts(".around .on .value") == ["2019-05-05 10:00:00"] and b.texts(".file .path")[0].endswith("app.log.1")
         hole.write_text("2019-05-01 10:00:00\n")
         b.choose("Time range", "all")

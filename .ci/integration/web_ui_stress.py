@@ -73,7 +73,7 @@ def damaged(b: Browser, server: Server, folder: Path) -> None:
     b.wait("document.querySelector('.report .err')?.textContent.includes('BAD_FILE')", 60)
     b.click(".report button", "Would it fail again?")
     b.wait("document.querySelector('.report [role=status]').textContent === 'It would fail the same way.'")
-    b.click(".report button", "Run with what can be read")
+    b.click(".report button", "Run with the readable data")
     b.wait("document.querySelector('.report').textContent.includes('finished')", 60)
     said = subprocess.run([server.winnow, "sql", "--server", server.flight, "-q", "--format", "csv", "--no-header", "-e", "select n > 1000 from kept"],
                           check=True, capture_output=True, text=True).stdout

@@ -42,7 +42,7 @@ func Walk(ctx context.Context, set *connectors.Set, t *catalog.Table, prune cata
 	}
 	lister, ok := store.(connectors.DirLister)
 	if !ok {
-		return nil, diag.Errorf(diag.Unsupported, "%s cannot be listed folder by folder", t.Location)
+		return nil, diag.Errorf(diag.Unsupported, "cannot discover partitions: the store of %s cannot list one folder at a time", t.Location)
 	}
 	w := &walker{t: t, lister: lister, found: &Found{}}
 	folder, matches := connectors.Glob(t.Location)
@@ -105,7 +105,7 @@ func (w *walker) children(ctx context.Context, p catalog.PartitionSpec, depth in
 		}
 		key, value, ok := strings.Cut(name, "=")
 		if !ok || !strings.EqualFold(catalog.UnescapeValue(key).Text, w.t.Partition[depth].Name) {
-			w.warn("%s is not a partition: want %s=…", o.Path, w.t.Partition[depth].Name)
+			w.warn("%s is skipped: the name of a partition folder must have the form %s=…", o.Path, w.t.Partition[depth].Name)
 			continue
 		}
 		values := append(append([]catalog.Value{}, p.Values...), catalog.UnescapeValue(value))

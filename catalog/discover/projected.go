@@ -33,8 +33,8 @@ func (s Source) projected(ctx context.Context, t *catalog.Table, p *projection.P
 	parts := []catalog.PartitionSpec{{}}
 	for i := range t.Partition {
 		if len(parts)*len(values[i]) > mostProjected {
-			return nil, diag.Errorf(diag.Limit, "the conditions leave more than %d partitions of %s", mostProjected, t.FullName()).
-				WithHint("write a condition on %s", t.Partition[i].Name)
+			return nil, diag.Errorf(diag.Limit, "the query matches more than %d projected partitions of %s", mostProjected, t.FullName()).
+				WithHint("add a filter on %s", t.Partition[i].Name)
 		}
 		next := make([]catalog.PartitionSpec, 0, len(parts)*len(values[i]))
 		for _, above := range parts {

@@ -27,7 +27,7 @@ func (s *Service) DropDatabase(ctx context.Context, name string, cascade bool) e
 			return err
 		}
 		if len(tables) > 0 {
-			return diag.Errorf(diag.Denied, "database %s is not empty: it has %s", name, tables[0]).WithHint("CASCADE drops its tables too")
+			return diag.Errorf(diag.Denied, "cannot drop database %s: it is not empty (it contains %s)", name, tables[0]).WithHint("add CASCADE to drop its tables too")
 		}
 	}
 	_, err := s.call(ctx, "DeleteDatabase", "database "+name, true, request{Name: name})

@@ -88,7 +88,7 @@ func parse(address string) (account, region string, err error) {
 	}
 	if err != nil || u.Path != "" || u.RawQuery != "" || !regionForm.MatchString(region) || u.User != nil && !accountForm.MatchString(u.User.String()) {
 		return "", "", diag.Errorf(diag.Config, "%q is not the address of a Glue Data Catalog", redact.Text(address)).
-			WithHint("write %sREGION; the 12 digits of another account stand before the region, with @ between them", Scheme)
+			WithHint("write %sREGION; for another AWS account, put its 12-digit ID and @ before the region", Scheme)
 	}
 	return account, region, nil
 }
@@ -106,7 +106,7 @@ func (s *Service) call(ctx context.Context, operation, subject string, again boo
 	case "EntityNotFoundException":
 		return out, fmt.Errorf("%w: %s", metastore.ErrNone, subject)
 	case "AccessDeniedException":
-		return out, d.WithHint("the AWS credentials need the right in IAM, and in Lake Formation where that is in use")
+		return out, d.WithHint("the AWS credentials need this permission in IAM, and in Lake Formation if that is used")
 	case "AlreadyExistsException":
 		d.Kind = diag.Exists
 	case "InvalidInputException", "ValidationException", "OperationNotSupportedException":
@@ -131,7 +131,7 @@ func (s *Service) list(ctx context.Context, operation, subject string, in reques
 			return nil
 		}
 		if out.NextToken == in.NextToken {
-			return diag.Errorf(diag.Protocol, "a page of %s comes again and again", subject)
+			return diag.Errorf(diag.Protocol, "the Glue catalog keeps returning the same page of %s", subject)
 		}
 		in.NextToken = out.NextToken
 	}
@@ -183,7 +183,7 @@ func (s *Service) Table(ctx context.Context, db, name string) (*hmspb.Table, err
 		return nil, err
 	}
 	if out.Table == nil {
-		return nil, diag.Errorf(diag.Protocol, "the answer has no definition of %s.%s", db, name)
+		return nil, diag.Errorf(diag.Protocol, "the response of Glue contains no definition of %s.%s", db, name)
 	}
 	if to := out.Table.TargetTable; to != nil && out.Table.StorageDescriptor == nil {
 		return nil, diag.Errorf(diag.Denied, "%s.%s is a link to %s.%s of account %s, which the AWS credentials may not read", db, name, to.DatabaseName, to.Name, to.CatalogId).

@@ -114,12 +114,12 @@ func (s *Source) change(ctx context.Context, c catalog.Change) (undo func(contex
 		return nil, s.into(ctx, c)
 	case catalog.ChangeGrants:
 		if s.cfg.Only {
-			return nil, diag.Errorf(diag.Unsupported, "no grants are kept for what is in %s", Catalog).WithHint("give rights by --rules-file")
+			return nil, diag.Errorf(diag.Unsupported, "GRANT and REVOKE are not supported for objects in %s", Catalog).WithHint("define their privileges with --rules-file")
 		}
-		return nil, diag.Errorf(diag.Unsupported, "no rights are kept for what is in %s: only administrators see it", Catalog).
-			WithHint("make a view of it in a database of winnow, and grant that")
+		return nil, diag.Errorf(diag.Unsupported, "privileges cannot be granted on objects in %s: only administrators can access them", Catalog).
+			WithHint("create a view of the table in a winnow database, and grant privileges on the view")
 	}
-	return nil, diag.Errorf(diag.Unsupported, "winnow does not make this change in %s", Catalog).WithHint("make it in Hive, Trino or Spark")
+	return nil, diag.Errorf(diag.Unsupported, "this change is not supported in %s", Catalog).WithHint("make it in Hive, Trino or Spark")
 }
 
 func (s *Source) createDatabase(ctx context.Context, c catalog.CreateDatabase) error {
@@ -155,7 +155,7 @@ func (s *Source) dropDatabase(ctx context.Context, c catalog.DropDatabase) error
 
 func (s *Source) createTable(ctx context.Context, c catalog.CreateTable) (func(context.Context) error, error) {
 	if c.Table.Kind != catalog.External || c.Table.Handler != "" {
-		return nil, diag.Errorf(diag.Unsupported, "winnow makes only external tables in %s", Catalog).WithHint("write CREATE EXTERNAL TABLE … LOCATION '…'")
+		return nil, diag.Errorf(diag.Unsupported, "only external tables can be created in %s", Catalog).WithHint("write CREATE EXTERNAL TABLE … LOCATION '…'")
 	}
 	t, err := toTable(c.Table)
 	if err != nil {
@@ -200,11 +200,11 @@ func (s *Source) into(ctx context.Context, c catalog.Into) error {
 	now, err := s.defined(ctx, c.Table.Database, c.Table.Name)
 	switch {
 	case isNone(err):
-		return diag.Errorf(diag.Conflict, "table %s was dropped while rows were written for it", c.Table.FullName()).WithHint("nothing was written")
+		return diag.Errorf(diag.Conflict, "table %s was dropped while this statement was writing to it", c.Table.FullName()).WithHint("nothing was written")
 	case err != nil:
 		return err
 	case now.Changed != c.Table.Changed:
-		return diag.Errorf(diag.Conflict, "table %s was altered while rows were written for it", c.Table.FullName()).WithHint("nothing was written: run the statement again")
+		return diag.Errorf(diag.Conflict, "table %s was altered while this statement was writing to it", c.Table.FullName()).WithHint("nothing was written: run the statement again")
 	}
 	return nil
 }
@@ -307,10 +307,10 @@ var mixedCase = []string{"separatorChar", "quoteChar", "escapeChar", "input.grok
 // toTable returns the definition of an external table for the metastore.
 func toTable(t *catalog.Table) (*hmspb.Table, error) {
 	if !strings.Contains(t.Format.SerDe, ".") {
-		return nil, diag.Errorf(diag.Unsupported, "no other engine knows the format %q", t.Format.SerDe).WithHint("name a SerDe class of Hive, or keep the table in a database of winnow")
+		return nil, diag.Errorf(diag.Unsupported, "cannot create the table in the metastore: other engines do not support the format %q", t.Format.SerDe).WithHint("use a Hive SerDe class, or create the table in a winnow database")
 	}
 	if _, pattern := connectors.Glob(t.Location); pattern != nil {
-		return nil, diag.Errorf(diag.Unsupported, "a location in %s is a folder, not a pattern of names", Catalog).WithHint("keep the table in a database of winnow")
+		return nil, diag.Errorf(diag.Unsupported, "the location of a table in %s must be a folder, not a glob pattern", Catalog).WithHint("create the table in a winnow database")
 	}
 	class := t.Format.SerDe
 	if class == "org.apache.hadoop.hive.serde2.JsonSerDe" { // that of STORED AS JSONFILE, which Spark and Athena lack

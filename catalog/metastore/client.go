@@ -77,7 +77,7 @@ func servers(uris string) ([]string, error) {
 		}
 		u, err := url.Parse(full)
 		if err != nil || u.Scheme != "thrift" || u.Hostname() == "" || strings.Trim(u.Path, "/") != "" || u.User != nil || u.RawQuery != "" {
-			return nil, diag.Errorf(diag.Config, "%q is not the address of a metastore", uri).WithHint("write thrift://HOST:PORT, and a comma between several")
+			return nil, diag.Errorf(diag.Config, "%q is not the address of a metastore", uri).WithHint("write thrift://HOST:PORT; separate several addresses with commas")
 		}
 		port := u.Port()
 		if port == "" {
@@ -86,7 +86,7 @@ func servers(uris string) ([]string, error) {
 		out = append(out, net.JoinHostPort(u.Hostname(), port))
 	}
 	if len(out) == 0 {
-		return nil, diag.Errorf(diag.Config, "no address of a metastore").WithHint("write thrift://HOST:PORT, and a comma between several")
+		return nil, diag.Errorf(diag.Config, "the metastore address is missing").WithHint("write thrift://HOST:PORT; separate several addresses with commas")
 	}
 	return out, nil
 }
@@ -148,14 +148,14 @@ func (c *client) attempts(ctx context.Context, reads bool, do func(context.Conte
 			c.release(conn)
 			return true, err
 		}
-		c.service.Tried(try, "no answer")
+		c.service.Tried(try, "no response")
 		conn.Close()
 		if ctx.Err() != nil {
 			break
 		}
 		if !reads {
-			return false, diag.Errorf(diag.Unavailable, "metastore %s: the connection was lost before it answered: %w", c.servers[conn.server], err).
-				WithHint("it may or may not have made the change: look before you run the statement again")
+			return false, diag.Errorf(diag.Unavailable, "metastore %s: the connection was lost before the response arrived: %w", c.servers[conn.server], err).
+				WithHint("the change may or may not have been made: check before you run the statement again")
 		}
 		if errors.Is(err, errHangs) {
 			hung = append(hung, err)
@@ -175,10 +175,10 @@ func (c *client) unavailable(err error) error {
 		return d
 	}
 	if garbage(err) {
-		return diag.Errorf(diag.Protocol, "%s does not answer as a Hive metastore: %w", at, err).
-			WithHint("give the port of the metastore's Thrift service, usually %s; one that wants TLS, a password or Kerberos needs a hive-site.xml that says so", defaultPort)
+		return diag.Errorf(diag.Protocol, "%s does not respond like a Hive metastore: %w", at, err).
+			WithHint("use the port of the metastore's Thrift service, usually %s; if it requires TLS, a password or Kerberos, pass a hive-site.xml with those settings", defaultPort)
 	}
-	return diag.Errorf(diag.Unavailable, "the metastore at %s does not answer: %w", at, err)
+	return diag.Errorf(diag.Unavailable, "the metastore at %s does not respond: %w", at, err)
 }
 
 // garbage reports whether the server has answered, but not as a metastore does.
@@ -289,7 +289,7 @@ func (c *client) login(ctx context.Context, conn *connection, mechanism thriftsa
 		refused, err := thriftsasl.Negotiate(conn, conn, mechanism)
 		if refused != "" && c.cfg.Kerberos != nil {
 			return diag.Errorf(diag.Auth, "the metastore at %s refuses the Kerberos ticket: %s", c.servers[conn.server], refused).
-				WithHint("its log says why: the clocks may differ, or its keytab may be older than its keys")
+				WithHint("see the metastore's log: the clocks may differ, or its keytab may be out of date")
 		}
 		if refused != "" {
 			return diag.Errorf(diag.Auth, "the metastore at %s refuses the login of %q: %s", c.servers[conn.server], c.cfg.User, refused)
@@ -407,7 +407,7 @@ func either[T any](ctx context.Context, c *client, reads bool, name string, newe
 		c.mu.Lock()
 		delete(c.lacks, name) // another server may know it
 		c.mu.Unlock()
-		err = diag.Errorf(diag.Unsupported, "the metastore does not know the call %s: %w", name, err)
+		err = diag.Errorf(diag.Unsupported, "the metastore does not support the call %s: %w", name, err)
 	}
 	return out, err
 }

@@ -97,7 +97,7 @@ func messageOf(err error) string {
 // define sets what depends on the storage descriptor of t.
 func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catalog.Table) error) (err error) {
 	if t.Sd == nil || t.Sd.SerdeInfo == nil {
-		return diag.Errorf(diag.Protocol, "it is not complete")
+		return diag.Errorf(diag.Protocol, "it is incomplete")
 	}
 	if out.Kind == catalog.View {
 		err = fromView(out, t)
@@ -133,7 +133,7 @@ func define(prefix string, out *catalog.Table, t *hmspb.Table, check func(*catal
 		return nil
 	}
 	if out.Location == "" && !out.IsPartitioned() {
-		out.Refused = diag.Errorf(diag.Config, "%s has no location in the metastore", out.FullName()).WithHint("give it one there")
+		out.Refused = diag.Errorf(diag.Config, "%s has no location in the metastore", out.FullName()).WithHint("set its location in the metastore")
 		return nil
 	}
 	if spark {
@@ -192,9 +192,9 @@ func refused(t *hmspb.Table) error {
 	case params["transactional"] == "true":
 		what, engines = "a transactional table", "Hive"
 	case t.Parameters["storage_handler"] != "":
-		what, engines = "kept by "+t.Parameters["storage_handler"], "Hive"
+		what, engines = "stored by "+t.Parameters["storage_handler"], "Hive"
 	default:
 		return nil
 	}
-	return diag.Errorf(diag.Unsupported, "%s.%s.%s is %s, which winnow does not read", Catalog, t.DbName, t.TableName, what).WithHint("ask %s", engines)
+	return diag.Errorf(diag.Unsupported, "%s.%s.%s is %s, which winnow does not read", Catalog, t.DbName, t.TableName, what).WithHint("query it in %s", engines)
 }

@@ -104,7 +104,7 @@ func (h hive) Table(ctx context.Context, db, name string) (*hmspb.Table, error) 
 			return m.GetTable(ctx, db, name)
 		})
 	if err == nil && t == nil {
-		err = diag.Errorf(diag.Protocol, "the metastore has answered without the definition of %s.%s", db, name)
+		err = diag.Errorf(diag.Protocol, "the response of the metastore contains no definition of %s.%s", db, name)
 	}
 	return t, err
 }

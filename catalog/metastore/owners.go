@@ -42,5 +42,5 @@ func (s *Source) Owners(ctx context.Context, q catalog.Question) ([]catalog.Owne
 }
 
 func unknownOwners(why error) error {
-	return diag.Errorf(diag.Unavailable, "the path cannot be checked, since a table of %s may lie there: %w", Catalog, why)
+	return diag.Errorf(diag.Unavailable, "cannot check access to the path, because a table of %s may be stored there: %w", Catalog, why)
 }

@@ -184,7 +184,7 @@ func (s *Source) readNames(ctx context.Context, d *definition, old *partitions) 
 			specs[i].Values = append(specs[i].Values, catalog.UnescapeValue(value))
 		}
 		if len(specs[i].Values) != len(d.Partition) {
-			return nil, diag.Errorf(diag.Protocol, "the metastore lists %q as a partition of %s", name, d.FullName())
+			return nil, diag.Errorf(diag.Protocol, "the metastore returned the invalid partition name %q for %s", name, d.FullName())
 		}
 		specs[i].Location = name // for the sort
 	}
@@ -355,7 +355,7 @@ func (d *definition) placeOf(f *hmspb.Partition, check func(*catalog.Table) erro
 	values := valuesOf(f.Values)
 	if f.Sd == nil || f.Sd.SerdeInfo == nil || f.Sd.GetLocation() == "" { // only those who need this partition fail
 		refused := diag.Errorf(diag.Config, "partition %s of %s has no location or no format in the metastore", d.PartitionName(values), d.FullName()).
-			WithHint("drop it and add it again, or leave it out by a condition")
+			WithHint("drop the partition and add it again, or exclude it with a filter")
 		return values, place{location: inFolder, own: &foreign{refused: refused}}, nil
 	}
 	to := place{location: fromLocation(f.Sd.GetLocation())}
@@ -379,7 +379,7 @@ func (p *partitions) keep(rows []int, found []*hmspb.Partition, at time.Time, ch
 		}
 		row, ok := p.find(values)
 		if !ok {
-			return diag.Errorf(diag.Protocol, "asked for partitions of %s, the metastore returned another one: %s", p.of.FullName(), p.of.PartitionName(values))
+			return diag.Errorf(diag.Protocol, "the metastore returned a partition of %s that was not requested: %s", p.of.FullName(), p.of.PartitionName(values))
 		}
 		places[row] = to
 	}

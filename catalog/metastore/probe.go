@@ -21,7 +21,7 @@ const (
 )
 
 // errHangs ends a call whose server does not answer a probe either.
-var errHangs = errors.New("neither a call nor a test of the connection has got an answer")
+var errHangs = errors.New("neither a call nor a connection test got a response")
 
 // failure returns err, the reason why a call has no answer, if it counts for the breaker. A refused login and garbage do not: they come at once, and
 // their messages say what to correct.
@@ -67,7 +67,7 @@ func (c *client) probeAny(ctx context.Context) (err error) {
 			c.service.Tried(server+1, "")
 			return nil
 		}
-		c.service.Tried(server+1, "no answer")
+		c.service.Tried(server+1, "no response")
 		c.next(server)
 	}
 	return err

@@ -62,7 +62,7 @@ func TestBreakerCountsOnlyCallsWithoutAnswer(t *testing.T) {
 	}
 	for i := range 7 {
 		_, err := h.TableNames(t.Context(), "default")
-		if diag.KindOf(err) != diag.Unavailable || strings.Contains(err.Error(), "gets no calls until") != (i >= 5) {
+		if diag.KindOf(err) != diag.Unavailable || strings.Contains(err.Error(), "are suspended until") != (i >= 5) {
 			t.Errorf("call %d: %v", i, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrNone is the error of a Service that does not have what was asked for.
-var ErrNone = errors.New("the metastore has no such thing")
+var ErrNone = errors.New("not found in the metastore")
 
 // Service is a catalog elsewhere: a metastore of Hive, or another one with the same kinds of definitions. It keeps nothing; Source does.
 //

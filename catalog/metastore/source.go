@@ -142,8 +142,8 @@ func empty(own *catalog.Snapshot) error {
 	}
 	for _, db := range own.Databases {
 		if names := db.Tables.Names(); len(names) > 0 {
-			return diag.Errorf(diag.Config, "the metastore cannot be the only catalog: the warehouse has tables, such as %s.%s", db.Name, names[0]).
-				WithHint("name an empty folder with --warehouse, or leave out --metastore-only")
+			return diag.Errorf(diag.Config, "the metastore cannot be the only catalog: the warehouse contains tables, such as %s.%s", db.Name, names[0]).
+				WithHint("pass an empty folder to --warehouse, or omit --metastore-only")
 		}
 	}
 	return nil

@@ -50,7 +50,7 @@ func fromSpark(out *catalog.Table) error {
 	if text, ok := out.Props[sparkSchema+".numBuckets"]; ok {
 		var err error
 		if out.Bucketing.Buckets, err = strconv.Atoi(text); err != nil {
-			return diag.Errorf(diag.Protocol, "its number of buckets is %q", text)
+			return diag.Errorf(diag.Protocol, "its number of buckets, %q, is not an integer", text)
 		}
 	}
 	if err := sparkColumns(out); err != nil {
@@ -81,7 +81,7 @@ func sparkColumns(t *catalog.Table) error {
 	}
 	var schema struct{ Fields []sparkField }
 	if err := json.Unmarshal([]byte(text), &schema); err != nil {
-		return diag.Errorf(diag.Protocol, "its list of columns for Spark: %w", err)
+		return diag.Errorf(diag.Protocol, "its Spark schema is invalid: %w", err)
 	}
 	if len(schema.Fields) == 0 { // as of Delta tables
 		return nil
@@ -98,7 +98,7 @@ func sparkColumns(t *catalog.Table) error {
 	for _, name := range lower(numbered(t.Props, sparkSchema+".partCol.")) {
 		i := slices.IndexFunc(columns, func(c catalog.Column) bool { return c.Name == name })
 		if i < 0 {
-			return diag.Errorf(diag.Protocol, "its list of columns for Spark lacks the partition column %s", name)
+			return diag.Errorf(diag.Protocol, "its Spark schema lacks the partition column %s", name)
 		}
 		t.Partition = append(t.Partition, columns[i])
 		columns = slices.Delete(columns, i, i+1)
@@ -158,8 +158,8 @@ func (t *sparkType) UnmarshalJSON(text []byte) error {
 func sparkFiles(t *catalog.Table) error {
 	provider, options := t.SparkProvider(), t.Format.Props
 	refuse := func(format string, args ...any) error {
-		return diag.Errorf(diag.Unsupported, "%s is a table of Spark %s, which winnow does not read", t.FullName(), fmt.Sprintf(format, args...)).
-			WithHint("let Spark answer: set winnow.engine=spark")
+		return diag.Errorf(diag.Unsupported, "%s is a Spark table %s, which winnow does not read", t.FullName(), fmt.Sprintf(format, args...)).
+			WithHint("run the query in Spark: set winnow.engine=spark")
 	}
 	f, isText := sparkFormats[provider]
 	if !isText && provider != "parquet" {

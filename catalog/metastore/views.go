@@ -69,7 +69,7 @@ func fromPresto(out *catalog.Table, text string) error {
 		err = json.Unmarshal(b, &v)
 	}
 	if err != nil {
-		return diag.Errorf(diag.Protocol, "its text is not that of a view of Presto or Trino: %w", err)
+		return diag.Errorf(diag.Protocol, "its text is not a valid Presto or Trino view: %w", err)
 	}
 	out.View = catalog.ViewDef{Original: v.OriginalSQL, Text: v.OriginalSQL, Database: strings.ToLower(v.Schema), Dialect: "athena", TrinoForms: true,
 		Catalog: strings.ToLower(v.Catalog), Invoker: v.Invoker}

@@ -72,7 +72,7 @@ func Of(t *catalog.Table) (*Projection, error) {
 		}
 		p.columns = append(p.columns, v)
 		if p.template != "" && !strings.Contains(p.template, "${"+c.Name+"}") {
-			return nil, diag.Errorf(diag.Config, "property \"storage.location.template\" does not say where ${%s} goes: %q", c.Name, props[property.Template.Key])
+			return nil, diag.Errorf(diag.Config, "property \"storage.location.template\" lacks the placeholder ${%s}: %q", c.Name, props[property.Template.Key])
 		}
 	}
 	return p, nil
@@ -111,7 +111,7 @@ func (p *Projection) Location(of []catalog.Value) (string, error) {
 		out = strings.ReplaceAll(out, "${"+c.Name+"}", of[i].Text)
 	}
 	if below := strings.TrimPrefix(out, Folder(p.template)); strings.Contains("/"+below+"/", "/../") {
-		return "", diag.Errorf(diag.Denied, "the location of a partition of %s has .. for a folder: %s", p.table.FullName(), below)
+		return "", diag.Errorf(diag.Denied, "the location of a partition of %s must not contain the folder name ..: %s", p.table.FullName(), below)
 	}
 	return strings.TrimPrefix(out, "file://"), nil
 }
@@ -153,7 +153,7 @@ func (c column) wrong(p settings.Setting[string], want string) *diag.Error {
 	if c.prop(p) == "" {
 		return diag.Errorf(diag.Config, "the table lacks the property %q: %s", p.For(c.name).Key, want)
 	}
-	return diag.Errorf(diag.Config, "property %q is %q, not %s", p.For(c.name).Key, c.prop(p), want)
+	return diag.Errorf(diag.Config, "property %q is %q, but must be %s", p.For(c.name).Key, c.prop(p), want)
 }
 
 func (c column) values() (values, error) {
@@ -184,7 +184,7 @@ func (c column) ends(want string) (from, to string, err error) {
 }
 
 func (c column) integers() (values, error) {
-	const want = "two whole numbers, FROM,TO"
+	const want = "two integers, FROM,TO"
 	from, to, err := c.ends(want)
 	if err != nil {
 		return nil, err
@@ -215,8 +215,8 @@ func (c column) integers() (values, error) {
 }
 
 func (c column) tooMany() error {
-	return diag.Errorf(diag.Limit, "the properties of partition column %s describe more than %d values", c.name, most).
-		WithHint("make %q shorter, or %q longer", property.ProjectionRange.For(c.name).Key, property.ProjectionInterval.For(c.name).Key)
+	return diag.Errorf(diag.Limit, "the projection of partition column %s has more than %d values", c.name, most).
+		WithHint("narrow %q, or increase %q", property.ProjectionRange.For(c.name).Key, property.ProjectionInterval.For(c.name).Key)
 }
 
 // padded returns v with at least the given number of digits.
@@ -241,8 +241,8 @@ func (c column) injected() values {
 		if list := c.props[wantedKey(c.name)]; list != "" {
 			return strings.Split(list[1:], injectedSeparator), nil
 		}
-		return nil, diag.Errorf(diag.Denied, "the values of partition column %s are not known: the query must name them", c.name).
-			WithHint("write a condition %s = … or %s in (…), with strings in quotes", c.name, c.name)
+		return nil, diag.Errorf(diag.Denied, "the query must specify the values of the injected partition column %s", c.name).
+			WithHint("add a filter %s = … or %s in (…), with strings in quotes", c.name, c.name)
 	}
 }
 

@@ -68,7 +68,7 @@ func Order(s State, q *Query) error {
 		return false
 	}
 	if visit(q.Name) {
-		return diag.Errorf(diag.Conflict, "%s would wait for itself: %s", q.Name, strings.Join(append(path, q.Name), " after "))
+		return diag.Errorf(diag.Conflict, "%s would depend on itself: %s", q.Name, strings.Join(append(path, q.Name), " after "))
 	}
 	return nil
 }

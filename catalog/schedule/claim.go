@@ -59,7 +59,7 @@ func Enter(s State, q *Query, now time.Time) error {
 			if i < len(due)-maxMissed {
 				continue
 			}
-			e.Status, e.Ended, e.Reason = Skipped, now, "the time was missed, and the property catch.up does not want a late run"
+			e.Status, e.Ended, e.Reason = Skipped, now, "the scheduled time was missed, and the property catch.up does not allow a late run"
 		} else {
 			q.Previous, e.Extends = t.Clock, true
 		}
@@ -186,7 +186,7 @@ func (e *Execution) lose(s State, now time.Time) error {
 		e.Status = Waiting
 	}
 	if e.Lost > maxLost {
-		e.Status, e.Ended, e.Reason = Failed, now, "each process that ran it ended before the run was complete"
+		e.Status, e.Ended, e.Reason = Failed, now, "every process that started this run stopped before completing it"
 	}
 	return s.Put(e)
 }
@@ -202,7 +202,7 @@ func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 	for _, name := range q.After() {
 		i := slices.IndexFunc(queries, func(o *Query) bool { return o.Name == name })
 		if i < 0 {
-			return "there is no scheduled query " + name + " any more", nil
+			return "the scheduled query " + name + " no longer exists", nil
 		}
 		other := queries[i]
 		open, err := s.Open(other.ID)
@@ -211,7 +211,7 @@ func waits(s State, queries []*Query, q *Query, e *Execution) (string, error) {
 		}
 		for _, o := range open {
 			if !o.Planned.After(e.Planned) {
-				return name + " of " + o.Clock.Format(time.DateTime) + " has not ended", nil
+				return name + " of " + o.Clock.Format(time.DateTime) + " has not finished", nil
 			}
 		}
 		ended, err := s.History(other.ID, previous, e.Planned, maxMissed)

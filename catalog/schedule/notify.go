@@ -117,11 +117,11 @@ func (q *Query) Ineffective() (found []Ineffective) {
 		case best == 0:
 			found = append(found, NoEffect(p.Declaration, "nobody is notified", "add 'notify'='ann@example.org'"+remove))
 		case best < p.needs && p.needs == Mail:
-			found = append(found, NoEffect(p.Declaration, "it is for mails, and notify has no mail address", "add one to notify"+remove))
+			found = append(found, NoEffect(p.Declaration, "it applies to emails, and notify contains no email address", "add one to notify"+remove))
 		case best < p.needs:
-			found = append(found, NoEffect(p.Declaration, "it is for mails and Slack, and notify has only webhooks", "add a mail address or slack:URL to notify"+remove))
+			found = append(found, NoEffect(p.Declaration, "it applies to emails and Slack, and notify contains only webhooks", "add an email address or slack:URL to notify"+remove))
 		case p.success && !q.Notifies(Success, Returned):
-			found = append(found, NoEffect(p.Declaration, "it is for successful runs, which notify.on leaves out", "add success to notify.on"+remove))
+			found = append(found, NoEffect(p.Declaration, "it applies to successful runs, which notify.on excludes", "add success to notify.on"+remove))
 		case p.Declaration == property.ChartColumns.Declaration && !q.Sets(property.MailChart.Declaration):
 			found = append(found, NoEffect(p.Declaration, "there is no chart", "add 'chart'='auto'"+remove))
 		}

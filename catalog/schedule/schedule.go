@@ -42,7 +42,7 @@ func Parse(expr string, zone *time.Location) (*Schedule, error) {
 			options |= cron.Year
 		}
 	default:
-		return nil, diag.Errorf(diag.Syntax, "a cron expression has five fields (minute hour day month weekday), or six or seven that begin with the second, not %d", len(words)).
+		return nil, diag.Errorf(diag.Syntax, "a cron expression needs five fields (minute hour day month weekday), or six or seven starting with the second, not %d", len(words)).
 			WithHint("'30 6 * * *' and '0 30 6 * * ?' both mean 6:30 each day")
 	}
 	parser, err := cron.TryNewParser(options)
@@ -55,13 +55,13 @@ func Parse(expr string, zone *time.Location) (*Schedule, error) {
 	}
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
-		return nil, diag.Errorf(diag.Unsupported, "%q is not a cron expression of fields", expr)
+		return nil, diag.Errorf(diag.Unsupported, "the cron expression %q is not supported: write its individual fields", expr)
 	}
 	const everyHour = 1<<24 - 1
 	s := &Schedule{spec: spec, zone: zone, elapsed: spec.Hour&everyHour == everyHour}
 	spec.Location = time.UTC // what it is asked about is what a clock shows
 	if spec.Next(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() && len(spec.Year) == 0 {
-		return nil, diag.Errorf(diag.BadValue, "%q never happens: no month has such a day", expr)
+		return nil, diag.Errorf(diag.BadValue, "the schedule %q would never run: no month has such a day", expr)
 	}
 	return s, nil
 }
@@ -193,12 +193,12 @@ func Every(n int, unit string, offset time.Duration) (string, error) {
 	if n < 1 || n >= units {
 		err := diag.Errorf(diag.BadValue, "every %d %ss does not divide %s evenly", n, unit, around)
 		if unit == "day" && n > 1 {
-			return "", err.WithHint("write a cron expression: cron '0 0 6 1/%d * ?' is at 6:00 on each %d. day of a month", n, n)
+			return "", err.WithHint("use a cron expression: cron '0 0 6 1/%d * ?' runs at 6:00 every %d days, starting on the first of each month", n, n)
 		}
-		return "", err.WithHint("write another unit, or a cron expression")
+		return "", err.WithHint("use another unit, or a cron expression")
 	}
 	if offset < 0 || offset >= time.Duration(n*whole)*time.Second {
-		return "", diag.Errorf(diag.BadValue, "the offset %s is longer than every %d %s", offset, n, unit)
+		return "", diag.Errorf(diag.BadValue, "the offset %s is longer than the interval of %d %s", offset, n, unit)
 	}
 	return expr, nil
 }
@@ -211,7 +211,7 @@ func (s *Schedule) Between(from, to time.Time) ([]Time, error) {
 	var out []Time
 	for t := s.Next(s.instant(from).Add(-time.Second)); !t.At.IsZero() && !t.Clock.After(to); t = s.Next(t.At) {
 		if len(out) == mostTimes {
-			return nil, diag.Errorf(diag.Limit, "the range has more than %d runs", mostTimes)
+			return nil, diag.Errorf(diag.Limit, "the range is too long: it contains more than %d runs", mostTimes)
 		}
 		if !t.Clock.Before(from) {
 			out = append(out, t)

@@ -137,11 +137,11 @@ func TestQuartz(t *testing.T) {
 
 func TestRefusedExpressions(t *testing.T) {
 	for expr, want := range map[string]string{
-		"":                 "has five fields",
-		"* * *":            "has five fields",
+		"":                 "needs five fields",
+		"* * *":            "needs five fields",
 		"61 * * * *":       "is not a cron expression",
-		"0 0 30 2 *":       "never happens",
-		"0 0 0 31 4,6,9 ?": "never happens",
+		"0 0 30 2 *":       "would never run",
+		"0 0 0 31 4,6,9 ?": "would never run",
 		"30 6 * * FUNDAY":  "is not a cron expression",
 		"0 0 0 ? * 8":      "is not a cron expression",
 		"@every 5m x y z":  "is not a cron expression",

@@ -34,7 +34,7 @@ type Query struct {
 func (q *Query) Schedule() (*Schedule, error) {
 	zone, err := timezone.Load(q.Zone)
 	if err != nil || q.Zone == "Local" {
-		return nil, diag.Errorf(diag.Unknown, "no time zone %q", q.Zone).WithHint("write one such as Europe/Berlin or UTC")
+		return nil, diag.Errorf(diag.Unknown, "no time zone %q", q.Zone).WithHint("use a name such as Europe/Berlin or UTC")
 	}
 	return Parse(q.When, zone)
 }
@@ -157,7 +157,7 @@ func (q *Query) Check(now time.Time) error {
 		return err
 	}
 	if s.Next(now).At.IsZero() {
-		return diag.Errorf(diag.BadValue, "the schedule %q has no time in the future", q.When)
+		return diag.Errorf(diag.BadValue, "the schedule %q would never run: all its times are in the past", q.When)
 	}
 	return nil
 }
@@ -168,10 +168,10 @@ func CheckProperties(props map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		d := property.Schedules.Find(name)
 		if d == nil {
-			return diag.Errorf(diag.Unknown, "no property %q of scheduled queries", name).WithHint("%s", diag.DidYouMean(name, property.Schedules.Keys()))
+			return diag.Errorf(diag.Unknown, "unknown scheduled query property %q", name).WithHint("%s", diag.DidYouMean(name, property.Schedules.Keys()))
 		}
 		if d.CheckProperty(name, props[name]) != nil {
-			return diag.Errorf(diag.BadValue, "%s = %q", name, props[name]).WithHint("it must be %s", d.Wanted)
+			return diag.Errorf(diag.BadValue, "invalid property value: %s = %q", name, props[name]).WithHint("it must be %s", d.Wanted)
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (s *Store) present() error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && s.state.format > 0:
 		return diag.Errorf(diag.Unavailable, "the catalog %s is missing", s.path).
-			WithHint("put it back, or restore a backup with winnow restore; to begin with an empty catalog, start winnow again")
+			WithHint("put the file back, or restore a backup with winnow restore; to start with an empty catalog, restart winnow")
 	case errors.Is(err, fs.ErrNotExist):
 		return err
 	case err == nil && info.Size() == 0:
@@ -83,7 +83,7 @@ func (s *Store) updateExisting(f func(*change) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.present(); errors.Is(err, fs.ErrNotExist) {
-		return diag.Errorf(diag.NotFound, "there is no catalog in %s", s.warehouse).WithHint("--warehouse names the folder of the warehouse")
+		return diag.Errorf(diag.NotFound, "there is no catalog in %s", s.warehouse).WithHint("pass the warehouse folder with --warehouse")
 	}
 	return s.update(f)
 }

@@ -39,7 +39,7 @@ func (s *Store) HoldCopy(file string) (snap *catalog.Snapshot, release func(), e
 	})
 	if err == nil && !copied {
 		release()
-		return nil, nil, diag.Errorf(diag.NotFound, "%s has no catalog: %w", s.warehouse, fs.ErrNotExist).WithHint("name the warehouse's folder with --warehouse")
+		return nil, nil, diag.Errorf(diag.NotFound, "%s has no catalog: %w", s.warehouse, fs.ErrNotExist).WithHint("pass the warehouse folder with --warehouse")
 	}
 	return snap, release, err
 }

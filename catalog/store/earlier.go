@@ -22,7 +22,7 @@ func (s *Store) heldBack(f byte) error {
 	if node == "" {
 		return nil
 	}
-	return diag.Errorf(diag.Unavailable, "a change would upgrade the catalog to format %d, and node %s runs an earlier version that may not read it", format, node).
+	return diag.Errorf(diag.Unavailable, "this change would upgrade the catalog to format %d, but node %s runs an earlier version that may not be able to read it", format, node).
 		WithHint("stop or upgrade that node first")
 }
 

@@ -77,8 +77,8 @@ func stateOf(tx *bbolt.Tx) (state, error) {
 		s.format = f[0]
 	}
 	if s.format > format {
-		return s, diag.Errorf(diag.Config, "the catalog was written by a newer winnow (format %d, this one knows %d)", s.format, format).
-			WithHint("use that version, or a warehouse of its own for this one")
+		return s, diag.Errorf(diag.Config, "the catalog was written by a newer winnow (format %d; this version supports up to %d)", s.format, format).
+			WithHint("use the newer version, or a separate warehouse for this version")
 	}
 	return s, nil
 }
@@ -267,7 +267,7 @@ func (t *stored) decode(name string, entry []byte) *catalog.Table {
 	return tab
 }
 
-var errShort = errors.New("its end is missing")
+var errShort = errors.New("it is truncated")
 
 // entryHead is the number of bytes before the JSON of a table's entry: its ID and the version that last changed it.
 const entryHead = 16

@@ -82,9 +82,9 @@ func (s *Store) SaveQuery(ctx context.Context, user string, q SavedQuery, replac
 	case strings.TrimSpace(q.Name) == "":
 		return diag.Errorf(diag.Config, "a saved query needs a name")
 	case len(q.Name) > maxSavedNameBytes:
-		return diag.Errorf(diag.Limit, "the name has %d bytes; the limit is %d", len(q.Name), maxSavedNameBytes)
+		return diag.Errorf(diag.Limit, "the name is too long: it has %d bytes, and the limit is %d", len(q.Name), maxSavedNameBytes)
 	case size > maxSavedBytes:
-		return diag.Errorf(diag.Limit, "the query has %d bytes; the limit for a saved query is %d", size, maxSavedBytes)
+		return diag.Errorf(diag.Limit, "the query is too long to save: it has %d bytes, and the limit is %d", size, maxSavedBytes)
 	}
 	q.Saved = s.machine.Now()
 	entry, err := json.Marshal(q)
@@ -94,9 +94,9 @@ func (s *Store) SaveQuery(ctx context.Context, user string, q SavedQuery, replac
 	return s.changeSaved(ctx, user, func(b *bbolt.Bucket) error {
 		switch there := b.Get([]byte(q.Name)) != nil; {
 		case there && !replace:
-			return diag.Errorf(diag.Exists, "there is a saved query %q already", q.Name)
+			return diag.Errorf(diag.Exists, "a saved query named %q already exists", q.Name)
 		case !there && b.Stats().KeyN >= maxSaved:
-			return diag.Errorf(diag.Limit, "a user can have %d saved queries", maxSaved).WithHint("delete one first")
+			return diag.Errorf(diag.Limit, "cannot save the query: a user can have at most %d saved queries", maxSaved).WithHint("delete one first")
 		}
 		return b.Put([]byte(q.Name), entry)
 	})

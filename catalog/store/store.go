@@ -201,7 +201,7 @@ func (s *Store) explain(err error) error {
 	return s.damaged(err)
 }
 
-const damagedHint = "it may be damaged: restore a backup with winnow restore, or move it away to begin with an empty catalog"
+const damagedHint = "it may be damaged: restore a backup with winnow restore, or move the file away to start with an empty catalog"
 
 func (s *Store) damaged(reason any) error {
 	return diag.Errorf(diag.Config, "catalog %s cannot be read: %v", s.path, reason).
@@ -217,7 +217,7 @@ func whole(db *bbolt.DB) error {
 	return db.View(func(tx *bbolt.Tx) error {
 		st, err := os.Stat(db.Path())
 		if err == nil && st.Size() < tx.Size() {
-			err = fmt.Errorf("it has %d bytes of %d", st.Size(), tx.Size())
+			err = fmt.Errorf("it is truncated to %d of %d bytes", st.Size(), tx.Size())
 		}
 		return err
 	})

@@ -110,7 +110,7 @@ func (c *Checker) checkPaths(ctx context.Context, st ast.Statement) error {
 		return nil
 	}
 	if !fixed {
-		return denied(st, "a path that is not a string literal is refused, since it cannot be checked").WithHint("write the path itself")
+		return denied(st, "a path must be a string literal, because access to a computed path cannot be checked").WithHint("write the path as a literal")
 	}
 	for _, p := range all {
 		if err := c.checkNamedPath(ctx, r, p); err != nil {
@@ -141,7 +141,7 @@ func (c *Checker) TableCheck(ctx context.Context) func(t *catalog.Table) *diag.E
 		if r != nil && !r.Admin() {
 			switch {
 			case t.Format.Links():
-				return diag.Errorf(diag.Denied, "only administrators can create tables whose files contain the paths of the data")
+				return diag.Errorf(diag.Denied, "only administrators can create symlink tables, whose files list the paths of the data")
 			case t.Handler != "" && !slices.Contains(fileHandlers, strings.ToLower(t.Handler)):
 				return diag.Errorf(diag.Denied, "%s tables use the server's own account: only administrators can create them", t.Handler)
 			}
@@ -172,19 +172,19 @@ func (c *Checker) checkNamedPath(ctx context.Context, r *privileges.Set, p named
 	var resolver catalog.Resolver
 	at, err := resolver.Resolve(p.path)
 	if err != nil {
-		return denied(p.at, "the path cannot be checked: it is refused")
+		return denied(p.at, "the path is refused, because access to it cannot be checked")
 	}
 	open := func(root string) bool {
 		root, err := resolver.Resolve(root)
 		return err == nil && connectors.Below(at, root)
 	}
 	if !slices.ContainsFunc(c.Paths, open) {
-		return denied(p.at, "paths outside the folders of --allow-path are refused").WithHint("an administrator of the server can open a folder with --allow-path")
+		return denied(p.at, "paths outside the folders of --allow-path are refused").WithHint("a server administrator can allow a folder with --allow-path")
 	}
 	if r == nil || r.Admin() {
 		return nil
 	}
-	partlyHidden := denied(p.at, "the path is refused, because it holds a table that you may not see all of")
+	partlyHidden := denied(p.at, "the path is refused, because it contains a table that you may not read in full")
 	if catalog.Overlaps(at, resolver.Folder(c.Warehouse)) {
 		return partlyHidden
 	}

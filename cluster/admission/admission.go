@@ -161,6 +161,6 @@ func (q *Queue) forgetIdle(u *user) {
 }
 
 func (q *Queue) fullError() error {
-	return diag.Errorf(diag.Limit, "%d statements are running and no more can wait", q.limit-q.free).
-		WithHint("try again later, or raise --max-running or --max-queued of the server")
+	return diag.Errorf(diag.Limit, "the server is busy: %d statements are running and the queue is full", q.limit-q.free).
+		WithHint("try again later, or raise the server's --max-running or --max-queued")
 }

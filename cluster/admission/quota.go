@@ -63,8 +63,8 @@ func (u *Usage) Add(now time.Time, user string, n int64, q Quota) error {
 	if sum := u.bytes[user]; q.Bytes == 0 || sum < q.Bytes || n > 0 && sum == q.Bytes {
 		return nil
 	}
-	return diag.Errorf(diag.Limit, "%s has reached the quota of bytes read in a day: %d", user, q.Bytes).
-		WithHint("the next day begins at 00:00 UTC; conditions on partitions save bytes")
+	return diag.Errorf(diag.Limit, "%s has reached the daily quota of bytes read (%d)", user, q.Bytes).
+		WithHint("the quota resets at 00:00 UTC; filters on partition columns reduce the bytes read")
 }
 
 // Today returns the bytes that each user has read today.

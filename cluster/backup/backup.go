@@ -42,7 +42,7 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	if used, err := hasFiles(ctx, set, dest); err != nil {
 		return nil, err
 	} else if used {
-		return nil, diag.Errorf(diag.Exists, "%s is not empty", dest).WithHint("a backup replaces nothing: name a new folder")
+		return nil, diag.Errorf(diag.Exists, "cannot back up to %s: it is not empty", dest).WithHint("a backup never overwrites files: choose a new folder")
 	}
 	live, err := store.Open(warehouse, m)
 	if err != nil {
@@ -67,7 +67,7 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	if kept, err := live.Kept(ctx, snap); err != nil {
 		return nil, err
 	} else if !kept { // the listing may lack files; those that go from now on are missed when they are copied
-		return nil, diag.Errorf(diag.Changed, "the warehouse was changed while its files were listed").WithHint("run it as a user who may write the warehouse")
+		return nil, diag.Errorf(diag.Changed, "the warehouse was changed while its files were listed").WithHint("run the backup as a user with write permission on the warehouse")
 	}
 	if err := begin(dest); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func begin(dest string) error {
 	}
 	err := os.Mkdir(dest+"/"+dataFolder, 0o700)
 	if errors.Is(err, fs.ErrExist) {
-		return diag.Errorf(diag.Exists, "another backup has begun in %s", dest).WithHint("name a new folder")
+		return diag.Errorf(diag.Exists, "another backup is already writing to %s", dest).WithHint("choose a new folder")
 	}
 	return err
 }
@@ -143,7 +143,7 @@ func (p *plan) copy(ctx context.Context, s source, folder string) (entry, error)
 		}
 	}
 	return entry{}, diag.Errorf(diag.Changed, "%s was changed or removed during the backup", s.Path).
-		WithHint("run it again when the program or export that writes there has ended")
+		WithHint("run the backup again when the program or export that writes there has finished")
 }
 
 // modeOf returns the permissions of a file or folder, or 0 if it is not on disk.

@@ -93,9 +93,9 @@ func hasFiles(ctx context.Context, set *connectors.Set, location string) (bool, 
 func locate(place string) (string, error) {
 	switch scheme := connectors.Scheme(catalog.Canonical(place)); {
 	case strings.TrimSpace(place) == "":
-		return "", diag.Errorf(diag.Config, "the place of the backup is empty").WithHint("name a folder or s3://bucket/folder")
+		return "", diag.Errorf(diag.Config, "the backup location is an empty string").WithHint("specify a folder or s3://bucket/folder")
 	case scheme != "" && scheme != "s3":
-		return "", diag.Errorf(diag.Unsupported, "a backup cannot be kept at %s", place).WithHint("name a folder or s3://bucket/folder")
+		return "", diag.Errorf(diag.Unsupported, "a backup cannot be stored at %s", place).WithHint("specify a folder or s3://bucket/folder")
 	}
 	return connectors.Absolute(catalog.Canonical(place))
 }
@@ -109,5 +109,5 @@ func explain(doing string, err error) error {
 	case errors.Is(err, os.ErrPermission):
 		return diag.Errorf(diag.Denied, "%s: %w", doing, err).WithHint("run it as a user who has the permission")
 	}
-	return diag.Errorf(diag.Config, "%s: %w", doing, err).WithHint("remove the cause and run it again")
+	return diag.Errorf(diag.Config, "%s: %w", doing, err).WithHint("fix the cause and run the command again")
 }

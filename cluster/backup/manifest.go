@@ -124,12 +124,12 @@ func readManifest(ctx context.Context, set *connectors.Set, backup string) (*man
 		return nil, damaged(backup, "%s cannot be read: %v", manifestFile, err)
 	}
 	if stored.Format > format {
-		return nil, diag.Errorf(diag.Config, "the backup %s was written by a newer winnow (format %d, this one knows %d)", backup, stored.Format, format).
+		return nil, diag.Errorf(diag.Config, "the backup %s was written by a newer winnow (format %d; this version supports up to %d)", backup, stored.Format, format).
 			WithHint("restore it with that version")
 	}
 	var body bytes.Buffer
 	if json.Compact(&body, stored.Backup) != nil || fmt.Sprintf("%x", sha256.Sum256(body.Bytes())) != stored.SHA256 {
-		return nil, damaged(backup, "%s does not have its checksum", manifestFile)
+		return nil, damaged(backup, "%s does not match its checksum", manifestFile)
 	}
 	m := &manifest{}
 	if err := json.Unmarshal(body.Bytes(), m); err != nil {
@@ -145,9 +145,9 @@ func noManifest(ctx context.Context, set *connectors.Set, backup string) error {
 		return err
 	}
 	if begun {
-		return diag.Errorf(diag.BadFile, "the backup %s was cut short or is still being written: it has no %s", backup, manifestFile).WithHint(otherBackup)
+		return diag.Errorf(diag.BadFile, "the backup %s is incomplete or still being written: it has no %s", backup, manifestFile).WithHint(otherBackup)
 	}
-	return diag.Errorf(diag.NotFound, "no backup is at %s", backup).WithHint("name the place that winnow backup was given; it has a file %s", manifestFile)
+	return diag.Errorf(diag.NotFound, "no backup found at %s", backup).WithHint("specify the location that was passed to winnow backup; it contains a file %s", manifestFile)
 }
 
 const otherBackup = "nothing was restored: restore another backup, or take a new one"

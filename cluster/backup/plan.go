@@ -218,7 +218,7 @@ func (p *plan) visible(ctx context.Context, location string) ([]connectors.Objec
 // apart returns an error if the backup would lie in a folder that it copies.
 func (p *plan) apart(folder string) error {
 	if connectors.Below(p.dest, p.links.Folder(folder)) {
-		return diag.Errorf(diag.Conflict, "the backup would lie in %s, whose files it copies", folder).WithHint("name a place outside of the warehouse and of its tables")
+		return diag.Errorf(diag.Conflict, "cannot write the backup inside %s, which is itself being backed up", folder).WithHint("choose a location outside the warehouse and its tables")
 	}
 	return nil
 }

@@ -124,7 +124,7 @@ func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts 
 	case !t.InFiles():
 		elsewhere = "the storage handler " + t.Handler
 	case t.Format.Links():
-		elsewhere = "the files that its lists name"
+		elsewhere = "the files that its symlink files list"
 	}
 	if next.Location = follow(next.Location); t.Kind == catalog.External && next.Location != t.Location {
 		p.note("external table "+t.FullName(), t.Location, next.Location)

@@ -79,13 +79,13 @@ func (r *restore) vacant() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	const hint = "a restore replaces nothing: name a new folder with --warehouse, or move this one away"
+	const hint = "a restore never overwrites files: pass a new folder to --warehouse, or move this one away"
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == store.File }) {
-		return diag.Errorf(diag.Exists, "%s is a warehouse already", r.warehouse).WithHint(hint)
+		return diag.Errorf(diag.Exists, "cannot restore into %s: it is already a warehouse", r.warehouse).WithHint(hint)
 	}
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), stagingFolder) && e.Name() != lostAndFound {
-			return diag.Errorf(diag.Exists, "%s is not empty: it has %s", r.warehouse, e.Name()).WithHint(hint)
+			return diag.Errorf(diag.Exists, "cannot restore into %s: it is not empty (it contains %s)", r.warehouse, e.Name()).WithHint(hint)
 		}
 	}
 	return nil
@@ -175,7 +175,7 @@ func (r *restore) fetch(ctx context.Context) error {
 			return err
 		}
 		if sum != f.SHA256 {
-			return damaged(r.source, "%s/%s does not have its checksum", dataFolder, f.Path)
+			return damaged(r.source, "%s/%s does not match its checksum", dataFolder, f.Path)
 		}
 		if f.Path == r.Catalog.Path {
 			f.Mode |= 0o600

@@ -38,7 +38,7 @@ func paramRow(args []any) (arrow.Record, error) {
 // checkCount returns an error unless params has a value for each of want parameters.
 func checkCount(want int, params arrow.Record) error {
 	if int64(want) != params.NumCols() {
-		return diag.Errorf(diag.Type, "the statement has %d parameters, but %d values are given", want, params.NumCols())
+		return diag.Errorf(diag.Type, "the statement has %d parameters, but %d values were given", want, params.NumCols())
 	}
 	return nil
 }

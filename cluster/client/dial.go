@@ -54,7 +54,7 @@ const (
 func Dial(ctx context.Context, s Server) (*Remote, error) {
 	host, port, err := member.SplitAddress(s.Address, DefaultAddress)
 	if err != nil {
-		return nil, fmt.Errorf("the address of the server: %w", err)
+		return nil, fmt.Errorf("invalid server address: %w", err)
 	}
 	address := net.JoinHostPort(host, port)
 	transport := insecure.NewCredentials()
@@ -90,13 +90,13 @@ func dialError(address string, err error) error {
 	st := status.Convert(errors.Unwrap(err))
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return diag.Errorf(diag.Unavailable, "the server at %s has not answered the login within %s", address, loginTimeout)
+		return diag.Errorf(diag.Unavailable, "the server at %s did not respond to the authentication request within %s", address, loginTimeout)
 	case st == nil: // winnow's own error, or the user has cancelled
 		return err
 	case st.Code() == codes.Unauthenticated:
 		return diag.Errorf(diag.Auth, "%s: %s", address, st.Message())
 	}
-	return diag.Errorf(diag.Unavailable, "no winnow server answers at %s: %s", address, st.Message()).
+	return diag.Errorf(diag.Unavailable, "no winnow server responds at %s: %s", address, st.Message()).
 		WithHint("use the Flight SQL address that winnow serve prints")
 }
 
@@ -116,7 +116,7 @@ type connection struct {
 // GetRequestMetadata implements credentials.PerRPCCredentials. gRPC calls it after it has chosen the connection for a call.
 func (c *connection) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
 	if c.lost.Load() {
-		return nil, status.Error(codes.Unavailable, "the connection was lost, and the session with it: open a new one")
+		return nil, status.Error(codes.Unavailable, "the connection and its session were lost: open a new connection")
 	}
 	if c.authorization == "" {
 		return nil, nil

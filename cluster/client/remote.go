@@ -73,10 +73,10 @@ func fromStatus(err error) error {
 	switch st.Code() {
 	case codes.Unavailable:
 		if strings.Contains(st.Message(), "error reading from server") { // gRPC has no code of its own for this
-			return diag.Errorf(diag.Unavailable, "the connection to the server has ended: %w", err).
-				WithHint("the server has stopped, the network was cut, or this client was paused for over an hour")
+			return diag.Errorf(diag.Unavailable, "the connection to the server was lost: %w", err).
+				WithHint("the server stopped, the network failed, or this client was suspended for over an hour")
 		}
-		return diag.Errorf(diag.Unavailable, "the server does not answer: %w", err)
+		return diag.Errorf(diag.Unavailable, "the server does not respond: %w", err)
 	case codes.ResourceExhausted:
 		return diag.Errorf(diag.Limit, "the server refused the request: %s", st.Message())
 	case codes.Canceled:

@@ -36,7 +36,7 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 		return out, nil
 	}
 	if t.Handler != "" {
-		err = errors.New("its rows come from a handler, and not from files")
+		err = errors.New("its rows come from a storage handler, not from files")
 	} else {
 		out.Text, err = s.BuildStatistics(ctx, t, func() (logical.Node, error) { return s.bindStatistics(ctx, st, t) })
 	}
@@ -44,7 +44,7 @@ func (s *Statement) Analyze(ctx context.Context, st *ast.Analyze) (out Outcome, 
 		return Outcome{}, err
 	}
 	if err != nil {
-		s.Warn(fmt.Sprintf("the statistics of %s are not built: %v", t.FullName(), err))
+		s.Warn(fmt.Sprintf("no statistics were built for %s: %v", t.FullName(), err))
 	}
 	return out, nil
 }
@@ -86,13 +86,13 @@ func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, 
 		case i >= 0 && hasStatistics(t.Columns[i].Type), i < 0 && id.Name == rawColumn:
 			count(id.Name)
 		case i >= 0:
-			s.Warn(fmt.Sprintf("ANALYZE leaves out %s: it builds no statistics of arrays and maps", id.Name))
+			s.Warn(fmt.Sprintf("ANALYZE skips %s: arrays and maps have no statistics", id.Name))
 		case !slices.ContainsFunc(t.Partition, named): // the values of a partition column are known
-			s.Warn(fmt.Sprintf("ANALYZE leaves out %s: %s has no such column", id.Name, t.FullName()))
+			s.Warn(fmt.Sprintf("ANALYZE skips %s: %s has no such column", id.Name, t.FullName()))
 		}
 	}
 	if len(counts) == 0 {
-		return "", errors.New("none of the columns can have any")
+		return "", errors.New("none of the columns supports statistics")
 	}
 	sql := fmt.Sprintf("select %s from %s.%s", strings.Join(counts, ", "), ast.HiveName(t.Database), ast.HiveName(t.Name))
 	if st.Partition != nil {

@@ -69,7 +69,7 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 			}
 		}
 		if why != "" {
-			return false, diag.Errorf(diag.Unsupported, "%s would lose values: %s", old.FullName(), why).
+			return false, diag.Errorf(diag.Unsupported, "cannot alter %s, because it would lose values: %s", old.FullName(), why).
 				WithHint("convert its rows: create table %[1]s_copy as select * from %[1]s; truncate table %[1]s; run this statement again; "+
 					"insert into %[1]s select … from %[1]s_copy; drop table %[1]s_copy", old.FullName())
 		}
@@ -109,7 +109,7 @@ func (s *Statement) warnLostName(ctx context.Context, c catalog.ReplaceTable, pa
 	}
 	files, err := s.objectsIn(ctx, t, strings.TrimSuffix(t.Location, "/"), true)
 	if len(files) > 0 {
-		s.Warn(fmt.Sprintf("%s finds columns in its files by name: %s is NULL in the rows that were written with the name %s",
+		s.Warn(fmt.Sprintf("%s matches the columns of its files by name, so %s is NULL in rows that were written under the name %s",
 			t.FullName(), c.New.Columns[added].Name, t.Columns[lost].Name))
 	}
 	return err

@@ -136,7 +136,7 @@ func (t *transaction) commitUnrecorded(ctx context.Context) error {
 			return diag.Errorf(diag.Denied, "the old files of %s cannot be moved to the trash", r.Path).WithHint("write to an empty folder")
 		}
 		for _, folder := range d.Trash {
-			t.s.Warn(fmt.Sprintf("the old files are in %s: delete them when you like", folder))
+			t.s.Warn(fmt.Sprintf("the old files were moved to %s: you can delete them at any time", folder))
 		}
 	}
 	t.s.warnCleanUp(t.s.Trash.Finish(ctx, t.write, t.folders))
@@ -172,7 +172,7 @@ func (t *transaction) place(ctx context.Context) error {
 			done += copied
 		}
 		if err != nil {
-			return fmt.Errorf("put %s in place: %w", t.moves[min(done, n-1)].To, err)
+			return fmt.Errorf("move %s into place: %w", t.moves[min(done, n-1)].To, err)
 		}
 		t.moves = t.moves[n:]
 	}

@@ -49,11 +49,11 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 		return "", err
 	}
 	if given == "" || strings.HasSuffix(given, "/") || strings.HasPrefix(file, "/dev/") && !strings.HasPrefix(file, "/dev/shm/") {
-		return "", diag.Errorf(diag.BadValue, "COPY writes a file, and %q is none", given).WithHint("name a file such as 'out.csv', or use UNLOAD for a folder")
+		return "", diag.Errorf(diag.BadValue, "COPY needs a file name, and %q is not one", given).WithHint("specify a file such as 'out.csv', or use UNLOAD to write a folder")
 	}
 	var resolver catalog.Resolver
 	if s.Trash.InWarehouse(file) || connectors.Below(resolver.Folder(parent(file)), resolver.Folder(s.Trash.Warehouse)) {
-		return "", diag.Errorf(diag.Denied, "COPY does not write into the warehouse: %s", file).WithHint("use INSERT, or name a file elsewhere")
+		return "", diag.Errorf(diag.Denied, "COPY cannot write into the warehouse: %s", file).WithHint("use INSERT, or choose a file elsewhere")
 	}
 	store, err := s.Set.Store(file)
 	if err != nil {
@@ -66,9 +66,9 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 	if old != nil && (!overwrite || s.limited()) {
 		hint := "add the option (OVERWRITE) to replace it; the old file is not kept"
 		if s.limited() {
-			hint = "name a new file; only administrators may replace one"
+			hint = "choose a new file name; only administrators may replace a file"
 		}
-		return "", diag.Errorf(diag.Exists, "%s exists", file).WithHint("%s", hint)
+		return "", diag.Errorf(diag.Exists, "%s already exists", file).WithHint("%s", hint)
 	}
 	folder := catalog.Folder{Path: parent(file), Files: []catalog.File{{Name: path.Base(file)}}}
 	readers, err := s.readers(ctx, catalog.Exhaustive, folder)
@@ -77,8 +77,8 @@ func (s *Statement) copyFile(ctx context.Context, given string, overwrite bool) 
 	}
 	for _, o := range readers(folder) {
 		if o.Table != nil {
-			return "", diag.Errorf(diag.Denied, "COPY does not write %s, because %s reads the files there", file, s.ownerName(o)).
-				WithHint("use INSERT, or name a file elsewhere")
+			return "", diag.Errorf(diag.Denied, "COPY cannot write %s, because %s reads the files in that folder", file, s.ownerName(o)).
+				WithHint("use INSERT, or choose a file elsewhere")
 		}
 	}
 	return file, nil

@@ -77,7 +77,7 @@ func (s *Statement) createTable(ctx context.Context, st *ast.CreateTable) error 
 		return err
 	}
 	if old := s.env.Bind.Snapshot.Table(t.Database, t.Name); old != nil && st.IfNotExists && !sameColumns(old, t) {
-		s.Warn(fmt.Sprintf("%s exists with other columns", t.FullName()))
+		s.Warn(fmt.Sprintf("%s already exists with different columns, and was left unchanged", t.FullName()))
 	}
 	if err := s.env.WarnProjection(ctx, nil, t); err != nil {
 		return err
@@ -111,11 +111,11 @@ func (s *Statement) dropTable(ctx context.Context, name ast.QName, ifExists, vie
 		if ifExists {
 			return nil
 		}
-		hint, what := "write DROP VIEW", "a view"
+		hint, what := "use DROP VIEW", "a view"
 		if view {
-			hint, what = "write DROP TABLE", "a table"
+			hint, what = "use DROP TABLE", "a table"
 		}
-		return diag.At(name.Span(), diag.Type, "%s is %s", t.FullName(), what).WithHint("%s", hint)
+		return diag.At(name.Span(), diag.Type, "cannot drop %s with this statement: it is %s", t.FullName(), what).WithHint("%s", hint)
 	}
 	s.warnReader(ctx, t, "")
 	if err := s.Apply(ctx, catalog.DropTable{At: s.Session.Now, Database: t.Database, Name: t.Name}); err != nil {
@@ -199,10 +199,10 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 		return err
 	}
 	if s.env.Bind.Snapshot.Table(last.Table.Database, last.Table.Name) != nil {
-		return diag.At(st.Name.Span(), diag.Exists, "table %s exists", full).WithHint("rename it first")
+		return diag.At(st.Name.Span(), diag.Exists, "table %s already exists", full).WithHint("rename it first")
 	}
 	if r := s.env.Bind.Rights; r != nil && !r.Owns(last.Table) {
-		return diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
+		return diag.At(st.Name.Span(), diag.Unknown, "cannot undrop %s: the trash contains no such table", full)
 	}
 	if len(last.Trash) == 0 && !last.Stays { // a killed process may have moved its folder, and a running one may be about to
 		if err := errors.Join(s.Source.Tidy(ctx, s.Trash), s.Source.Claim(ctx, last.Table.Location)); err != nil {
@@ -216,7 +216,7 @@ func (s *Statement) undrop(ctx context.Context, st *ast.UndropTable) error {
 	} else if changed, err := s.changedSince(ctx, last); err != nil {
 		return err
 	} else if changed {
-		s.Warn("files in " + t.Location + " were written or replaced after the DROP: " + t.FullName() + " has the rows that are there now")
+		s.Warn("files in " + t.Location + " were written or replaced after the DROP: " + t.FullName() + " now returns the rows of those files")
 	}
 	return s.Apply(ctx, catalog.Undrop{Of: last, Table: t})
 }
@@ -255,5 +255,5 @@ func (s *Statement) lastDropped(ctx context.Context, st *ast.UndropTable, full s
 			return d, nil
 		}
 	}
-	return nil, diag.At(st.Name.Span(), diag.Unknown, "the trash has no table %s", full)
+	return nil, diag.At(st.Name.Span(), diag.Unknown, "cannot undrop %s: the trash contains no such table", full)
 }

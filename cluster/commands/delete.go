@@ -20,14 +20,14 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 		return Outcome{}, err
 	}
 	if t.Handler != "" {
-		return Outcome{}, diag.At(st.Table.Span(), diag.Unsupported, "DELETE removes files, and the rows of %s are kept by the handler %s", t.FullName(), t.Handler).
-			WithHint("write the rows that stay with INSERT OVERWRITE")
+		return Outcome{}, diag.At(st.Table.Span(), diag.Unsupported, "DELETE works by removing files, but the rows of %s are stored by the handler %s", t.FullName(), t.Handler).
+			WithHint("use INSERT OVERWRITE with the rows that you want to keep")
 	}
 	if why, _, err := readOnly(t); err != nil {
 		return Outcome{}, diag.Place(err, st.Table.Span())
 	} else if why != "" {
 		return Outcome{}, diag.At(st.Table.Span(), diag.Unsupported, "rows cannot be deleted from %s, which is read-only: %s", t.FullName(), why).
-			WithHint("remove them with the program that writes its files, or leave them out in a view: CREATE VIEW v AS SELECT * FROM %s WHERE …", t.FullName())
+			WithHint("remove them with the program that writes its files, or filter them out in a view: CREATE VIEW v AS SELECT * FROM %s WHERE …", t.FullName())
 	}
 	parts, err := s.deleted(ctx, t, st)
 	if err != nil {

@@ -22,16 +22,16 @@ func readOnly(t *catalog.Table) (why, instead string, err error) {
 		return "", "", t.Refused
 	}
 	if t.Catalog != "" && t.Bucketing.Buckets > 0 {
-		return "it has buckets, and other engines take a file without one for damage", "insert with the engine that has made the table", nil
+		return "it is bucketed, and other engines would treat a file without a bucket number as corrupt", "insert with the engine that created the table", nil
 	}
 	if provider := t.SparkProvider(); provider != "" && provider != "parquet" {
-		return "winnow does not write " + provider + " as Spark reads it", "insert with Spark", nil
+		return "winnow does not write " + provider + " in the form that Spark expects", "insert with Spark", nil
 	}
 	if t.Format.Links() {
-		return "its files are lists of the files that it reads", "make a table over the listed files, and insert into it", nil
+		return "it is a symlink table, whose files only list the data files", "create a table over the listed files, and insert into that", nil
 	}
 	if folder, pattern := connectors.Glob(t.Location); pattern != nil && t.Kind == catalog.External && t.Handler == "" {
-		return "its location is a pattern of names", "make a table with the location '" + folder + "', and insert into it", nil
+		return "its location is a glob pattern", "create a table with the location '" + folder + "', and insert into it", nil
 	}
 	p, err := projection.Of(t)
 	if p != nil && !p.Writable() {
@@ -81,8 +81,8 @@ func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t 
 			return nil, err
 		}
 		if found[i].Own != "" {
-			return nil, diag.Errorf(diag.Unsupported, "partition %s of %s has a format of its own", t.seen.PartitionName(found[i].Values), t.seen.FullName()).
-				WithHint("insert into it by name: partition (%s = …)", t.seen.Partition[0].Name)
+			return nil, diag.Errorf(diag.Unsupported, "cannot insert dynamically: partition %s of %s has a format of its own", t.seen.PartitionName(found[i].Values), t.seen.FullName()).
+				WithHint("specify the partition in the INSERT: partition (%s = …)", t.seen.Partition[0].Name)
 		}
 	}
 	for i, f := range files {
@@ -114,7 +114,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	tx.change(catalog.Into{Table: t})
 	tx.register(t, destinations)
 	if t.Catalog != "" && t.Kind == catalog.Managed {
-		s.Warn("the metastore's statistics of " + t.FullName() + " do not count the new rows: run ANALYZE TABLE in the engines that use them")
+		s.Warn("the metastore's statistics of " + t.FullName() + " do not include the new rows: run ANALYZE TABLE in the engines that use them")
 	}
 	if !overwrite {
 		return nil

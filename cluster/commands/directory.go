@@ -26,7 +26,7 @@ func (s *Statement) writeDirectory(ctx context.Context, tx *transaction, b *bind
 // written. Other files are replaced only if winnow.force.overwrite allows it.
 func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logical.Node, t target) error {
 	if t.location == "" {
-		return diag.Errorf(diag.BadValue, "an export needs a folder of its own").WithHint("name a folder below the root")
+		return diag.Errorf(diag.BadValue, "cannot export to the root folder").WithHint("choose a subfolder")
 	}
 	var err error
 	if t.location, err = connectors.Absolute(t.location); err != nil { // other processes clean up after a kill, and workers write the files
@@ -42,7 +42,7 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	}
 	if all := len(objects); t.dynamic == 0 {
 		if objects = directlyIn(t.location, objects); len(objects) < all {
-			s.Warn("the folders below " + t.location + " keep their files")
+			s.Warn("files in the subfolders of " + t.location + " were not replaced")
 		}
 	}
 	old, err := s.records(ctx, t.location, objects)
@@ -54,12 +54,12 @@ func (s *Statement) writeFolder(ctx context.Context, tx *transaction, plan logic
 	case err != nil:
 		return err
 	case len(old) > 0 && t.dynamic > 0:
-		return diag.Errorf(diag.Exists, "%s has files", t.location).WithHint("unload into an empty folder")
+		return diag.Errorf(diag.Exists, "cannot write to %s: it already contains files", t.location).WithHint("unload into an empty folder")
 	case len(old) > 0 && !t.overwrite && !s.force():
-		return diag.Errorf(diag.Denied, "%s has files", t.location).
+		return diag.Errorf(diag.Denied, "cannot write to %s: it already contains files", t.location).
 			WithHint("unload into an empty folder, or set winnow.force.overwrite=true to move the old files to the trash")
 	case !own && !s.force():
-		return diag.Errorf(diag.Denied, "%s has files of another program, user or warehouse, or of an earlier version of winnow", t.location).
+		return diag.Errorf(diag.Denied, "cannot overwrite %s: it contains files of another program, user or warehouse, or of an earlier version of winnow", t.location).
 			WithHint("write to an empty folder, or set winnow.force.overwrite=true once to move the old files to the trash")
 	}
 	if err := s.checkWriter(t.location, old, true); err != nil {
@@ -105,7 +105,7 @@ func (s *Statement) checkWriter(folder string, files []catalog.File, byPath bool
 			return err
 		}
 		if (byPath || commit.Export) && commit.User != s.env.Bind.Rights.User() {
-			return diag.Errorf(diag.Denied, "%s has files that you have not exported", folder).
+			return diag.Errorf(diag.Denied, "cannot overwrite %s: it contains files that you did not export", folder).
 				WithHint("write to an empty folder, or set winnow.force.overwrite=true to move the old files to the trash")
 		}
 	}

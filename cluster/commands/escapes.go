@@ -47,10 +47,10 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 	switch {
 	case err != nil || file == "":
 	case read:
-		s.Warn(fmt.Sprintf("%s has backslashes, which %s reads as escapes, as tables made by AS SELECT do: "+
+		s.Warn(fmt.Sprintf("%s contains backslashes, which %s reads as escape characters, like every table created with AS SELECT: "+
 			"if they are part of the values, load the file into a table that is STORED AS TEXTFILE", file, t.FullName()))
 	default:
-		s.Warn(fmt.Sprintf("files in %s have escapes, which %s reads as part of the values: INSERT … SELECT from their table keeps the values",
+		s.Warn(fmt.Sprintf("files in %s contain escape characters, which %s reads as part of the values: to preserve the values, use INSERT … SELECT from their table",
 			parent(file), t.FullName()))
 	}
 	return err

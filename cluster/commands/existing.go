@@ -52,7 +52,7 @@ func (t target) refuseExisting(destinations ...ddl.Destination) error {
 		return nil
 	}
 	refuse := func(what string) error {
-		return diag.Errorf(diag.Exists, "%s, and %s is ERROR", what, settings.ExistingPartitions.Key).WithHint("set it to APPEND to add the rows, or to OVERWRITE to replace the old ones")
+		return diag.Errorf(diag.Exists, "cannot insert: %s, and %s is ERROR", what, settings.ExistingPartitions.Key).WithHint("set it to APPEND to add the rows, or to OVERWRITE to replace the old ones")
 	}
 	if !t.seen.IsPartitioned() {
 		return refuse(t.seen.FullName() + " has no partitions")

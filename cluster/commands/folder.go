@@ -24,7 +24,7 @@ func (t *transaction) settle(ctx context.Context, table *catalog.Table, st *ast.
 	case st.Location == "", s.namesDefaultFolder(table):
 		named := table.Location
 		if err = t.chooseFolder(ctx, table, filled); st.Location != "" && table.Location != named {
-			s.Warn(named + " is taken, so " + table.FullName() + " starts empty in " + table.Location + ": an external table can read the files that are there")
+			s.Warn(named + " is already in use, so " + table.FullName() + " starts empty in " + table.Location + ": an external table can read the existing files")
 		}
 	default:
 		err = t.useFolder(ctx, table, filled)
@@ -101,7 +101,7 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 }
 
 func takenMeanwhile(table *catalog.Table) error {
-	return diag.Errorf(diag.Conflict, "another table has taken %s since the statement began", table.Location).WithHint("run it again")
+	return diag.Errorf(diag.Conflict, "another table has started using %s since the statement began", table.Location).WithHint("run the statement again")
 }
 
 // managedAt returns the managed table of owners that has a location.
@@ -143,14 +143,14 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 		return err
 	}
 	if o, taken := managedAt(owners, table.Location); taken {
-		return diag.Errorf(diag.Exists, "%s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or leave it out")
+		return diag.Errorf(diag.Exists, "cannot create the table: %s is the folder of %s", table.Location, s.ownerName(o)).WithHint("choose another location, or omit LOCATION")
 	}
 	files, err := s.filesIn(ctx, nil, strings.TrimSuffix(table.Location, "/"), table.IsPartitioned() || bind.Recursive(s.env.Bind, table))
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(files, func(f catalog.File) bool { return !inherited[f.Name] }) {
-		return diag.Errorf(diag.Exists, "%s has files: the new table would have their rows besides those of its query", table.Location).
+		return diag.Errorf(diag.Exists, "%s already contains files, whose rows would appear in the new table beside those of the query", table.Location).
 			WithHint("choose an empty location, or create the table without a query and use INSERT INTO or INSERT OVERWRITE")
 	}
 	if err := t.move(ctx, table, table.Location); err != nil { // it must still be empty at the commit
@@ -184,7 +184,7 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	}
 	if table.Kind != catalog.Managed {
 		if !catalog.Vacant(above, folder) {
-			s.Warn(table.Location + " is the folder of a dropped table: " + table.FullName() + " has its rows, and UNDROP cannot bring it back")
+			s.Warn(table.Location + " is the folder of a dropped table: " + table.FullName() + " now contains its rows, and UNDROP can no longer restore the dropped table")
 		}
 		return nil, nil
 	}

@@ -42,10 +42,10 @@ func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.P
 	if why == "" {
 		return s.warnEscapes(ctx, defined, files)
 	}
-	into, hint := t.FullName(), "LOAD DATA copies files as they are: INSERT … SELECT * FROM 'path' converts their rows"
+	into, hint := t.FullName(), "LOAD DATA copies files unchanged: use INSERT … SELECT * FROM 'path' to convert their rows"
 	if p.Own != "" {
 		into = "partition " + t.PartitionName(p.Values) + " of " + into
-		hint = "the partition has a format of its own, which OVERWRITE replaces by the table's; " + hint
+		hint = "the partition has a format of its own, which OVERWRITE replaces with the table's; " + hint
 	}
 	return diag.Errorf(diag.BadFile, "a file does not match the file format of %s: %s", into, why).WithHint("%s", hint)
 }
@@ -68,14 +68,14 @@ func (s *Statement) checkFormatChange(ctx context.Context, c catalog.ReplaceTabl
 		return err
 	}
 	if t.Kind != catalog.Managed {
-		s.Warn(fmt.Sprintf("%s cannot read the files that it has now: %s", t.FullName(), why))
+		s.Warn(fmt.Sprintf("%s can no longer read its existing files: %s", t.FullName(), why))
 		return nil
 	}
 	format := "textfile"
 	if toParquet {
 		format = "parquet"
 	}
-	return diag.Errorf(diag.Unsupported, "%s has files that it could not read as %s", t.FullName(), format).
+	return diag.Errorf(diag.Unsupported, "cannot change the format of %s: its existing files could not be read as %s", t.FullName(), format).
 		WithHint("convert its rows: create table %[1]s_copy as select * from %[1]s; truncate table %[1]s; alter table %[1]s set fileformat %[2]s; "+
 			"insert into %[1]s select * from %[1]s_copy; drop table %[1]s_copy", t.FullName(), format)
 }

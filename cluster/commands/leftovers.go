@@ -44,7 +44,7 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 		}
 		left, err := t.hasLeftovers(ctx, folder)
 		if left {
-			t.s.Warn(folder + " has files that winnow wrote for another table or partition: they now belong to this one, with their rows")
+			t.s.Warn(folder + " contains files that winnow wrote for another table or partition: their rows now belong to this one")
 		}
 		if left || err != nil {
 			return err

@@ -27,8 +27,8 @@ func (s *Statement) load(ctx context.Context, st *ast.Load) error {
 		return s.loadRows(ctx, t, st)
 	}
 	if t.Handler != "" {
-		return diag.At(st.Table.Span(), diag.Unsupported, "%s is stored by %s, so it does not read files that are loaded", t.FullName(), t.Handler).
-			WithHint("INSERT … SELECT * FROM 'path' adds the rows of a file")
+		return diag.At(st.Table.Span(), diag.Unsupported, "LOAD DATA is not supported for %s, which is stored by the handler %s", t.FullName(), t.Handler).
+			WithHint("use INSERT … SELECT * FROM 'path' to add the rows of a file")
 	}
 	if err := writable(t); err != nil && !t.Format.Links() { // lists of files can be loaded
 		return err
@@ -109,7 +109,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 		}
 	}
 	if len(files) == 0 {
-		return nil, diag.At(st.Span(), diag.NotFound, "no files at %s", st.Path)
+		return nil, diag.At(st.Span(), diag.NotFound, "no files found at %s", st.Path)
 	}
 	return files, nil
 }
@@ -143,7 +143,7 @@ func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object
 // data columns, and their rows are inserted.
 func (s *Statement) loadRows(ctx context.Context, t *catalog.Table, st *ast.Load) error {
 	if strings.ContainsAny(st.Path, "*?[") {
-		return diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column takes one file or folder, not %q", st.Path)
+		return diag.At(st.Span(), diag.Unsupported, "LOAD DATA without a value for each partition column accepts one file or folder, not the pattern %q", st.Path)
 	}
 	files, err := s.loadable(ctx, st)
 	if err != nil {

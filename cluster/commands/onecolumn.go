@@ -40,7 +40,7 @@ func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, acti
 	default:
 		return s.keepColumns(ctx, c)
 	}
-	why := "the handler " + c.Old.Handler + " decides which values its columns have"
+	why := "the handler " + c.Old.Handler + " determines the values of its columns"
 	if c.Old.Handler == "" {
 		parts, err := s.filled(ctx, c.Old)
 		if err != nil {
@@ -56,7 +56,7 @@ func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, acti
 			return true, err
 		}
 	}
-	return false, diag.At(action.Span(), diag.Unsupported, "the files of %s cannot follow this change: %s", c.Old.FullName(), why).WithHint("%s", ddl.AnewHint(c.Old))
+	return false, diag.At(action.Span(), diag.Unsupported, "cannot alter %s without rewriting its files: %s", c.Old.FullName(), why).WithHint("%s", ddl.AnewHint(c.Old))
 }
 
 // filled is a partition, or a whole table, with its files.
@@ -125,13 +125,13 @@ func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 		}
 		for _, other := range c.New.Columns {
 			if other.Name != added.Name && strings.EqualFold(jsonKey(c.New, other.Name), key) {
-				return added.Name + " would have the values of " + other.Name + ", which has that name in them"
+				return added.Name + " would have the values of " + other.Name + ", which has that name in the files"
 			}
 		}
 	}
 	for _, name := range renamed(c.New) {
 		if key := jsonKey(c.New, name); key != name && hasField(c.New, name) && !hasField(c.Old, name) {
-			return "a field of a struct is called " + name + " like a renamed column, and would be looked for under that column's old name, " + key
+			return "a struct field is named " + name + ", like a renamed column, and would be looked up under that column's old name, " + key
 		}
 	}
 	return ""
@@ -144,7 +144,7 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	}
 	last := c.Old.Columns[len(c.Old.Columns)-1].Name
 	if byPosition(parts) && last != name {
-		return "columns are found by their position, so only the last one, " + last + ", can be dropped"
+		return "columns are matched by position, so only the last one, " + last + ", can be dropped"
 	}
 	if property.TakesRest.Get(c.Old.Properties()) {
 		return "the last column takes the rest of each line"
@@ -170,7 +170,7 @@ func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from
 		case format.Name == serde.ParquetName:
 			return s.matchByPosition(ctx, c, parts)
 		}
-		return "the format " + format.Name + " finds columns by their names", nil
+		return "the format " + format.Name + " matches columns by name", nil
 	}
 	if len(renamed(c.Old)) > 0 { // the table has no files now, but an earlier mapping may have taken the key to
 		return mapKey(c, from, to), nil
@@ -181,7 +181,7 @@ func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from
 // mapKey makes the column of a JSON table that is now called to read and write the key that it had, or returns why it cannot.
 func mapKey(c catalog.ReplaceTable, from, to string) string {
 	if hasField(c.New, to) {
-		return "a field of a struct is called " + to + " too, and would be looked for under the column's old name"
+		return "a struct field is also named " + to + ", and would be looked up under the column's old name"
 	}
 	if c.New.Format.Props == nil {
 		c.New.Format.Props = map[string]string{}

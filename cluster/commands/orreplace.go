@@ -16,17 +16,17 @@ import (
 // checkSuccessor returns an error unless one commit can put t, which st creates, in the place of old, and the rules for old hold for t.
 func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) error {
 	refuse := func(kind diag.Kind, why string) *diag.Error {
-		return diag.At(st.Name.Span(), kind, "%s cannot be replaced: %s", old.FullName(), why).WithHint("write DROP TABLE, and then CREATE TABLE")
+		return diag.At(st.Name.Span(), kind, "%s cannot be replaced: %s", old.FullName(), why).WithHint("run DROP TABLE, and then CREATE TABLE")
 	}
 	switch {
 	case old.Kind == catalog.View:
-		return refuse(diag.Type, "it is a view").WithHint("write DROP VIEW first")
+		return refuse(diag.Type, "it is a view").WithHint("run DROP VIEW first")
 	case old.Temporary && !t.Temporary:
-		return refuse(diag.Type, "it is temporary").WithHint("write CREATE OR REPLACE TEMPORARY TABLE, or drop it first")
+		return refuse(diag.Type, "it is temporary").WithHint("use CREATE OR REPLACE TEMPORARY TABLE, or drop it first")
 	case old.Catalog != "":
-		return refuse(diag.Unsupported, old.Catalog+" cannot do that in one step")
+		return refuse(diag.Unsupported, old.Catalog+" cannot replace a table atomically")
 	case t.Handler != "" && st.As != nil:
-		return refuse(diag.Unsupported, "rows that the handler "+t.Handler+" has written cannot be taken back").WithHint("write INSERT OVERWRITE")
+		return refuse(diag.Unsupported, "rows that the handler "+t.Handler+" has written cannot be rolled back").WithHint("use INSERT OVERWRITE")
 	}
 	var r catalog.Resolver
 	sameFiles := st.As == nil && old.Kind == catalog.External && catalog.Overlaps(r.Folder(t.Location), r.Folder(old.Location))
@@ -39,7 +39,7 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 // warnEndedGrants warns if old, which has been replaced, had grants of columns.
 func (s *Statement) warnEndedGrants(old *catalog.Table) {
 	if slices.ContainsFunc(old.Grants, func(g catalog.Grant) bool { return g.Columns != nil }) {
-		s.Warn("the grants of single columns of " + old.FullName() + " have ended, because the new columns may have other values: grant them again")
+		s.Warn("the column-level grants on " + old.FullName() + " were revoked, because the new columns may contain different data: grant them again")
 	}
 }
 
@@ -64,8 +64,8 @@ func (t *transaction) succeed(ctx context.Context, old, table *catalog.Table, st
 		unplaced.Location = ""
 	}
 	if old.Kind == catalog.Managed && unplaced.Location != "" && catalog.Overlaps(r.Folder(named), r.Folder(old.Location)) {
-		return diag.At(st.Name.Span(), diag.Exists, "%s is the folder of the table that is replaced, and goes to the trash with it", old.Location).
-			WithHint("choose another location or leave it out; INSERT OVERWRITE replaces only the rows")
+		return diag.At(st.Name.Span(), diag.Exists, "cannot use the location %s: it is the folder of the table being replaced, and moves to the trash with it", old.Location).
+			WithHint("choose another location or omit LOCATION; INSERT OVERWRITE replaces only the rows")
 	}
 	stays := s.warnReader(ctx, old, "")
 	if err := t.settle(ctx, table, &unplaced); err != nil {

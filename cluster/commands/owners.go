@@ -139,7 +139,7 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 	}
 	owners, err := s.Source.Owners(ctx, q)
 	if err != nil {
-		s.Warn("the folder of " + t.FullName() + " stays in its place: " + err.Error())
+		s.Warn("the folder of " + t.FullName() + " was not moved: " + err.Error())
 		return true
 	}
 	var r catalog.Resolver
@@ -255,12 +255,12 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 				return err
 			}
 			if !t.s.force() && (o.Is(c.Of) || !renews) {
-				return diag.Errorf(diag.Denied, "%s would lose rows: it reads files in %s too", t.s.ownerName(o), c.Path).
+				return diag.Errorf(diag.Denied, "%s would lose rows, because it also reads files in %s", t.s.ownerName(o), c.Path).
 					WithHint("drop it or give it another location first, or set winnow.force.overwrite=true to move the files to the trash")
 			}
 			if name := o.Table.FullName(); !warned[name] && !t.exports[c.Path] {
 				warned[name] = true
-				t.s.Warn(t.s.ownerName(o) + " reads the files in " + c.Path + " too: it loses the rows of those that are replaced")
+				t.s.Warn(t.s.ownerName(o) + " also reads the files in " + c.Path + ", and loses the rows of the replaced files")
 			}
 		}
 	}
@@ -292,8 +292,8 @@ func (t *transaction) checkShared(ctx context.Context) error {
 		}
 		const takeOver = "if the original is no longer used, run winnow restore --take-over"
 		if shared.Original != "" && !t.s.force() {
-			return diag.Errorf(diag.Denied, "the warehouse %s, of which this one is a copy, would lose rows: it has the files in %s too", shared.Original, f.Path).
-				WithHint("%s; winnow backup and winnow restore make a copy with tables of its own; winnow.force.overwrite=true changes both", takeOver)
+			return diag.Errorf(diag.Denied, "this warehouse is a copy of %s, which would lose rows because it also uses the files in %s", shared.Original, f.Path).
+				WithHint("%s; winnow backup and winnow restore create an independent copy; winnow.force.overwrite=true changes both warehouses", takeOver)
 		}
 		t.s.Warn("this warehouse was copied or moved, and its original loses the rows in " + f.Path + " too: " + takeOver)
 		break

@@ -22,7 +22,7 @@ func (s *Statement) alterPartitions(ctx context.Context, st *ast.AlterTable) err
 		return err
 	}
 	if t.PathPartitioned() && !t.Found {
-		return diag.At(st.Span(), diag.Conflict, "the partitions of %s are its folders, by winnow.partitions=path or by projection", t.FullName())
+		return diag.At(st.Span(), diag.Conflict, "cannot alter the partitions of %s: they are derived from its folders (winnow.partitions=path or partition projection)", t.FullName())
 	}
 	switch a := st.Action.(type) {
 	case *ast.AddPartitions:
@@ -125,7 +125,7 @@ func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add cata
 		return make([]bool, keys.NumRows()), nil // one level tells enough
 	})
 	if err == nil && others > 0 { // a folder that cannot be listed was not read before either
-		s.Warn(fmt.Sprintf("%s now reads the partitions that are registered, and none of its other folders (%d): msck repair table %s registers them",
+		s.Warn(fmt.Sprintf("%s now reads only its registered partitions and ignores its other folders (%d): msck repair table %s registers them",
 			t.FullName(), others, t.Name))
 	}
 }
@@ -248,8 +248,8 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		return err
 	}
 	if from.PathPartitioned() {
-		return diag.At(a.With.Span(), diag.Conflict, "the partitions of %s are its folders, so it cannot give one away", from.FullName()).
-			WithHint("msck repair table %s registers them, unless the table's properties say how they are found", from.Name)
+		return diag.At(a.With.Span(), diag.Conflict, "cannot move a partition out of %s: its partitions are derived from its folders", from.FullName()).
+			WithHint("msck repair table %s registers them, unless table properties define how they are found", from.Name)
 	}
 	parts, err := s.env.Partitions(ctx, from, a.Spec)
 	if err != nil {
@@ -260,10 +260,10 @@ func (s *Statement) exchangePartition(ctx context.Context, t *catalog.Table, a *
 		return err
 	}
 	if len(parts) == 0 {
-		return diag.At(a.Spec.Span(), diag.Unknown, "no partition of %s matches", from.FullName())
+		return diag.At(a.Spec.Span(), diag.Unknown, "no partition of %s matches the PARTITION clause", from.FullName())
 	}
 	if len(have) > 0 {
-		return diag.At(a.Spec.Span(), diag.Exists, "partition %s of %s exists", t.PartitionName(have[0].Values), t.FullName())
+		return diag.At(a.Spec.Span(), diag.Exists, "partition %s of %s already exists", t.PartitionName(have[0].Values), t.FullName())
 	}
 	tx := s.begin()
 	defer tx.end()

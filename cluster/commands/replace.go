@@ -16,7 +16,7 @@ import (
 )
 
 // foreignFilesHint is the hint for an overwrite that meets files of other programs.
-const foreignFilesHint = "insert into it, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash"
+const foreignFilesHint = "use INSERT INTO, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash"
 
 // replace adds the files in folder, as the statement sees them, to the files that tx replaces.
 func (s *Statement) replace(ctx context.Context, tx *transaction, t *catalog.Table, folder string) error {
@@ -51,7 +51,7 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 			if t.Kind == catalog.Managed {
 				what = "the partition of " + what + " in " + folder
 			}
-			return catalog.Folder{}, diag.Errorf(diag.Denied, "%s is external and has files that this warehouse has not written", what).
+			return catalog.Folder{}, diag.Errorf(diag.Denied, "cannot overwrite: %s is external and contains files that this warehouse did not write", what).
 				WithHint(foreignFilesHint)
 		}
 		if err := s.checkWriter(folder, files, false); err != nil {
@@ -63,7 +63,7 @@ func (s *Statement) replaceable(ctx context.Context, t *catalog.Table, folder st
 		return catalog.Folder{}, err
 	}
 	if !moves(store) && !old.Copy && len(files) > 0 {
-		s.Warn(fmt.Sprintf("the old files stay at %s until winnow vacuum: other programs still see them", folder))
+		s.Warn(fmt.Sprintf("the old files remain in %s until you run winnow vacuum: other programs still see them", folder))
 	}
 	return old, nil
 }
@@ -158,7 +158,7 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 		return err
 	}
 	if t.Kind == catalog.External || t.Catalog != "" {
-		return diag.At(st.Name.Span(), diag.Denied, "%s is external: its data is never moved or deleted", t.FullName())
+		return diag.At(st.Name.Span(), diag.Denied, "cannot truncate %s: it is external, so its data is never moved or deleted", t.FullName())
 	}
 	folders := []string{t.Location}
 	if t.IsPartitioned() {
@@ -171,7 +171,7 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 			return err
 		}
 		if st.Partition != nil && len(parts) == 0 {
-			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches", t.FullName())
+			return diag.At(st.Partition.Span(), diag.Unknown, "no partition of %s matches the PARTITION clause", t.FullName())
 		}
 		if st.Partition == nil { // it would also empty a partition that another statement adds meanwhile
 			s.read = append(s.read, t.Location)

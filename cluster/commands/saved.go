@@ -141,7 +141,7 @@ func (s *Statement) deliver(ctx context.Context) error {
 			continue
 		}
 		if err := os.Rename(one.path+".new", one.path); err != nil {
-			return diag.Errorf(diag.Config, "the rows of the report could not be kept: %w", err)
+			return diag.Errorf(diag.Config, "the rows of the report could not be saved: %w", err)
 		}
 		s.Rows -= one.rows // they are counted when they arrive
 	}

@@ -28,7 +28,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if err != nil || column == nil || old != nil && !sets(action, property.TimePrefix) && timecolumn.SameValues(old, t) {
 		return err
 	}
-	sample, why := &inspect.TimeSample{}, "no files show it, or they disagree with their folders"
+	sample, why := &inspect.TimeSample{}, "no files show the format, or they disagree with their folders"
 	if !s.mayRead(old, t) {
 		why = "you may not read all of its files"
 	} else if old != nil || t.PathPartitioned() && t.Kind == catalog.External {
@@ -43,7 +43,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 		}
 	}
 	if sample.Timeless != "" {
-		s.Warn(fmt.Sprintf("no time is found in partitions such as %s, so conditions on %s skip none of them: the property %q says how they write it",
+		s.Warn(fmt.Sprintf("no time was recognized in partitions such as %s, so filters on %s prune none of them: set the property %q to their time format",
 			sample.Timeless, column.Name, property.TimePattern.Key))
 	}
 	s.warnStrays(sample)
@@ -54,7 +54,7 @@ func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, 
 	if sample.Example != "" {
 		t.Props[property.TimeExample.Key] = sample.Example
 	} else if column.Vague() {
-		s.Warn(fmt.Sprintf("it is not known how %s writes times in %s (%s): some conditions skip more folders if the property %q has one of its values",
+		s.Warn(fmt.Sprintf("the time format of %s in %s is unknown (%s): some filters prune more partitions if you set the property %q to a sample value",
 			column.Name, t.FullName(), why, property.TimeExample.Key))
 	}
 	return context.Cause(ctx)

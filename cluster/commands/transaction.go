@@ -138,7 +138,7 @@ func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder str
 		}
 		t.folders = t.folders[:len(t.folders)-1]
 	}
-	t.s.Warn(fmt.Sprintf("no permission to create a marker in %s: other warehouses can see the new files before the commit", folder))
+	t.s.Warn(fmt.Sprintf("no permission to create a marker file in %s: other warehouses can see the new files before the commit", folder))
 	return nil
 }
 

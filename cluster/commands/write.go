@@ -86,7 +86,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	s.warnOrder(b)
 	t := target{table: b.Table, seen: b.Table, static: b.Static, dynamic: b.Dynamic, overwrite: b.Target.Overwrite || existing == overwriteExisting, existing: existing}
 	if r := s.env.Bind.Rights; existing == refuseExisting && r != nil && !r.SeesAll(b.Table) { // the error would tell which partitions exist
-		return diag.Errorf(diag.Denied, "%s is ERROR, and %s may not see all of %s", settings.ExistingPartitions.Key, r.User(), b.Table.FullName()).
+		return diag.Errorf(diag.Denied, "cannot insert while %s is ERROR, because %s may not see all of %s", settings.ExistingPartitions.Key, r.User(), b.Table.FullName()).
 			WithHint("set it to APPEND")
 	}
 	if err := t.refuseExisting(); err != nil {
@@ -110,7 +110,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 			return err
 		}
 		if !slices.EqualFunc(t.table.Columns, b.Table.Columns, func(x, y catalog.Column) bool { return datatype.Equal(x.Type, y.Type) }) {
-			return diag.Errorf(diag.Unsupported, "partition %s of %s has columns of its own: rows of the table do not fit", b.Table.PartitionName(t.static), b.Table.FullName()).
+			return diag.Errorf(diag.Unsupported, "cannot insert into partition %s of %s: its columns differ from those of the table", b.Table.PartitionName(t.static), b.Table.FullName()).
 				WithHint("drop the partition and insert into a new one")
 		}
 		// Before the plan runs, so that files which others add meanwhile are not replaced.
@@ -147,7 +147,7 @@ func (s *Statement) warnOrder(b *bind.Target) {
 		wanted = append(wanted, c.Name)
 	}
 	if !slices.Equal(written, wanted) {
-		s.Warn(fmt.Sprintf("the last columns of the query are taken as %s, in the order of the table, and not as %s",
+		s.Warn(fmt.Sprintf("the last columns of the query are used as %s, in the order of the table, and not as %s",
 			strings.Join(wanted, ", "), strings.Join(written, ", ")))
 	}
 }
@@ -243,8 +243,8 @@ func tooMany(files []written, limit int64) error {
 	if limit <= 0 || int64(len(partitions)) <= limit {
 		return nil
 	}
-	return diag.Errorf(diag.Limit, "the insert creates more than %d partitions", limit).
-		WithHint("%s sets the limit", settings.DynamicPartitions.Key)
+	return diag.Errorf(diag.Limit, "the insert would create more than %d partitions", limit).
+		WithHint("raise the limit with SET %s", settings.DynamicPartitions.Key)
 }
 
 // runWrite runs the plan, counts the rows and returns the files that were written.

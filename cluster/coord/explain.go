@@ -156,7 +156,7 @@ func (s *statement) bindQueryOf(ctx context.Context, st ast.Statement) (logical.
 			return bind.Query(env, q.As)
 		}
 	}
-	return nil, diag.At(st.Span(), diag.Unsupported, "explain shows queries, INSERT … SELECT and CREATE TABLE … AS SELECT")
+	return nil, diag.At(st.Span(), diag.Unsupported, "EXPLAIN supports only queries, INSERT … SELECT and CREATE TABLE … AS SELECT")
 }
 
 func splitLines(text string) []string { return strings.Split(strings.TrimRight(text, "\n"), "\n") }
@@ -174,5 +174,5 @@ func (s *statement) measure(ctx context.Context, p *planner.Planned) (Summary, e
 
 // planHidden returns the error of EXPLAIN for a plan with data that the user may only see in part.
 func planHidden(at ast.Node) error {
-	return diag.At(at.Span(), diag.Denied, "the plan reads tables that you may not see all of: it is not shown")
+	return diag.At(at.Span(), diag.Denied, "cannot show the plan: it reads tables that you may not see all of")
 }

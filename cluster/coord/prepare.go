@@ -153,7 +153,7 @@ func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Ex
 		return nil, err
 	}
 	if n := ast.CountParams(named); n != len(st.Args) {
-		return nil, diag.At(st.Span(), diag.Type, "%s has %d parameters, %d values are given", cmp.Or(st.Name.Name, "the statement"), n, len(st.Args))
+		return nil, diag.At(st.Span(), diag.Type, "%s has %d parameters, but %d values were given", cmp.Or(st.Name.Name, "the statement"), n, len(st.Args))
 	}
 	given := s.params
 	defer func() { s.params = given }() // the statement may be planned again

@@ -70,7 +70,7 @@ func (s *statement) run(ctx context.Context, text string, st ast.Statement) (*Re
 		s.conn.changed = s.conn.changed || err == nil
 		return s.noRows(err)
 	case *ast.Source:
-		return nil, diag.At(st.Span(), diag.Unsupported, "source is a command of the shell")
+		return nil, diag.At(st.Span(), diag.Unsupported, "SOURCE is a shell command and cannot be run on the server")
 	case *ast.Analyze:
 		return s.commandResult(s.commands().Analyze(ctx, st))
 	case *ast.Dfs:

@@ -52,7 +52,7 @@ func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog
 		tables = append(tables, t)
 	}
 	if len(names) > 0 && len(tables) == 0 {
-		return nil, nil, diag.Errorf(diag.NotFound, "%s has no tables", strings.Join(names, ", "))
+		return nil, nil, diag.Errorf(diag.NotFound, "nothing to export: %s has no tables", strings.Join(names, ", "))
 	}
 	return snap, tables, nil
 }
@@ -103,7 +103,7 @@ func Warehouse(ctx context.Context, e *instance.Engine, conn *coord.Conn, names 
 		script, err = scriptOf(ctx, e, conn, names, secrets)
 	}
 	if errors.Is(err, catalog.ErrStale) {
-		return export.Script{}, diag.Errorf(diag.Changed, "tables were altered during each of %d attempts", dumpAttempts).WithHint("run it again, or on a restored backup")
+		return export.Script{}, diag.Errorf(diag.Changed, "cannot export a consistent state: tables were altered during each of %d attempts", dumpAttempts).WithHint("run the export again, or run it on a restored backup")
 	}
 	return script, err
 }
@@ -162,8 +162,8 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 	if err == nil && slices.EqualFunc(stored.Schema.Fields(), anew.Schema.Fields(), func(a, b arrow.Field) bool { return formOf(a.Type) == formOf(b.Type) }) {
 		return nil
 	}
-	return diag.Errorf(diag.Unsupported, "an earlier version has stored its query, which would mean something else in a new view").
-		WithHint("write it again with CREATE OR REPLACE VIEW, and look at rows in VALUES and UNNEST, and at intervals without the word INTERVAL")
+	return diag.Errorf(diag.Unsupported, "its query was stored by an earlier version, and would have a different meaning in a new view").
+		WithHint("recreate it with CREATE OR REPLACE VIEW; check rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
 }
 
 // formOf returns what TrinoForms can change of a type: its nesting, and where it has intervals. The rest may have changed with the tables of a view.

@@ -226,11 +226,11 @@ func (q *Query) Progress() Progress {
 	p.Stats.SpilledBytes += q.store.Spilled()
 	p.Stats.PeakMemory = max(p.Stats.PeakMemory, q.budget.Peak())
 	for _, file := range slices.Sorted(maps.Keys(p.Stats.BadTexts)) {
-		what := "1 text of " + file + " is"
+		what := "1 string in " + file + " is"
 		if n := p.Stats.BadTexts[file]; n != 1 {
-			what = fmt.Sprintf("%d texts of %s are", n, file)
+			what = fmt.Sprintf("%d strings in %s are", n, file)
 		}
-		p.Stats.Warnings = append(p.Stats.Warnings, what+" not UTF-8: 'serialization.encoding'='windows-1252' in the SerDe's properties reads those of Windows")
+		p.Stats.Warnings = append(p.Stats.Warnings, what+" not UTF-8: for files from Windows, set 'serialization.encoding'='windows-1252' in SERDEPROPERTIES")
 	}
 	return p
 }

@@ -130,7 +130,7 @@ func (l *link) tick() {
 	}
 	switch {
 	case l.quiet >= lostTicks, l.quiet >= silentTicks && l.gone.Load():
-		l.end(diag.Errorf(diag.Lost, "worker %s has not answered for %s", l.taker.Name, time.Duration(l.quiet)*tickEvery))
+		l.end(diag.Errorf(diag.Lost, "worker %s has not responded for %s", l.taker.Name, time.Duration(l.quiet)*tickEvery))
 	case l.quiet >= silentTicks:
 		remote.fellSilent(h)
 	case l.quiet >= probeTicks:
@@ -232,7 +232,7 @@ func (l *link) broken(err error) error {
 	}
 	switch {
 	case errors.Is(err, io.EOF):
-		return diag.Errorf(diag.Lost, "worker %s has ended the query's stream without an answer", name)
+		return diag.Errorf(diag.Lost, "worker %s closed the query's stream without a response", name)
 	case status.Code(err) == codes.Unimplemented:
 		return workerFault{diag.Errorf(diag.Protocol, "the tasks were refused: %w", err)}
 	case status.Code(err) == codes.ResourceExhausted:
@@ -270,7 +270,7 @@ func (l *link) handle(reply *winnowpb.WorkReply) error {
 		return nil
 	}
 	if done.Fault == nil && done.Batches != a.batches {
-		return diag.Errorf(diag.Lost, "worker %s sent %d batches and %d came", l.taker.Name, done.Batches, a.batches)
+		return diag.Errorf(diag.Lost, "worker %s sent %d batches, but %d arrived", l.taker.Name, done.Batches, a.batches)
 	}
 	l.mu.Lock()
 	delete(l.attempts, a.Id)

@@ -95,7 +95,7 @@ func (r *Remote) forgetOthers(alive []member.Worker) {
 // fellSilent records that a worker has stopped to answer.
 func (r *Remote) fellSilent(h *health) {
 	if h.silent.CompareAndSwap(false, true) {
-		r.Report(h.name, "it does not answer at "+h.address+", so its tasks run elsewhere")
+		r.Report(h.name, "it does not respond at "+h.address+", so its tasks run elsewhere")
 	}
 }
 

@@ -63,10 +63,10 @@ func (q *Query) noWorker(seen []*taker) error {
 			names = append(names, t.Name)
 		}
 		if t.health.silent.Load() {
-			why = append(why, t.Name+" does not answer at "+t.Address)
+			why = append(why, t.Name+" does not respond at "+t.Address)
 		}
 	}
 	why = append(why, q.cfg.Members.WhyNone())
-	return diag.Errorf(diag.Unavailable, "no worker is alive: %s", strings.Join(why, "; ")).
+	return diag.Errorf(diag.Unavailable, "no worker is available to run the query: %s", strings.Join(why, "; ")).
 		WithHint("last seen: %s", cmp.Or(strings.Join(names, ", "), "none since the query began"))
 }

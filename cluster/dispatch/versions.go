@@ -44,7 +44,7 @@ func (v *versions) pin(table string, split *winnowpb.Split) error {
 	for _, f := range split.Files {
 		now := version{f.Etag, f.Size, f.ModTimeUnixNanos}
 		if before, ok := v.files[f.Path]; ok && before != now {
-			return diag.Errorf(diag.Changed, "%s has changed while the query listed it twice", f.Path).WithHint("run the statement again")
+			return diag.Errorf(diag.Changed, "%s changed between two listings of the same query", f.Path).WithHint("run the statement again")
 		}
 		v.files[f.Path] = now
 	}

@@ -107,7 +107,7 @@ func refuseSessionChange(sql string) error {
 			continue // the engine reports it
 		}
 		if onlyChangesSession(list[0]) {
-			return diag.Errorf(diag.Unsupported, "this statement is refused because it only changes the session, which ends with it").WithHint("run it on a Conn")
+			return diag.Errorf(diag.Unsupported, "this statement only changes the session, and would have no effect outside a connection").WithHint("run it on a Conn")
 		}
 		break
 	}

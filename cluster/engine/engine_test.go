@@ -111,9 +111,9 @@ func TestStatements(t *testing.T) {
 		{"create function f(x int) returns int language sql as 'x + ?'", nil, "UNSUPPORTED: function f: a stored definition cannot"},
 		{"describe select ? a", []any{1}, `{"col_name":"a"`},
 		{"select 1; select 2", nil, "SYNTAX"},
-		{"use default", nil, "UNSUPPORTED: this statement is refused"},
-		{"set winnow.dialect=athena", nil, "UNSUPPORTED: this statement is refused"},
-		{"create temporary table u (n int)", nil, "UNSUPPORTED: this statement is refused"},
+		{"use default", nil, "UNSUPPORTED: this statement only changes the session"},
+		{"set winnow.dialect=athena", nil, "UNSUPPORTED: this statement only changes the session"},
+		{"create temporary table u (n int)", nil, "UNSUPPORTED: this statement only changes the session"},
 	}
 	bothWays(t, func(t *testing.T, db *engine.DB) {
 		for _, c := range cases {

@@ -47,7 +47,7 @@ func (in *Inputs) Open(_ context.Context, stage, partition uint32, schema *arrow
 		}
 		return out, nil
 	}
-	return nil, diag.Errorf(diag.Protocol, "a task reads stage %d, and was not told where its outputs are", stage)
+	return nil, diag.Errorf(diag.Protocol, "a task reads stage %d, but was not given the location of its outputs", stage)
 }
 
 func (in *Inputs) reader(holders []*winnowpb.Holder, partition uint32, schema *arrow.Schema) *reader {
@@ -97,7 +97,7 @@ func (r *reader) Next(ctx context.Context) (arrow.Record, error) {
 	}
 	defer rec.Release()
 	if r.schema != nil && int(rec.NumCols()) != r.schema.NumFields() {
-		return nil, diag.Errorf(diag.Protocol, "a batch of %d columns came for an input of %d", rec.NumCols(), r.schema.NumFields())
+		return nil, diag.Errorf(diag.Protocol, "received a batch of %d columns for an input of %d columns", rec.NumCols(), r.schema.NumFields())
 	}
 	return datatype.RelabelRecord(rec, r.schema), nil
 }

@@ -55,7 +55,7 @@ func (s *Service) Register(name string, src Source) (remove func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sources[name] != nil {
-		return nil, diag.Errorf(diag.Protocol, "the node has outputs called %q already", name)
+		return nil, diag.Errorf(diag.Protocol, "the node already has outputs named %q", name)
 	}
 	s.sources[name] = src
 	return func() {
@@ -136,7 +136,7 @@ type unreachable struct{ error }
 
 func (u unreachable) Unwrap() error { return u.error }
 
-var errSilent = errors.New("it does not answer")
+var errSilent = errors.New("it does not respond")
 
 // answers reports whether the node at the other end of conn answers in time. It refuses the request, which names no store.
 func answers(ctx context.Context, conn *grpc.ClientConn) bool {

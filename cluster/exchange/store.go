@@ -68,7 +68,7 @@ func (s *Store) output(id uint32) (*Output, error) {
 	return nil, errGone
 }
 
-var errGone = diag.Errorf(diag.Lost, "the output of a task is gone")
+var errGone = diag.Errorf(diag.Lost, "the output of a task is no longer available")
 
 // UseDisk sends all later batches to the spill file.
 func (s *Store) UseDisk() { s.onDisk.Store(true) }

@@ -35,16 +35,16 @@ func (s *Statement) Arrive(ctx context.Context) error {
 // admit makes all checks that need no data, and then waits for a slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
-		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running commands is turned off").WithHint("start winnow with --allow-transform")
+		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running external commands is disabled").WithHint("start winnow with --allow-transform")
 	}
 	limit := settings.MaxPartitions.Get(s.Session.Settings)
 	for _, scan := range optimize.Partitions(p.Logical) {
 		if scan.Pruned != nil && limit > 0 && int64(len(scan.Pruned.Partitions)) > limit {
 			if s.hidden { // their number is a hidden statistic
-				return diag.Errorf(diag.Limit, "more partitions would be read than %s allows", settings.MaxPartitions.Key)
+				return diag.Errorf(diag.Limit, "the query would read more partitions than %s allows", settings.MaxPartitions.Key)
 			}
 			return diag.Errorf(diag.Limit, "the query would read %d partitions of %s; the limit is %d", len(scan.Pruned.Partitions), scan.Table.FullName(), limit).
-				WithHint("write a condition on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
+				WithHint("add a filter on %s, or raise %s", scan.Table.Partition[0].Name, settings.MaxPartitions.Key)
 		}
 		s.OnScan(scan)
 		s.warnTwice(scan)

@@ -73,7 +73,7 @@ func visibleError(err error) error {
 	case diag.Cancelled, diag.Timeout, diag.Limit, diag.Denied:
 		return err
 	default:
-		return diag.Errorf(kind, "the statement failed on a table of which you may see only a part").
-			WithHint("an administrator finds the reason in sys.queries")
+		return diag.Errorf(kind, "the statement failed; the reason is hidden, because you may see only part of a table that it reads").
+			WithHint("an administrator can find the reason in sys.queries")
 	}
 }

@@ -57,7 +57,7 @@ func (s *Statement) rowsFirst(ctx context.Context, n logical.Node) (*expr.Litera
 		}
 		rows += int(rec.NumRows())
 		if rows > maxRowsFirst {
-			return diag.Errorf(diag.Limit, "a recursive query makes more than %d rows in one step", maxRowsFirst)
+			return diag.Errorf(diag.Limit, "a recursive query exceeded the limit of %d rows in one step", maxRowsFirst)
 		}
 		return nil
 	})

@@ -43,7 +43,7 @@ func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query
 		s.Warn(fmt.Sprintf("the statistics of %s of %s were not stored: a file is damaged, or the cache is too small or cannot be written",
 			countOfFiles(lacking), t.FullName()))
 	}
-	return fmt.Sprintf("analyzed %s; %d had statistics already", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
+	return fmt.Sprintf("analyzed %s; %d already had statistics", countOfFiles(stats.Files+stats.FilesCached), stats.FilesSkipped-tooNew), nil
 }
 
 func countOfFiles(n int64) string {
@@ -56,7 +56,7 @@ func countOfFiles(n int64) string {
 // statisticsPlan returns the admitted plan of query.
 func (s *Statement) statisticsPlan(ctx context.Context, query func() (logical.Node, error)) (*planner.Planned, error) {
 	if s.cache() == nil {
-		return nil, errors.New("they are stored in the cache, which is off")
+		return nil, errors.New("statistics are stored in the cache, which is disabled")
 	}
 	n, err := query()
 	if err != nil {

@@ -59,7 +59,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 		return nil, err
 	}
 	if s.Guesses.Any() {
-		return nil, diag.Errorf(diag.Unsupported, "TAIL reads tables, not paths").WithHint("write CREATE TEMPORARY TABLE t LIKE FILE '…' first, or run winnow tail")
+		return nil, diag.Errorf(diag.Unsupported, "TAIL reads tables, not paths").WithHint("run CREATE TEMPORARY TABLE t LIKE FILE '…' first, or use winnow tail")
 	}
 	if err := checkTail(n); err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 		err = t.begin(ctx)
 	}
 	if err == nil && !s.Tracked.Pause() {
-		err = diag.Errorf(diag.Limit, "too many statements of this user are following files or waiting for their clients").WithHint("end one: SHOW QUERIES, KILL QUERY 'ID'")
+		err = diag.Errorf(diag.Limit, "too many statements of this user are following files or waiting for their clients").WithHint("stop one of them: SHOW QUERIES, KILL QUERY 'ID'")
 	}
 	if err != nil {
 		t.close()
@@ -104,8 +104,8 @@ func checkTail(n logical.Node) error {
 		}
 	case *logical.Filter, *logical.Project, *logical.Union, *logical.Generate:
 	default:
-		return diag.Errorf(diag.Unsupported, "only a query that reads files and treats each row alone can be followed").
-			WithHint("leave out joins, subqueries, GROUP BY, DISTINCT, windows, ORDER BY and LIMIT, also those of views")
+		return diag.Errorf(diag.Unsupported, "TAIL supports only queries that read files and process each row independently").
+			WithHint("remove joins, subqueries, GROUP BY, DISTINCT, window functions, ORDER BY and LIMIT, including those in views")
 	}
 	for _, in := range n.Inputs() {
 		if err := checkTail(in); err != nil {
@@ -223,7 +223,7 @@ func (t *tail) nextRound(ctx context.Context) error {
 	}
 	if err != nil && ctx.Err() == nil && (mayPass(err) || diag.KindOf(err) == diag.Denied) { // a new folder may get its permissions later
 		t.scans = nil
-		t.metrics.warn(fmt.Sprintf("the files could not be listed, and are tried again: %v", err))
+		t.metrics.warn(fmt.Sprintf("the files could not be listed; retrying: %v", err))
 		return nil
 	}
 	return err

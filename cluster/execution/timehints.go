@@ -59,7 +59,7 @@ func timeHints(proposals []timeProposal, p dispatch.Progress) (hints []string) {
 		if c.example != "" {
 			props += ", " + ast.Quote(property.TimeExample.Key) + " = " + ast.Quote(c.example)
 		}
-		hints = append(hints, fmt.Sprintf("%d files were read in folders of other times than the query asks for. If rows are filed by %s, this skips them: "+
+		hints = append(hints, fmt.Sprintf("%d files were read in folders outside the time range of the query. If rows are partitioned by %s, this statement lets queries skip them: "+
 			"alter table %s set tblproperties (%s)", files, c.column, c.table, props))
 	}
 	return hints

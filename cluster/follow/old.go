@@ -46,7 +46,7 @@ func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 			return err
 		}
 		if t.release(); read >= mostOldBytes || i+1 == mostOldFiles && len(files) > mostOldFiles {
-			t.warn(fmt.Sprintf("the search for the last records has ended after %d files and %d MB; winnow grep searches all", i+1, read>>20))
+			t.warn(fmt.Sprintf("the search for the last records stopped after %d files and %d MB; winnow grep searches all files", i+1, read>>20))
 			break
 		}
 	}

@@ -174,7 +174,7 @@ func (t *Table) readWhole(text *text, own *stream, quiet time.Duration, emit Emi
 	case f.outside:
 	case own != nil && own.cold && f.grows():
 		t.note(f, own)
-		return fmt.Errorf("it has changed, but only new files of its format are followed")
+		return fmt.Errorf("it has changed, but in this format only new files can be followed")
 	case f.grows() && quiet < wait:
 		t.note(f, nil).waiting = true
 		return nil

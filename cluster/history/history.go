@@ -120,7 +120,7 @@ func New() *Log { return &Log{} }
 // the time keep. Write errors go to log; statements do not fail because of them.
 func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, diag.Errorf(diag.Config, "folder for the history of statements: %w", err)
+		return nil, diag.Errorf(diag.Config, "cannot create the query history folder: %w", err)
 	}
 	l := &Log{dir: dir, keep: keep, log: log}
 	l.trim()
@@ -158,7 +158,7 @@ func (l *Log) Flush() {
 		if l.dir == "" {
 			l.recent = append(l.recent, s)
 		} else if err := json.NewEncoder(&l.buf).Encode(s); err != nil {
-			l.log.Error("keep a statement in the history", "err", err)
+			l.log.Error("cannot store a statement in the query history", "err", err)
 		}
 	}
 	clear(l.untold)
@@ -168,7 +168,7 @@ func (l *Log) Flush() {
 		return
 	}
 	if err := l.write(); err != nil {
-		l.log.Error("write the history of statements", "err", err)
+		l.log.Error("cannot write the query history", "err", err)
 	}
 }
 
@@ -228,7 +228,7 @@ func (l *Log) files() ([]fs.FileInfo, error) {
 func (l *Log) trim() {
 	files, err := l.files()
 	if err != nil {
-		l.log.Error("list the history of statements", "err", err)
+		l.log.Error("cannot list the query history", "err", err)
 		return
 	}
 	var size int64
@@ -247,6 +247,6 @@ func (l *Log) trim() {
 // remove removes a file of the folder, unless another process has done so.
 func (l *Log) remove(path string) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		l.log.Error("remove a file of the history of statements", "err", err)
+		l.log.Error("cannot remove a query history file", "err", err)
 	}
 }

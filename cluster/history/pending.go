@@ -50,7 +50,7 @@ func (l *Log) Begin(describe func() *Statement) *Pending {
 		}
 		var err error
 		if p.note, err = l.writeNote(describe()); err != nil {
-			l.log.Error("note a running statement in the history", "err", err)
+			l.log.Error("cannot record a running statement in the query history", "err", err)
 		}
 	})
 	return p
@@ -156,7 +156,7 @@ func (l *Log) adoptOrphans() {
 		}
 	}
 	if err != nil {
-		l.log.Error("add the statements of a stopped coordinator to the history", "err", err)
+		l.log.Error("cannot add the statements of a stopped coordinator to the query history", "err", err)
 	}
 }
 

@@ -104,7 +104,7 @@ func (l *Log) eachLine(enough func() bool, f func(line []byte)) error {
 			break
 		}
 		if err := readLines(filepath.Join(l.dir, file.Name()), buf, f); err != nil {
-			return fmt.Errorf("history of statements: %w", err)
+			return fmt.Errorf("query history: %w", err)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (b Browser) Faults(ctx context.Context, database, table, path string, limit
 		return nil, diag.Errorf(diag.NotFound, "no table %s.%s", database, table)
 	}
 	if r := b.privilegesIn(snap); r != nil && !r.SeesAll(t) {
-		return nil, diag.Errorf(diag.Denied, "%s may not see all of %s", b.User, t.FullName())
+		return nil, diag.Errorf(diag.Denied, "access denied: %s may not see all of %s", b.User, t.FullName())
 	}
 	within, err := b.isFileOf(ctx, t, path)
 	if err != nil || !within {
@@ -122,7 +122,7 @@ func (b Browser) Doctor(ctx context.Context, table string) ([]Finding, error) {
 	}
 	list, err := parse.One(dialect.Hive, "describe "+table)
 	if err != nil {
-		return nil, diag.Errorf(diag.Syntax, "%q is not the name of a table", table)
+		return nil, diag.Errorf(diag.Syntax, "%q is not a valid table name", table)
 	}
 	t, err := env.Table(list.(*ast.Describe).Name)
 	if err != nil {

@@ -87,7 +87,7 @@ func (d *doctor) partitions(ctx context.Context, files []File) error {
 			}
 		}
 		if missing > 0 {
-			d.find("msck repair table "+d.name, "%d folders look like partitions and are not read", missing)
+			d.find("msck repair table "+d.name, "%d folders look like partitions but are not read", missing)
 		}
 	}
 	var days []time.Time
@@ -134,7 +134,7 @@ func (d *doctor) sizes(files []File) {
 	}
 	if len(files) >= smallFiles && sum/int64(len(files)) < smallBytes {
 		d.find("create table "+ast.QuoteName(d.t.Name+"_packed")+" as select * from "+d.name,
-			"there are %d files of %d bytes on average: few large ones are read faster", len(files), sum/int64(len(files)))
+			"there are %d files of %d bytes on average: a few large files are faster to read", len(files), sum/int64(len(files)))
 	}
 }
 
@@ -162,7 +162,7 @@ func (d *doctor) format(g *infer.Guess) {
 	is := prop(g.Props, "field.delim") + prop(g.Props, "separatorChar")
 	detected := func(what string) bool { return slices.Contains(property.Detect.Get(d.t.Properties()), what) }
 	if is != "" && is != have && !detected(property.DetectDelimiter) {
-		d.find(d.set("serdeproperties", key, is), "the table separates fields by %q, the files by %q", have, is)
+		d.find(d.set("serdeproperties", key, is), "the table's field delimiter is %q, but the files use %q", have, is)
 	}
 	skipped := d.t.Props[property.Header.Key]
 	if n := prop(g.Table, "skip.header.line.count"); n != "" && (skipped == "" || skipped == "0") && !detected(property.DetectHeader) {

@@ -35,7 +35,7 @@ const faultText = 200
 // is a fault too. An error means that the table's definition is wrong.
 func eachFault(spec serde.Spec, t *serde.Table, path string, raw io.Reader, each func(Fault) bool) error {
 	if t.Format.Name == serde.ParquetName {
-		return diag.Errorf(diag.Unsupported, "%s is Parquet, whose values have types: none is misread", path)
+		return diag.Errorf(diag.Unsupported, "cannot check %s for parse errors: it is a Parquet file, whose values are typed", path)
 	}
 	in, err := t.OpenInput(path, raw, func(string) {})
 	if err != nil {
@@ -139,7 +139,7 @@ func (f *faultFinder) faults(rec []byte) (out []Fault, err error) {
 		reason string
 	}{
 		{few, "the record has fewer fields than the table has columns"},
-		{f.cols.Counts.BadRows, "the record does not have the table's format"},
+		{f.cols.Counts.BadRows, "the record does not match the table's format"},
 		{f.cols.Counts.NoDelimiter, "the record has no field separator"},
 		{f.cols.Counts.ExtraFields, "the record has more fields than the table has columns"},
 		{f.cols.Counts.BadUTF8, "the text is not UTF-8"},

@@ -51,7 +51,7 @@ func (t Table) Files(ctx context.Context) ([]File, error) {
 // filesAtEnds returns the data files of the first and the last n partitions, or of all if n is 0. more reports whether it has left any out.
 func (t Table) filesAtEnds(ctx context.Context, n int) (files []File, more bool, err error) {
 	if t.Handler != "" || t.Kind == catalog.View {
-		return nil, false, diag.Errorf(diag.Unsupported, "%s has no text files", t.FullName())
+		return nil, false, diag.Errorf(diag.Unsupported, "%s is not stored as text files", t.FullName())
 	}
 	src := &winnowpb.ScanSource{Table: t.FullName(), Recursive: property.Recursive.Get(t.Props), Links: t.Format.Links()}
 	specs := []catalog.PartitionSpec{{}}

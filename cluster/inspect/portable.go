@@ -78,11 +78,11 @@ func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Re
 	defer in.Close()
 	switch suffix, known := hadoopSuffixes[in.Compression]; {
 	case in.Compression != "" && !known, strings.HasSuffix(path, ".tar"+suffix):
-		u.File = path + " is an archive or has a compression that Hadoop lacks"
+		u.File = path + " is an archive or uses a compression that Hadoop does not support"
 	case !strings.HasSuffix(path, suffix):
 		u.File = fmt.Sprintf("%s is %s-compressed, and its name does not end with %s", path, in.Compression, suffix)
 	case in.Undivided:
-		u.File = path + " does not have one record of UTF-8 on each line"
+		u.File = path + " does not contain one UTF-8 record per line"
 	}
 	if t.Format.JSON || spec.Props[property.TimestampFormats.Key] != "" || spec.Props[property.Typed.Key] != "" ||
 		slices.ContainsFunc(spec.Columns, func(c serde.Column) bool { return spec.Props[property.ColumnFormats.For(c.Name).Key] != "" }) { // such values are read, or an error, everywhere

@@ -33,7 +33,7 @@ func TestUnportable(t *testing.T) {
 		{"a", "2024-05-06 10:00:00,\n", "d"},
 		{"a.gz", packed.String(), ""},
 		{"a", packed.String(), "a is gzip-compressed, and its name does not end with .gz"},
-		{"a", "\xff\xfe,\x00\n\x00", "a does not have one record of UTF-8 on each line"},
+		{"a", "\xff\xfe,\x00\n\x00", "a does not contain one UTF-8 record per line"},
 		{"a.lzo", "\x89LZO", ""},
 	} {
 		var u Unportable

@@ -67,7 +67,7 @@ func (d *doctor) times(ctx context.Context, files []File) error {
 		}
 	}
 	if len(unchecked) > 0 {
-		d.find("", "the times of a file could not all be checked, %d×, first: %s", len(unchecked), strings.Join(strings.Fields(unchecked[0]), " "))
+		d.find("", "the times in a file could not all be checked, %d×, first: %s", len(unchecked), strings.Join(strings.Fields(unchecked[0]), " "))
 	}
 	return nil
 }
@@ -140,8 +140,8 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 		found.Table = append(found.Table, infer.Prop{Key: property.TimeExample.Key, Value: best.time.Typical()})
 	}
 	found.Notes = append(found.Notes,
-		fmt.Sprintf("%s agrees with the folders in the sample, so %s lets conditions on it skip folders", ast.HiveName(best.time.Name), property.TimeColumn.Key),
-		"they may miss rows that are more than an hour off; winnow doctor finds these")
+		fmt.Sprintf("%s agrees with the folders in the sample, so setting %s lets filters on it prune partitions", ast.HiveName(best.time.Name), property.TimeColumn.Key),
+		"such filters may miss rows that are more than an hour off; winnow doctor finds these rows")
 	return nil
 }
 

@@ -42,7 +42,7 @@ func (t Table) endFiles(ctx context.Context) ([]File, error) {
 		}
 		return files, nil
 	}
-	return nil, fmt.Errorf("the first and the last %d partitions have no files; winnow doctor checks all", farthest)
+	return nil, fmt.Errorf("the first and the last %d partitions have no files; winnow doctor checks all partitions", farthest)
 }
 
 // SampleEnds samples the oldest and newest partitions of t.

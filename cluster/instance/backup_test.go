@@ -341,15 +341,15 @@ func TestDamagedBackups(t *testing.T) {
 		damage func(string) error
 		want   string
 	}{
-		{".", os.RemoveAll, "no backup is at"},
-		{"manifest.json", os.Remove, "was cut short"},
+		{".", os.RemoveAll, "no backup found at"},
+		{"manifest.json", os.Remove, "is incomplete"},
 		{"manifest.json", halve, "manifest.json cannot be read"},
-		{"manifest.json", replace("t/rows", "u/rows"), "manifest.json does not have its checksum"},
+		{"manifest.json", replace("t/rows", "u/rows"), "manifest.json does not match its checksum"},
 		{"manifest.json", replace(`"Format": 1`, `"Format": 2`), "written by a newer winnow"},
 		{"data/catalog.db", os.Remove, "data/catalog.db is missing"},
-		{"data/catalog.db", replace("default", "defualt"), "data/catalog.db does not have its checksum"},
+		{"data/catalog.db", replace("default", "defualt"), "data/catalog.db does not match its checksum"},
 		{"data/files/t/rows", halve, "data/files/t/rows has 2 bytes instead of 4"},
-		{"data/files/t/rows", replace("2", "3"), "data/files/t/rows does not have its checksum"},
+		{"data/files/t/rows", replace("2", "3"), "data/files/t/rows does not match its checksum"},
 	} {
 		source, warehouse := o.backUp(), filepath.Join(t.TempDir(), "new")
 		if err := c.damage(filepath.Join(source, c.file)); err != nil {
@@ -379,16 +379,16 @@ func TestBackupsReplaceNothing(t *testing.T) {
 	for _, c := range [][3]string{
 		{o.Warehouse, good, "is not empty"},
 		{o.Warehouse, o.dir + "/used/notes", "is not empty"},
-		{o.Warehouse, o.Warehouse + "/backups/1", "whose files it copies"},
-		{o.Warehouse, o.dir + "/t/backup", "whose files it copies"},
-		{o.Warehouse, "ftp://host/backup", "cannot be kept at"},
-		{o.Warehouse, "", "is empty"},
+		{o.Warehouse, o.Warehouse + "/backups/1", "which is itself being backed up"},
+		{o.Warehouse, o.dir + "/t/backup", "which is itself being backed up"},
+		{o.Warehouse, "ftp://host/backup", "cannot be stored at"},
+		{o.Warehouse, "", "is an empty string"},
 		{o.dir + "/used", o.dir + "/new", "has no catalog"},
 	} {
 		_, err := backup.Create(t.Context(), o.Set, o.Machine, c[0], c[1])
 		wantRefusal(t, err, c[2])
 	}
-	for warehouse, want := range map[string]string{o.Warehouse: "is a warehouse already", o.dir + "/used": "is not empty: it has notes"} {
+	for warehouse, want := range map[string]string{o.Warehouse: "is already a warehouse", o.dir + "/used": "is not empty (it contains notes)"} {
 		_, err := backup.Restore(t.Context(), o.Set, o.Machine, good, warehouse)
 		wantRefusal(t, err, want)
 	}

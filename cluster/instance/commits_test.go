@@ -385,7 +385,7 @@ func TestExportToRelativePath(t *testing.T) {
 	p.do("insert overwrite directory 'out' select 1; insert overwrite directory './out/' select 2")
 	p.do("create external table back (a int) location 'out'")
 	p.has("back", "2")
-	p.fails("insert overwrite directory '/' select 1", "a folder of its own")
+	p.fails("insert overwrite directory '/' select 1", "cannot export to the root folder")
 	p.do("create table t (a int)")
 	p.fails("load data inpath 'missing' into table t", "no files")
 }

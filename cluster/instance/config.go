@@ -63,7 +63,7 @@ func (c Config) Zone() (*time.Location, error) {
 	}
 	z, err := timezone.Load(c.TimeZone)
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "no time zone %q", c.TimeZone).WithHint("write a region such as Europe/Berlin, or UTC")
+		return nil, diag.Errorf(diag.Config, "no time zone %q", c.TimeZone).WithHint("use a region such as Europe/Berlin, or UTC")
 	}
 	return z, nil
 }
@@ -87,8 +87,8 @@ func (c Config) Folder() (string, error) {
 		}
 	}
 	if connectors.Scheme(folder) != "" && filepath.VolumeName(folder) == "" {
-		return "", diag.Errorf(diag.Config, "the warehouse %s is not a folder of this machine: its catalog is a file that needs locks", folder).
-			WithHint("name a folder on a disk or on NFS; tables can be stored elsewhere, as with create database d location 's3://bucket/d', and so can backups")
+		return "", diag.Errorf(diag.Config, "the warehouse %s must be a local folder, because its catalog is a file that needs locks", folder).
+			WithHint("use a folder on a disk or on NFS; tables can be stored elsewhere, as with create database d location 's3://bucket/d', and so can backups")
 	}
 	abs, err := filepath.Abs(folder)
 	if err != nil {

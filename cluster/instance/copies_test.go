@@ -84,7 +84,7 @@ func TestCopyKeepsTheOriginalsRows(t *testing.T) {
 			twin.do(strings.ReplaceAll(c.allowed, "$", shared))
 			for _, p := range []process{twin, twin.copied()} {
 				if c.refused != "" {
-					p.fails(strings.ReplaceAll(c.refused, "$", shared), "of which this one is a copy, would lose rows")
+					p.fails(strings.ReplaceAll(c.refused, "$", shared), "which would lose rows because it also uses")
 				}
 				p.vacuum()
 			}

@@ -82,7 +82,7 @@ func TestSetLocationEndsUndrop(t *testing.T) {
 	enginetest.StartBucket(t)
 	p := processIn(t, t.TempDir())
 	p.do("create table m location 's3://b/m' as select 1 a; drop table m; create table n (a int); alter table n set location 's3://b/m'")
-	p.fails("undrop table m", "the trash has no table")
+	p.fails("undrop table m", "the trash contains no such table")
 }
 
 func TestMissingFolderOfManagedTable(t *testing.T) {
@@ -114,14 +114,14 @@ func TestWarningsInFoldersOfDroppedTables(t *testing.T) {
 		{reader, "drop database d cascade", "where table default.e can still read"},
 		{reader, "alter table d.m rename to d.n", "where table default.e can still read"},
 		{"create external table e (a int) location 's3://b/d'", "drop table d.m", "where table default.e can still read"},
-		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
+		{reader + "; drop table d.m; create table d.m as select 2 a", "select * from e", "that table is stored in s3://b/d/m-"},
 		{"create external table e (a int) partitioned by (k int); alter table e add partition (k = 1) location 's3://b/d/m';" +
-			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table are in s3://b/d/m-"},
-		{"drop table d.m; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may have old rows"},
-		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "are in s3://b/d/n"},
-		{"drop table d.m; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may have old rows"},
+			"drop table d.m; create table d.m as select 2 a", "select * from e", "that table is stored in s3://b/d/m-"},
+		{"drop table d.m; create table d.m as select 2 a; create table z like d.m", "load data inpath 's3://b/d/m' into table z", "may contain old rows"},
+		{reader + "; create table d.n as select 2 a; alter table d.m rename to d.o; alter table d.n rename to d.m", "select * from e", "is stored in s3://b/d/n"},
+		{"drop table d.m; create table d.m (a int)", "insert overwrite directory 's3://b/d/m' select 2", "may contain old rows"},
 		{"drop table d.m; create table d.m (a int) partitioned by (k int); alter table d.m set tblproperties ('projection.enabled' = 'true', " +
-			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may have old rows"},
+			"'projection.k.type' = 'enum', 'projection.k.values' = '1', 'storage.location.template' = 's3://b/d/m/${k}')", "select * from d.m", "may contain old rows"},
 		{"drop table d.m", "create table d.m (a int) location 's3://b/d/m'", "starts empty in s3://b/d/m-"},
 		{"drop table d.m", reader, "the folder of a dropped table"},
 	} {

@@ -116,7 +116,7 @@ func Open(c Config, version string, cl Cluster) (*Engine, error) {
 		return nil, err
 	}
 	if c.Dialect != "" && settings.Dialect.Check("--dialect", c.Dialect) != nil {
-		return nil, diag.Errorf(diag.Config, "--dialect is hive or athena, not %q", c.Dialect)
+		return nil, diag.Errorf(diag.Config, "--dialect must be hive or athena, not %q", c.Dialect)
 	}
 	bytes, err := c.QueryBytes()
 	if err != nil {

@@ -203,7 +203,7 @@ func TestMailObeysPrivileges(t *testing.T) {
 		create scheduled query q cron '0 6 * * *' executed as 'bob' disabled properties ('notify'='ann@example.org', 'attach'='xlsx', 'chart'='auto')
 		as insert into traffic select '${run.date}', 5, 0.5`)
 	l := o.run(2)
-	o.want(l, "text/plain", "The chart has only the new rows", "traffic.xlsx has more than the user of this report may read")
+	o.want(l, "text/plain", "The chart shows only the new rows", "traffic.xlsx contains data that the user of this report may not read")
 	o.wantWorkbook(l, "q-2026-12-02-0600.xlsx", "[[2026-12-02 5 50.00%]]")
 	onlyNew := l["chart1.png"]
 
@@ -215,7 +215,7 @@ func TestMailObeysPrivileges(t *testing.T) {
 	}
 
 	o.sql("create external table pay (n int) stored by 'xlsx' location '$DIR/traffic.xlsx' tblproperties ('xlsx.sheet'='Pay'); insert into pay values (1)")
-	o.want(o.run(3), "text/plain", "traffic.xlsx has more than the user of this report may read", "!The chart has only", "!Attached: traffic.xlsx")
+	o.want(o.run(3), "text/plain", "traffic.xlsx contains data that the user of this report may not read", "!The chart has only", "!Attached: traffic.xlsx")
 	o.sql("alter scheduled query q executed as 'root'")
 	o.want(o.run(4), "text/plain", "Attached: traffic.xlsx")
 }
@@ -307,16 +307,16 @@ func TestUndeliveredNoticesAreNotSent(t *testing.T) {
 	}
 	o.run(1)
 	o.run(2)
-	logged(1, "failed at attempt 1 and will be tried again")
+	logged(1, "failed at attempt 1 and will be retried")
 	logged(1, "has not been delivered yet")
 	for range 9 {
 		now = now.Add(24 * time.Hour)
 		o.runDue()
 	}
-	logged(1, "was given up at attempt 10")
-	logged(0, "will be tried again")
+	logged(1, "was abandoned after attempt 10")
+	logged(0, "will be retried")
 	o.run(3)
-	logged(1, "will be tried again")
+	logged(1, "will be retried")
 }
 
 func TestFormatsOfACSVTable(t *testing.T) {
@@ -325,7 +325,7 @@ func TestFormatsOfACSVTable(t *testing.T) {
 		create scheduled query q cron '0 6 * * *' disabled properties ('notify'='ann@example.org', 'message'='Rates') as insert into c select 0.5`)
 	o.want(o.run(1), "text/plain", "50.00%")
 	o.sql(`alter table c set tblproperties ('formats'='r: percent, nope: zzz')`)
-	o.want(o.run(2), "text/plain", "The formats of the table are not valid")
+	o.want(o.run(2), "text/plain", "The table property formats is not valid")
 }
 
 func TestProgramsGetExactValues(t *testing.T) {
@@ -398,7 +398,7 @@ func TestIneffectivePropertiesAreRefused(t *testing.T) {
 		{"'notify.on'='failure'", table, `"notify.on" has no effect: nobody is notified`},
 		{"'formats'='rate: percent'", sheet, "TBLPROPERTIES"},
 		{"'only.if.changed'='false', 'empty'='write'", "drop table if exists x", ""},
-		{slack + "'chart'='line'", query, "notify has no mail address"},
+		{slack + "'chart'='line'", query, "notify contains no email address"},
 		{slack + "'formats'='hits: 0', 'message'='Hi', 'subject'='Hits'", query, ""},
 		{hook + "'subject'='Hits'", query, "only webhooks"},
 		{hook + "'formats'='hits: 0'", query, "only webhooks"},

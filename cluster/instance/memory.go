@@ -56,7 +56,7 @@ func (c Config) QueryBytes() (int64, error) {
 func (c Config) TooMuch() string {
 	bytes, err := c.QueryBytes()
 	if n := AvailableMemory(); err == nil && n > 0 && bytes > n {
-		return fmt.Sprintf("--memory is %d MiB, but this machine or container has %d MiB", bytes>>20, n>>20)
+		return fmt.Sprintf("--memory is %d MiB, but this machine or container has only %d MiB", bytes>>20, n>>20)
 	}
 	return ""
 }

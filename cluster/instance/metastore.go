@@ -59,7 +59,7 @@ func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, erro
 	prop := func(key string) string { return cmp.Or(props["hive.metastore."+key], props["metastore."+key]) }
 	if cfg.URIs = cmp.Or(prop("uris"), props["metastore.thrift.uris"]); cfg.URIs == "" {
 		return cfg, diag.Errorf(diag.Config, "--metastore: %s has no hive.metastore.uris", site).
-			WithHint("Hive uses a metastore within its own process then: start one with hive --service metastore")
+			WithHint("without it Hive uses an embedded metastore: start a standalone one with hive --service metastore")
 	}
 	if strings.EqualFold(prop("use.SSL"), "true") {
 		cfg.TLS = &tls.Config{} // Java's store of certificates is none that Go reads
@@ -69,7 +69,7 @@ func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, erro
 		cfg.Login, cfg.User, cfg.Password = true, cmp.Or(prop("client.plain.username"), cfg.User), os.Getenv("WINNOW_METASTORE_PASSWORD")
 	case mode == "KERBEROS", strings.EqualFold(prop("sasl.enabled"), "true"):
 		if cfg.Kerberos, cfg.Principal = login, prop("kerberos.principal"); cfg.Principal == "" {
-			return cfg, diag.Errorf(diag.Config, "--metastore: the metastore of %s wants Kerberos, but the file does not say its principal", site).
+			return cfg, diag.Errorf(diag.Config, "--metastore: the metastore of %s requires Kerberos, but the file does not name its principal", site).
 				WithHint("copy hive.metastore.kerberos.principal from the hive-site.xml of the cluster")
 		}
 	}

@@ -19,7 +19,7 @@ func ParseSize(s string) (int64, error) {
 		"g": 1 << 30, "gib": 1 << 30, "gb": 1e9, "t": 1 << 40, "tib": 1 << 40, "tb": 1e12,
 	}[unit]
 	if !ok {
-		return 0, fmt.Errorf("%q: no unit %q: write B, KiB, MiB, GiB or TiB", s, unit)
+		return 0, fmt.Errorf("%q has the unknown unit %q: write B, KiB, MiB, GiB or TiB", s, unit)
 	}
 	return int64(n * factor), nil
 }

@@ -109,7 +109,7 @@ func TestTimeIsCheckedByCommands(t *testing.T) {
 	a := newTimedArchive(t)
 	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'ts')", "")
 	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.column' = 'late')", coveringSlack)
-	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.pattern' = 'dt=dd.MM.yyyy')", "says how they write it")
+	a.warns(a.root, "alter table logs set tblproperties ('winnow.time.pattern' = 'dt=dd.MM.yyyy')", "to their time format")
 	a.warns(a.root, "create table copy (ts timestamp) partitioned by (dt string) tblproperties ('winnow.time.column' = 'ts')", "")
 	a.warns(a.root, "insert into copy partition (dt) select ts, dt from logs", "")
 	a.warns(a.root, "insert into copy partition (dt = '2031-05-22') select late from logs where dt = '2031-05-22'", coveringSlack)

@@ -40,5 +40,5 @@ func TestUndropAfterUnfinishedVacuum(t *testing.T) {
 	if err := p.Coord.Trash().Vacuum(t.Context(), entries[0]); !errors.Is(err, os.ErrProcessDone) {
 		t.Fatalf("vacuum ended with %v", err)
 	}
-	processIn(t, dir).fails("undrop table t", "the trash has no table")
+	processIn(t, dir).fails("undrop table t", "the trash contains no such table")
 }

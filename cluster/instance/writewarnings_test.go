@@ -26,7 +26,7 @@ func TestOrderOfDynamicPartitions(t *testing.T) {
 		"insert into t partition (k = 1, m, y) (a, m, y) values (1, 12, 2024)": false,
 		"insert into t partition (y = 2024, k = 1, m) select 1, 12":            false,
 	} {
-		if w := p.warns(sql); strings.Contains(w, "taken as y, m") != warns || !warns && w != "" {
+		if w := p.warns(sql); strings.Contains(w, "used as y, m") != warns || !warns && w != "" {
 			t.Errorf("%s: the warnings are %q", sql, w)
 		}
 	}
@@ -86,7 +86,7 @@ func TestExportAboveAnother(t *testing.T) {
 	if w := p.warns(export + "/day' select 2"); w != "" {
 		t.Errorf("an export that runs again warns %q", w)
 	}
-	if w := p.warns(export + "' select 3"); !strings.Contains(w, "keep their files") {
+	if w := p.warns(export + "' select 3"); !strings.Contains(w, "were not replaced") {
 		t.Errorf("the warnings are %q", w)
 	}
 }

@@ -32,7 +32,7 @@ type Place struct {
 func (s Search) Places(tables []*Table, c Context) (string, error) {
 	for _, t := range tables {
 		if !t.Records {
-			return "", diag.Errorf(diag.Unsupported, "%s has no lines around a match: it is not a table of text files, or you may read only some of its values", t.Name)
+			return "", diag.Errorf(diag.Unsupported, "cannot show context lines for %s: it is not a table of text files, or you may read only some of its values", t.Name)
 		}
 	}
 	return s.union(tables, func(t *Table, condition string) string {

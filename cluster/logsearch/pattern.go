@@ -54,7 +54,7 @@ func (p Pattern) flags() string {
 // Matches returns the regular expression that finds the matches themselves, or the reason why the pattern is not valid.
 func (p Pattern) Matches() (*javaregex.Regexp, error) {
 	if !utf8.ValidString(p.Text) {
-		return nil, diag.Errorf(diag.Syntax, "the pattern is not text in UTF-8")
+		return nil, diag.Errorf(diag.Syntax, "the pattern is not valid UTF-8")
 	}
 	re, err := javaregex.Compile(p.java(), 0) // alone, so that its parentheses must be balanced
 	switch {

@@ -220,8 +220,8 @@ func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 			continue
 		}
 		if t.Time == "" {
-			return nil, diag.Errorf(diag.Unknown, "%s has no column with the time of its records", t.Name).
-				WithHint("write a condition on its columns in place of the range of time")
+			return nil, diag.Errorf(diag.Unknown, "cannot apply a time range: %s has no column with the time of its records", t.Name).
+				WithHint("use a condition on its columns instead of a time range")
 		}
 		if t.coarse != nil {
 			conditions = slices.Insert(conditions, 0, t.coarse(bound.op, bound.at))

@@ -137,7 +137,7 @@ func ZoneWarning(tables []*Table) string {
 	if names == nil {
 		return ""
 	}
-	return fmt.Sprintf("It is not known whether the files of %s write times with an offset, such as Z or +02:00. Their times are taken to be in %s. "+
-		"If they have offsets, time ranges and the order are off by that zone's distance from UTC: then declare the column as "+
+	return fmt.Sprintf("It is not known whether the files of %s write times with an offset, such as Z or +02:00. Their times are assumed to be in %s. "+
+		"If they have offsets, time ranges and the order are off by that zone's UTC offset. In that case, declare the column as "+
 		"timestamp with local time zone (as string if only some have offsets), or use the time zone UTC.", strings.Join(names, ", "), zone)
 }

@@ -27,7 +27,7 @@ func SplitAddress(text, def string) (host, port string, err error) {
 	}
 	text = strings.TrimSpace(text)
 	if scheme, rest, ok := strings.Cut(text, "://"); ok {
-		return "", "", diag.Errorf(diag.Config, "%q begins with %s://", text, scheme).WithHint("write %s", strings.TrimRight(rest, "/"))
+		return "", "", diag.Errorf(diag.Config, "the address %q must not begin with %s://", text, scheme).WithHint("write %s", strings.TrimRight(rest, "/"))
 	}
 	if text == "" {
 		return defHost, defPort, nil
@@ -44,7 +44,7 @@ func SplitAddress(text, def string) (host, port string, err error) {
 	}
 	port = cmp.Or(port, defPort)
 	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
-		return "", "", diag.Errorf(diag.Config, "%q has the port %s", text, port).WithHint("a port is a number up to 65535; 0 picks a free one")
+		return "", "", diag.Errorf(diag.Config, "%q has the invalid port %s", text, port).WithHint("a port is a number up to 65535; 0 picks a free one")
 	}
 	if ip, err := netip.ParseAddr(host); host == "*" || err == nil && ip.IsUnspecified() {
 		host = ""
@@ -130,13 +130,13 @@ func ListenError(flag, address string, err error) error {
 	d := diag.Errorf(diag.Config, "--%s %s: %w", flag, address, err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		d = diag.Errorf(diag.Config, "--%s %s: another process has port %s", flag, address, port).
-			WithHint("stop it (ss -tulpn shows which it is), or take another port; 0 picks a free one")
+		d = diag.Errorf(diag.Config, "--%s %s: port %s is in use by another process", flag, address, port).
+			WithHint("stop that process (ss -tulpn shows it), or choose another port; 0 picks a free one")
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		d = diag.Errorf(diag.Config, "--%s %s: this machine does not have the address", flag, address).
-			WithHint("ip address shows those it has; 0.0.0.0 is all of them. What others reach it at goes to --advertise")
+		d = diag.Errorf(diag.Config, "--%s %s: this is not an address of this machine", flag, address).
+			WithHint("ip address lists the local addresses, and 0.0.0.0 means all of them; set the address that other machines use with --advertise")
 	case errors.Is(err, syscall.EACCES):
-		d = diag.Errorf(diag.Config, "--%s %s: this user may not listen at port %s", flag, address, port).WithHint("take a port from 1024 on")
+		d = diag.Errorf(diag.Config, "--%s %s: this user may not listen on port %s", flag, address, port).WithHint("choose a port of 1024 or higher")
 	}
 	return d
 }

@@ -152,7 +152,7 @@ func Join(cfg GossipConfig) (*Gossip, error) {
 	if cfg.Keys != nil {
 		keys = cfg.Keys()
 		if c.Keyring, err = memberlist.NewKeyring(keys, keys[0]); err != nil {
-			return nil, diag.Errorf(diag.Config, "the key of gossip: %w", err)
+			return nil, diag.Errorf(diag.Config, "invalid gossip key: %w", err)
 		}
 	}
 	c.Logger = log.New(io.Discard, "", 0)
@@ -250,7 +250,7 @@ func (g *Gossip) Known(ctx context.Context, address string) error {
 			if err != nil {
 				return diag.Errorf(diag.Denied, "%w", err)
 			}
-			return diag.Errorf(diag.Denied, "no node of the cluster is at %s", address)
+			return diag.Errorf(diag.Denied, "%s is not the address of a node of this cluster", address)
 		}
 	}
 }

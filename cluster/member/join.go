@@ -93,8 +93,8 @@ func (g *Gossip) enter() error {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return diag.Errorf(diag.Unavailable, "no node answers at %s", g.unreached()).
-				WithHint("--join takes the gossip address of a running node, HOST:7946")
+			return diag.Errorf(diag.Unavailable, "cannot join the cluster: no node responds at %s", g.unreached()).
+				WithHint("--join expects the gossip address of a running node, HOST:7946")
 		}
 	}
 }
@@ -180,8 +180,8 @@ func (g *Gossip) reach(peer string) error {
 		return err
 	}
 	if g.loopback && !slices.ContainsFunc(found, func(a netip.AddrPort) bool { return a.Addr().IsLoopback() }) {
-		return diag.Errorf(diag.Config, "--join %s is on another machine, and gossip of this node listens on loopback, at %s", peer, g.at).
-			WithHint("--gossip 0.0.0.0:7946 --rpc 0.0.0.0:7947 lets other machines in")
+		return diag.Errorf(diag.Config, "--join %s is on another machine, but this node's gossip listens only on loopback, at %s", peer, g.at).
+			WithHint("use --gossip 0.0.0.0:7946 --rpc 0.0.0.0:7947 to accept other machines")
 	}
 	reached := false
 	for _, at := range found {

@@ -91,10 +91,10 @@ func TestRefused(t *testing.T) {
 		kind diag.Kind
 		text string
 	}{
-		"one name":        {config("a", 2, a.Address()), diag.Conflict, `a node called "a" is in the cluster, at ` + a.Address()},
+		"one name":        {config("a", 2, a.Address()), diag.Conflict, `a node named "a" is already in the cluster, at ` + a.Address()},
 		"a clock":         {late, diag.Config, `the clock of this machine is 1h0m0s behind that of node "a"`},
 		"another machine": {elsewhere, diag.Config, "192.0.2.7:7946 is on another machine"},
-		"a port":          {taken, diag.Config, "another process has port"},
+		"a port":          {taken, diag.Config, "is in use by another process"},
 	} {
 		g, err := Join(c.cfg)
 		if err == nil {
@@ -123,7 +123,7 @@ func TestWhyNone(t *testing.T) {
 	soon(t, "a worker", func() bool { return len(ready(c)) == 1 })
 	die(t, w)
 	soon(t, "the worker is missed", func() bool { return len(c.Workers()) == 0 })
-	if why := c.WhyNone(); !strings.Contains(why, "w at "+w.Address()+" has not answered") {
+	if why := c.WhyNone(); !strings.Contains(why, "w at "+w.Address()+" has not responded") {
 		t.Error(why)
 	}
 	if s := c.Status(); len(s) != 1 || !strings.HasPrefix(s[0].Trouble, "no worker: ") {

@@ -27,7 +27,7 @@ func (g *Gossip) followKeys(ctx context.Context, ring *memberlist.Keyring, now f
 			continue
 		}
 		if err := setKeys(ring, want, have); err != nil {
-			g.log.Error("change the key of gossip", "err", err)
+			g.log.Error("cannot change the gossip key", "err", err)
 			continue
 		}
 		g.log.Info("the key of gossip has changed", "keys", len(want))

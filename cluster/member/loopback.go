@@ -18,7 +18,7 @@ func onLoopback(address string) error {
 		return err
 	}
 	if ip := net.ParseIP(host); ip == nil || !ip.IsLoopback() {
-		return fmt.Errorf("%s is not on loopback, as this node is", address)
+		return fmt.Errorf("%s is not a loopback address, and this node listens only on loopback", address)
 	}
 	return nil
 }

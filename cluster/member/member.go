@@ -35,7 +35,7 @@ func (f Fixed) Workers() []Worker { return f }
 func (f Fixed) Changed() <-chan struct{} { return nil }
 
 // WhyNone says that the list is empty.
-func (f Fixed) WhyNone() string { return "this process was started without any" }
+func (f Fixed) WhyNone() string { return "this process was started without workers" }
 
 // Status returns the workers as nodes.
 func (f Fixed) Status() []Node {

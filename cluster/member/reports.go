@@ -33,9 +33,9 @@ func (g *Gossip) Report(worker, trouble string) {
 	g.mu.Unlock()
 	switch {
 	case trouble == "":
-		g.log.Info("a worker answers again", "node", worker)
+		g.log.Info("a worker responds again", "node", worker)
 	case due:
-		g.log.Warn("a worker has trouble", "node", worker, "why", trouble)
+		g.log.Warn("a worker has a problem", "node", worker, "why", trouble)
 	}
 }
 

@@ -84,7 +84,7 @@ func (g *Gossip) MergeRemoteState(b []byte, _ bool) {
 	}
 	g.mu.Unlock()
 	if !told && off.Abs() > clockTold {
-		g.log.Warn(clockText(other.Name, off), "do", "set the clocks of both machines, by NTP")
+		g.log.Warn(clockText(other.Name, off), "do", "synchronize the clocks of both machines with NTP")
 	}
 }
 
@@ -102,7 +102,7 @@ func (g *Gossip) fits() error {
 	var clocks error
 	for name, off := range g.clocks {
 		if off.Abs() > clockRefused {
-			clocks = diag.Errorf(diag.Config, "%s", clockText(name, off)).WithHint("set the clocks of both machines, by NTP")
+			clocks = diag.Errorf(diag.Config, "%s", clockText(name, off)).WithHint("synchronize the clocks of both machines with NTP")
 		}
 	}
 	var others []*entry
@@ -118,10 +118,10 @@ func (g *Gossip) fits() error {
 	for _, m := range others {
 		switch {
 		case m.at.Addr().IsLoopback() != g.at.Addr().IsLoopback():
-			return diag.Errorf(diag.Config, "node %q listens on %s and this one on %s: one of them is for its own machine only", m.Name, m.at, g.at).
+			return diag.Errorf(diag.Config, "node %q listens on %s and this node on %s: a node on loopback cannot join nodes on other machines", m.Name, m.at, g.at).
 				WithHint("start the node that is on loopback with --gossip 0.0.0.0:7946 --rpc 0.0.0.0:7947")
 		case m.Name == g.self.Name && g.answers(gossipName(m.Name, m.at), m.at):
-			return diag.Errorf(diag.Conflict, "a node called %q is in the cluster, at %s", m.Name, m.at).WithHint("give this one another --name")
+			return diag.Errorf(diag.Conflict, "a node named %q is already in the cluster, at %s", m.Name, m.at).WithHint("give this node another --name")
 		}
 	}
 	return nil
@@ -132,13 +132,13 @@ func (g *Gossip) reachable(m *entry) error {
 	if g.loopback || onLoopback(m.RPC) != nil || m.at.Addr() == g.at.Addr() {
 		return nil
 	}
-	return fmt.Errorf("the RPC address %s of node %q is for its own machine only: start it with --rpc 0.0.0.0:7947", m.RPC, m.Name)
+	return fmt.Errorf("the RPC address %s of node %q is reachable only from its own machine: start it with --rpc 0.0.0.0:7947", m.RPC, m.Name)
 }
 
 // trouble returns the reason why this node gives m no tasks, or "".
 func (g *Gossip) trouble(m *entry) string {
 	if !g.compatible(m.Protocol, g.self.Protocol) {
-		return fmt.Sprintf("it is winnow %s, protocol %d, and this node is winnow %s, protocol %d: these cannot work together, so upgrade the older one",
+		return fmt.Sprintf("it runs winnow %s, protocol %d, and this node runs winnow %s, protocol %d: the versions are incompatible, so upgrade the older one",
 			m.Version, m.Protocol, g.self.Version, g.self.Protocol)
 	}
 	if err := g.reachable(m); err != nil && m.Role != RoleCoordinator {

@@ -26,15 +26,15 @@ func (g *Gossip) WhyNone() string {
 	unreached := g.unreached()
 	g.mu.Lock()
 	if m := g.lastWorker; m != nil {
-		ended := "has not answered"
+		ended := "has not responded"
 		if m.Draining {
-			ended = "has left"
+			ended = "has been gone"
 		}
 		why = append(why, fmt.Sprintf("%s at %s %s for %s", m.Name, m.at, ended, g.now().Sub(g.lastSeen).Round(time.Second)))
 	}
 	g.mu.Unlock()
 	if unreached != "" {
-		why = append(why, "no node answers at "+unreached)
+		why = append(why, "no node responds at "+unreached)
 	}
 	return cmp.Or(strings.Join(why, "; "), "none has joined") + "; start one with: winnow serve --role worker --join " + g.at.String()
 }
@@ -59,7 +59,7 @@ func (g *Gossip) tellWorkers() {
 	}
 	if slices.ContainsFunc(g.Workers(), func(w Worker) bool { return !w.Draining }) {
 		if g.toldNone {
-			g.log.Info("there are workers again")
+			g.log.Info("workers are available again")
 		}
 		g.noneSince, g.toldNone = time.Time{}, false
 		return
@@ -68,7 +68,7 @@ func (g *Gossip) tellWorkers() {
 		g.noneSince = time.Now()
 	}
 	if !g.toldNone && time.Since(g.noneSince) > noWorkersTold {
-		g.log.Warn("queries wait: there is no worker", "why", g.WhyNone())
+		g.log.Warn("queries are waiting: there is no worker", "why", g.WhyNone())
 		g.toldNone = true
 	}
 }

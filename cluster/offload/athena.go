@@ -25,6 +25,6 @@ func Athena(e remote.Engine) *Engine {
 		},
 		Recursive: true,
 		Values:    partitionValues,
-		Sync:      func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hive(t) },
+		Sync:      func(t *catalog.Table) string { return "run this in the remote engine: MSCK REPAIR TABLE " + hive(t) },
 	}}
 }

@@ -35,7 +35,7 @@ func (d *Definition) differs(there *Definition) string {
 	for i := range max(len(d.Columns), len(there.Columns)) {
 		switch {
 		case i >= len(there.Columns):
-			return "column " + d.Columns[i] + " is not there"
+			return "column " + d.Columns[i] + " is missing in the remote table"
 		case i >= len(d.Columns):
 			return "column " + there.Columns[i] + " is not in winnow"
 		case d.Columns[i] != there.Columns[i]:
@@ -43,7 +43,7 @@ func (d *Definition) differs(there *Definition) string {
 		}
 	}
 	if there.Location != "" && normalizeLocation(d.Location) != normalizeLocation(there.Location) {
-		return "it reads " + there.Location + ", and winnow " + d.Location
+		return "it reads " + there.Location + ", but winnow reads " + d.Location
 	}
 	// Other properties depend on the format.
 	for _, name := range append([]string{"format"}, slices.Sorted(keysOf(d.Format, there.Format))...) {

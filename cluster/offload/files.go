@@ -25,8 +25,8 @@ func (x *Engine) otherFiles(t *catalog.Table, parts []catalog.PartitionSpec, rep
 			continue
 		}
 		if t.Catalog == "" { // otherwise the engine learns it from the metastore, as winnow does
-			return diag.Errorf(diag.Unsupported, "cannot offload the query: partition %s of %s has a folder or a format of its own, which %s may not know",
-				t.PartitionName(p.Values), t.FullName(), x.Name()).WithHint("keep the table in the metastore of that engine, or set winnow.engine=local")
+			return diag.Errorf(diag.Unsupported, "cannot offload the query: partition %s of %s has a folder or a format of its own, which %s may not know about",
+				t.PartitionName(p.Values), t.FullName(), x.Name()).WithHint("define the table in the metastore of that engine, or set winnow.engine=local")
 		}
 		folders[catalog.Canonical(p.Location)] = true
 	}
@@ -65,7 +65,7 @@ func (x *Engine) sample(q *Query, t *catalog.Table, parts []catalog.PartitionSpe
 	case diag.KindOf(err) == diag.Denied: // only the engine may read the files
 		return nil, nil
 	case found.File != "":
-		return nil, diag.Errorf(diag.Unsupported, "%s would misread %s: %s", x.Name(), t.FullName(), found.File).
+		return nil, diag.Errorf(diag.Unsupported, "cannot offload the query: %s would misread %s: %s", x.Name(), t.FullName(), found.File).
 			WithHint("copy the table to Parquet, or set winnow.engine=local")
 	}
 	return found.Columns, err

@@ -36,7 +36,9 @@ func hiveTables() Tables {
 		From:       func(t *catalog.Table, parts []catalog.PartitionSpec) string { return withNulls(hiveName(t), t, parts) },
 		Partitions: func(t *catalog.Table) string { return "SHOW PARTITIONS " + hiveName(t) },
 		Values:     partitionValues,
-		Sync:       func(t *catalog.Table) string { return "run this there: MSCK REPAIR TABLE " + hiveName(t) },
+		Sync: func(t *catalog.Table) string {
+			return "run this in the remote engine: MSCK REPAIR TABLE " + hiveName(t)
+		},
 	}
 }
 

@@ -70,7 +70,7 @@ func (e *Engines) find(name string) (*Engine, error) {
 			return e.list[i], nil
 		}
 	}
-	return nil, diag.Errorf(diag.Config, "no engine %s is set", name).WithHint("start winnow with --%s ADDRESS", name)
+	return nil, diag.Errorf(diag.Config, "the engine %s is not configured", name).WithHint("start winnow with --%s ADDRESS", name)
 }
 
 // RemoteQuery is a query that another engine runs.

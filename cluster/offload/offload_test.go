@@ -229,7 +229,7 @@ func TestCompare(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"", "", ""},
 		{"file:/data", "file:///data", ""},
-		{"/data/orders", "/data/others", "it reads file:/data/others, and winnow file:///data/orders"},
+		{"/data/orders", "/data/others", "it reads file:/data/others, but winnow reads file:///data/orders"},
 		{"n integer", "n bigint", "column n bigint is n integer in winnow"},
 		{"   s varchar,\n", "", "column r row(c varchar, d decimal(10, 2)) is s varchar in winnow"},
 		{"   year integer", "   year integer,\n   z date", "column z date is not in winnow"},
@@ -237,7 +237,7 @@ func TestCompare(t *testing.T) {
 		{"0009", "002c", "textfile_field_separator is ',', and '\\t' in winnow"},
 		{"   format", "   skip_header_line_count = 1,\n   format", "skip_header_line_count is '1', and '0' in winnow"},
 		{"   external_location = 'file:/data/orders',\n", "", ""}, // a managed table: its files tell
-		{"   external_location = 'file:/data/orders',\n", " ", "it reads file:/data/copy/a, and winnow file:///data/orders"},
+		{"   external_location = 'file:/data/orders',\n", " ", "it reads file:/data/copy/a, but winnow reads file:///data/orders"},
 		{"CREATE TABLE", "CREATE VIEW", "cannot parse trino's definition of shop.orders"},
 	} {
 		text := strings.Replace(shown, c.from, c.to, 1)
@@ -305,10 +305,10 @@ func TestRoute(t *testing.T) {
 	}{
 		{with, Local, "", 0, "winnow: winnow.engine is local"},
 		{with, "trino", "", 0, "trino: winnow.engine is trino"},
-		{with, "trino", "sys.nodes", 0, "winnow: sys.nodes is winnow's own"},
-		{with, "spark", "", 0, "CONFIG: no engine spark is set"},
-		{without, "trino", "", 0, "CONFIG: no engine trino is set"},
-		{without, Auto, "", 99, "winnow: no other engine is set"},
+		{with, "trino", "sys.nodes", 0, "winnow: sys.nodes exists only in winnow"},
+		{with, "spark", "", 0, "CONFIG: the engine spark is not configured"},
+		{without, "trino", "", 0, "CONFIG: the engine trino is not configured"},
+		{without, Auto, "", 99, "winnow: no other engine is configured"},
 		{with, Auto, "", 10, "winnow: it reads 10 bytes, not more than the 10"},
 		{with, Auto, "", 11, "trino: it reads 11 bytes, more than the 10"},
 		{with, Auto, "the file 'x'", 11, "but the file 'x' cannot be queried in trino"},

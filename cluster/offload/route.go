@@ -68,7 +68,7 @@ func (e *Engines) Route(ctx context.Context, to string, q *Query) (*Route, error
 		return nil, err
 	}
 	if q.Own != "" && !scans(q.Plan) {
-		return &Route{Why: q.Own + " is winnow's own"}, nil
+		return &Route{Why: q.Own + " exists only in winnow"}, nil
 	}
 	r, err := e.routeTo(ctx, x, q)
 	if err != nil {
@@ -108,7 +108,7 @@ func scans(n logical.Node) bool {
 
 func (e *Engines) auto(ctx context.Context, q *Query) (*Route, error) {
 	if e == nil || len(e.list) == 0 {
-		return &Route{Why: "no other engine is set"}, nil
+		return &Route{Why: "no other engine is configured"}, nil
 	}
 	why, away, err := q.wantsOffload()
 	if err != nil || !away {
@@ -161,7 +161,7 @@ func reason(err error) string {
 // routeTo returns the route of q to x, or an error that says why x cannot run it.
 func (e *Engines) routeTo(ctx context.Context, x *Engine, q *Query) (*Route, error) {
 	if q.Own != "" {
-		return nil, diag.Errorf(diag.Unsupported, "%s cannot be queried in %s: only winnow has it", q.Own, x.Name()).WithHint("set winnow.engine=local")
+		return nil, diag.Errorf(diag.Unsupported, "%s cannot be queried in %s: it exists only in winnow", q.Own, x.Name()).WithHint("set winnow.engine=local")
 	}
 	for _, f := range q.Plan.Fields() {
 		if datatype.IsNested(f.T) && (datatype.IsZoned(f.T) || strings.Contains(datatype.Name(f.T), "binary")) {
@@ -178,7 +178,7 @@ func (e *Engines) routeTo(ctx context.Context, x *Engine, q *Query) (*Route, err
 	to.Column = func(t *catalog.Table, name string) error {
 		if x.Tables.Texts != nil && slices.ContainsFunc(x.Tables.Texts(t), func(c catalog.Column) bool { return c.Name == name }) {
 			return diag.Errorf(diag.Unsupported, "cannot offload the query: column %s of %s has delimiters of its own, so it is a string in %s", name, t.FullName(), x.Name()).
-				WithHint("keep the table in the metastore of that engine, or copy it to Parquet")
+				WithHint("define the table in the metastore of that engine, or copy it to Parquet")
 		}
 		if !slices.Contains(last.misread, name) {
 			return nil

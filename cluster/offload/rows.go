@@ -111,7 +111,7 @@ func (r *reader) convert(texts arrow.Record) (arrow.Record, error) {
 // check returns an error if the columns of the result are not those of the query.
 func (r *reader) check(columns []remote.Column) error {
 	if len(columns) != len(r.q.fields) {
-		return diag.Errorf(diag.Protocol, "%s returns %d columns, but the query has %d", r.q.Engine, len(columns), len(r.q.fields))
+		return diag.Errorf(diag.Protocol, "%s returned %d columns, but the query has %d", r.q.Engine, len(columns), len(r.q.fields))
 	}
 	for i, f := range r.q.fields {
 		if !holds(f.T, columns[i].Type) {

@@ -68,7 +68,7 @@ func readSpark(text string) (*Definition, error) {
 		}
 	}
 	if len(d.Columns) == 0 {
-		return nil, errors.New("it has no columns there, as when Spark lacks the class of its SerDe")
+		return nil, errors.New("it has no columns in Spark, which happens when Spark lacks its SerDe class")
 	}
 	d.settle()
 	return d, nil
@@ -104,7 +104,7 @@ func (d *Definition) readExport(text string) (*ast.CreateTable, error) {
 	}
 	i := slices.IndexFunc(statements, func(s ast.Statement) bool { _, ok := s.(*ast.CreateTable); return ok })
 	if i < 0 {
-		return nil, errors.New("it has no CREATE TABLE")
+		return nil, errors.New("it contains no CREATE TABLE statement")
 	}
 	t := statements[i].(*ast.CreateTable)
 	for _, c := range append(t.Columns, t.PartitionedBy...) {

@@ -146,8 +146,8 @@ func (e *Engines) compare(ctx context.Context, x *Engine, q *Query, t *catalog.T
 func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, parts []catalog.PartitionSpec) error {
 	shown, err := x.queryMetadata(ctx, x.Tables.Define(t))
 	if diag.KindOf(err) == diag.NotFound {
-		return diag.Errorf(diag.NotFound, "%s has no table %s", x.Name(), t.FullName()).
-			WithHint("winnow export ddl --for %s %s writes the statements that make it there", x.Name(), t.FullName())
+		return diag.Errorf(diag.NotFound, "cannot offload the query: %s has no table %s", x.Name(), t.FullName()).
+			WithHint("winnow export ddl --for %s %s prints the statements that create it there", x.Name(), t.FullName())
 	}
 	if err != nil {
 		return err
@@ -180,8 +180,8 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 		here.Format["format"] = there.Format["format"]
 	}
 	if what := here.differs(there); what != "" {
-		return diag.Errorf(diag.Conflict, "%s is different in %s: %s", t.FullName(), x.Name(), what).
-			WithHint("winnow export ddl --for %s %s writes it as winnow has it", x.Name(), t.FullName())
+		return diag.Errorf(diag.Conflict, "cannot offload the query: %s is defined differently in %s: %s", t.FullName(), x.Name(), what).
+			WithHint("winnow export ddl --for %s %s prints winnow's definition", x.Name(), t.FullName())
 	}
 	if !t.IsPartitioned() || x.Tables.Partitions(t) == "" {
 		return nil
@@ -205,7 +205,7 @@ func (x *Engine) differs(ctx context.Context, t *catalog.Table, text string, par
 		what = "has partition " + only + ", which is not in winnow,"
 	}
 	if what != "" {
-		return diag.Errorf(diag.Conflict, "%s %s of %s", x.Name(), what, t.FullName()).WithHint("%s", x.Tables.Sync(t))
+		return diag.Errorf(diag.Conflict, "cannot offload the query: %s %s of %s", x.Name(), what, t.FullName()).WithHint("%s", x.Tables.Sync(t))
 	}
 	return nil
 }
@@ -218,7 +218,7 @@ func (x *Engine) locate(ctx context.Context, t *catalog.Table, parts []catalog.P
 	}
 	if len(rows) == 0 || len(rows[0]) == 0 {
 		return "", diag.Errorf(diag.Conflict, "cannot offload the query: %s does not report the location of %s, and finds no rows in it", x.Name(), t.FullName()).
-			WithHint("make it there as an external table: winnow export ddl --for %s %s", x.Name(), t.FullName())
+			WithHint("create it there as an external table: winnow export ddl --for %s %s", x.Name(), t.FullName())
 	}
 	below := func(folder string) bool {
 		return strings.HasPrefix(normalizeLocation(rows[0][0]), normalizeLocation(folder)+"/")

@@ -36,7 +36,7 @@ func Trino(e remote.Engine) *Engine {
 			return "SELECT * FROM " + ast.StandardName(t.DatabaseThere()) + "." + ast.StandardName(t.Name+"$partitions")
 		},
 		Sync: func(t *catalog.Table) string {
-			return fmt.Sprintf("run this there: CALL system.sync_partition_metadata(%s, %s, 'FULL')", ast.StandardText(t.DatabaseThere()), ast.StandardText(t.Name))
+			return fmt.Sprintf("run this in the remote engine: CALL system.sync_partition_metadata(%s, %s, 'FULL')", ast.StandardText(t.DatabaseThere()), ast.StandardText(t.Name))
 		},
 	}}
 }
@@ -73,7 +73,7 @@ func readTrino(text string) (*Definition, error) {
 	columns, rest := group(w)
 	with, _ := group(rest)
 	if len(columns) == 0 || len(with) == 0 {
-		return nil, errors.New("it is no CREATE TABLE")
+		return nil, errors.New("it is not a CREATE TABLE statement")
 	}
 	d := &Definition{Format: map[string]string{}}
 	for _, c := range columns {

@@ -48,13 +48,13 @@ func listFiles(ctx context.Context, set *connectors.Set, location string, text b
 		case strings.HasSuffix(o.Path, "/"), matches != nil && !matches(o.Path):
 			continue
 		case len(v.Rows) == maxFiles:
-			return nil, diag.Errorf(diag.Limit, "%s has more than %d files", location, maxFiles).WithHint("name a folder below it")
+			return nil, diag.Errorf(diag.Limit, "%s contains too many files to list (more than %d)", location, maxFiles).WithHint("specify a subfolder")
 		}
 		row := []expr.Expr{expr.String(o.Path)}
 		if text {
 			if read += o.Size; read > maxText {
-				return nil, diag.Errorf(diag.Limit, "read_text: the files of %s have more than %d bytes", location, maxText).
-					WithHint("select from the path itself reads them as rows")
+				return nil, diag.Errorf(diag.Limit, "read_text: the files at %s exceed the limit of %d bytes", location, maxText).
+					WithHint("select from the path itself to read them as rows")
 			}
 			content, err := readText(ctx, store, o)
 			if err != nil {
@@ -87,7 +87,7 @@ func readText(ctx context.Context, store connectors.Store, o connectors.Object) 
 		return "", fmt.Errorf("read %s: %w", o.Path, err)
 	}
 	if !utf8.Valid(b) {
-		return "", diag.Errorf(diag.BadFile, "%s is not text in UTF-8", o.Path)
+		return "", diag.Errorf(diag.BadFile, "%s is not valid UTF-8 text", o.Path)
 	}
 	return string(b), nil
 }

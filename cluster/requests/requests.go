@@ -23,10 +23,10 @@ const (
 
 var (
 	// ErrDraining refuses a statement that arrives during a drain.
-	ErrDraining = diag.Errorf(diag.Unavailable, "the server is shutting down and takes no new statements").
+	ErrDraining = diag.Errorf(diag.Unavailable, "the server is shutting down and accepts no new statements").
 			WithHint("nothing has run; send the statement again, to another coordinator or after the restart")
 	// ErrAbandoned is in the chain of the error of a statement whose client has paused for too long.
-	ErrAbandoned = errors.New("the server has ended the statement")
+	ErrAbandoned = errors.New("the server has aborted the statement")
 )
 
 // Gate has the open requests of one coordinator. Its methods may be called from several goroutines.
@@ -105,8 +105,8 @@ func (r *Request) AwaitClient() (stop func() bool) {
 
 // Abandoned returns the error of a statement whose client has taken no rows for the client timeout.
 func (g *Gate) Abandoned() error {
-	return diag.Errorf(diag.Timeout, "%w, because its client took no rows for %s", ErrAbandoned, g.ClientTimeout).
-		WithHint("run it again and read its rows without such a pause, or raise --client-timeout of the server")
+	return diag.Errorf(diag.Timeout, "%w, because its client fetched no rows for %s", ErrAbandoned, g.ClientTimeout).
+		WithHint("run it again and fetch its rows without such a pause, or raise the server's --client-timeout")
 }
 
 // StartDrain makes Admit refuse the requests that are opened from now on.

@@ -160,7 +160,7 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	}
 	if !all {
 		told := *d
-		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; the option types of read_json or read_log adds a key", limit>>20))
+		told.Hint = joinHints(d.Hint, fmt.Sprintf("only the newest %d MiB of the files were searched for it; to add a key, use the option types of read_json or read_log", limit>>20))
 		return &told
 	}
 	return failed

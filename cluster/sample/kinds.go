@@ -173,7 +173,7 @@ func (s *sorter) kindOf(files []connectors.Object, looks map[string]look) *kind 
 			k.look, shown = l, f.Path
 		case l.vague() || l.class == noData || k.mixed != "":
 		case l.class != k.class || l.class == infer.DelimitedKind && !s.alike(k.look, l):
-			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ, but their names do not tell such files apart", shown, k.what, f.Path, l.what)
+			k.mixed = fmt.Sprintf("%s (%s) and %s (%s) differ in format, and no file name pattern separates them", shown, k.what, f.Path, l.what)
 		}
 	}
 	return k
@@ -341,14 +341,14 @@ func largestKind(ctx context.Context, store connectors.Store, location string, f
 		return "", nil, nil, err
 	}
 	if at = places.of(first.files); at == "" {
-		return location, files, []string{"unsure: there are several kinds of files, and no pattern tells them apart"}, nil
+		return location, files, []string{"unsure: there are several kinds of files, and no file name pattern separates them"}, nil
 	}
 	var left []string
 	for _, k := range kinds[1:min(len(kinds), 1+maxNamed)] {
 		left = append(left, fmt.Sprintf("'%s' (%s)", cmp.Or(places.of(k.files), k.files[0].Path), k.what))
 	}
 	if more := len(kinds) - 1 - maxNamed; more > 0 {
-		left = append(left, fmt.Sprintf("%d more kinds, of which winnow PATH makes tables", more))
+		left = append(left, fmt.Sprintf("%d more kinds, for which winnow PATH creates tables", more))
 	}
 	if len(others) > 0 {
 		left = append(left, someNames(others)+" (no data)")

@@ -37,7 +37,7 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 		return s, fmt.Errorf("read %s: %w", o.Path, err)
 	}
 	if start := s.Text[:min(len(s.Text), textfile.HeadBytes)]; isBinary(start) {
-		return s, diag.Errorf(diag.BadFile, "%s is not text", o.Path)
+		return s, diag.Errorf(diag.BadFile, "%s is not a text file", o.Path)
 	}
 	if s.Whole = err == nil && int64(len(s.Text)) <= e.start+2*e.later; s.Whole || err != nil || e.later == 0 {
 		return s, nil

@@ -107,7 +107,7 @@ func inferAs(ctx context.Context, set *connectors.Set, location string, o infer.
 			return nil, err
 		}
 		files = append(files, last...)
-		t.notes = append(t.notes, fmt.Sprintf("there are more than %d files: only the first and the last of them were looked at", maxListed))
+		t.notes = append(t.notes, fmt.Sprintf("there are more than %d files: only the first and the last of them were sampled", maxListed))
 	}
 	folder, _ := connectors.Glob(location)
 	base := strings.TrimSuffix(folder, "/") + "/"
@@ -165,7 +165,7 @@ func (t *Table) Summary(location string) string {
 		notes = append(notes, "unsure: columns without a value in the sample are strings: "+strings.Join(empty, ", "))
 	}
 	if len(notes) > maxNotes {
-		notes = append(notes[:maxNotes], "winnow infer tells more")
+		notes = append(notes[:maxNotes], "winnow infer shows more details")
 	}
 	return strings.Join(append([]string{text}, notes...), "; ")
 }

@@ -117,7 +117,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 	for _, k := range kinds {
 		t := Named{k.name(l), l.of(k.files)}
 		if t.Location == "" {
-			return whole, append(notes, fmt.Sprintf("%s has several kinds of files, and no pattern tells them apart", p.given)), nil
+			return whole, append(notes, fmt.Sprintf("%s contains several kinds of files, and no file name pattern separates them", p.given)), nil
 		}
 		if len(kinds) == 1 && p.folder == "" {
 			t.Name = whole[0].Name
@@ -125,7 +125,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 		tables = append(tables, t)
 	}
 	if len(others) > 0 {
-		notes = append(notes, "left out, because they are no data: "+someNames(others))
+		notes = append(notes, "skipped, because they are not data files: "+someNames(others))
 	}
 	return tables, notes, nil
 }

@@ -34,7 +34,7 @@ func namedAsWorkbook(o connectors.Object) bool {
 
 // isWorkbook reports whether a file that begins with head is a workbook. It returns an error for those that cannot be read.
 func isWorkbook(ctx context.Context, store connectors.Store, o connectors.Object, head []byte) (bool, error) {
-	const hint = "save it as .xlsx or .csv without a password, in a spreadsheet program or by: soffice --convert-to xlsx FILE"
+	const hint = "save it as .xlsx or .csv without a password, in a spreadsheet program or with: soffice --convert-to xlsx FILE"
 	switch {
 	case bytes.HasPrefix(head, []byte(xlsMagic)):
 		return false, diag.Errorf(diag.Unsupported, "%s is an old .xls workbook or has a password, which is not supported", o.Path).WithHint(hint)
@@ -98,8 +98,8 @@ func workbookAmong(ctx context.Context, store connectors.Store, files []connecto
 	case len(files) == 1:
 		return &first, nil
 	}
-	return nil, diag.Errorf(diag.Unsupported, "%s is a workbook among %d files, and a workbook is only read alone", files[book].Path, len(files)).
-		WithHint("name one workbook, and combine several by UNION ALL; or name the other files by a pattern such as '*.csv'")
+	return nil, diag.Errorf(diag.Unsupported, "%s is a workbook among %d files, but a workbook must be read on its own", files[book].Path, len(files)).
+		WithHint("specify one workbook, and combine several with UNION ALL; or select the other files with a pattern such as '*.csv'")
 }
 
 // workbookTable returns the table of a workbook.
@@ -172,7 +172,7 @@ func guessSheet(ctx context.Context, book *xlsx.Workbook, name string, o infer.O
 		case o.Skip != nil && r.Number <= *o.Skip:
 			continue
 		case r.Totals:
-			notes = append(notes, fmt.Sprintf("row %d has the totals of a table and is left out", r.Number))
+			notes = append(notes, fmt.Sprintf("row %d contains the totals of a table and is skipped", r.Number))
 			continue
 		}
 		row := infer.SheetRow{Number: r.Number, Cells: make([]infer.SheetCell, len(r.Cells))}

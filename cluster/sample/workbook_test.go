@@ -117,7 +117,7 @@ func readFolder(t *testing.T, files map[string][]byte, o infer.Options) (table, 
 		}
 	}
 	if rows.Err() != nil || len(lines) != found.Records {
-		t.Errorf("%d rows were read (%v), and %d were looked at", len(lines), rows.Err(), found.Records)
+		t.Errorf("%d rows were read (%v), and %d were sampled", len(lines), rows.Err(), found.Records)
 	}
 	return props["columns"] + " " + props["columns.types"] + "\n" + strings.Join(lines[max(0, len(lines)-3):], "\n"), found.Summary("")
 }
@@ -171,7 +171,7 @@ func TestWorkbookChoice(t *testing.T) {
 		{map[string][]byte{"a.xlsx": book}, "S2", "has no data on the sheets 'S2'"},
 		{map[string][]byte{"a.xlsx": book}, "May", `has no worksheet "May"`},
 		{map[string][]byte{"a.xlsx": book[:200]}, "", "is damaged"},
-		{map[string][]byte{"a.xlsx": book, "b.xlsx": book}, "", "a workbook is only read alone"},
+		{map[string][]byte{"a.xlsx": book, "b.xlsx": book}, "", "a workbook must be read on its own"},
 		{map[string][]byte{"a": []byte(xlsMagic)}, "", "is an old .xls workbook"},
 		{map[string][]byte{"a": []byte(zipMagic + odsMark)}, "", "is an .ods workbook"},
 	} {

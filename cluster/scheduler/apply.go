@@ -46,7 +46,7 @@ func ReadFiles(path string) ([]*ReportFile, error) {
 		}
 	}
 	if len(paths) == 0 {
-		return nil, diag.Errorf(diag.NotFound, "no *.sql in %s", path)
+		return nil, diag.Errorf(diag.NotFound, "no *.sql files found in %s", path)
 	}
 	var out []*ReportFile
 	var errs []error
@@ -91,7 +91,7 @@ func parseFile(path, text string) (*ReportFile, error) {
 		return nil, diag.Errorf(diag.Config, "%s does not begin with a line \"-- schedule: …\"", path).WithHint("-- schedule: 30 6 * * *")
 	}
 	if f.Statement() == "" {
-		return nil, diag.Errorf(diag.Config, "%s has no statement", path)
+		return nil, diag.Errorf(diag.Config, "%s contains no statement", path)
 	}
 	return f, nil
 }

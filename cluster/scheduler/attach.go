@@ -23,7 +23,7 @@ import (
 // The limit for all attachments of a mail. Many mail servers refuse more.
 const (
 	maxAttachedBytes = 8_000_000
-	tooLarge         = "is too large: a mail can have 8 MB of attachments"
+	tooLarge         = "is too large: an email can have at most 8 MB of attachments"
 )
 
 var errTooLarge = errors.New("over the limit")
@@ -33,15 +33,15 @@ func (r *report) attach(ctx context.Context, p *part, kind string) {
 	if p.doc.Path != "" && strings.EqualFold(p.sheet.Table.Handler, kind) {
 		name := path.Base(p.doc.Path)
 		instead := func(why string, cause error) {
-			r.note(p, fmt.Sprintf("The attachment has only the new rows, because %s %s.", name, why), cause)
+			r.note(p, fmt.Sprintf("The attachment contains only the new rows, because %s %s.", name, why), cause)
 		}
 		switch {
 		case slices.Contains(r.attached, p.doc.Path): // another target is in the same workbook
 			return
 		case p.doc.Behind:
-			instead("does not have them yet", nil)
+			instead("does not contain them yet", nil)
 		case !r.mayShare(ctx, p):
-			instead("has more than the user of this report may read", nil)
+			instead("contains data that the user of this report may not read", nil)
 		default:
 			err := r.attachFile(settings.NewContext(ctx, p.sheet.Settings), p, p.doc.Path, name)
 			if err == nil {

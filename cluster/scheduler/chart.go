@@ -31,7 +31,7 @@ func (r *report) draw(ctx context.Context, p *part) {
 	if options.Query = r.q.Statement; p.sheet != nil {
 		options.Query = p.sheet.Table.Props[chart.SketchKey]
 		if c, err = r.history(ctx, p, columns, options); err != nil {
-			r.note(p, "The chart has only the new rows, because the earlier ones could not be read.", err)
+			r.note(p, "The chart shows only the new rows, because the earlier ones could not be read.", err)
 		}
 	}
 	if c == nil {

@@ -30,14 +30,14 @@ func (r *Runner) guardFiles(ctx context.Context, conn *coord.Conn, q *schedule.Q
 		return err
 	}
 	if partitions && files.Missing != "" {
-		return &notYet{diag.Errorf(diag.Unavailable, "there is no partition %s yet", files.Missing)}
+		return &notYet{diag.Errorf(diag.Unavailable, "partition %s does not exist yet", files.Missing)}
 	}
 	now := r.Now()
 	if files.Fingerprint != e.Seen {
 		e.Seen, e.Since = files.Fingerprint, now
 	}
 	if still := now.Sub(e.Since); still < quiet {
-		return &notYet{diag.Errorf(diag.Unavailable, "the files that it reads changed %s ago", still.Round(time.Second))}
+		return &notYet{diag.Errorf(diag.Unavailable, "the input files changed only %s ago", still.Round(time.Second))}
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (r *Runner) guardRows(ctx context.Context, q *schedule.Query, e *schedule.E
 		return err
 	}
 	if usual, far := unusual(float64(e.Rows), counts); far {
-		return diag.Errorf(diag.BadValue, "the result has %d rows; earlier runs of this weekday and hour had about %.0f", e.Rows, usual)
+		return diag.Errorf(diag.BadValue, "the result has an unusual size of %d rows; earlier runs on this weekday and hour had about %.0f", e.Rows, usual)
 	}
 	return nil
 }

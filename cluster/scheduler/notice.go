@@ -77,7 +77,7 @@ func SendersFromEnv(dial func(ctx context.Context, network, addr string) (net.Co
 	if server != "" {
 		s.SMTP, err = url.Parse(server)
 		if err != nil || s.SMTP.Scheme != "smtp" && s.SMTP.Scheme != "smtps" || s.SMTP.Hostname() == "" {
-			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP is not the address of a mail server").WithHint("write smtp://user@host:587?from=reports@example.org")
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP is not a valid SMTP URL").WithHint("write smtp://user@host:587?from=reports@example.org")
 		}
 		if _, err := mailServerAt(s.SMTP); err != nil {
 			return nil, err
@@ -120,10 +120,10 @@ func (s *Senders) CheckReceiver(to string) error {
 		return s.Guard.Check(u)
 	}
 	if err := mail.NewMsg().To(to); err != nil {
-		return diag.Errorf(diag.BadValue, "notify: %q is neither a mail address nor a URL", to).WithHint("write ann@example.org, https://… or slack:https://…")
+		return diag.Errorf(diag.BadValue, "notify: %q is neither an email address nor a URL", to).WithHint("write ann@example.org, https://… or slack:https://…")
 	}
 	if s.SMTP == nil {
-		return diag.Errorf(diag.Config, "notify: no mail server is known for %s", to).WithHint("start winnow with WINNOW_SMTP=smtp://user@host:587?from=reports@example.org")
+		return diag.Errorf(diag.Config, "notify: cannot send email to %s, because no mail server is configured", to).WithHint("start winnow with WINNOW_SMTP=smtp://user@host:587?from=reports@example.org")
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func (s *Senders) post(ctx context.Context, address, id string, body any, now ti
 
 func (s *Senders) mail(ctx context.Context, to string, n *Notice, now time.Time) error {
 	if s.SMTP == nil {
-		return diag.Errorf(diag.Config, "no mail server is known: WINNOW_SMTP is not set")
+		return diag.Errorf(diag.Config, "no mail server is configured: WINNOW_SMTP is not set")
 	}
 	server, err := mailServerAt(s.SMTP)
 	if err != nil {

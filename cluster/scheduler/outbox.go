@@ -35,10 +35,10 @@ func (r *report) queue(s schedule.State) error {
 			return err
 		}
 		if status == schedule.Success && digest != "" && digest == before {
-			text := "nothing was sent, because the rows equal those of the last notice (only.if.changed)"
+			text := "nothing was sent, because the rows equal those of the last notification (only.if.changed)"
 			waiting, err := s.Messages()
 			if slices.ContainsFunc(waiting, func(m *schedule.Message) bool { return m.Query == q.ID }) {
-				text += "; an earlier notice has not been delivered yet"
+				text += "; an earlier notification has not been delivered yet"
 			}
 			e.Warnings = append(e.Warnings, text)
 			return err
@@ -171,12 +171,12 @@ func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bo
 	if err != nil || e == nil {
 		return err
 	}
-	about := fmt.Sprintf("notice %d to %s ", m.ID, redact.Receivers(m.To))
+	about := fmt.Sprintf("notification %d to %s ", m.ID, redact.Receivers(m.To))
 	state := fmt.Sprintf("was delivered at attempt %d", m.Attempts)
 	if failure != nil && last {
-		state = fmt.Sprintf("was given up at attempt %d: %v", m.Attempts, failure)
+		state = fmt.Sprintf("was abandoned after attempt %d: %v", m.Attempts, failure)
 	} else if failure != nil {
-		state = fmt.Sprintf("failed at attempt %d and will be tried again: %v", m.Attempts, failure)
+		state = fmt.Sprintf("failed at attempt %d and will be retried: %v", m.Attempts, failure)
 	}
 	e.Warnings = append(slices.DeleteFunc(e.Warnings, func(w string) bool { return strings.HasPrefix(w, about) }), about+oneLine(state))
 	return s.Put(e)

@@ -91,7 +91,7 @@ func (r *report) addSheets(ctx context.Context, sheets []commands.Sheet) error {
 		p.shown = p.readable(p.formats)
 		p.shown.Target = s.Table.Name
 		if _, err := property.Formats.Read(s.Table.Properties()); err != nil {
-			r.note(p, "The formats of the table are not valid, and were not used.", err)
+			r.note(p, "The table property formats is not valid, and was ignored.", err)
 		}
 		r.locate(ctx, p)
 		r.parts, total = append(r.parts, p), total+p.count

@@ -114,5 +114,5 @@ func findRun(state schedule.State, id string) (*schedule.Query, *schedule.Execut
 			}
 		}
 	}
-	return nil, nil, diag.Errorf(diag.NotFound, "no run %q has ended", id)
+	return nil, nil, diag.Errorf(diag.NotFound, "no finished run has the ID %q", id)
 }

@@ -126,7 +126,7 @@ func (r *Runner) warnLeft(ctx context.Context) error {
 	return r.Schedules.Schedules(ctx, func(s schedule.State) error {
 		names, err := schedule.Left(s, r.Now())
 		for _, name := range names {
-			r.Log.Warn("left to winnow serve --users-file, which knows the privileges of its user", "report", name)
+			r.Log.Warn("skipped: only winnow serve --users-file can run this report with the privileges of its user", "report", name)
 		}
 		return err
 	})
@@ -191,7 +191,7 @@ func (r *Runner) execute(ctx context.Context, q *schedule.Query, e *schedule.Exe
 	run := ctx
 	if limit := property.TimeLimit.Get(q.Props); limit > 0 {
 		var cancel context.CancelFunc
-		run, cancel = context.WithTimeoutCause(ctx, limit, diag.Errorf(diag.Timeout, "it took longer than %s", limit))
+		run, cancel = context.WithTimeoutCause(ctx, limit, diag.Errorf(diag.Timeout, "the run took longer than %s", limit))
 		defer cancel()
 	}
 	shown := &report{Runner: r, q: q, e: e}

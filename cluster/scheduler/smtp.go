@@ -38,7 +38,7 @@ func mailServerAt(u *url.URL) (*mailServer, error) {
 	options := u.Query()
 	for name := range options {
 		if name != "from" && name != "tls" && name != "ca" {
-			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP has no option %q", name).WithHint("known are from, tls and ca")
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP has no option %q", name).WithHint("the options are from, tls and ca")
 		}
 	}
 	s.from = cmp.Or(options.Get("from"), "winnow@"+u.Hostname())
@@ -55,14 +55,14 @@ func mailServerAt(u *url.URL) (*mailServer, error) {
 	}
 	if file := options.Get("ca"); file != "" {
 		if s.policy == mail.NoTLS {
-			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP: no certificate is checked with tls=none").WithHint("leave out ca or tls")
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP: ca has no effect with tls=none, because no certificate is checked").WithHint("remove ca or tls")
 		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP: ca: %w", err)
 		}
 		if s.tls.RootCAs = x509.NewCertPool(); !s.tls.RootCAs.AppendCertsFromPEM(text) {
-			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP: ca: %s has no certificate in PEM", file)
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP: ca: %s contains no PEM certificate", file)
 		}
 	}
 	return s, nil
@@ -111,7 +111,7 @@ func (s *Senders) submit(ctx context.Context, server *mailServer, m *mail.Msg) e
 		return diag.Errorf(diag.Config, "mail server %s: %w", s.SMTP.Host, err).
 			WithHint("add ca=FILE to WINNOW_SMTP, with the certificate of the server or of its authority; smtp:// with tls=none sends without encryption")
 	case errors.As(err, &plain) && server.implicit:
-		return diag.Errorf(diag.Config, "mail server %s does not begin with TLS", s.SMTP.Host).WithHint("write smtp:// with tls=required in WINNOW_SMTP")
+		return diag.Errorf(diag.Config, "mail server %s does not use implicit TLS (smtps://)", s.SMTP.Host).WithHint("write smtp:// with tls=required in WINNOW_SMTP")
 	default:
 		return fmt.Errorf("mail server %s: %w", s.SMTP.Host, err)
 	}

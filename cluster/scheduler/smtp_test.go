@@ -87,12 +87,12 @@ func TestTLS(t *testing.T) {
 		{config, false, "smtp://ann@HOST?ca=FILE&tls=required", ""},
 		{config, false, "smtp://HOST", "ca=FILE"},
 		{config, false, "smtp://HOST?tls=none", ""},
-		{config, false, "smtps://HOST", "does not begin with TLS"},
+		{config, false, "smtps://HOST", "does not use implicit TLS"},
 		{nil, false, "smtp://HOST?tls=required", "does not support STARTTLS"},
 		{nil, false, "smtps://HOST?tls=none", "always uses TLS"},
 		{nil, false, "smtp://HOST?tls=yes", "required, optional or none"},
 		{nil, false, "smtp://HOST?ssl=true", `no option "ssl"`},
-		{nil, false, "smtp://HOST?ca=/dev/null", "has no certificate"},
+		{nil, false, "smtp://HOST?ca=/dev/null", "contains no PEM certificate"},
 	} {
 		host, mails := receiver(t, c.config, c.implicit)
 		t.Setenv("WINNOW_SMTP", strings.NewReplacer("HOST", host, "FILE", ca).Replace(c.address))

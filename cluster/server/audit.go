@@ -98,7 +98,7 @@ func (a *auditLog) login(user string, ok bool) {
 func (a *auditLog) Begin(r *tracker.Statement) error {
 	err := a.write(auditEntry{Event: "begin", User: r.User, Client: r.Client, ID: r.ID, Statement: r.SQL()})
 	if err != nil {
-		return diag.Errorf(diag.Unavailable, "the statement is refused, since the audit log cannot be written")
+		return diag.Errorf(diag.Unavailable, "the statement is refused, because the audit log cannot be written")
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (c Config) Check(report func(flag string, err error)) {
 		}
 	}
 	if c.Role != member.RoleBoth && c.Role != member.RoleCoordinator && c.Role != member.RoleWorker {
-		bad("role", fmt.Errorf("want coordinator, worker or both, not %q", c.Role))
+		bad("role", fmt.Errorf("must be coordinator, worker or both, not %q", c.Role))
 	}
 	for _, a := range []struct{ flag, text string }{{"flight", c.Listen.Flight}, {"http", c.Listen.HTTP}, {"hive-port", c.Listen.Hive}, {"gossip", c.Listen.Gossip}, {"rpc", c.Listen.RPC}} {
 		_, _, err := member.SplitAddress(a.text, DefaultRPC)
@@ -78,17 +78,17 @@ func (c Config) Check(report func(flag string, err error)) {
 		value int
 	}{{"slots", c.Engine.Slots}, {"max-running", c.MaxRunning}, {"max-queued", c.MaxQueued}, {"history-days", c.HistoryDays}} {
 		if n.value < 0 {
-			bad(n.flag, fmt.Errorf("want a number from 0 on, not %d", n.value))
+			bad(n.flag, fmt.Errorf("must be 0 or greater, not %d", n.value))
 		}
 	}
 	if c.MaxRunTime < 0 {
-		bad("max-run-time", fmt.Errorf("want a time from 0 on, not %s", c.MaxRunTime))
+		bad("max-run-time", fmt.Errorf("must be a duration of 0 or more, not %s", c.MaxRunTime))
 	}
 	if c.ClientTimeout < 0 {
-		bad("client-timeout", fmt.Errorf("want a time from 0 on, not %s", c.ClientTimeout))
+		bad("client-timeout", fmt.Errorf("must be a duration of 0 or more, not %s", c.ClientTimeout))
 	}
 	if c.DrainTimeout < 0 {
-		bad("drain-timeout", fmt.Errorf("want a time from 0 on, not %s", c.DrainTimeout))
+		bad("drain-timeout", fmt.Errorf("must be a duration of 0 or more, not %s", c.DrainTimeout))
 	}
 }
 

@@ -22,11 +22,11 @@ func (n *Node) Drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), n.cfg.DrainTimeout)
 	defer cancel()
 	if err := n.gossip.Drain(); err != nil {
-		n.log.Warn("notify the other nodes of draining", "err", err)
+		n.log.Warn("cannot notify the other nodes of draining", "err", err)
 	}
 	linger := min(maxLinger, n.cfg.DrainTimeout/10)
 	if !gate.Wait(ctx, linger) {
-		cut := gate.Cancel(diag.Errorf(diag.Unavailable, "the server is shutting down, and the statement has not ended within its --drain-timeout of %s", n.cfg.DrainTimeout).
+		cut := gate.Cancel(diag.Errorf(diag.Unavailable, "the server is shutting down, and the statement did not finish within the --drain-timeout of %s", n.cfg.DrainTimeout).
 			WithHint("run it again, on another coordinator or after the restart"))
 		n.log.Warn("the drain timeout has passed: the remaining statements are cancelled", "requests", cut)
 		told, cancel := context.WithTimeout(context.Background(), 2*maxLinger)

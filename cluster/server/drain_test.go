@@ -181,7 +181,7 @@ func TestDrainFinishesStatements(t *testing.T) {
 		}
 	}
 	for name, run := range clients {
-		if _, err := run(t, n, "select 1"); !strings.Contains(fmt.Sprint(err), "takes no new statements") {
+		if _, err := run(t, n, "select 1"); !strings.Contains(fmt.Sprint(err), "accepts no new statements") {
 			t.Errorf("a new statement by %s: %v", name, err)
 		}
 	}
@@ -205,7 +205,7 @@ func TestDrainTimeoutIsTold(t *testing.T) {
 	n.Drain()
 	n.Close()
 	for range clients {
-		if a := <-answers; !strings.Contains(fmt.Sprint(a.err), "has not ended within its --drain-timeout") {
+		if a := <-answers; !strings.Contains(fmt.Sprint(a.err), "did not finish within the --drain-timeout") {
 			t.Errorf("%s: %q, %v", a.client, a.rows, a.err)
 		}
 	}

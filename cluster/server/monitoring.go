@@ -72,12 +72,12 @@ func (n *Node) metricsHandler() http.Handler {
 func (n *Node) closeMonitoring() {
 	if n.history != nil {
 		if err := n.history.Close(); err != nil {
-			n.log.Warn("close the history of statements", "err", err)
+			n.log.Warn("cannot close the query history", "err", err)
 		}
 	}
 	if n.traces != nil {
 		if err := n.traces.Close(); err != nil {
-			n.log.Warn("send the last traces", "err", err)
+			n.log.Warn("cannot send the last traces", "err", err)
 		}
 	}
 }

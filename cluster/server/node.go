@@ -189,7 +189,7 @@ func (n *Node) Close() { n.closing.Do(n.close) }
 func (n *Node) close() {
 	if n.gossip != nil {
 		if err := n.gossip.Leave(); err != nil {
-			n.log.Warn("leave the cluster", "err", err)
+			n.log.Warn("cannot leave the cluster", "err", err)
 		}
 	}
 	if n.stopScheduler != nil {
@@ -207,7 +207,7 @@ func (n *Node) close() {
 	if n.flight != nil {
 		n.flight.Stop()
 		if err := n.engine.Coord.Disconnect(context.Background()); err != nil {
-			n.log.Warn("remove temporary tables", "err", err)
+			n.log.Warn("cannot remove temporary tables", "err", err)
 		}
 	}
 	n.closeMonitoring()
@@ -224,7 +224,7 @@ func (n *Node) close() {
 	n.listeners.close()
 	if n.audit != nil {
 		if err := n.audit.close(); err != nil {
-			n.log.Warn("close the audit log", "err", err)
+			n.log.Warn("cannot close the audit log", "err", err)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (p *policy) current() *privileges.Policy {
 	defer p.mu.Unlock()
 	if p.rules != "" {
 		if err := p.read(); err != nil {
-			p.log.Error("the rules file is not reloaded, and the previous rules stay in force", "err", err)
+			p.log.Error("cannot reload the rules file; the previous rules remain in use", "err", err)
 		}
 	}
 	if admins, replaced := p.users.Admins(), p.users.Replaced(); admins[0] != p.loaded.Admins[0] || !maps.EqualFunc(replaced, p.loaded.Replaced, time.Time.Equal) {

@@ -41,7 +41,7 @@ func (n *Node) startHTTP(l net.Listener) error {
 			return
 		}
 		if n.flight != nil && n.engine.Catalog.Ready(r.Context()) != nil { // workers use no catalog; unauthenticated callers get no details
-			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; a query of the tables says what to do", http.StatusServiceUnavailable)
+			http.Error(w, "not ready: the catalog cannot be read, or is older than its files; query a table to see the error and its remedy", http.StatusServiceUnavailable)
 			return
 		}
 		ok(w, r)
@@ -74,7 +74,7 @@ func loopbackOnly(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.RemoteAddr)
 		if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-			http.Error(w, "the request is refused: profiles are served to this machine only", http.StatusForbidden)
+			http.Error(w, "the request is refused: profiles are served only to clients on this machine", http.StatusForbidden)
 			return
 		}
 		h(w, r)

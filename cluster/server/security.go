@@ -44,7 +44,7 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 		bad("rules-file", errors.New("rules need authentication: --users-file is missing"))
 	}
 	if s.TLSCert == "" && s.TLSKey != "" {
-		bad("tls-cert", errors.New("--tls-cert and --tls-key go together"))
+		bad("tls-cert", errors.New("--tls-cert and --tls-key must be given together"))
 	}
 	if s.TLSClientCA != "" && s.TLSCert == "" {
 		bad("tls-client-ca", errors.New("client certificates need TLS: --tls-cert and --tls-key are missing"))
@@ -57,7 +57,7 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 		{"user-max-running", s.UserMaxRunning != 0}, {"user-max-bytes", s.UserMaxBytes != ""}, {"user-max-run-time", s.UserMaxRunTime != 0},
 	} {
 		if x.set && s.UsersFile == "" {
-			bad(x.flag, errors.New("this flag needs authentication: --users-file is missing, whose first user is the administrator"))
+			bad(x.flag, errors.New("this flag needs authentication: --users-file is missing (its first user is the administrator)"))
 		}
 	}
 	if s.JWT.Name != "" || s.JWT.Keys != "" || s.JWT.Audience != "" {
@@ -66,21 +66,21 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 	if len(s.LDAP.Servers) > 0 {
 		bad("ldap-url", s.LDAP.Check())
 	} else if s.LDAP.UserDN != "" || s.LDAP.Base != "" {
-		bad("ldap-url", errors.New("--ldap-url is missing: it names the LDAP server"))
+		bad("ldap-url", errors.New("--ldap-url is missing: the other LDAP flags need the URL of the LDAP server"))
 	}
 	_, err := s.quota()
 	bad("user-max-bytes", err)
 	if s.UserMaxRunning < 0 {
-		bad("user-max-running", fmt.Errorf("want a number from 0 on, not %d", s.UserMaxRunning))
+		bad("user-max-running", fmt.Errorf("must be 0 or greater, not %d", s.UserMaxRunning))
 	}
 	if s.UserMaxRunTime < 0 {
-		bad("user-max-run-time", fmt.Errorf("want a time from 0 on, not %s", s.UserMaxRunTime))
+		bad("user-max-run-time", fmt.Errorf("must be a duration of 0 or more, not %s", s.UserMaxRunTime))
 	}
 	if s.UsersFile != "" {
 		_, err := auth.Open(s.UsersFile)
 		bad("users-file", err)
 		if len(join) > 0 && s.ClusterKeyFile == "" {
-			bad("join", errors.New("nodes with users authenticate each other by a key: --cluster-key-file is missing"))
+			bad("join", errors.New("a cluster with authentication needs a key for its nodes: --cluster-key-file is missing"))
 		}
 	}
 	if s.ClusterKeyFile != "" {
@@ -180,9 +180,9 @@ func (c Config) Exposure() string {
 		}
 	}
 	clients, nodes := []string{"flight", "http", "hive-port"}, []string{"gossip", "rpc"}
-	add(clients, s.UsersFile == "", "anybody who reaches it may read and write everything", "--users-file")
-	add(clients, s.TLSCert == "", "passwords and rows travel in clear", "--tls-cert and --tls-key")
-	add(nodes, s.ClusterKeyFile == "" && s.UsersFile == "", "any machine may join the cluster", "--cluster-key-file")
+	add(clients, s.UsersFile == "", "anyone who can connect can read and write everything", "--users-file")
+	add(clients, s.TLSCert == "", "passwords and rows are sent unencrypted", "--tls-cert and --tls-key")
+	add(nodes, s.ClusterKeyFile == "" && s.UsersFile == "", "any machine can join the cluster", "--cluster-key-file")
 	if len(what) == 0 {
 		return ""
 	}

@@ -71,7 +71,7 @@ func (n *Node) earlierCoordinator() func() string {
 	return func() string {
 		name := n.gossip.EarlierCoordinator()
 		if _, again := logged.LoadOrStore(name, true); name != "" && !again {
-			n.log.Warn("changes of the catalog wait until a coordinator of an earlier version has stopped, because they upgrade its format", "node", name)
+			n.log.Warn("catalog changes would upgrade its format, so they wait until a coordinator of an earlier version has stopped", "node", name)
 		}
 		return name
 	}

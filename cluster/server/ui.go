@@ -83,7 +83,7 @@ func listenUI(at string, anyPort bool) (net.Listener, error) {
 		return nil, err
 	}
 	if !addr.Addr().IsLoopback() {
-		return nil, diag.Errorf(diag.Config, "--http %s is refused: winnow ui is for this machine only", at).WithHint("winnow serve has the web UI for other machines")
+		return nil, diag.Errorf(diag.Config, "--http %s is refused: winnow ui listens only on loopback", at).WithHint("use winnow serve to offer the web UI to other machines")
 	}
 	l, err := net.Listen("tcp", addr.String())
 	if errors.Is(err, syscall.EADDRINUSE) && anyPort {

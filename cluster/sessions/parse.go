@@ -27,7 +27,7 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	case err != nil || len(list) == 0:
 		return text, nil, err
 	case len(list) > 1:
-		return text, nil, diag.At(list[1].Span(), diag.Syntax, "want one statement, found %d", len(list))
+		return text, nil, diag.At(list[1].Span(), diag.Syntax, "expected one statement, found %d", len(list))
 	}
 	return text, list[0], nil
 }
@@ -86,7 +86,7 @@ func (s *Session) Substitute(sql string) (string, error) {
 func (s *Session) mayReadProcess(space string) error {
 	admin, err := s.cfg.Admin(context.Background())
 	if err == nil && !admin {
-		err = diag.Errorf(diag.Denied, "${%s:…} is refused: only administrators may read variables of the server's process", space)
+		err = diag.Errorf(diag.Denied, "${%s:…} is refused: only administrators may read variables of the server process", space)
 	}
 	return err
 }

@@ -27,7 +27,7 @@ func (s *Session) RedactUnparsed(sql string, err error) (string, error) {
 	if shown == sql || !errors.As(err, &d) || d.Span == (diag.Span{}) {
 		return shown, err
 	}
-	return shown, diag.Errorf(d.Kind, "the statement does not parse; the reason is not recorded, since it may quote a secret")
+	return shown, diag.Errorf(d.Kind, "the statement cannot be parsed; the reason is not recorded, because it may quote a secret")
 }
 
 // holdsSecret reports whether a setting or variable of the session is a secret.

@@ -27,7 +27,7 @@ func checkSetting(key, value string) *diag.Error {
 	}
 	for _, name := range settings.RulesOff.Get(map[string]string{key: value}) {
 		if !slices.Contains(rules, name) {
-			return diag.Errorf(diag.Config, "%s: no rule %q", key, name).WithHint("%s", cmp.Or(diag.DidYouMean(name, rules), "explain rules lists them"))
+			return diag.Errorf(diag.Config, "%s: unknown optimizer rule %q", key, name).WithHint("%s", cmp.Or(diag.DidYouMean(name, rules), "explain rules lists them"))
 		}
 	}
 	return nil
@@ -41,7 +41,7 @@ func IsSetting(key string) bool {
 // noEffect returns the warning for a setting that has no effect, or "". Keys without a dot are variables of a script.
 func noEffect(key string) string {
 	if settings.Find(key) == nil && strings.Contains(key, ".") && property.Tables.Find(key) != nil {
-		return strings.ToLower(key) + " has no effect: it is a property of tables: alter table … set tblproperties"
+		return strings.ToLower(key) + " has no effect: it is a table property; set it with alter table … set tblproperties"
 	}
 	return settings.Unheeded(key)
 }
@@ -244,7 +244,7 @@ func (s *Session) listSettings() Outcome {
 func (s *Session) setZone(name string, at ast.Node) (Outcome, error) {
 	zone, ok := settings.TimeZone.Lookup(map[string]string{settings.TimeZone.Key: name})
 	if !ok {
-		return Outcome{}, diag.At(at.Span(), diag.Config, "no time zone %q", name).WithHint("write a region such as Europe/Berlin, or UTC")
+		return Outcome{}, diag.At(at.Span(), diag.Config, "no time zone %q", name).WithHint("use a region such as Europe/Berlin, or UTC")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

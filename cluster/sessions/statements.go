@@ -77,7 +77,7 @@ func (s *Session) resource(st *ast.Resource) (out Outcome, _ error) {
 		added = slices.DeleteFunc(added, func(path string) bool { return slices.Contains(st.Paths, path) })
 	default:
 		if st.Kind == "jar" {
-			out.Warning = "winnow runs no Java: add jar does nothing"
+			out.Warning = "ADD JAR has no effect: winnow does not run Java code"
 		}
 		for _, path := range st.Paths {
 			if !slices.Contains(added, path) {
@@ -97,7 +97,7 @@ func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	case st.Verb == ast.Start && open:
 		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "a transaction cannot be started, because one is open already").WithHint("end it with COMMIT or ROLLBACK")
 	case st.Verb == ast.Rollback && !open:
-		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "no transaction is open, and what statements have written is committed")
+		return Outcome{}, diag.At(st.Span(), diag.Unsupported, "cannot roll back: no transaction is open, and earlier statements are already committed")
 	case st.Verb == ast.Commit && !open && !st.IfOpen:
 		out.Warning = "COMMIT has no effect: no transaction is open, and each statement is committed when it ends"
 	case st.Isolation != "":
@@ -114,8 +114,8 @@ func (s *Session) CheckTransaction(st ast.Statement) error {
 	if !s.inTransaction || onlyReads(st) {
 		return nil
 	}
-	return diag.Errorf(diag.Unsupported, "a write inside a transaction is refused, since it could not be rolled back").
-		WithHint("end the transaction with COMMIT, or turn autocommit on: each statement is then all or nothing")
+	return diag.Errorf(diag.Unsupported, "a write inside a transaction is refused, because it could not be rolled back").
+		WithHint("end the transaction with COMMIT, or turn autocommit on: each statement is then atomic")
 }
 
 // onlyReads reports whether st leaves tables, files and the catalog as they are. EXECUTE is judged by the statement that it runs.

@@ -102,7 +102,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 func WhyNoStatistics(spec *winnowpb.Scan) string {
 	switch {
 	case serde.IsParquet(spec.Format):
-		return "Parquet files have their own"
+		return "Parquet files have their own statistics"
 	case spec.Strict:
 		return "a strict table is read completely, so that its errors are found"
 	case !scan.Cached(spec):

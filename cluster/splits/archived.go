@@ -41,6 +41,6 @@ func (a *archived) leavesOut(o connectors.Object) bool {
 // tell warns of the objects that were left out.
 func (a *archived) tell(warn func(string)) {
 	if a.count > 0 {
-		warn(fmt.Sprintf("%d archived objects are left out, the first is %s", a.count, a.first))
+		warn(fmt.Sprintf("%d archived objects were skipped; the first is %s", a.count, a.first))
 	}
 }

@@ -36,8 +36,8 @@ func linked(ctx context.Context, set *connectors.Set, lists []connectors.Object)
 				}
 			}
 			if !found {
-				return nil, diag.Errorf(diag.NotFound, "nothing is at %s, which %s names", path, list.Path).
-					WithHint("a table of SymlinkTextInputFormat reads the files that its files name: put the line right")
+				return nil, diag.Errorf(diag.NotFound, "nothing exists at %s, which is listed in %s", path, list.Path).
+					WithHint("a SymlinkTextInputFormat table reads the paths that its files list: correct or remove that line")
 			}
 		}
 	}

@@ -164,7 +164,7 @@ func (l *lister) partition(ctx context.Context, dir *winnowpb.PartitionDir, each
 	}
 	archived.tell(l.warn)
 	if below > 0 {
-		l.warn(fmt.Sprintf("%d files in folders below %s are not read: the table property 'recursive'='true' reads them", below, dir.Location))
+		l.warn(fmt.Sprintf("%d files in subfolders of %s are not read: set the table property 'recursive'='true' to read them", below, dir.Location))
 	}
 	next.last = true
 	return each(next)
@@ -182,7 +182,7 @@ func (l *lister) warnOfLinks(objects []connectors.Object) {
 	paths := make(map[string]string, len(objects)) // by version, which has the number of the file
 	for _, o := range objects {
 		if other, ok := paths[o.ETag]; ok && store.(connectors.Holder).FileID(o) != 0 {
-			l.warn(fmt.Sprintf("%s and %s are the same file, so its rows are read twice: a pattern in the location can leave one out", other, o.Path))
+			l.warn(fmt.Sprintf("%s and %s are the same file, so its rows are read twice: use a pattern in the location to exclude one", other, o.Path))
 			return
 		}
 		paths[o.ETag] = o.Path

@@ -111,6 +111,6 @@ func Missing(ctx context.Context, set *connectors.Set, table, location string) e
 			}
 		}
 	}
-	return diag.Errorf(diag.NotFound, "nothing is at %s, the location of table %s", location, table).
-		WithHint("check the LOCATION; in an object store a folder exists only while it has a file")
+	return diag.Errorf(diag.NotFound, "nothing exists at %s, the location of table %s", location, table).
+		WithHint("check the LOCATION; in an object store a folder exists only while it contains a file")
 }

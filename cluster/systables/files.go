@@ -16,7 +16,7 @@ import (
 // partitionsTable returns the rows of "t$partitions", which Trino and Athena have: a row per partition, a column per key.
 func (r Reader) partitionsTable(ctx context.Context, t *catalog.Table) (*logical.Values, error) {
 	if !t.IsPartitioned() {
-		return nil, diag.Errorf(diag.Unknown, "%s has no partitions", t.FullName())
+		return nil, diag.Errorf(diag.Unknown, "cannot list partitions: %s is not partitioned", t.FullName())
 	}
 	rec, _, err := r.Source.Partitions(catalog.ForNames(ctx), t, nil)
 	if err != nil {
@@ -67,7 +67,7 @@ func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Val
 		{Name: "column_name", T: datatype.String}, {Name: "reason", T: datatype.String}, {Name: "text", T: datatype.String}}}
 	all, err := r.Host.Inspect(t).Faults(ctx, func(f inspect.File, e inspect.Fault, alike int) {
 		if alike == inspect.MaxAlike+1 {
-			r.Host.Warn(fmt.Sprintf("%s has more than %d errors of one kind: these are the first", f.Path, inspect.MaxAlike))
+			r.Host.Warn(fmt.Sprintf("%s has more than %d errors of one kind: only the first are shown", f.Path, inspect.MaxAlike))
 		}
 		if alike > inspect.MaxAlike {
 			return
@@ -79,7 +79,7 @@ func (r Reader) errorsTable(ctx context.Context, t *catalog.Table) (*logical.Val
 		v.Rows = append(v.Rows, []expr.Expr{expr.String(f.Path), expr.BigInt(e.Line), expr.BigInt(e.Offset), column, expr.String(e.Reason), expr.String(e.Text)})
 	})
 	if err == nil && !all {
-		r.Host.Warn(fmt.Sprintf("%s has more than %d errors: these are the first", t.FullName(), inspect.MaxFaults))
+		r.Host.Warn(fmt.Sprintf("%s has more than %d errors: only the first are shown", t.FullName(), inspect.MaxFaults))
 	}
 	return v, err
 }

@@ -106,7 +106,7 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 	}
 	if name, what, ok := strings.Cut(table, "$"); ok && slices.Contains([]string{"partitions", "files", "errors"}, what) {
 		if t := snap.Table(database, name); t != nil && !r.SeesAll(t) {
-			return diag.Errorf(diag.Denied, "%s may not see all of %s", r.User(), t.FullName())
+			return diag.Errorf(diag.Denied, "access denied: %s may not see all of %s", r.User(), t.FullName())
 		}
 	}
 	forAdmins := []string{

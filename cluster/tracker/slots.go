@@ -105,8 +105,8 @@ func (s *Statement) CheckQuota(r *privileges.Set, readsFiles bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if limit := s.quota.Queries; limit > 0 && !s.counted && t.counted(s.User) >= limit {
-		return diag.Errorf(diag.Limit, "%s has reached the quota of running queries: %d", s.User, limit).
-			WithHint("wait until one has ended, or end one: SHOW QUERIES, KILL QUERY 'ID'")
+		return diag.Errorf(diag.Limit, "%s has reached the quota of running queries (%d)", s.User, limit).
+			WithHint("wait until one has finished, or stop one: SHOW QUERIES, KILL QUERY 'ID'")
 	}
 	s.counted = true
 	return nil

@@ -14,13 +14,13 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	// Trino's clients expect a timeout for these two, and 0 is a limit there.
 	for _, setting := range []settings.Setting[time.Duration]{settings.MaxRunTime, settings.MaxExecutionTime} {
 		if limit, ok := setting.Lookup(values); ok {
-			s.cancelAfter(ctx, limit, diag.Errorf(diag.Timeout, "the statement ran longer than the %s of %s", limit, setting.Key))
+			s.cancelAfter(ctx, limit, diag.Errorf(diag.Timeout, "the statement ran longer than the %s allowed by %s", limit, setting.Key))
 		}
 	}
 	limitTo := func(limit time.Duration, name, raise string) {
 		if limit > 0 {
-			s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s of %s", limit, name).
-				WithHint("read less, or raise the limit with SET %s", raise))
+			s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by %s", limit, name).
+				WithHint("read less data, or raise the limit with SET %s", raise))
 		}
 	}
 	limitTo(settings.HiveTimeout.Get(values), settings.HiveTimeout.Key, settings.HiveTimeout.Key)
@@ -34,8 +34,8 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 // LimitTimeByQuota cancels s when it has run as long as the quota of its user allows, who has the privileges r. ctx is that of Begin.
 func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
 	if limit := s.tracker.opts.Quota.Of(r).RunTime; limit > 0 {
-		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s of the quota max_run_time of %s", limit, s.User).
-			WithHint("read less, or ask an administrator to raise the quota"))
+		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by the quota max_run_time of %s", limit, s.User).
+			WithHint("read less data, or ask an administrator to raise the quota"))
 	}
 }
 

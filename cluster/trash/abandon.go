@@ -85,7 +85,7 @@ func (t *Trash) AbandonIn(ctx context.Context, w *catalog.Write, folder string) 
 	}
 	remover, ok := store.(connectors.Remover)
 	if !ok {
-		return diag.Errorf(diag.Unsupported, "files of a write that was killed cannot be removed from %s", folder)
+		return diag.Errorf(diag.Unsupported, "cannot remove the files of an interrupted write from %s", folder)
 	}
 	there, err := t.filesBelow(ctx, folder)
 	if err != nil {

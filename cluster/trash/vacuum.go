@@ -32,7 +32,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	if snap, err := t.Source.Load(ctx); err != nil {
 		return nil, err
 	} else if snap.Files != nil && snap.Files.Older { // the trash may have the only copy of rows that it expects in tables
-		return nil, catalog.OlderError("nothing is deleted, because the catalog is older than the files of the warehouse")
+		return nil, catalog.OlderError("nothing was deleted, because the catalog is older than the files of the warehouse")
 	}
 	if err := t.Source.Tidy(ctx, t); err != nil {
 		return nil, err
@@ -239,7 +239,7 @@ func (t *Trash) Vacuum(ctx context.Context, e Entry) error {
 		return nil
 	}
 	if used, err := t.used(ctx, e.folders()); used {
-		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "a table reads the files of %s since they were listed", e.Name).WithHint("run winnow vacuum again"))
+		return cmp.Or[error](err, diag.Errorf(diag.Conflict, "cannot delete %s: a table has started to use its files since they were listed", e.Name).WithHint("run winnow vacuum again"))
 	}
 	if e.known != nil && e.known.Table != nil { // this fails if UNDROP has come first
 		if err := t.Source.Apply(ctx, nil, catalog.BeginDelete{Of: e.known}); err != nil {

@@ -231,7 +231,7 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	if name, _ := catalog.ParseWrite(write); name.ID != "" {
 		pending, err := l.isPending(ctx, write)
 		if pending {
-			l.tell(what+" pending", fmt.Sprintf("files of %s are left out because another warehouse has not committed their write, such as %s", what, p))
+			l.tell(what+" pending", fmt.Sprintf("files of %s are skipped because another warehouse has not committed them yet, such as %s", what, p))
 		}
 		if pending || err != nil {
 			return false, err
@@ -240,11 +240,11 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	if !unknown {
 		return true, nil
 	}
-	older := catalog.OlderError(fmt.Sprintf("%s has files that a newer state or a copy of this catalog has written, such as %s", what, p))
+	older := catalog.OlderError(fmt.Sprintf("%s contains files written by a newer state or a copy of this catalog, such as %s", what, p))
 	if t := l.table; l.Backup || t != nil && t.Kind == catalog.Managed && t.Catalog == "" {
 		return false, older // its partitions and columns may have changed with them
 	}
-	l.tell(what+" unknown", older.Msg+"; they count: "+older.Hint)
+	l.tell(what+" unknown", older.Msg+"; these files are read: "+older.Hint)
 	return true, nil
 }
 

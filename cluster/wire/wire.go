@@ -70,7 +70,7 @@ func Decode(b *winnowpb.Batch) (arrow.Record, error) {
 	}
 	if rows := rec.NumRows(); rows != b.Rows {
 		rec.Release()
-		return nil, diag.Errorf(diag.Protocol, "a batch of %d rows came with %d", b.Rows, rows)
+		return nil, diag.Errorf(diag.Protocol, "a batch declared %d rows but contained %d", b.Rows, rows)
 	}
 	return rec, nil
 }

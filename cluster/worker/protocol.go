@@ -24,7 +24,7 @@ func Compatible(a, b int) bool { return a == b || min(a, b) >= firstMixing && ma
 // Ignoring it could change the result.
 func unknownPart(req proto.Message) (err error) {
 	unknown := func(what string, name any) {
-		err = diag.Errorf(diag.Protocol, "the query needs a newer version of winnow: this worker does not know %s %s", what, name).WithHint("upgrade the worker")
+		err = diag.Errorf(diag.Protocol, "the query needs a newer version of winnow: this worker does not support %s %s", what, name).WithHint("upgrade the worker")
 	}
 	wire.EachMessage(req, func(m proto.Message) bool {
 		r := m.ProtoReflect()

@@ -60,11 +60,11 @@ const (
 func (s *Server) open(stream winnowpb.WorkerService_WorkServer, o *winnowpb.Opening) (*query, error) {
 	switch t := o.GetTask(); {
 	case t.GetSession() == nil:
-		return nil, diag.Errorf(diag.Protocol, "a query without a session")
+		return nil, diag.Errorf(diag.Protocol, "the coordinator sent a query without a session")
 	case !Compatible(int(o.Protocol), Protocol):
-		return nil, diag.Errorf(diag.Protocol, "the coordinator has protocol %d, and this worker %d", o.Protocol, Protocol)
+		return nil, diag.Errorf(diag.Protocol, "the coordinator uses protocol %d, but this worker uses %d", o.Protocol, Protocol)
 	case t.BatchRows < 0 || t.BatchRows > maxBatchRows:
-		return nil, diag.Errorf(diag.Protocol, "a task with batches of %d rows, at most %d are taken", t.BatchRows, maxBatchRows)
+		return nil, diag.Errorf(diag.Protocol, "the task has batches of %d rows; the limit is %d", t.BatchRows, maxBatchRows)
 	}
 	q := &query{
 		server: s, opening: o, stream: stream, shared: op.NewShared(), budget: s.base.Memory.Query(o.Task.MemoryBytes),
@@ -87,7 +87,7 @@ func (q *query) close() {
 	q.tasks.Wait()
 	q.heartbeat.Wait()
 	if err := errors.Join(q.store.Close(), q.shared.Close()); err != nil {
-		q.server.Log.Warn("remove the spill files of a query", "query", q.opening.Task.QueryId, "err", err)
+		q.server.Log.Warn("cannot remove the spill files of a query", "query", q.opening.Task.QueryId, "err", err)
 	}
 	q.budget.Close()
 }
@@ -127,9 +127,9 @@ func (q *query) handle(req *winnowpb.WorkRequest) error {
 	switch s := req.Stage; {
 	case s == nil:
 	case s.Root == nil || s.Output == nil:
-		return diag.Errorf(diag.Protocol, "a stage without its root or its output")
+		return diag.Errorf(diag.Protocol, "the coordinator sent a stage without a root operator or an output")
 	case s.Output.Partitions > maxPartitions:
-		return diag.Errorf(diag.Protocol, "a task with %d output partitions, at most %d are taken", s.Output.Partitions, maxPartitions)
+		return diag.Errorf(diag.Protocol, "the task has %d output partitions; the limit is %d", s.Output.Partitions, maxPartitions)
 	default:
 		q.stages[s.Id] = s
 	}
@@ -159,7 +159,7 @@ func (q *query) handle(req *winnowpb.WorkRequest) error {
 func (q *query) start(a *winnowpb.Assignment) error {
 	stage := q.stages[a.Stage]
 	if stage == nil {
-		return diag.Errorf(diag.Protocol, "a task of stage %d, which was not sent", a.Stage)
+		return diag.Errorf(diag.Protocol, "received a task of stage %d, but not the stage itself", a.Stage)
 	}
 	ctx, cancel := context.WithCancel(q.ctx)
 	running := &attempt{cancel: cancel, counters: op.NewCounters()}

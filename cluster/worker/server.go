@@ -88,7 +88,7 @@ func (s *Server) enter() bool {
 // Work runs the tasks of one query; see the service's definition.
 func (s *Server) Work(stream winnowpb.WorkerService_WorkServer) error {
 	if s.slots == 0 {
-		return status.Error(codes.Unimplemented, "the node runs no tasks")
+		return status.Error(codes.Unimplemented, "this node is not a worker and runs no tasks")
 	}
 	if !s.enter() {
 		return status.Error(codes.Unavailable, "the worker is draining")

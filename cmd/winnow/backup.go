@@ -20,12 +20,12 @@ func backupCommand() *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:   "backup DEST",
-		Short: "copy the warehouse, as it is at one moment, to a new folder or to S3",
+		Short: "copy a consistent snapshot of the warehouse to a new folder or to S3",
 		Long: "backup copies the catalog, the files of all managed tables and the other files in the warehouse's folder. Servers and shells may\n" +
-			"write meanwhile. It names the tables whose external data it leaves out.",
+			"keep writing during the backup. The data of external tables is not copied; the command lists those tables.",
 		Example: "  winnow backup /backups/2024-03-01 --warehouse /data/warehouse\n" +
 			"  winnow backup s3://backups/winnow/2024-03-01",
-		Args: onePlace("want one new folder or place in S3, as in winnow backup /backups/2024-03-01"),
+		Args: onePlace("expected one new folder or S3 location, as in winnow backup /backups/2024-03-01"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
@@ -53,19 +53,19 @@ func restoreCommand() *cobra.Command {
 	var adopt, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "restore SOURCE",
-		Short: "make a new warehouse from a backup",
-		Long: "restore checks a backup and makes a warehouse of it, in a folder that is new or empty. Managed tables that lay outside of the\n" +
-			"original are put inside, so the original may still be in use. Scheduled queries start paused.\n\n" +
-			"With --adopt and no SOURCE it makes a catalog that was copied or put back by hand accept the files that were written without it.\n" +
-			"With --take-over and no SOURCE it makes a warehouse that was copied or moved by hand the only owner of its managed tables in other\n" +
-			"folders and buckets. Use that only when the original no longer runs.",
+		Short: "create a new warehouse from a backup",
+		Long: "restore verifies a backup and creates a warehouse from it in a new or empty folder. Managed tables that were stored outside the\n" +
+			"original are restored inside the new warehouse, so the original can remain in use. Scheduled queries start paused.\n\n" +
+			"With --adopt and no SOURCE, a catalog that was copied or put back by hand accepts the files that were written without it.\n" +
+			"With --take-over and no SOURCE, a warehouse that was copied or moved by hand becomes the only owner of its managed tables in other\n" +
+			"folders and buckets. Use this only when the original is no longer in use.",
 		Example: "  winnow restore /backups/2024-03-01 --warehouse /data/restored\n" +
 			"  winnow restore s3://backups/winnow/2024-03-01 --warehouse /data/warehouse",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if adopt || takeOver {
 				return noArgs(cmd, args)
 			}
-			return onePlace("want the place of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
+			return onePlace("expected the location of one backup, as in winnow restore /backups/2024-03-01 --warehouse /data/restored")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, err := f.Open(version, instance.Cluster{})
@@ -89,8 +89,8 @@ func restoreCommand() *cobra.Command {
 		},
 	}
 	f.RegisterWarehouse(cmd.Flags())
-	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept the files that a newer state or another copy of the catalog has written")
-	cmd.Flags().BoolVar(&takeOver, "take-over", false, "own the managed tables that a copied or moved warehouse shares with its original")
+	cmd.Flags().BoolVar(&adopt, "adopt", false, "accept data files that were written by a newer state or another copy of the catalog")
+	cmd.Flags().BoolVar(&takeOver, "take-over", false, "take ownership of the managed tables that a copied or moved warehouse shares with its original")
 	return cmd
 }
 
@@ -103,7 +103,7 @@ func adoptFiles(cmd *cobra.Command, e *instance.Engine) error {
 	if err != nil {
 		return err
 	}
-	return printFolders(cmd, "the tables of "+e.Warehouse+" now have the files that are in their folders; MSCK shows partitions that the catalog lacks",
+	return printFolders(cmd, "the tables of "+e.Warehouse+" now include all files in their folders; MSCK shows partitions that the catalog lacks",
 		"shared with the warehouse from which it was copied", shared.Folders)
 }
 

@@ -12,11 +12,11 @@ import (
 func checkCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "check FILE",
-		Short:   "tell what is wrong in a configuration file of winnow serve",
+		Short:   "validate a configuration file for winnow serve",
 		Example: "  winnow check /etc/winnow/winnow.yaml",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{errors.New("want one configuration file, as in winnow check /etc/winnow/winnow.yaml")}
+				return &usageError{errors.New("expected one configuration file, as in winnow check /etc/winnow/winnow.yaml")}
 			}
 			return nil
 		},
@@ -28,7 +28,7 @@ func checkCommand() *cobra.Command {
 			if text := f.cfg.Exposure(); text != "" {
 				return &usageError{fmt.Errorf("%s: %s", args[0], text)}
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is right\n", args[0])
+			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
 			return err
 		},
 	}

@@ -27,14 +27,14 @@ func inferCommand() *cobra.Command {
 	name := ""
 	cmd := &cobra.Command{
 		Use:   "infer PATH",
-		Short: "write the CREATE TABLE of a file or folder by looking at it",
-		Long: "infer looks at the first bytes of some files and writes the statement that makes a table of them: format, delimiter, header,\n" +
-			"names, types, partition folders, the time column. Comments tell how sure each column is and which lines disagree.",
+		Short: "infer the schema of a file or folder and print its CREATE TABLE statement",
+		Long: "infer samples the first bytes of some files and prints a CREATE TABLE statement for them: format, delimiter, header, column\n" +
+			"names, types, partition folders and time column. Comments show how certain each column is and which lines do not fit.",
 		Example: "  winnow infer /var/log/nginx\n" +
 			"  winnow infer s3://archive/logs/ --name logs > logs.sql && winnow sql -f logs.sql",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{errors.New("want one file or folder, as in winnow infer /var/log/nginx")}
+				return &usageError{errors.New("expected one file or folder, as in winnow infer /var/log/nginx")}
 			}
 			return nil
 		},
@@ -62,8 +62,8 @@ func inferCommand() *cobra.Command {
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().StringVar(&name, "name", "", "name of the table (default: by the path)")
-	cmd.Flags().StringVar(&o.Sheet, "sheet", "", "worksheet of a workbook (default: the first visible one with data)")
+	cmd.Flags().StringVar(&name, "name", "", "name of the table (default: derived from the path)")
+	cmd.Flags().StringVar(&o.Sheet, "sheet", "", "worksheet to read from a workbook (default: the first visible one with data)")
 	return cmd
 }
 

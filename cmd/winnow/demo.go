@@ -14,7 +14,7 @@ func demoCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "see it work: an archive, a small cluster and nine queries",
+		Short: "run a demo: a generated log archive, a small cluster and nine queries",
 		Long: "winnow demo writes a deterministic archive of 30 days of web events (about 100 MB; once, then reused),\n" +
 			"starts a coordinator and two workers on loopback, which find each other by gossip, and runs nine queries.",
 		Args: noArgs,
@@ -22,13 +22,13 @@ func demoCommand() *cobra.Command {
 			if dir == "" {
 				cache, err := os.UserCacheDir()
 				if err != nil {
-					return diag.Errorf(diag.Config, "no cache folder: %w", err).WithHint("name one with --dir")
+					return diag.Errorf(diag.Config, "no cache folder: %w", err).WithHint("specify a folder with --dir")
 				}
 				dir = filepath.Join(cache, "winnow", "demo")
 			}
 			return demo.Run(cmd.Context(), cmd.OutOrStdout(), dir)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "folder of the archive (default: the user's cache folder)")
+	cmd.Flags().StringVar(&dir, "dir", "", "folder for the generated archive (default: the user's cache folder)")
 	return cmd
 }

@@ -14,14 +14,14 @@ func doctorCommand() *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:   "doctor TABLE",
-		Short: "find problems of a table and its files, with the statement that corrects each",
-		Long: "doctor reads the table's files. It finds a delimiter that is not there, headers read as data, damaged files, other encodings,\n" +
-			"values that do not fit their column, folders that are not read, missing days, heaps of small files, and rows whose time is\n" +
-			"too far from that of their folder.",
+		Short: "find problems in a table and its files, and suggest a statement to fix each",
+		Long: "doctor reads the table's files. It finds wrong delimiters, headers read as data, damaged files, wrong encodings,\n" +
+			"values that do not fit their column, folders that are not read, missing days, too many small files, and rows whose time is\n" +
+			"too far from the time of their partition.",
 		Example: "  winnow doctor logs",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{errors.New("want one table, as in winnow doctor logs")}
+				return &usageError{errors.New("expected one table, as in winnow doctor logs")}
 			}
 			return nil
 		},

@@ -17,7 +17,7 @@ import (
 )
 
 func exportCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "export", Short: "write definitions for other engines, or for another warehouse", Args: noCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd := &cobra.Command{Use: "export", Short: "export table definitions for other engines or another warehouse", Args: noCommand, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(exportDDLCommand())
 	return cmd
 }
@@ -29,25 +29,25 @@ func exportDDLCommand() *cobra.Command {
 	targets := append(export.Engines(), export.Winnow)
 	cmd := &cobra.Command{
 		Use:   "ddl --for ENGINE [TABLE…]",
-		Short: "write the statements by which another engine reads a table's files, or a new warehouse gets all definitions",
-		Long: "ddl writes tables in the dialect of " + strings.Join(export.Engines(), ", ") + ". DROP there leaves the files.\n" +
-			"A table that the engine would read otherwise than winnow is refused. A database's name stands for all its tables.\n" +
-			"For winnow, and without names, it writes all databases, tables, partitions, views, functions, roles, grants, quotas and schedules.",
+		Short: "print DDL that lets another engine read a table's files, or that recreates the catalog in a new warehouse",
+		Long: "ddl prints table definitions in the dialect of " + strings.Join(export.Engines(), ", ") + ". Dropping such a table there keeps its files.\n" +
+			"A table that the engine would read differently from winnow is refused. A database name selects all its tables.\n" +
+			"With --for winnow and no names, it prints all databases, tables, partitions, views, functions, roles, grants, quotas and schedules.",
 		Example: "  winnow export ddl --for duckdb shop.orders | duckdb\n" +
 			"  winnow export ddl --for trino shop > shop.sql\n" +
 			"  winnow export ddl --for winnow > catalog.sql",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 && target != export.Winnow {
-				return &usageError{errors.New("want tables or databases, as in winnow export ddl --for duckdb shop.orders")}
+				return &usageError{errors.New("expected tables or databases, as in winnow export ddl --for duckdb shop.orders")}
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(targets, target) {
-				return &usageError{fmt.Errorf("--for: want %s, not %q", strings.Join(targets, ", "), target)}
+				return &usageError{fmt.Errorf("--for: expected %s, not %q", strings.Join(targets, ", "), target)}
 			}
 			if secrets && target != export.Winnow {
-				return &usageError{errors.New("--secrets goes with --for winnow: definitions for other engines have none")}
+				return &usageError{errors.New("--secrets requires --for winnow: definitions for other engines contain no secrets")}
 			}
 			e, err := f.Open(version, instance.Cluster{})
 			if err != nil {
@@ -61,8 +61,8 @@ func exportDDLCommand() *cobra.Command {
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().StringVar(&target, "for", "", strings.Join(targets, ", "))
-	cmd.Flags().BoolVar(&secrets, "secrets", false, "with --for winnow: write passwords, keys and unknown properties in clear instead of ***")
+	cmd.Flags().StringVar(&target, "for", "", "engine to write the DDL for: "+strings.Join(targets, ", "))
+	cmd.Flags().BoolVar(&secrets, "secrets", false, "with --for winnow: print passwords, keys and unknown properties in plain text instead of ***")
 	return cmd
 }
 
@@ -73,7 +73,7 @@ func dump(cmd *cobra.Command, e *instance.Engine, conn *coord.Conn, names []stri
 		return err
 	}
 	if script.Redacted > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d statements have *** in the place of what may be a secret: --secrets writes the values\n", script.Redacted)
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d statements contain *** in place of a possible secret: --secrets prints the values\n", script.Redacted)
 	}
 	if _, err := io.WriteString(cmd.OutOrStdout(), script.Text); err != nil || len(script.LeftOut) == 0 {
 		return err

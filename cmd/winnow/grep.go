@@ -16,7 +16,7 @@ func grepCommand() *cobra.Command {
 	var g shell.Grep
 	cmd := &cobra.Command{
 		Use:   "grep PATTERN [TABLE | PATH]…",
-		Short: "print the records of logs that match a pattern, in the order of their times",
+		Short: "print the log records that match a pattern, in time order",
 		Long: "winnow grep searches the whole text of each record. Without a table or path it reads standard input if that is a pipe or a file,\n" +
 			"and otherwise all tables of the database. The exit code is 0 if a record is selected, 1 if none is, and 2 after an error.",
 		Example: "  winnow grep -w 7f3a9c1e /var/log/nginx /var/log/app\n" +

@@ -80,15 +80,15 @@ func exitCode(err error) int {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "winnow",
-		Short: "SQL over text files as they lie, in Hive's layout and dialect",
+		Short: "SQL engine for logs stored as text files, with Hive's layout and dialect",
 		Long: "winnow reads delimited text, CSV, JSON lines and regex logs from folders, S3 and HDFS,\n" +
-			"partitioned as year=/month=/day=/hour=, by the Hive DDL you already have.",
-		Example: "  winnow 'logs/**/*.gz'                        a shell on files as they lie\n" +
-			"  winnow /var/log/nginx orders.csv             a table for each kind of file\n" +
-			"  winnow demo                                  see it work on an archive it makes\n" +
-			"  winnow sql                                   a shell; catalog in ./warehouse\n" +
-			"  winnow sql -e 'select count(*) from logs'    one question from a script\n" +
-			"  winnow serve --join host:7946                one more node of a cluster",
+			"partitioned as year=/month=/day=/hour=, using the Hive DDL you already have.",
+		Example: "  winnow 'logs/**/*.gz'                        open a shell on these files\n" +
+			"  winnow /var/log/nginx orders.csv             create a table for each kind of file\n" +
+			"  winnow demo                                  run a demo on generated data\n" +
+			"  winnow sql                                   open a shell; catalog in ./warehouse\n" +
+			"  winnow sql -e 'select count(*) from logs'    run one query from a script\n" +
+			"  winnow serve --join host:7946                add a node to a cluster",
 		SilenceErrors: true, SilenceUsage: true, Version: version,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

@@ -15,11 +15,11 @@ import (
 // manCommand writes the manual pages that packages bring along, from the same texts as --help.
 func manCommand(root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
-		Use: "man FOLDER", Short: "write man pages of all commands into a folder", Hidden: true,
+		Use: "man FOLDER", Short: "write man pages for all commands to a folder", Hidden: true,
 		Example: "  winnow man ~/.local/share/man/man1",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{fmt.Errorf("want one folder, as in winnow man ~/.local/share/man/man1")}
+				return &usageError{fmt.Errorf("expected one folder, as in winnow man ~/.local/share/man/man1")}
 			}
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
 				return err

@@ -357,9 +357,9 @@ func TestGlueInBucket(t *testing.T) {
 	}
 	conn := enginetest.ConnectTo(t, e)
 	for _, c := range []struct{ sql, want string }{
-		{"select sum(n) from aged", "1\n[2 archived objects are left out"},
-		{"select sum(n) from links", "1\n[2 archived objects are left out"},
-		{"select sum(n) from restored", "3\n[1 archived objects are left out"},
+		{"select sum(n) from aged", "1\n[2 archived objects were skipped"},
+		{"select sum(n) from links", "1\n[2 archived objects were skipped"},
+		{"select sum(n) from restored", "3\n[1 archived objects were skipped"},
 		{"select sum(n) from tiers", "listings do not show the archive tiers"},
 		{"select sum(n) from delta", "is a Delta table"},
 		{"select sum(n) from nowhere", "has no location"},

@@ -43,10 +43,10 @@ func nodesCommand() *cobra.Command {
 			return w.Flush()
 		},
 	}
-	cmd.Flags().StringVar(&server, "http", engineflags.Env("WINNOW_HTTP", "127.0.0.1:8080"), "HTTP address of any node; https://HOST:PORT of one with a certificate")
-	cmd.Flags().StringVarP(&user, "user", "u", "", "user name at the node")
-	cmd.Flags().StringVar(&password, "password-file", "", "file with the user's password or token in its first line (default: WINNOW_PASSWORD)")
-	cmd.Flags().StringVar(&ca, "tls-ca", "", "PEM file with the certificates to trust (default: the system's)")
+	cmd.Flags().StringVar(&server, "http", engineflags.Env("WINNOW_HTTP", "127.0.0.1:8080"), "HTTP address of any node; use https://HOST:PORT if the node has TLS")
+	cmd.Flags().StringVarP(&user, "user", "u", "", "user name to authenticate as")
+	cmd.Flags().StringVar(&password, "password-file", "", "file whose first line is the user's password or token (default: WINNOW_PASSWORD)")
+	cmd.Flags().StringVar(&ca, "tls-ca", "", "PEM file with the CA certificates to trust (default: the system's)")
 	return cmd
 }
 
@@ -72,11 +72,11 @@ func fetchNodes(server, user, passwordFile, ca string) ([]member.Node, error) {
 	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust}}
 	resp, err := client.Do(ask)
 	if err != nil {
-		return nil, diag.Errorf(diag.Unavailable, "no node answers at %s: %w", server, err).WithHint("--http takes the HTTP address of a running node")
+		return nil, diag.Errorf(diag.Unavailable, "no node responds at %s: %w", server, err).WithHint("--http expects the HTTP address of a running node")
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusUnauthorized {
-		return nil, diag.Errorf(diag.Auth, "%s wants a user and password", server).WithHint("--user names the user; the password is taken from --password-file or WINNOW_PASSWORD")
+		return nil, diag.Errorf(diag.Auth, "%s requires a user name and password", server).WithHint("pass the user with --user, and the password with --password-file or WINNOW_PASSWORD")
 	}
 	var nodes []member.Node
 	if err := json.NewDecoder(resp.Body).Decode(&nodes); err != nil {

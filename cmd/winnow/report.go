@@ -24,15 +24,15 @@ import (
 func reportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "run statements on time, whose rows land in tables, spreadsheets and mails",
-		Long: "Scheduled queries are made by CREATE SCHEDULED QUERY or from files (apply). winnow serve runs what is due;\n" +
-			"without a server, call winnow report run-due from cron. winnow help reports has more.",
+		Short: "manage scheduled queries that deliver rows to tables, spreadsheets and email",
+		Long: "Create scheduled queries with CREATE SCHEDULED QUERY or from files (apply). winnow serve runs them when they are due;\n" +
+			"without a server, call winnow report run-due from cron. See winnow help reports.",
 	}
 	cmd.AddCommand(reportRunCommand(), reportApplyCommand(), reportDueCommand(), reportBackfillCommand(),
 		reportShowCommand("list", "list the scheduled queries", 0, `select schedule_name as name, schedule, zone, enabled, last_state, last_execution, next_execution
 			from information_schema.scheduled_queries order by name`),
 		reportShowCommand("show NAME", "show one scheduled query", 1, "select * from information_schema.scheduled_queries where schedule_name = lower(%s)"),
-		reportShowCommand("history [NAME]", "list the runs, the newest first", -1, `select schedule_name as name, planned_time, state, start_time, end_time, rows_written, bad_rows, error_message
+		reportShowCommand("history [NAME]", "list the runs, newest first", -1, `select schedule_name as name, planned_time, state, start_time, end_time, rows_written, bad_rows, error_message
 			from information_schema.scheduled_executions where %s in ('', schedule_name) order by planned_time desc, scheduled_execution_id desc limit 100`),
 		reportShowCommand("logs NAME", "show errors and warnings of the runs", 1, `select planned_time, run_id, state, attempts, error_message, warnings
 			from information_schema.scheduled_executions where schedule_name = lower(%s) and (error_message is not null or warnings is not null)
@@ -61,7 +61,7 @@ func reportShell(f *engineflags.Flags, vars []string, do func(e *instance.Engine
 func reportNames(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if n >= 0 && len(args) != n || len(args) > 1 {
-			return &usageError{diag.Errorf(diag.Config, "want %d names, not %d", max(n, 1), len(args))}
+			return &usageError{diag.Errorf(diag.Config, "expected %d scheduled query name, got %d", max(n, 1), len(args))}
 		}
 		return nil
 	}
@@ -91,13 +91,13 @@ func reportRunCommand() *cobra.Command {
 	var at string
 	cmd := &cobra.Command{
 		Use:   "run FILE.sql | NAME",
-		Short: "run a file of statements once, stopping at the first error, or a scheduled query",
+		Short: "run a scheduled query or a file of statements once, stopping at the first error",
 		Example: "  winnow report run daily.sql --hivevar day=2011-12-06\n" +
 			"  winnow report run daily.sql --for 2011-12-06\n" +
 			"  winnow report run errors_by_day",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return &usageError{diag.Errorf(diag.Config, "want one file of statements, or the name of a scheduled query")}
+				return &usageError{diag.Errorf(diag.Config, "expected one file of statements, or the name of a scheduled query")}
 			}
 			return nil
 		},
@@ -122,8 +122,8 @@ func reportRunCommand() *cobra.Command {
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().StringArrayVar(&vars, "hivevar", nil, "k=v: a variable for ${k}")
-	cmd.Flags().StringVar(&at, "for", "", "the time that ${run.time} and ${run.date} stand for, such as 2011-12-06 or '2011-12-06 06:30' (default: now)")
+	cmd.Flags().StringArrayVar(&vars, "hivevar", nil, "define a variable as k=v, for use as ${k} in statements; may be repeated")
+	cmd.Flags().StringVar(&at, "for", "", "the time to use for ${run.time} and ${run.date}, such as 2011-12-06 or '2011-12-06 06:30' (default: now)")
 	return cmd
 }
 
@@ -163,7 +163,7 @@ func reportApplyCommand() *cobra.Command {
 	var dry bool
 	cmd := &cobra.Command{
 		Use:     "apply FILE.sql | FOLDER",
-		Short:   "make scheduled queries of files whose first lines say when, and tell what changed",
+		Short:   "create or update scheduled queries from SQL files with a schedule header, and list the changes",
 		Example: "  winnow report apply reports/ --dry-run",
 		Args:    reportNames(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -188,7 +188,7 @@ func reportApplyCommand() *cobra.Command {
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "only tell what would change")
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "show what would change without changing anything")
 	return cmd
 }
 
@@ -212,7 +212,7 @@ func reportDueCommand() *cobra.Command {
 	var f engineflags.Flags
 	cmd := &cobra.Command{
 		Use:     "run-due",
-		Short:   "run what is due now, once: for cron, where no server runs",
+		Short:   "run the scheduled queries that are due, then exit; for cron, when no server runs",
 		Example: "  * * * * *  winnow report run-due --warehouse /data/warehouse",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -230,7 +230,7 @@ func reportDueCommand() *cobra.Command {
 func runDue(ctx context.Context, e *instance.Engine) error {
 	done, failed, err := e.Reports.RunDue(ctx)
 	if err == nil && failed > 0 {
-		err = diag.Errorf(diag.BadValue, "%d of %d runs failed", failed, done+failed).WithHint("winnow report history tells why")
+		err = diag.Errorf(diag.BadValue, "%d of %d runs failed", failed, done+failed).WithHint("winnow report history shows the errors")
 	}
 	return err
 }
@@ -241,20 +241,20 @@ func reportBackfillCommand() *cobra.Command {
 	var again bool
 	cmd := &cobra.Command{
 		Use:     "backfill NAME --from 2011-12-01 --to 2011-12-06",
-		Short:   "run a scheduled query for the times of a range, in order",
+		Short:   "run a scheduled query for each scheduled time in a past range, in order",
 		Example: "  winnow report backfill errors_by_day --from 2011-12-01 --to 2011-12-06",
 		Args:    reportNames(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if from == "" || to == "" {
-				return &usageError{diag.Errorf(diag.Config, "give the range with --from and --to")}
+				return &usageError{diag.Errorf(diag.Config, "specify the range with --from and --to")}
 			}
 			return backfill(cmd.Context(), &f, args[0], from, to, again)
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().StringVar(&from, "from", "", "the first day or time")
-	cmd.Flags().StringVar(&to, "to", "", "the last day or time")
-	cmd.Flags().BoolVar(&again, "again", false, "also repeat runs that succeeded: their rows are added again")
+	cmd.Flags().StringVar(&from, "from", "", "first day or time of the range")
+	cmd.Flags().StringVar(&to, "to", "", "last day or time of the range")
+	cmd.Flags().BoolVar(&again, "again", false, "also repeat runs that already succeeded; their rows are added again")
 	return cmd
 }
 

@@ -133,7 +133,7 @@ func TestQuota(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ user, want string }{{"bob", "bob has reached the quota of running queries: 1"}, {"ann", "3\n"}, {"root", "3\n"}} {
+	for _, c := range []struct{ user, want string }{{"bob", "bob has reached the quota of running queries (1)"}, {"ann", "3\n"}, {"root", "3\n"}} {
 		if got := ask(conn(c.user), "select count(*) from t"); got != c.want {
 			t.Errorf("%s: %s", c.user, got)
 		}
@@ -151,7 +151,7 @@ func TestQuota(t *testing.T) {
 		t.Error(got)
 	}
 	for _, sql := range []string{"select max(n) from t", "select min(n) from t"} {
-		if got := ask(conn("bob"), sql); got != "bob has reached the quota of bytes read in a day: 8" {
+		if got := ask(conn("bob"), sql); got != "bob has reached the daily quota of bytes read (8)" {
 			t.Errorf("%s: %s", sql, got)
 		}
 	}
@@ -174,7 +174,7 @@ func TestQuota(t *testing.T) {
 			}
 			defer long.Close()
 		}
-		if got, want := ask(conn(user), "select 1 from (select explode(sequence(1, 3)) as a) x"), fmt.Sprintf("%s has reached the quota of running queries: %d", user, most); got != want {
+		if got, want := ask(conn(user), "select 1 from (select explode(sequence(1, 3)) as a) x"), fmt.Sprintf("%s has reached the quota of running queries (%d)", user, most); got != want {
 			t.Errorf("%s: %s", user, got)
 		}
 	}

@@ -65,7 +65,7 @@ func sqlCommand() *cobra.Command {
 	f := &sqlFlags{statements: true}
 	cmd := &cobra.Command{
 		Use:   "sql",
-		Short: "ask at a shell, or run statements from -e, -f or standard input",
+		Short: "open an interactive SQL shell, or run statements from -e, -f or standard input",
 		Example: "  winnow sql\n" +
 			"  winnow sql -e 'select day, count(*) from logs group by day' --format csv\n" +
 			"  winnow sql --server 127.0.0.1:32010 -f report.sql",
@@ -74,22 +74,22 @@ func sqlCommand() *cobra.Command {
 	}
 	fs := cmd.Flags()
 	f.registerSession(fs)
-	fs.StringArrayVarP(&f.execute, "execute", "e", nil, "run these statements and end; may be repeated")
-	fs.StringVarP(&f.file, "file", "f", "", "run the statements of a file and end; - is standard input")
-	fs.StringVarP(&f.init, "init", "i", "", "run a file of statements first")
-	fs.StringArrayVar(&f.files, "files", nil, "make a temporary table of each kind of file at a path first, as winnow PATH does; may be repeated")
-	fs.StringVarP(&f.output, "output", "o", "", "write rows to a file")
-	fs.StringVar(&f.format, "format", "", "table vertical csv tsv csv2 tsv2 json jsonl markdown html null (terminal: table, else tsv2)")
-	fs.BoolVar(&f.noHeader, "no-header", false, "no line of column names")
-	fs.StringVar(&f.null, "null", "NULL", "text of NULL")
-	fs.BoolVar(&f.guard, "for-spreadsheets", false, "csv and tsv: an apostrophe before text that a spreadsheet program would compute, such as =1+1")
-	fs.StringArrayVar(&f.vars, "hivevar", nil, "k=v: a variable for ${k}")
-	fs.BoolVarP(&f.quiet, "quiet", "q", false, "rows and errors only")
-	fs.BoolVarP(&f.verbose, "verbose", "v", false, "show each statement before it runs")
-	fs.BoolVarP(&f.keepGoing, "keep-going", "k", false, "go on after an error")
-	fs.DurationVar(&f.ask, "ask", time.Minute, "at the shell, ask before a question that will take longer; 0: never")
-	fs.BoolVar(&f.stdioJSON, "stdio-json", false, "machine mode: one {\"sql\": …} per line in, one answer per line out")
-	fs.StringVar(&f.pageFile, "profile-html", "", "write the plan of the last query, with what each operator did, as a page to a file")
+	fs.StringArrayVarP(&f.execute, "execute", "e", nil, "run these statements and exit; may be repeated")
+	fs.StringVarP(&f.file, "file", "f", "", "run the statements in a file and exit; - means standard input")
+	fs.StringVarP(&f.init, "init", "i", "", "run the statements in this file at startup")
+	fs.StringArrayVar(&f.files, "files", nil, "create a temporary table for each kind of file at this path, as winnow PATH does; may be repeated")
+	fs.StringVarP(&f.output, "output", "o", "", "write result rows to this file")
+	fs.StringVar(&f.format, "format", "", "output format: table, vertical, csv, tsv, csv2, tsv2, json, jsonl, markdown, html or null (default: table on a terminal, otherwise tsv2)")
+	fs.BoolVar(&f.noHeader, "no-header", false, "omit the header line with the column names")
+	fs.StringVar(&f.null, "null", "NULL", "string to print for NULL values")
+	fs.BoolVar(&f.guard, "for-spreadsheets", false, "in csv and tsv output, put an apostrophe before strings that a spreadsheet would treat as formulas, such as =1+1")
+	fs.StringArrayVar(&f.vars, "hivevar", nil, "define a variable as k=v, for use as ${k} in statements; may be repeated")
+	fs.BoolVarP(&f.quiet, "quiet", "q", false, "print only rows and errors")
+	fs.BoolVarP(&f.verbose, "verbose", "v", false, "print each statement before it runs")
+	fs.BoolVarP(&f.keepGoing, "keep-going", "k", false, "continue with the next statement after an error")
+	fs.DurationVar(&f.ask, "ask", time.Minute, "in the interactive shell, ask for confirmation if a query is estimated to take longer than this; 0 means never")
+	fs.BoolVar(&f.stdioJSON, "stdio-json", false, "machine mode: read one {\"sql\": …} request per line and write one JSON response per line")
+	fs.StringVar(&f.pageFile, "profile-html", "", "write the plan of the last query, with the metrics of each operator, to this HTML file")
 	return cmd
 }
 
@@ -102,17 +102,17 @@ func (f *sqlFlags) registerSession(fs *pflag.FlagSet) {
 		return letter
 	}
 	f.engine.Register(fs)
-	fs.StringVarP(&f.database, "database", short("d"), "", "database to begin in")
-	fs.StringVarP(&f.server, "server", short("s"), os.Getenv("WINNOW_SERVER"), "HOST:PORT of a winnow server, grpc+tls://HOST:PORT if it has a certificate; without it the engine runs here")
-	fs.StringVarP(&f.user, "user", short("u"), "", "user name at the server")
-	fs.StringVar(&f.password, "password-file", "", "file with the user's password or token in its first line (default: WINNOW_PASSWORD, else asked for)")
-	fs.StringVar(&f.ca, "tls-ca", "", "PEM file with the certificates to trust of a server at grpc+tls://HOST:PORT (default: the system's)")
-	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with a certificate to log in with, instead of --user")
-	fs.StringVar(&f.key, "tls-key", "", "PEM file with its key")
-	fs.StringArrayVar(&f.settings, "set", nil, "k=v: a setting")
-	fs.DurationVar(&f.timeout, "timeout", 0, "end a statement after this time")
-	fs.StringVar(&f.progress, "progress", "auto", "progress line: auto, always or never")
-	fs.StringVar(&f.color, "color", "auto", "colour: auto, always or never")
+	fs.StringVarP(&f.database, "database", short("d"), "", "initial database of the session")
+	fs.StringVarP(&f.server, "server", short("s"), os.Getenv("WINNOW_SERVER"), "winnow server to connect to: HOST:PORT, or grpc+tls://HOST:PORT for TLS; without it, queries run in this process")
+	fs.StringVarP(&f.user, "user", short("u"), "", "user name to authenticate as")
+	fs.StringVar(&f.password, "password-file", "", "file whose first line is the user's password or token (default: WINNOW_PASSWORD, otherwise a prompt)")
+	fs.StringVar(&f.ca, "tls-ca", "", "PEM file with the CA certificates for verifying a server at grpc+tls://HOST:PORT (default: the system's)")
+	fs.StringVar(&f.cert, "tls-cert", "", "PEM file with a client certificate to authenticate with, instead of --user")
+	fs.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
+	fs.StringArrayVar(&f.settings, "set", nil, "set a session setting, as k=v; may be repeated")
+	fs.DurationVar(&f.timeout, "timeout", 0, "cancel a statement that runs longer than this")
+	fs.StringVar(&f.progress, "progress", "auto", "when to show the progress line: auto, always or never")
+	fs.StringVar(&f.color, "color", "auto", "when to use colour: auto, always or never")
 	fs.StringVar(&f.profile, "cpuprofile", "", "write a CPU profile of this process to a file, for go tool pprof")
 }
 
@@ -170,12 +170,12 @@ func (f *sqlFlags) connect(ctx context.Context) (*engine.DB, *engine.Conn, error
 // stdinData returns the function that gives standard input to a statement that reads its rows from it.
 func stdinData(hasStatements bool) func() (io.Reader, error) {
 	return func() (io.Reader, error) {
-		const hint = "write it as in: cat a.csv | winnow sql -e 'select * from stdin'"
+		const hint = "pipe the data in, as in: cat a.csv | winnow sql -e 'select * from stdin'"
 		switch {
 		case shell.IsTerminal(os.Stdin):
-			return nil, diag.Errorf(diag.NotFound, "standard input is a terminal, not data").WithHint(hint)
+			return nil, diag.Errorf(diag.NotFound, "cannot read the table stdin: standard input is a terminal").WithHint(hint)
 		case hasStatements:
-			return nil, diag.Errorf(diag.Conflict, "standard input has the statements, so it cannot have data too").WithHint(hint)
+			return nil, diag.Errorf(diag.Conflict, "cannot read the table stdin: standard input already supplies the statements").WithHint(hint)
 		}
 		return os.Stdin, nil
 	}
@@ -197,7 +197,7 @@ func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err 
 		// The probe has no user name, because the server delays its response to a wrong password.
 		probe := engine.OpenServer(engine.Server{Address: server.Address, TLS: server.TLS})
 		if _, err = probe.Conn(ctx); diag.KindOf(err) == diag.Auth {
-			server.Password, err = askPassword("password of " + server.User + ": ")
+			server.Password, err = askPassword("password for " + server.User + ": ")
 		}
 		if err = cmp.Or(err, probe.Close()); err != nil {
 			return nil, nil, err
@@ -206,7 +206,7 @@ func (f *sqlFlags) dial(ctx context.Context) (_ *engine.DB, _ *engine.Conn, err 
 	db := engine.OpenServer(server)
 	conn, err := db.Conn(ctx)
 	if refused, ok := errors.AsType[*diag.Error](err); ok && refused.Kind == diag.Auth {
-		refused.Hint = "--user names the user; the password is asked for at a terminal, or taken from --password-file or WINNOW_PASSWORD, where a token needs no user"
+		refused.Hint = "pass the user with --user; the password is prompted for at a terminal, or read from --password-file or WINNOW_PASSWORD; a token needs no user"
 	}
 	if err != nil {
 		return nil, nil, err
@@ -282,7 +282,7 @@ func (f *sqlFlags) prepare(ctx context.Context, cl client.Client, sh *shell.Shel
 	for _, kv := range f.vars {
 		k, v, ok := strings.Cut(kv, "=")
 		if !ok {
-			return &usageError{fmt.Errorf("--hivevar wants k=v, not %q", kv)}
+			return &usageError{fmt.Errorf("--hivevar expects k=v, not %q", kv)}
 		}
 		cl.SetVar(k, v)
 	}

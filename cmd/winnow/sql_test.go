@@ -103,7 +103,7 @@ func TestShellOnly(t *testing.T) {
 		t.Errorf("got %q, %q, %v", out, msg, err)
 	}
 	for text, want := range map[string]string{
-		"source '" + dir + "/self.sql'": "self.sql: files run each other more than 40 levels deep",
+		"source '" + dir + "/self.sql'": "self.sql: script files are nested more than 40 levels deep",
 		"source " + dir + "/none.sql":   "none.sql: no such file",
 	} {
 		if _, msg, err := run(text); !strings.Contains(msg, want) || err == nil {

@@ -23,10 +23,10 @@ func uiCommand() *cobra.Command {
 	var at string
 	cmd := &cobra.Command{
 		Use:   "ui [PATH…]",
-		Short: "open the page: ask, draw and look around in a browser",
-		Long: "winnow ui serves the page of winnow to the browsers of this machine, over the warehouse at hand, and prints its\n" +
-			"address. Reports that are due run as long as it is open; Ctrl-C ends it. The page of a cluster is at the HTTP address of winnow serve.\n" +
-			"Each kind of file at the paths is a temporary table there.",
+		Short: "open the web UI to run queries, draw charts and browse logs",
+		Long: "winnow ui serves the web UI for the current warehouse to browsers on this machine, and prints its address. Scheduled\n" +
+			"queries run while it is open; Ctrl-C stops it. The web UI of a cluster is at the HTTP address of winnow serve.\n" +
+			"Each kind of file at the given paths becomes a temporary table.",
 		Example: "  winnow ui\n" +
 			"  winnow ui /var/log/nginx orders.csv\n" +
 			"  winnow ui --warehouse /data/warehouse --http 127.0.0.1:8091",
@@ -50,7 +50,7 @@ func uiCommand() *cobra.Command {
 	}
 	fs := cmd.Flags()
 	f.Register(fs)
-	fs.StringVar(&at, "http", server.DefaultUI, "loopback address of the page; if the default is taken, another port")
+	fs.StringVar(&at, "http", server.DefaultUI, "loopback address of the web UI; if the default port is in use, another one is chosen")
 	return cmd
 }
 

@@ -18,7 +18,7 @@ import (
 func userCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "user",
-		Short: "add and remove users who may log in to winnow serve",
+		Short: "manage the users in the password file of winnow serve",
 		Example: "  winnow user add ann --users-file /etc/winnow/users\n" +
 			"  winnow user remove bob --users-file /etc/winnow/users",
 		Args: noArgs,
@@ -27,18 +27,18 @@ func userCommand() *cobra.Command {
 	var file, passwordFile string
 	one := func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
-			return &usageError{errors.New("want the name of one user")}
+			return &usageError{errors.New("expected one user name")}
 		}
 		if file == "" {
-			return &usageError{errors.New("--users-file is missing: it is the file that winnow serve gets too")}
+			return &usageError{errors.New("--users-file is missing: pass the same file as to winnow serve")}
 		}
 		return nil
 	}
 	add := &cobra.Command{
 		Use:   "add NAME…",
-		Short: "add users, or give those who are there another password",
-		Long: "winnow user add takes each password from the terminal, from --password-file or from WINNOW_PASSWORD. The first user of a file is an\n" +
-			"administrator. Servers read the file again by themselves.",
+		Short: "add users, or change the passwords of existing users",
+		Long: "winnow user add reads each password from the terminal, from --password-file or from WINNOW_PASSWORD. The first user in a file is an\n" +
+			"administrator. Running servers reload the file automatically.",
 		Example: "  winnow user add ann --users-file /etc/winnow/users",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
@@ -55,10 +55,10 @@ func userCommand() *cobra.Command {
 			return nil
 		},
 	}
-	add.Flags().StringVar(&passwordFile, "password-file", "", "file with the password in its first line")
+	add.Flags().StringVar(&passwordFile, "password-file", "", "file whose first line is the password")
 	remove := &cobra.Command{
 		Use:     "remove NAME",
-		Short:   "remove a user, whose sessions end with the next call",
+		Short:   "remove a user; the user's sessions end at their next request",
 		Example: "  winnow user remove bob --users-file /etc/winnow/users",
 		Args:    one,
 		RunE:    func(_ *cobra.Command, args []string) error { return auth.Remove(file, args[0]) },
@@ -66,14 +66,14 @@ func userCommand() *cobra.Command {
 	life := 30 * 24 * time.Hour
 	token := &cobra.Command{
 		Use:   "token NAME",
-		Short: "make a token that stands for a user's password for some time",
-		Long: "winnow user token writes a token to standard output. Programs send it as a bearer token, or in the place of the password. It ends after\n" +
-			"--expires-in, and when the user gets another password or is removed.",
+		Short: "create an expiring token that can be used instead of a user's password",
+		Long: "winnow user token writes a token to standard output. Programs send it as a bearer token, or in place of the password. It expires after\n" +
+			"--expires-in, or when the user's password changes or the user is removed.",
 		Example: "  winnow user token ann --users-file /etc/winnow/users --expires-in 24h",
 		Args:    one,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if life <= 0 {
-				return &usageError{errors.New("--expires-in: want a time from now on, such as 24h")}
+				return &usageError{errors.New("--expires-in: expected a positive duration, such as 24h")}
 			}
 			text, err := auth.NewToken(file, args[0], time.Now().Add(life))
 			if err != nil {
@@ -83,9 +83,9 @@ func userCommand() *cobra.Command {
 			return err
 		},
 	}
-	token.Flags().DurationVar(&life, "expires-in", life, "how long the token is good for")
+	token.Flags().DurationVar(&life, "expires-in", life, "how long the token is valid")
 	for _, c := range []*cobra.Command{add, remove, token} {
-		c.Flags().StringVar(&file, "users-file", os.Getenv("WINNOW_USERS_FILE"), "file of users")
+		c.Flags().StringVar(&file, "users-file", os.Getenv("WINNOW_USERS_FILE"), "password file to use; the same file as for winnow serve")
 		cmd.AddCommand(c)
 	}
 	return cmd
@@ -107,7 +107,7 @@ func addUser(cmd *cobra.Command, file, name, passwordFile string) error {
 	if first {
 		what = "administrator"
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s %s may log in\n", what, strings.ToLower(name))
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s %s can now log in\n", what, strings.ToLower(name))
 	return err
 }
 
@@ -120,7 +120,7 @@ func givenPassword(file string) (string, error) {
 func askPassword(prompt string) (string, error) {
 	in := int(os.Stdin.Fd())
 	if !term.IsTerminal(in) {
-		return "", diag.Errorf(diag.Auth, "there is no password").WithHint("give it in WINNOW_PASSWORD or --password-file, or at a terminal")
+		return "", diag.Errorf(diag.Auth, "no password was given").WithHint("set WINNOW_PASSWORD, pass --password-file, or run the command at a terminal")
 	}
 	fmt.Fprint(os.Stderr, prompt)
 	b, err := term.ReadPassword(in)
@@ -132,13 +132,13 @@ func askPassword(prompt string) (string, error) {
 }
 
 func newPassword(user string) (string, error) {
-	first, err := askPassword("new password of " + user + ": ")
+	first, err := askPassword("new password for " + user + ": ")
 	if err != nil {
 		return "", err
 	}
-	again, err := askPassword("the same again: ")
+	again, err := askPassword("repeat the password: ")
 	if err == nil && again != first {
-		err = diag.Errorf(diag.Config, "the passwords are not the same")
+		err = diag.Errorf(diag.Config, "the passwords do not match")
 	}
 	return first, err
 }

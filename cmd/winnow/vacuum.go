@@ -22,8 +22,8 @@ func vacuumCommand() *cobra.Command {
 	var older time.Duration
 	cmd := &cobra.Command{
 		Use:   "vacuum",
-		Short: "delete what dropped and overwritten tables left in the trash, after asking",
-		Long:  "winnow vacuum is the only command that deletes data: it lists what lies in the warehouse's trash and asks first.",
+		Short: "permanently delete the files of dropped and overwritten tables from the trash",
+		Long:  "winnow vacuum is the only command that deletes data. It lists the contents of the warehouse's trash and asks for confirmation first.",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			e, err := f.Open(version, instance.Cluster{})
@@ -34,8 +34,8 @@ func vacuumCommand() *cobra.Command {
 		},
 	}
 	f.Register(cmd.Flags())
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
-	cmd.Flags().DurationVar(&older, "older-than", 0, "only what was dropped so long ago")
+	cmd.Flags().BoolVar(&yes, "yes", false, "delete without asking for confirmation")
+	cmd.Flags().DurationVar(&older, "older-than", 0, "delete only what was dropped at least this long ago")
 	return cmd
 }
 
@@ -66,7 +66,7 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, yes bool, older time.Duratio
 		fmt.Fprintln(out, empty)
 		return nil
 	}
-	if !yes && !confirm(out, os.Stdin, fmt.Sprintf("delete these %d for good, %d bytes? [y/N] ", len(old), bytes)) {
+	if !yes && !confirm(out, os.Stdin, fmt.Sprintf("permanently delete these %d entries, %d bytes? [y/N] ", len(old), bytes)) {
 		fmt.Fprintln(out, "nothing was deleted")
 		return nil
 	}

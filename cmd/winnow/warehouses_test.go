@@ -219,7 +219,7 @@ func TestDumpOfEarlyViews(t *testing.T) {
 		}
 	}
 	script, errs, err := attempt(t, "export", "ddl", "--for", "winnow", "--warehouse", dir+"/warehouse")
-	if err == nil || strings.Count(errs, "is left out: an earlier version") != 2 || !strings.Contains(script, `CREATE VIEW "default"."plain"`) {
+	if err == nil || strings.Count(errs, "is left out: its query was stored by an earlier version") != 2 || !strings.Contains(script, `CREATE VIEW "default"."plain"`) {
 		t.Errorf("%v\n%s\n%s", err, errs, script)
 	}
 }

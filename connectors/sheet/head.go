@@ -60,17 +60,17 @@ func FindHead(columns []Column, rows [][]string, where string, reading bool) (*H
 		h.Positions, _, _ = positions(columns, h.Texts)
 		for i, p := range h.Positions {
 			if p == Lacking {
-				h.Warnings = append(h.Warnings, fmt.Sprintf("%s has no column headed %q: column %s is NULL", where, columns[i].Header, columns[i].Name))
+				h.Warnings = append(h.Warnings, fmt.Sprintf("%s has no column with the header %q, so column %s is NULL", where, columns[i].Header, columns[i].Name))
 			}
 		}
 		return h, nil
 	}
 	c := columns[wrong]
-	e := diag.Errorf(diag.NotFound, "%s has no column headed %q for column %q", where, c.Header, c.Name)
+	e := diag.Errorf(diag.NotFound, "%s has no column with the header %q for column %q", where, c.Header, c.Name)
 	if near := diag.DidYouMean(c.Header, rows[best]); near != "" {
 		return nil, e.WithHint("%s", near)
 	}
-	return nil, e.WithHint("one of its first %d rows must hold the names of the columns; row %d holds %s", HeadRows, best+1, quoted(rows[best]))
+	return nil, e.WithHint("one of its first %d rows must contain the column names; row %d contains %s", HeadRows, best+1, quoted(rows[best]))
 }
 
 // guessHead takes the first row with at least two texts, else the first with one.

@@ -41,7 +41,7 @@ func Columns(props map[string]string, mapping ...string) ([]Column, error) {
 	if text := props["columns.types"]; text != "" {
 		types := splitTypes(text)
 		if len(types) != len(columns) {
-			return nil, diag.Errorf(diag.Config, "%d columns but %d types in columns.types %q", len(columns), len(types), text)
+			return nil, diag.Errorf(diag.Config, "the table has %d columns but %d types in columns.types %q", len(columns), len(types), text)
 		}
 		for i, t := range types {
 			dt, err := Type(t)
@@ -55,7 +55,7 @@ func Columns(props map[string]string, mapping ...string) ([]Column, error) {
 		if text := props[key]; text != "" {
 			headers := strings.Split(text, ",")
 			if len(headers) != len(columns) {
-				return nil, diag.Errorf(diag.Config, "%d columns but %d names in %s %q", len(columns), len(headers), key, text)
+				return nil, diag.Errorf(diag.Config, "the table has %d columns but %d names in %s %q", len(columns), len(headers), key, text)
 			}
 			for i, h := range headers {
 				columns[i].Header = strings.TrimSpace(h)
@@ -141,7 +141,7 @@ func quoted(headers []string) string {
 // CheckRows returns an error if rows of schema cannot be appended to columns, by position.
 func CheckRows(columns []Column, schema *arrow.Schema) error {
 	if len(columns) != schema.NumFields() {
-		return diag.Errorf(diag.Type, "%d columns are written to a spreadsheet table of %d", schema.NumFields(), len(columns))
+		return diag.Errorf(diag.Type, "cannot write %d columns to a spreadsheet table that has %d", schema.NumFields(), len(columns))
 	}
 	for i, f := range schema.Fields() {
 		if !holds(f.Type) {

@@ -62,8 +62,8 @@ func TestHead(t *testing.T) {
 		{"two rows", "Day|Hit|/|count|bytes/1", "2 [0 1]"},
 		{"two rows, the second alone", "|Totals|/Day|hit_count|bytes", "2 [0 1]"},
 		{"empty", "/||/", "none"},
-		{"a typing error", "Title/dai|hit_count", `sheet has no column headed "Day" for column "a"; did you mean "dai"?`},
-		{"no header", "2011-12-06|7/2011-12-07|8", `sheet has no column headed "Day" for column "a"; one of its first 50 rows must hold the names of the columns; row 1 holds "2011-12-06", "7"`},
+		{"a typing error", "Title/dai|hit_count", `sheet has no column with the header "Day" for column "a"; did you mean "dai"?`},
+		{"no header", "2011-12-06|7/2011-12-07|8", `sheet has no column with the header "Day" for column "a"; one of its first 50 rows must contain the column names; row 1 contains "2011-12-06", "7"`},
 	} {
 		var rows [][]string
 		for row := range strings.SplitSeq(c.rows, "/") {

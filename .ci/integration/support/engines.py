@@ -119,7 +119,7 @@ def start(name: str) -> Iterator[Engine]:
 
 def refused(error: str) -> bool:
     """Reports whether an error says that winnow has not sent a query."""
-    return error.startswith("UNSUPPORTED") and "could not answer" not in error
+    return error.startswith("UNSUPPORTED") and "could not run" not in error
 
 
 class Winnow:

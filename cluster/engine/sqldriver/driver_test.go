@@ -185,14 +185,14 @@ func TestRestart(t *testing.T) {
 
 func TestRefusedNames(t *testing.T) {
 	for dsn, want := range map[string]string{
-		"?memroy=1GiB":                      `no parameter "memroy"`,
+		"?memroy=1GiB":                      `unknown parameter "memroy"`,
 		"?memory=much":                      "not a size",
 		"?slots=0":                          "positive number",
 		"?slots=1&slots=2":                  "twice",
 		"?time-zone=Mars":                   "no time zone",
 		"?dialect=cobol":                    "cobol",
 		"?database=none":                    "none",
-		"grpc://127.0.0.1:1?memory=1GiB":    "for an engine in this process",
+		"grpc://127.0.0.1:1?memory=1GiB":    "only to an embedded engine",
 		"grpc://ann:se/cret@127.0.0.1:1":    "percent-encoded",
 		"grpc:/ann:secret@127.0.0.1:1":      "write a folder",
 		"127.0.0.1:1":                       "write a folder",

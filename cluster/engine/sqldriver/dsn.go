@@ -54,7 +54,7 @@ func parseDSN(dsn string) (source, error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(params)) {
 		if len(params[key]) > 1 {
-			return s, fmt.Errorf("the parameter %q occurs twice", key)
+			return s, fmt.Errorf("the parameter %q is given twice", key)
 		}
 		if err := s.set(key, params.Get(key)); err != nil {
 			return s, err
@@ -116,10 +116,10 @@ func (s *source) setEngine(key, value string) (err error) {
 			return fmt.Errorf("slots must be a positive number, not %q", value)
 		}
 	default:
-		return fmt.Errorf("no parameter %q: there are database, dialect, time-zone, memory, spill-dir, cache-dir, metastore, slots and the names of settings", key)
+		return fmt.Errorf("unknown parameter %q: valid are database, dialect, time-zone, memory, spill-dir, cache-dir, metastore, slots and the names of settings", key)
 	}
 	if s.server != nil {
-		return fmt.Errorf("the parameter %q is for an engine in this process, and a server has its own value", key)
+		return fmt.Errorf("the parameter %q applies only to an embedded engine; a server uses its own value", key)
 	}
 	return nil
 }

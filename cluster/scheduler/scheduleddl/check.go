@@ -106,7 +106,7 @@ func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, 
 		return err
 	}
 	if len(list) != 1 {
-		return diag.Errorf(diag.Syntax, "want one statement, found %d", len(list))
+		return diag.Errorf(diag.Syntax, "expected one statement, found %d", len(list))
 	}
 	if written {
 		if err := r.refuseTemporary(ctx, list[0]); err != nil {
@@ -119,8 +119,8 @@ func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, 
 		return diag.At(st.Span(), diag.Unsupported, "TAIL cannot be scheduled").WithHint("write a SELECT with a condition on the time, such as ts >= '${run.previous}'")
 	case *ast.Query:
 		if property.Notify.Get(q.Props) == "" {
-			return diag.At(st.Span(), diag.BadValue, "nobody gets these rows").
-				WithHint("write INSERT INTO a table or sheet before the query, or say who gets them: properties ('notify'='ann@example.org')")
+			return diag.At(st.Span(), diag.BadValue, "the result of this scheduled query would go nowhere").
+				WithHint("put INSERT INTO a table or sheet before the query, or add a recipient: properties ('notify'='ann@example.org')")
 		}
 		plan, err := bind.Query(env, st)
 		if err != nil {

@@ -68,7 +68,7 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 		}
 		do = func(state schedule.State) error {
 			if old, err := schedule.Find(state, q.Name); err == nil {
-				return diag.At(st.Name.Span(), diag.Exists, "the scheduled query %q exists", old.Name)
+				return diag.At(st.Name.Span(), diag.Exists, "the scheduled query %q already exists", old.Name)
 			}
 			if err := schedule.Order(state, q); err != nil {
 				return err
@@ -84,7 +84,7 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 			all, err := state.Queries()
 			for _, other := range all {
 				if slices.Contains(other.After(), q.Name) {
-					r.Host.Warn(other.Name + " runs after " + q.Name + ": its runs fail unless a query of that name exists, or its property after is changed")
+					r.Host.Warn(other.Name + " runs after " + q.Name + ": its runs will fail until a query of that name exists or you change its property 'after'")
 				}
 			}
 			return cmp.Or(err, state.DropQuery(q))
@@ -103,7 +103,7 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 		if st.Action == ast.ScheduleDisable || st.Action == ast.ScheduleExecute {
 			break
 		}
-		errTried := errors.New("tried, and not kept")
+		errTried := errors.New("the trial run was rolled back")
 		err := r.Store.ChangeSchedules(ctx, func(state schedule.State) error { return cmp.Or(do(state), errTried) })
 		if !errors.Is(err, errTried) {
 			return err
@@ -137,7 +137,7 @@ func (r Runner) Define(ctx context.Context, sql string) (*schedule.Query, error)
 	}
 	create, ok := st.(*ast.CreateSchedule)
 	if !ok {
-		return nil, diag.At(st.Span(), diag.Syntax, "want one scheduled query")
+		return nil, diag.At(st.Span(), diag.Syntax, "expected one scheduled query")
 	}
 	return r.newQuery(ctx, create)
 }

@@ -19,7 +19,7 @@ import (
 func Add(path, name, password string) (first bool, err error) {
 	name = strings.ToLower(name)
 	if !isName(name) {
-		return false, diag.Errorf(diag.Config, "%q is not a valid user name: a name has letters, digits and . _ @ + - and begins with a letter or digit", name)
+		return false, diag.Errorf(diag.Config, "%q is not a valid user name: a name consists of letters, digits and . _ @ + - and begins with a letter or digit", name)
 	}
 	if password == "" {
 		return false, diag.Errorf(diag.Config, "the password is empty")
@@ -54,8 +54,8 @@ func Remove(path, name string) error {
 		return e
 	}
 	if names[0] == name && len(names) > 1 {
-		return diag.Errorf(diag.Denied, "%s is the first user of %s, the administrator: the next one would become it", name, path).
-			WithHint("move another line to the top first")
+		return diag.Errorf(diag.Denied, "cannot remove %s: the first user of %s is the administrator, and the next user would take that role", name, path).
+			WithHint("first move the line of the new administrator to the top of the file")
 	}
 	var rest []string
 	for _, n := range names {

@@ -32,19 +32,19 @@ func (h passwordHash) String() string {
 func readHash(text string) (h passwordHash, err error) {
 	parts := strings.Split(text, "$")
 	if len(parts) != 6 || parts[1] != "argon2id" || parts[2] != fmt.Sprintf("v=%d", argon2.Version) {
-		return h, errors.New("no hash of argon2id")
+		return h, errors.New("the password hash is not in argon2id format")
 	}
 	if _, err := fmt.Sscanf(parts[3], "m=%d,t=%d,p=%d", &h.memory, &h.passes, &h.threads); err != nil {
 		return h, err
 	}
 	if h.memory > 1<<20 || h.passes == 0 || h.passes > 100 || h.threads == 0 {
-		return h, errors.New("its cost is out of bounds")
+		return h, errors.New("the cost parameters of the password hash are out of range")
 	}
 	if h.salt, err = base64.RawStdEncoding.DecodeString(parts[4]); err != nil {
 		return h, err
 	}
 	if h.sum, err = base64.RawStdEncoding.DecodeString(parts[5]); err == nil && len(h.sum) != 32 {
-		err = errors.New("its length is wrong")
+		err = errors.New("the password hash has the wrong length")
 	}
 	return h, err
 }

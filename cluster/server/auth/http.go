@@ -33,7 +33,7 @@ func Handler(u *Users, next http.Handler) http.Handler {
 			} else {
 				w.Header().Set("WWW-Authenticate", `Basic realm="winnow", charset="UTF-8"`)
 			}
-			http.Error(w, Reason(err, "log in with a user and password of this server"), code)
+			http.Error(w, Reason(err, "authentication required: send a user name and password for this server"), code)
 			return
 		}
 		r.SetBasicAuth(as.User, "")

@@ -30,7 +30,7 @@ const (
 // Check refuses settings that cannot work. It contacts no other machine.
 func (i IssuerConfig) Check() error {
 	if i.Name == "" {
-		return diag.Errorf(diag.Config, "--jwt-issuer is missing: it is what the tokens have as iss")
+		return diag.Errorf(diag.Config, "--jwt-issuer is missing: set it to the iss claim of the tokens")
 	}
 	if i.Keys == "" {
 		return i.secure("--jwt-issuer", i.Name)
@@ -49,9 +49,9 @@ func (i IssuerConfig) secure(what, address string) error {
 	case err != nil:
 		return diag.Errorf(diag.Config, "%s: %w", what, err)
 	case !isURL(address):
-		return diag.Errorf(diag.Config, "%s %s is refused: it is not an address at which keys can be looked up", what, address).WithHint("--jwt-keys takes their file or address")
+		return diag.Errorf(diag.Config, "%s %s is refused: it is not a URL from which keys can be fetched", what, address).WithHint("pass the file or URL of the keys to --jwt-keys")
 	case at.Scheme == "http" && !egress.IsLoopback(at):
-		return diag.Errorf(diag.Config, "%s %s is refused: unencrypted keys can be replaced on the way", what, address).WithHint("write https://")
+		return diag.Errorf(diag.Config, "%s %s is refused: keys fetched without TLS could be replaced in transit", what, address).WithHint("use https://")
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (i *Issuer) refresh(missed bool) {
 		set, err = i.fromFile()
 	}
 	if err != nil {
-		i.Log.Error("the keys of the issuer cannot be read, so the previous ones stay in force", "err", err)
+		i.Log.Error("cannot read the issuer's keys; the previous keys remain in use", "err", err)
 		return
 	}
 	i.mu.Lock()
@@ -147,7 +147,7 @@ func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 			return nil, fmt.Errorf("%s: %w", document, err)
 		}
 		if found.Issuer != i.Name {
-			return nil, fmt.Errorf("%s is of the issuer %q: --jwt-issuer %s is another one", document, found.Issuer, i.Name)
+			return nil, fmt.Errorf("%s names the issuer %q, which does not match --jwt-issuer %s", document, found.Issuer, i.Name)
 		}
 		at = found.Keys
 		if err := i.secure("the jwks_uri of "+document, at); err != nil {
@@ -167,7 +167,7 @@ func (i *Issuer) fetch() ([]jose.JSONWebKey, error) {
 
 func get(address string) ([]byte, error) {
 	client := http.Client{Timeout: keysTimeout, CheckRedirect: func(*http.Request, []*http.Request) error {
-		return errors.New("a redirect is refused: name the final address")
+		return errors.New("redirects are not followed: specify the final URL")
 	}}
 	resp, err := client.Get(address)
 	if err != nil {
@@ -218,7 +218,7 @@ func parseKeys(text []byte) (out []jose.JSONWebKey, err error) {
 		out = append(out, jose.JSONWebKey{Key: key})
 	}
 	if len(out) == 0 {
-		return nil, errors.New("there is no public key: want a JSON Web Key Set or PEM")
+		return nil, errors.New("no public key found: expected a JSON Web Key Set or PEM")
 	}
 	return out, nil
 }

@@ -80,9 +80,9 @@ func (i *Issuer) user(token string) (identity, error) {
 	case err != nil:
 		return identity{}, i.mismatch("it is not valid yet: the clock of its issuer is ahead")
 	case i.Audience != "" && party != i.Audience && !registered.Audience.Contains(i.Audience):
-		return identity{}, i.mismatch("it was given to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
+		return identity{}, i.mismatch("it was issued to %q for %q, not for %q", party, strings.Join(registered.Audience, " "), i.Audience)
 	case !isName(name):
-		return identity{}, i.mismatch("its claim %s has no user name; it has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		return identity{}, i.mismatch("its claim %s contains no user name; the token has the claims %s", i.Claim, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
 	if i.Groups == "" {
 		return identity{name: name}, nil

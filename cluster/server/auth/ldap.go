@@ -63,12 +63,12 @@ func (d LDAPConfig) Check() error {
 		}
 	}
 	if d.UserDN == "" && d.Base == "" {
-		return diag.Errorf(diag.Config, "--ldap-user-dn or --ldap-base is missing: where are the users?").
+		return diag.Errorf(diag.Config, "LDAP authentication needs --ldap-user-dn or --ldap-base to find users").
 			WithHint("--ldap-user-dn 'uid={user},ou=people,dc=corp,dc=example'")
 	}
 	if _, err := ldap.ParseDN(fill(d.UserDN, "x", "", ldap.EscapeDN)); err != nil || d.UserDN != "" && !strings.Contains(d.UserDN, "{user}") {
 		return diag.Errorf(diag.Config, "--ldap-user-dn %s is refused: it is not a distinguished name with {user}", d.UserDN).
-			WithHint("--ldap-base searches for users with other names")
+			WithHint("use --ldap-base to search for users with other names")
 	}
 	for flag, filter := range map[string]string{"--ldap-user-filter": d.UserFilter, "--ldap-group-filter": d.GroupFilter} {
 		if filter == "" && flag == "--ldap-group-filter" {
@@ -79,7 +79,7 @@ func (d LDAPConfig) Check() error {
 		}
 	}
 	if (d.Account == "") != (d.Password == "") {
-		return diag.Errorf(diag.Config, "--ldap-account and its password go together").WithHint("the password is taken from --ldap-password-file or WINNOW_LDAP_PASSWORD")
+		return diag.Errorf(diag.Config, "--ldap-account and its password must be given together").WithHint("the password is taken from --ldap-password-file or WINNOW_LDAP_PASSWORD")
 	}
 	_, err := d.tls()
 	return err
@@ -144,7 +144,7 @@ func (d *LDAP) authenticate(name, password string) (identity, error) {
 			return identity{}, err
 		}
 		if len(found) > 1 {
-			d.Log.Warn("a user is refused: LDAP has several users of this name", "user", name, "first", found[0].DN, "second", found[1].DN)
+			d.Log.Warn("a user is refused: LDAP has several users with this name", "user", name, "first", found[0].DN, "second", found[1].DN)
 		}
 		if len(found) != 1 || found[0].DN == "" {
 			return identity{}, ErrRefused
@@ -163,7 +163,7 @@ func (d *LDAP) authenticate(name, password string) (identity, error) {
 	}
 	groups, err := d.search(conn, fill(d.GroupFilter, name, dn, ldap.EscapeFilter))
 	if err != nil { // a server may forbid searches
-		d.Log.Error("the groups of a user cannot be searched, so the previous ones stay in force", "user", name, "err", err)
+		d.Log.Error("cannot search for the groups of a user; the previous groups remain in use", "user", name, "err", err)
 		return of, nil
 	}
 	for _, g := range groups {

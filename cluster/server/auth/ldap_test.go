@@ -187,7 +187,7 @@ func TestLDAPCheck(t *testing.T) {
 	for what, change := range map[string]func(*LDAPConfig){
 		"":                                 func(*LDAPConfig) {},
 		"--ldap-url":                       func(d *LDAPConfig) { d.Servers = []string{"dc1.corp.example"} },
-		"where are the users":              func(d *LDAPConfig) { d.Base = "" },
+		"to find users":              func(d *LDAPConfig) { d.Base = "" },
 		"not a distinguished name":         func(d *LDAPConfig) { d.UserDN = "{user}" },
 		"--ldap-user-filter":               func(d *LDAPConfig) { d.UserFilter = "uid={user}" },
 		"--ldap-group-filter":              func(d *LDAPConfig) { d.GroupFilter = "(member={dn}" },

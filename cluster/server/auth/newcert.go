@@ -38,7 +38,7 @@ func NewCertificate(certFile, keyFile string, names []string, life time.Duration
 	}
 	cert, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
 	if err != nil {
-		return diag.Errorf(diag.Config, "make the certificate: %w", err)
+		return diag.Errorf(diag.Config, "create the certificate: %w", err)
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -53,7 +53,7 @@ func NewCertificate(certFile, keyFile string, names []string, life time.Duration
 func writeNew(file string, mode os.FileMode, block *pem.Block) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, os.ErrExist) {
-		return diag.Errorf(diag.Exists, "%s exists", file).WithHint("it is not overwritten, because a server may use it: move it away first")
+		return diag.Errorf(diag.Exists, "%s already exists", file).WithHint("it is not overwritten, because a server may use it: move it away first")
 	}
 	if err != nil {
 		return diag.Errorf(diag.Config, "%w", err)

@@ -90,7 +90,7 @@ func authorities(flag, file string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, diag.Errorf(diag.Config, "%s: %s has no certificate in PEM", flag, file)
+		return nil, diag.Errorf(diag.Config, "%s: %s contains no PEM certificate", flag, file)
 	}
 	return pool, nil
 }
@@ -109,7 +109,7 @@ func (c *certificate) load() error {
 	}
 	pair, err := tls.LoadX509KeyPair(c.cert, c.key)
 	if err != nil {
-		return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err).WithHint("both are PEM files; the key is that of the certificate")
+		return diag.Errorf(diag.Config, "--tls-cert and --tls-key: %w", err).WithHint("both must be PEM files, and the key must belong to the certificate")
 	}
 	c.read, c.stamps = &pair, stamps
 	return nil

@@ -73,7 +73,7 @@ func Open(path string) (*Users, error) {
 func (u *Users) read() error {
 	stamp, changed, err := u.stamp.Next(u.path)
 	if err != nil {
-		return diag.Errorf(diag.Config, "--users-file: %w", err).WithHint("winnow user add NAME --users-file %s makes it", u.path)
+		return diag.Errorf(diag.Config, "--users-file: %w", err).WithHint("create the file with winnow user add NAME --users-file %s", u.path)
 	}
 	if !changed {
 		return nil
@@ -83,7 +83,7 @@ func (u *Users) read() error {
 		return err
 	}
 	if len(names) == 0 {
-		return diag.Errorf(diag.Config, "--users-file %s has no user", u.path).WithHint("winnow user add NAME --users-file %s adds one", u.path)
+		return diag.Errorf(diag.Config, "--users-file %s contains no user", u.path).WithHint("add one with winnow user add NAME --users-file %s", u.path)
 	}
 	maps.DeleteFunc(removed, func(name string, _ time.Time) bool { return hashes[name] == "" })
 	u.stamp, u.names, u.hashes, u.replaced, u.cached = stamp, names, hashes, removed, map[[32]byte]bool{}
@@ -115,7 +115,7 @@ func parse(path string) (names []string, hashes map[string]string, removed map[s
 		name, hash, _ := strings.Cut(line, ":")
 		name = strings.ToLower(strings.TrimSpace(name))
 		if _, err := readHash(hash); err != nil || !isName(name) {
-			return nil, nil, nil, diag.Errorf(diag.Config, "%s:%d: this line is not of the form NAME:HASH", path, n).WithHint("winnow user add NAME writes it")
+			return nil, nil, nil, diag.Errorf(diag.Config, "%s:%d: this line is not of the form NAME:HASH", path, n).WithHint("add users with winnow user add NAME")
 		}
 		if hashes[name] != "" {
 			return nil, nil, nil, diag.Errorf(diag.Config, "%s:%d: user %s is listed twice", path, n, name)
@@ -261,7 +261,7 @@ func (u *Users) storeGroups(who identity) bool {
 	defer cancel()
 	err := u.StoreGroups(ctx, who.name, who.groups, who.at)
 	if err != nil {
-		u.Log.Error("the groups of a user are not stored", "user", who.name, "err", err)
+		u.Log.Error("cannot store the groups of a user", "user", who.name, "err", err)
 	}
 	return err == nil
 }

@@ -129,7 +129,7 @@ func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIng
 	want := cmd.GetTableDefinitionOptions()
 	switch {
 	case !exists && want.GetIfNotExist() == flightpb.CommandStatementIngest_TableDefinitionOptions_TABLE_NOT_EXIST_OPTION_FAIL:
-		return 0, diag.Errorf(diag.Unknown, "no table %s", w.table).WithHint("the mode create_append makes it")
+		return 0, diag.Errorf(diag.Unknown, "no table %s", w.table).WithHint("use the mode create_append to create it")
 	case !exists:
 		return w.create(ctx, w.table, rows, params)
 	case want.GetIfExists() == flightpb.CommandStatementIngest_TableDefinitionOptions_TABLE_EXISTS_OPTION_APPEND:
@@ -146,7 +146,7 @@ func (w *ingestion) write(ctx context.Context, cmd *flightpb.CommandStatementIng
 		}
 		return n, err
 	}
-	return 0, diag.Errorf(diag.Exists, "table %s exists", w.table).WithHint("the modes append and replace write to a table that is there")
+	return 0, diag.Errorf(diag.Exists, "table %s already exists", w.table).WithHint("use the mode append or replace to write to an existing table")
 }
 
 // placeholders returns a select list of one parameter for each column.

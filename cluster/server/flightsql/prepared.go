@@ -38,7 +38,7 @@ type statement struct {
 // maxPrepared is how many prepared statements a session may hold.
 const maxPrepared = 10_000
 
-var errTooManyPrepared = status.Errorf(codes.ResourceExhausted, "this session holds %d open statements: close those that are done", maxPrepared)
+var errTooManyPrepared = status.Errorf(codes.ResourceExhausted, "this session already has %d open prepared statements: close those that you no longer need", maxPrepared)
 
 // prepare describes st and stores it. params may be nil.
 func (ss *session) prepare(ctx context.Context, st statement, params arrow.Record) (*prepared, error) {
@@ -98,7 +98,7 @@ func (s *server) CreatePreparedStatement(ctx context.Context, req flightsql.Acti
 		return res, err
 	}
 	if len(p.described.Params) > maxParams {
-		return res, wire.Status(diag.Errorf(diag.Limit, "a statement has at most %d parameters", maxParams))
+		return res, wire.Status(diag.Errorf(diag.Limit, "a statement can have at most %d parameters", maxParams))
 	}
 	if res.Handle, err = json.Marshal(st); err != nil {
 		return res, wire.Status(err)

@@ -19,8 +19,8 @@ func pingEvery(timeout time.Duration) time.Duration {
 
 // silentError returns the error of a statement whose client has answered no ping for timeout.
 func silentError(timeout time.Duration) error {
-	return diag.Errorf(diag.Timeout, "%w, because its client was silent for %s: it was paused, or its network was cut", requests.ErrAbandoned, timeout).
-		WithHint("run it again; --client-timeout of the server sets this time")
+	return diag.Errorf(diag.Timeout, "%w, because its client was silent for %s: the client was suspended, or its network failed", requests.ErrAbandoned, timeout).
+		WithHint("run it again; the server's --client-timeout sets this limit")
 }
 
 // heardListener accepts connections that know when their client was last heard. gRPC's own answer to a missed ping is to close the connection,

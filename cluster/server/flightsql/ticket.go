@@ -38,7 +38,7 @@ func (t ticket) bytes() ([]byte, error) {
 
 func readTicket(b []byte) (t ticket, err error) {
 	if err := json.Unmarshal(b, &t); err != nil {
-		return t, status.Error(codes.NotFound, "the ticket is refused: it is not one of this server")
+		return t, status.Error(codes.NotFound, "the ticket was not issued by this server")
 	}
 	return t, nil
 }
@@ -68,7 +68,7 @@ func encodeRecord(rec arrow.Record) ([]byte, error) {
 func decodeRecord(b []byte) (arrow.Record, error) {
 	rec, err := arrowipc.ReadRecord(b)
 	if err != nil {
-		return nil, diag.Errorf(diag.Protocol, "a ticket: %w", err)
+		return nil, diag.Errorf(diag.Protocol, "invalid ticket: %w", err)
 	}
 	defer rec.Release()
 	schema, err := stdarrow.FromRawSchema(rec.Schema())

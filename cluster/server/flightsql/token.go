@@ -89,7 +89,7 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 	w := callerInfo{token: token{user: anonymous, users: s.users}}
 	w.Database, w.Zone = strings.ToLower(first(md, "schema")), first(md, "zone")
 	if _, err := timezone.Load(w.Zone); err != nil {
-		return w, status.Errorf(codes.InvalidArgument, "no time zone %q: write a region such as Europe/Berlin, or UTC", w.Zone)
+		return w, status.Errorf(codes.InvalidArgument, "no time zone %q: use a region such as Europe/Berlin, or UTC", w.Zone)
 	}
 	named := false
 	adoptToken := func(text string) bool {
@@ -166,7 +166,7 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 		}
 	}
 	if s.users != nil && !named && w.sent == "" {
-		return w, status.Error(codes.Unauthenticated, "log in with a user and password of this server")
+		return w, status.Error(codes.Unauthenticated, "authentication required: send a user name and password for this server")
 	}
 	return w, nil
 }

@@ -85,7 +85,7 @@ func (c *client) handleMessage(ctx context.Context, message []byte) ([]byte, err
 		return nil, err
 	}
 	if kind != thrift.CALL {
-		return nil, diag.Errorf(diag.Protocol, "a message of kind %d is refused: it is not a call", kind)
+		return nil, diag.Errorf(diag.Protocol, "a Thrift message of type %d is refused: it is not a call", kind)
 	}
 	f := calls[name]
 	if f == nil {

@@ -34,7 +34,7 @@ func (s *Server) serveConn(c net.Conn) (taken bool) {
 	var over *tls.ConnectionState
 	if s.cfg.TLS != nil {
 		if first[0] != firstTLS {
-			refuse(c, first[0], "this port wants TLS: add ssl=true to the URL")
+			refuse(c, first[0], "this port requires TLS: add ssl=true to the URL")
 			return false
 		}
 		secure := tls.Server(&peeked{Conn: c, in: in}, s.cfg.TLS)

@@ -494,9 +494,9 @@ func TestBadInput(t *testing.T) {
 	for _, c := range []struct{ name, sent, want string }{
 		{"another protocol", "\x00\x00\x00\x08\x04\xd2\x16\x2f", ""},
 		{"TLS where there is none", "\x16\x03\x01\x00\x05hello", ""},
-		{"Kerberos", "\x01" + frame(6, "GSSAPI"), "the only mechanism is PLAIN"},
+		{"Kerberos", "\x01" + frame(6, "GSSAPI"), "only the SASL mechanism PLAIN"},
 		{"a name of 4 GB", start + "\x05" + frame(1<<32-1, "x"), ""},
-		{"no password", start + "\x05" + frame(2, "me"), "want a user and a password"},
+		{"no password", start + "\x05" + frame(2, "me"), "a user name and a password are required"},
 		{"a message of 2 GB", loggedIn + frame(1<<31-1, "x"), "is refused: the limit is 16777216"},
 		{"garbage in a frame", loggedIn + frame(8, "garbage!"), ""},
 		{"an unknown call", loggedIn + frame(33, "\x80\x01\x00\x01\x00\x00\x00\x14CloseImpalaOperation\x00\x00\x00\x01\x00"), "Invalid method name: 'CloseImpalaOperation'"},

@@ -42,7 +42,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case r.Method != http.MethodPost || !strings.HasPrefix(r.Header.Get("Content-Type"), thriftType):
 		w.Header().Set("Allow", http.MethodPost)
-		http.Error(w, "this is HiveServer2's protocol: POST a call as "+thriftType, http.StatusMethodNotAllowed)
+		http.Error(w, "this port serves the HiveServer2 protocol: POST a call as "+thriftType, http.StatusMethodNotAllowed)
 		return
 	}
 	control := http.NewResponseController(w)

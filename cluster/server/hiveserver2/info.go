@@ -52,7 +52,7 @@ func (c *client) getInfo(_ context.Context, req *hiveserver2pb.TGetInfoReq) *hiv
 	case int64:
 		out.InfoValue = &hiveserver2pb.TGetInfoValue{LenValue: &v}
 	default:
-		out.Status = errorStatus(diag.Errorf(diag.Unsupported, "GetInfo does not know the number %d", req.InfoType), "")
+		out.Status = errorStatus(diag.Errorf(diag.Unsupported, "GetInfo does not support the info type %d", req.InfoType), "")
 		return out
 	}
 	out.Status = success()

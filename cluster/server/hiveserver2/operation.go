@@ -101,7 +101,7 @@ func guard(f func() error) (err error) {
 func (o *operation) query(timeout time.Duration) error {
 	if timeout > 0 {
 		timer := time.AfterFunc(timeout, func() {
-			o.cancel(diag.Errorf(diag.Timeout, "the statement has not ended within the %s that its client allows", timeout))
+			o.cancel(diag.Errorf(diag.Timeout, "the statement did not finish within the client's timeout of %s", timeout))
 		})
 		defer timer.Stop()
 	}
@@ -227,7 +227,7 @@ func (o *operation) fetch(ctx context.Context, limit int64, fromFirst bool) (set
 		return nil, false, o.err
 	}
 	if fromFirst && o.fetched > 0 {
-		return nil, false, diag.Errorf(diag.Unsupported, "rows can be read forward only").WithHint("run the statement again")
+		return nil, false, diag.Errorf(diag.Unsupported, "rows can only be fetched forward").WithHint("run the statement again")
 	}
 	var page []arrow.Record
 	defer func() {

@@ -21,7 +21,7 @@ func TestDrain(t *testing.T) {
 	w.coord.Requests.StartDrain()
 	_, opened := openSession(t, to, nil)
 	for _, refused := range []*pb.TStatus{opened.Status, execute(t, to, session, "select 1", true).Status} {
-		if refused.GetSqlState() != "08004" || !strings.Contains(refused.GetErrorMessage(), "takes no new statements") {
+		if refused.GetSqlState() != "08004" || !strings.Contains(refused.GetErrorMessage(), "accepts no new statements") {
 			t.Errorf("%v", refused)
 		}
 	}
@@ -53,7 +53,7 @@ func TestAbandoned(t *testing.T) {
 	if running := w.coord.Tracker.Running(); len(running) > 0 {
 		t.Errorf("%d statements run", len(running))
 	}
-	if page := fetch(t, to, query, 10); !strings.Contains(page.Status.GetErrorMessage(), "took no rows for 5m") {
+	if page := fetch(t, to, query, 10); !strings.Contains(page.Status.GetErrorMessage(), "fetched no rows for 5m") {
 		t.Errorf("the query: %v", page.Status)
 	}
 	if st := status(t, to, write); st.GetOperationState() != pb.TOperationState_FINISHED_STATE {

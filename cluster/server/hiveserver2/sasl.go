@@ -24,7 +24,7 @@ func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err er
 		return "", err
 	}
 	if step != thriftsasl.Start || string(mechanism) != "PLAIN" {
-		return "", refused(thriftsasl.Bad, "the only mechanism is PLAIN: a user and password, no Kerberos")
+		return "", refused(thriftsasl.Bad, "only the SASL mechanism PLAIN (user and password) is supported, not Kerberos")
 	}
 	step, text, err := thriftsasl.Read(in)
 	if err != nil {
@@ -32,7 +32,7 @@ func (s *Server) negotiate(in *bufio.Reader, out io.Writer) (user string, err er
 	}
 	parts := strings.Split(string(text), "\x00") // another name to act for, the user, the password
 	if step != thriftsasl.OK && step != thriftsasl.Complete || len(parts) != 3 {
-		return "", refused(thriftsasl.Bad, "want a user and a password")
+		return "", refused(thriftsasl.Bad, "a user name and a password are required")
 	}
 	if user, err = s.check(parts[1], parts[2]); err != nil {
 		return "", refused(thriftsasl.Error, err.Error())

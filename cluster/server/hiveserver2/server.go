@@ -139,7 +139,7 @@ func (s *Server) Close() {
 
 var (
 	errShutdown = diag.Errorf(diag.Cancelled, "the server is shutting down")
-	errGone     = diag.Errorf(diag.Cancelled, "the client has gone")
+	errGone     = diag.Errorf(diag.Cancelled, "the client has disconnected")
 )
 
 // connListener gives an HTTP server the connections that turned out to speak HTTP.

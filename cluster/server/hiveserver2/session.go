@@ -62,7 +62,7 @@ func (c *client) openSession(ctx context.Context, req *hiveserver2pb.TOpenSessio
 
 func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, version hiveserver2pb.TProtocolVersion) (*session, *hiveserver2pb.THandleIdentifier, error) {
 	if version < hiveserver2pb.TProtocolVersion_V6 {
-		return nil, nil, diag.Errorf(diag.Unsupported, "the client speaks version %d of HiveServer2's protocol; want 6 or newer, as of Hive 0.13", version+1)
+		return nil, nil, diag.Errorf(diag.Unsupported, "the client uses version %d of the HiveServer2 protocol; version 6 (Hive 0.13) or newer is required", version+1)
 	}
 	request := c.server.cfg.Coordinator.Requests.Open(func(error) {})
 	defer request.End()
@@ -119,7 +119,7 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 		switch {
 		case key == useDatabase, !prefixed && strings.HasPrefix(key, otherKey): // the first is for the end; the rest is for Java
 		case name == proxySetting && !strings.EqualFold(value, ss.user):
-			return diag.Errorf(diag.Denied, "%s may not act for %s", ss.user, value).WithHint("log in as the user whose privileges you want")
+			return diag.Errorf(diag.Denied, "%s may not impersonate %s", ss.user, value).WithHint("connect as the user whose privileges you need")
 		case name == proxySetting, name == fetchSize: // these are about the connection, and drivers send them by themselves
 		default:
 			if err := settings.Check(name, value); err != nil {

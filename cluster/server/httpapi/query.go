@@ -87,8 +87,8 @@ func (q *request) serve(ctx context.Context, r *http.Request) error {
 	// After a late error wget asks for the rest. It would join the results of two runs, with the error between them, and exit with 0. The status is
 	// not 416, which it takes for a complete file.
 	if part := r.Header.Get("Range"); part != "" && !strings.HasPrefix(part, "bytes=0-") {
-		return diag.Errorf(diag.BadValue, "a result that was broken off cannot be continued").
-			WithHint("its last line has the error, if there was one; send the statement again without the header Range")
+		return diag.Errorf(diag.BadValue, "an interrupted result cannot be resumed").
+			WithHint("its last line contains the error, if there was one; send the statement again without the Range header")
 	}
 	err := applyParameters(q.conn, r.URL.Query())
 	if err != nil {
@@ -261,9 +261,9 @@ func applyParameters(conn *coord.Conn, query url.Values) error {
 		case sessions.IsSetting(key):
 			conn.Session.Option(key, query[key][len(query[key])-1])
 		case hint != "" || strings.EqualFold(key, database):
-			return diag.Errorf(diag.Config, "there is no parameter %q", key).WithHint("did you mean %q?", database)
+			return diag.Errorf(diag.Config, "unknown parameter %q", key).WithHint("did you mean %q?", database)
 		default:
-			conn.Session.Warn(fmt.Sprintf("the parameter %q has no effect: a request takes database and settings", key))
+			conn.Session.Warn(fmt.Sprintf("the parameter %q has no effect: a request accepts only database and settings", key))
 		}
 	}
 	if db := query.Get(database); db != "" {

@@ -142,12 +142,12 @@ func (e *exporter) export(ctx context.Context, spans []*tracepb.Span) {
 	}}}
 	var response emptypb.Empty
 	if err := e.conn.Invoke(metadata.NewOutgoingContext(ctx, e.headers), exportMethod, request, &response); err != nil {
-		e.log.Warn("send traces", "spans", len(spans), "err", err)
+		e.log.Warn("cannot send traces", "spans", len(spans), "err", err)
 	} else if partial := field(response.ProtoReflect().GetUnknown(), 1); len(partial) > 0 { // partial_success, with its error_message
-		e.log.Warn("the collector has rejected spans or warns about them", "message", string(field(partial, 2)))
+		e.log.Warn("the collector rejected spans or returned a warning", "message", string(field(partial, 2)))
 	}
 	if n := e.dropped.Swap(0); n > 0 {
-		e.log.Warn("drop spans, because more were waiting than OTEL_BSP_MAX_QUEUE_SIZE allows", "spans", n)
+		e.log.Warn("dropped spans, because more were waiting than OTEL_BSP_MAX_QUEUE_SIZE allows", "spans", n)
 	}
 }
 

@@ -57,19 +57,19 @@ func NewMetrics() *Metrics {
 	}
 	m := &Metrics{
 		registry:   prometheus.NewRegistry(),
-		statements: by("state", "winnow_statements_total", "Statements that have ended, by state."),
-		errors:     by("kind", "winnow_statement_errors_total", "Statements that have failed, by kind of error."),
+		statements: by("state", "winnow_statements_total", "Finished statements, by final state."),
+		errors:     by("kind", "winnow_statement_errors_total", "Failed statements, by error code."),
 		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "winnow_statement_duration_seconds", Help: "Time from the arrival of a statement to its last row.",
 			Buckets: []float64{.005, .02, .1, .5, 1, 2, 5, 10, 30, 60, 300, 1800},
 		}),
-		bytes:   by("store", "winnow_read_bytes_total", "Bytes that statements have read, as stored, by scheme of the store."),
-		files:   counter("winnow_read_files_total", "Files that statements have read."),
-		rows:    counter("winnow_read_rows_total", "Rows that statements have read."),
-		spilled: counter("winnow_spilled_bytes_total", "Bytes that statements have spilled to disk."),
+		bytes:   by("store", "winnow_read_bytes_total", "Bytes read by statements, as stored, by URL scheme of the store."),
+		files:   counter("winnow_read_files_total", "Files read by statements."),
+		rows:    counter("winnow_read_rows_total", "Rows read by statements."),
+		spilled: counter("winnow_spilled_bytes_total", "Bytes spilled to disk by statements."),
 
-		avoidedFiles: by("reason", "winnow_avoided_files_total", "Files that statements have skipped or got from a cache, by reason."),
-		avoidedBytes: by("reason", "winnow_avoided_bytes_total", "Bytes of those files, as stored, by reason."),
+		avoidedFiles: by("reason", "winnow_avoided_files_total", "Files that statements skipped or served from a cache, by reason."),
+		avoidedBytes: by("reason", "winnow_avoided_bytes_total", "Stored size of the files that statements skipped or served from a cache, by reason."),
 	}
 	m.countAvoided(history.Avoided{})
 	for _, state := range []string{history.Finished, history.Failed, history.Cancelled} {
@@ -108,24 +108,24 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	buildInfo       = gauge("winnow_build_info", "1, with the version of this node.", "version")
-	statements      = gauge("winnow_statements", "Statements that run, or wait for their turn.", "state")
-	tasks           = gauge("winnow_tasks", "Tasks of this coordinator's statements that run or wait.")
-	workers         = gauge("winnow_workers", "Workers that take tasks of this coordinator.")
-	workersWanted   = gauge("winnow_workers_wanted", "Workers whose slots would hold all tasks that run or wait.")
-	reports         = gauge("winnow_reports", "Scheduled queries whose last run has failed, or that are late.", "state")
-	nodes           = gauge("winnow_nodes", "Nodes that this one sees, by role and state.", "role", "state")
-	slotsAll        = gauge("winnow_slots", "Tasks that this node runs at once.")
-	slotsBusy       = gauge("winnow_slots_busy", "Slots of this node that tasks hold.")
-	tasksWaiting    = gauge("winnow_tasks_waiting", "Tasks that wait for a slot of this node.")
-	memoryUsed      = gauge("winnow_memory_used_bytes", "Memory that the operators of all queries hold on this node.")
-	memoryLimit     = gauge("winnow_memory_limit_bytes", "Memory that they may hold before they spill.")
-	cacheUsed       = gauge("winnow_cache_used_bytes", "Size of the cache on the disk of this node.")
-	cacheLimit      = gauge("winnow_cache_limit_bytes", "Bound on that size; 0 without a cache.")
-	serviceRequests = gauge("winnow_service_requests_total", "Requests to an outside service.", "kind", "name")
-	serviceRetries  = gauge("winnow_service_retries_total", "Requests that were sent again.", "kind", "name")
-	serviceErrors   = gauge("winnow_service_errors_total", "Requests that have failed, by reason.", "kind", "name", "reason")
-	serviceOpen     = gauge("winnow_service_refused", "1 while calls to an outside service are refused, since it has failed again and again.", "kind", "name")
+	buildInfo       = gauge("winnow_build_info", "Always 1; the label holds the version of this node.", "version")
+	statements      = gauge("winnow_statements", "Statements that are running or queued, by state.", "state")
+	tasks           = gauge("winnow_tasks", "Running and waiting tasks of this coordinator's statements.")
+	workers         = gauge("winnow_workers", "Workers that accept tasks from this coordinator.")
+	workersWanted   = gauge("winnow_workers_wanted", "Workers needed to give every running and waiting task a slot.")
+	reports         = gauge("winnow_reports", "Scheduled queries that are late or whose last run failed.", "state")
+	nodes           = gauge("winnow_nodes", "Cluster nodes known to this node, by role and state.", "role", "state")
+	slotsAll        = gauge("winnow_slots", "Task slots of this node: the number of tasks that it can run concurrently.")
+	slotsBusy       = gauge("winnow_slots_busy", "Task slots of this node that are in use.")
+	tasksWaiting    = gauge("winnow_tasks_waiting", "Tasks waiting for a slot on this node.")
+	memoryUsed      = gauge("winnow_memory_used_bytes", "Memory used by the operators of all queries on this node.")
+	memoryLimit     = gauge("winnow_memory_limit_bytes", "Memory that query operators may use on this node before they spill to disk.")
+	cacheUsed       = gauge("winnow_cache_used_bytes", "Size of this node's disk cache.")
+	cacheLimit      = gauge("winnow_cache_limit_bytes", "Maximum size of this node's disk cache; 0 if the cache is disabled.")
+	serviceRequests = gauge("winnow_service_requests_total", "Requests to an external service.", "kind", "name")
+	serviceRetries  = gauge("winnow_service_retries_total", "Retried requests to an external service.", "kind", "name")
+	serviceErrors   = gauge("winnow_service_errors_total", "Failed requests to an external service, by reason.", "kind", "name", "reason")
+	serviceOpen     = gauge("winnow_service_refused", "1 while the circuit breaker of an external service is open after repeated failures.", "kind", "name")
 )
 
 // Describe implements prometheus.Collector.

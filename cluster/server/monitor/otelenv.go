@@ -35,7 +35,7 @@ func exporterNames(option string) []string {
 }
 
 func (e otelEnv) invalid(name, want string) {
-	e.log.Warn("ignore an invalid environment variable", "name", name, "want", want) // the value can be a secret
+	e.log.Warn("ignoring an invalid environment variable", "name", name, "want", want) // the value can be a secret
 }
 
 // number returns the value of the first of these variables that is set, or def if it is less than least.
@@ -46,7 +46,7 @@ func (e otelEnv) number(def, least int, names ...string) int {
 	}
 	n, err := strconv.ParseInt(value, 10, 32)
 	if err != nil || int(n) < least {
-		e.invalid(name, fmt.Sprint("a whole number of at least ", least))
+		e.invalid(name, fmt.Sprint("an integer of at least ", least))
 		return def
 	}
 	return int(n)

@@ -222,7 +222,7 @@ func (s *Server) post(w http.ResponseWriter, r *http.Request) {
 	s.reply(w, r, q, 0)
 	q.mu.Unlock()
 	if r.Context().Err() != nil && !q.delivered.Load() { // without the first response a client can neither fetch rows nor cancel
-		q.end(diag.Errorf(diag.Cancelled, "the client has left before the first response"))
+		q.end(diag.Errorf(diag.Cancelled, "the client disconnected before the first response"))
 	}
 }
 
@@ -244,7 +244,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 	q := s.find(r)
 	number, err := strconv.Atoi(r.PathValue("page"))
 	if q == nil || err != nil {
-		http.Error(w, "the server does not know this statement: it has been restarted, or the statement ended long ago; run it again", http.StatusNotFound)
+		http.Error(w, "unknown statement: the server was restarted, or the statement finished long ago; run it again", http.StatusNotFound)
 		return
 	}
 	q.mu.Lock()
@@ -255,7 +255,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 	case number == q.sent+1 || number == q.sent:
 		s.reply(w, r, q, number)
 	default:
-		http.Error(w, "the page is no longer available: the page after it has been sent", http.StatusGone)
+		http.Error(w, "this result page is no longer available: the next page has already been sent", http.StatusGone)
 	}
 }
 

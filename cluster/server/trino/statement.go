@@ -57,23 +57,23 @@ func checkStateless(st ast.Statement) error {
 	switch st := st.(type) {
 	case *ast.CreateTable:
 		if st.Temporary {
-			what, hint = "a temporary table", "leave out TEMPORARY, and drop the table afterwards"
+			what, hint = "a temporary table", "omit TEMPORARY, and drop the table afterwards"
 		}
 	case *ast.CreateFunction:
 		if st.Temporary {
-			what, hint = "a temporary function", "leave out TEMPORARY"
+			what, hint = "a temporary function", "omit TEMPORARY"
 		}
 	case *ast.CreateMacro:
 		what, hint = "a temporary macro", "write its expression where it is used, or in a view"
 	case *ast.Resource:
 		if st.Verb == "add" {
-			what, hint = "the list of added files", "name the file by its whole path where it is used"
+			what, hint = "the list of added files", "use the full path of the file where it is needed"
 		}
 	}
 	if what == "" {
 		return nil
 	}
-	return diag.At(st.Span(), diag.Unsupported, "%s would end with this statement: over Trino's protocol the server keeps no session", what).WithHint("%s", hint)
+	return diag.At(st.Span(), diag.Unsupported, "%s would be lost after this statement: over Trino's protocol the server keeps no session", what).WithHint("%s", hint)
 }
 
 // describedTable returns the table of a plain DESCRIBE or SHOW COLUMNS, or nil.

@@ -204,7 +204,7 @@ func TestAbandoned(t *testing.T) {
 	if running := c.Tracker.Running(); len(running) > 0 {
 		t.Errorf("%d statements run", len(running))
 	}
-	if back, _, _ := call(t, "GET", a.NextURI, "", nil); back.Error == nil || !strings.Contains(back.Error.Message, "took no rows for 5m") {
+	if back, _, _ := call(t, "GET", a.NextURI, "", nil); back.Error == nil || !strings.Contains(back.Error.Message, "fetched no rows for 5m") {
 		t.Errorf("%+v", back)
 	}
 	ahead.Add(int64(c.Requests.ClientTimeout + time.Second))

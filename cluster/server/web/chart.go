@@ -80,7 +80,7 @@ func (u *run) draw(ctx context.Context, in chartRequest) (*drawing, error) {
 	stored := u.rows
 	u.mu.Unlock()
 	if stored == nil || len(stored.columns) == 0 {
-		return nil, diag.Errorf(diag.NotFound, "the statement has no rows")
+		return nil, diag.Errorf(diag.NotFound, "the statement returned no result set")
 	}
 	width, incomplete := len(stored.columns), u.incomplete()
 	limit := maxChartCells / width

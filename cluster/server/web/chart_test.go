@@ -55,7 +55,7 @@ func TestForgottenResultIsGone(t *testing.T) {
 	c := newClient(t)
 	st := c.run("select 1")
 	c.post("/ui/cancel", map[string]any{"id": st.ID, "forget": true}, &st)
-	if code, body := c.get("/ui/result/" + st.ID); code != http.StatusNotFound || !strings.Contains(string(body), "any more") {
+	if code, body := c.get("/ui/result/" + st.ID); code != http.StatusNotFound || !strings.Contains(string(body), "no longer stored") {
 		t.Errorf("%d %s", code, body)
 	}
 }

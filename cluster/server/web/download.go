@@ -32,7 +32,7 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if u.rows == nil {
-		writeError(w, diag.Errorf(diag.NotFound, "the statement has no rows"))
+		writeError(w, diag.Errorf(diag.NotFound, "the statement returned no result set"))
 		return
 	}
 	v, err := selectionOf(r, u.rows)
@@ -58,7 +58,7 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 		out.kind = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 		err = workbook(r.Context(), out, s.cfg.Machine, u.rows, rows)
 	default:
-		err = diag.Errorf(diag.Unsupported, "a result is saved as .csv, .jsonl or .xlsx")
+		err = diag.Errorf(diag.Unsupported, "a result can only be saved as .csv, .jsonl or .xlsx")
 	}
 	switch {
 	case err != nil && !out.begun:

@@ -22,11 +22,11 @@ func Guard(names []string, next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("X-Frame-Options", "DENY")
 		if !knownHost(r.Host, names) {
-			http.Error(w, "the request is refused: this server does not go by the name "+r.Host+"; --http-name adds one", http.StatusForbidden)
+			http.Error(w, "the request is refused: this server does not accept the host name "+r.Host+"; allow it with --http-name", http.StatusForbidden)
 			return
 		}
 		if !sameOrigin(r, names) {
-			http.Error(w, "a request from another site is refused; --http-name adds the name of a proxy", http.StatusForbidden)
+			http.Error(w, "a cross-site request is refused; allow the host name of a proxy with --http-name", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

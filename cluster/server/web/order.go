@@ -72,7 +72,7 @@ func (r *result) order(ctx context.Context, v selection) (*order, error) {
 		}
 		o.of = first + rec.NumRows()
 		if len(keys.bytes) > maxKeyBytes {
-			return diag.Errorf(diag.Limit, "the values of this column are too long to sort so many rows here").WithHint("write order by in the statement")
+			return diag.Errorf(diag.Limit, "the values of this column are too large to sort this many rows in the web UI").WithHint("add ORDER BY to the statement")
 		}
 		return nil
 	})

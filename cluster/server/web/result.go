@@ -121,7 +121,7 @@ func (r *result) count() int64 {
 }
 
 // errGone is the error for a result that has been deleted in the meantime.
-var errGone = diag.Errorf(diag.NotFound, "the server does not have this result any more").WithHint("run the statement again")
+var errGone = diag.Errorf(diag.NotFound, "this result is no longer stored on the server").WithHint("run the statement again")
 
 // batch reads the i-th batch. The caller releases it.
 func (r *result) batch(i int) (arrow.Record, error) {

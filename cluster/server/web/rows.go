@@ -31,7 +31,7 @@ func selectionOf(r *http.Request, rows *result) (selection, error) {
 	}
 	by, err := number(r, "sort", 0)
 	if err == nil && by >= int64(len(rows.columns)) {
-		err = diag.Errorf(diag.Protocol, "no column %d", by)
+		err = diag.Errorf(diag.Protocol, "the result has no column %d", by)
 	}
 	v.by = int(by)
 	return v, err
@@ -118,7 +118,7 @@ func columnList(text string, n int) ([]int, error) {
 	for _, t := range strings.Split(text, ",") {
 		i, err := strconv.Atoi(t)
 		if err != nil || i < 0 || i >= n {
-			return nil, diag.Errorf(diag.Protocol, "no column %q", t)
+			return nil, diag.Errorf(diag.Protocol, "the result has no column %q", t)
 		}
 		out = append(out, i)
 	}
@@ -193,7 +193,7 @@ func (s *Server) value(w http.ResponseWriter, r *http.Request) {
 	}
 	n, err := numbers(r, "row", "column")
 	if err == nil && (u.rows == nil || n[0] >= u.rows.count() || n[1] >= int64(len(u.rows.columns))) {
-		err = diag.Errorf(diag.NotFound, "no such value")
+		err = diag.Errorf(diag.NotFound, "the result has no such value")
 	}
 	if err != nil {
 		writeError(w, err)

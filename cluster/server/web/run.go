@@ -237,7 +237,7 @@ func (u *run) incomplete() string {
 	case u.err != nil:
 		return u.err.Error()
 	case u.cut:
-		return "the result is larger than the web UI stores"
+		return "the result is larger than the web UI can store"
 	}
 	return ""
 }
@@ -252,7 +252,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, id string) *run {
 	u := s.runs[id]
 	s.mu.Unlock()
 	if u == nil || u.user != s.user(r) {
-		writeError(w, diag.Errorf(diag.NotFound, "the server does not have this result any more").WithHint("run the statement again"))
+		writeError(w, diag.Errorf(diag.NotFound, "this result is no longer stored on the server").WithHint("run the statement again"))
 		return nil
 	}
 	u.last.Reset(idleTimeout)
@@ -365,7 +365,7 @@ func (s *Server) forget(u *run) {
 // drop ends the run and deletes its rows.
 func (u *run) drop() {
 	u.last.Stop()
-	u.cancel(diag.Errorf(diag.Cancelled, "cancelled: nobody waits for the result"))
+	u.cancel(diag.Errorf(diag.Cancelled, "cancelled: no client is waiting for the result"))
 	<-u.done
 	u.mu.Lock()
 	rows := u.rows

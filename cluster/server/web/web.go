@@ -144,7 +144,7 @@ const indexHTML = `<!doctype html>
 <link rel="stylesheet" href="ui/app.css?%s">
 <script src="ui/app.js?%s" nonce="%s" defer></script>
 </head>
-<body data-user="%s"><noscript>The page of winnow needs JavaScript. The shell, winnow sql, does not.</noscript></body>
+<body data-user="%s"><noscript>The winnow web UI needs JavaScript. The shell, winnow sql, does not.</noscript></body>
 </html>
 `
 

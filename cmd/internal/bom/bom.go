@@ -55,7 +55,7 @@ func library(kind, name, version string) bomComponent {
 func Write(w io.Writer, version, commit string) error {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return diag.Errorf(diag.Unsupported, "this program was built without the list of its modules").WithHint("build it with go build")
+		return diag.Errorf(diag.Unsupported, "this binary was built without module information").WithHint("build it with go build")
 	}
 	self := library("golang", info.Main.Path, version)
 	self.Type = "application"

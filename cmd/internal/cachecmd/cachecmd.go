@@ -29,9 +29,9 @@ func Command(usage func(error) error) *cobra.Command {
 	var f instance.CacheConfig
 	cmd := &cobra.Command{
 		Use:   "cache",
-		Short: "show what the cache on this machine holds for each table, or empty it",
-		Long: "Queries keep statistics of files, outputs of tasks (fragments) and columns on the local disk, and with --cache-dir also copies of\n" +
-			"files read from S3. winnow cache shows their sizes. In a cluster, each node has a cache of its own.",
+		Short: "show the size of the local cache for each table, or clear it",
+		Long: "Queries cache file statistics, task outputs (fragments) and columns on the local disk, and with --cache-dir also copies of\n" +
+			"files read from S3. winnow cache shows their sizes. In a cluster, each node has its own cache.",
 		Example: "  winnow cache\n  winnow cache clear logs",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -50,12 +50,12 @@ func Command(usage func(error) error) *cobra.Command {
 	engineflags.RegisterCachePlace(cmd.PersistentFlags(), &f)
 	cmd.AddCommand(&cobra.Command{
 		Use:   "clear [TABLE]",
-		Short: "delete all entries of the cache, or those of a table",
+		Short: "delete all cache entries, or those of one table",
 		Long: "TABLE is DATABASE.TABLE, a table of that name in any database, or a path that was queried. Copies of files from S3 belong to no\n" +
-			"table, and are deleted only without TABLE. Queries may run meanwhile.",
+			"table, and are deleted only if TABLE is omitted. It is safe to clear the cache while queries run.",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 1 && args[0] == "" {
-				return usage(errors.New("want one table or none, as in winnow cache clear logs"))
+				return usage(errors.New("expected at most one table, as in winnow cache clear logs"))
 			}
 			return nil
 		},
@@ -80,11 +80,11 @@ func open(f *instance.CacheConfig) (*diskcache.Cache, []diskcache.Usage, error) 
 		return nil, nil, err
 	}
 	if c == nil {
-		return nil, nil, diag.Errorf(diag.Config, "there is no cache, because this user has no cache folder").WithHint("set HOME, or name a folder with --cache-dir")
+		return nil, nil, diag.Errorf(diag.Config, "there is no cache, because this user has no cache folder").WithHint("set HOME, or specify a folder with --cache-dir")
 	}
 	held, err := c.Usage()
 	if err != nil {
-		return nil, nil, diag.Errorf(diag.Config, "the cache cannot be used: %w", err).WithHint("correct the folder, or name another with --cache-dir")
+		return nil, nil, diag.Errorf(diag.Config, "the cache cannot be used: %w", err).WithHint("fix the folder, or specify another with --cache-dir")
 	}
 	return c, held, nil
 }
@@ -125,9 +125,9 @@ func clearNamed(out io.Writer, c *diskcache.Cache, held []diskcache.Usage, name 
 	if tables := meant(all, name); len(tables) > 0 {
 		return clearTables(out, c, tables)
 	}
-	hint := "winnow cache lists the tables that have some, under the names that they had when they were read"
+	hint := "winnow cache lists the cached tables, under the names that they had when they were read"
 	if len(all) == 0 {
-		hint = "it has none of any table"
+		hint = "it has no entries of any table"
 	}
 	_, err := fmt.Fprintf(out, "the cache in %s has no entries of %s: %s\n", c.Dir(), redact.Text(name), hint)
 	return err

@@ -113,7 +113,7 @@ func TestCommand(t *testing.T) {
 		{"clear " + dir, `deleted .* kB of .*/t from DIR`},
 		{"", `table +statistics +fragments +columns +copies +total\ndefault\.a .* kB +- .* kB\ndefault\.b .*\n.* kB of at most 1\.0 GB in DIR`},
 		{"clear a", `deleted .* kB of default\.a from DIR`},
-		{"clear a", `the cache in DIR has no entries of a: winnow cache lists the tables that have some, .*`},
+		{"clear a", `the cache in DIR has no entries of a: winnow cache lists the cached tables, .*`},
 		{"", `table .*\ndefault\.b .*\n.* in DIR`},
 		{"clear", `deleted .* kB from DIR`},
 		{"", `0 B of at most 1\.0 GB in DIR`},

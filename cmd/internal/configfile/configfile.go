@@ -104,14 +104,14 @@ func (s *Settings) read(file string) {
 		return
 	}
 	if err := decoder.Decode(&yaml.Node{}); !errors.Is(err, io.EOF) {
-		s.addProblem(0, "%s: there is more than one document: remove the lines ---", file)
+		s.addProblem(0, "%s: the file contains more than one YAML document: remove the --- lines", file)
 	}
 	top := doc.Content[0]
 	if top.Kind == yaml.ScalarNode && top.Tag == "!!null" {
 		return
 	}
 	if top.Kind != yaml.MappingNode {
-		s.addProblem(top.Line, "%s:%d: want lines of KEY: VALUE, such as role: worker", file, top.Line)
+		s.addProblem(top.Line, "%s:%d: expected lines of KEY: VALUE, such as role: worker", file, top.Line)
 		return
 	}
 	for i := 0; i < len(top.Content); i += 2 {
@@ -166,7 +166,7 @@ func (s *Settings) nearest(name string) string {
 	if hint := diag.DidYouMean(strings.TrimLeft(strings.NewReplacer("_", "-", ".", "-").Replace(name), "-"), names); hint != "" {
 		return hint
 	}
-	return "there are " + strings.Join(names, ", ")
+	return "the settings are " + strings.Join(names, ", ")
 }
 
 // scalars returns the values of a YAML node as strings, or nil for an empty node.
@@ -183,13 +183,13 @@ func scalars(n *yaml.Node) ([]string, error) {
 		out := []string{}
 		for _, item := range n.Content {
 			if item.Kind != yaml.ScalarNode {
-				return nil, errors.New("want a list of plain values")
+				return nil, errors.New("expected a list of plain values")
 			}
 			out = append(out, item.Value)
 		}
 		return out, nil
 	}
-	return nil, errors.New("want a value or a list, not keys below it")
+	return nil, errors.New("expected a value or a list, not nested keys")
 }
 
 // set sets f to a value, or to several if it accepts them.
@@ -198,7 +198,7 @@ func set(f *pflag.Flag, values ...string) error {
 		return list.Replace(values)
 	}
 	if len(values) != 1 {
-		return errors.New("want one value, not a list")
+		return errors.New("expected one value, not a list")
 	}
 	err := f.Value.Set(values[0])
 	if err == nil {
@@ -206,9 +206,9 @@ func set(f *pflag.Flag, values ...string) error {
 	}
 	switch f.Value.Type() {
 	case "duration":
-		return fmt.Errorf("%q is not a length of time: write it with its unit, such as 30s, 5m or 1h", values[0])
+		return fmt.Errorf("%q is not a duration: write it with a unit, such as 30s, 5m or 1h", values[0])
 	case "int":
-		return fmt.Errorf("%q is not a whole number", values[0])
+		return fmt.Errorf("%q is not an integer", values[0])
 	case "bool":
 		return fmt.Errorf("%q is neither true nor false", values[0])
 	}

@@ -42,6 +42,6 @@ where status >= 500 group by substr(time, 13, 2) order by errors desc, hour limi
 	{"a time filter: the table has 'winnow.time.column' = 'ts', so folders of other hours are not read", `select status, count(*) as hits from events where ts >= '2011-12-30 23:00:00'
 group by status order by status`},
 	{"one user in the whole archive: every file is read", `select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 19998`},
-	{"another user: the last query has left statistics, so only the files that may have this one are read",
+	{"another user: the previous query cached statistics, so only files that may contain this user are read",
 		`select count(*) as hits, min(ts) as first_hit, max(ts) as last_hit from events where user_id = 18765`},
 }

@@ -17,15 +17,15 @@ func RegisterCachePlace(fs *pflag.FlagSet, c *instance.CacheConfig) {
 		c.DefaultDir = filepath.Join(dir, "winnow")
 	}
 	fs.StringVar(&c.Dir, "cache-dir", os.Getenv("WINNOW_CACHE_DIR"),
-		"folder of the cache, which then also keeps copies of files read from S3 (default: winnow in the user's cache folder)")
+		"cache folder; if set, files read from S3 are cached too (default: winnow in the user's cache folder)")
 	fs.StringVar(&c.Bytes, "cache-bytes", Env("WINNOW_CACHE_BYTES", instance.DefaultCacheBytes),
-		"largest size of the cache; without --cache-dir, also at most a tenth of the free disk")
+		"maximum size of the cache; without --cache-dir, it is also limited to a tenth of the free disk space")
 }
 
 func (f *Flags) registerCache(fs *pflag.FlagSet) {
 	RegisterCachePlace(fs, &f.Cache)
 	f.cacheOn = cmp.Or(os.Getenv("WINNOW_CACHE"), "true")
-	flag := fs.VarPF((*switchText)(&f.cacheOn), "cache", "", "keep statistics of files, columns and results for later queries; --cache=false: keep nothing")
+	flag := fs.VarPF((*switchText)(&f.cacheOn), "cache", "", "cache file statistics, columns and results for later queries; --cache=false disables the cache")
 	flag.NoOptDefVal = "true"
 }
 

@@ -28,22 +28,22 @@ type Flags struct {
 // Register adds the flags to fs.
 func (f *Flags) Register(fs *pflag.FlagSet) {
 	f.RegisterWarehouse(fs)
-	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory of a query in one process before it spills (default: half of what there is beyond 256MiB, at most 4GiB)")
-	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for spilled rows (default: the system's)")
+	fs.StringVar(&f.Memory, "memory", os.Getenv("WINNOW_MEMORY"), "memory that a query may use in one process before it spills to disk (default: half of the memory beyond 256MiB, at most 4GiB)")
+	fs.StringVar(&f.SpillDir, "spill-dir", os.Getenv("WINNOW_SPILL_DIR"), "folder for data spilled to disk (default: the system's temporary folder)")
 	f.registerCache(fs)
 	fs.StringVar(&f.Metastore, "metastore", os.Getenv("WINNOW_METASTORE"),
-		"metastore whose tables are hive.db.table: thrift://HOST:PORT of Hive, several separated by commas, a hive-site.xml with them, or glue://REGION of AWS")
-	fs.BoolVar(&f.MetastoreOnly, "metastore-only", false, "the databases of --metastore are all that there are, under their own names")
-	fs.StringVar(&f.KerberosKeytab, "kerberos-keytab", os.Getenv("WINNOW_KERBEROS_KEYTAB"), "file with the keys to log in to HDFS and Hive with (default: the tickets of kinit)")
-	fs.StringVar(&f.KerberosPrincipal, "kerberos-principal", os.Getenv("WINNOW_KERBEROS_PRINCIPAL"), "who logs in with --kerberos-keytab: USER@REALM (default: the only one in it)")
+		"metastore whose tables appear as hive.db.table: thrift://HOST:PORT (several separated by commas), a hive-site.xml, or glue://REGION for AWS Glue")
+	fs.BoolVar(&f.MetastoreOnly, "metastore-only", false, "use --metastore as the only catalog; its databases appear without the prefix hive")
+	fs.StringVar(&f.KerberosKeytab, "kerberos-keytab", os.Getenv("WINNOW_KERBEROS_KEYTAB"), "Kerberos keytab for authenticating to HDFS and Hive (default: the ticket cache of kinit)")
+	fs.StringVar(&f.KerberosPrincipal, "kerberos-principal", os.Getenv("WINNOW_KERBEROS_PRINCIPAL"), "Kerberos principal to use from --kerberos-keytab, as USER@REALM (default: the only one in the keytab)")
 	fs.StringVar(&f.Engine, "engine", os.Getenv("WINNOW_ENGINE"),
-		"where queries run: local or cluster (winnow itself), trino, spark, hive, athena, or auto: in one of these if they read much (default: local)")
+		"engine that runs queries: local or cluster (winnow itself), trino, spark, hive, athena, or auto to offload only large scans (default: local)")
 	f.registerRemotes(fs)
 	fs.StringVar(&f.TimeZone, "time-zone", "", "time zone of sessions (default: $TZ, else UTC)")
 	fs.StringVar(&f.Dialect, "dialect", os.Getenv("WINNOW_DIALECT"), "SQL dialect of sessions: hive or athena (default: hive)")
-	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that select transform may run; * for any")
+	fs.StringSliceVar(&f.AllowTransform, "allow-transform", nil, "commands that SELECT TRANSFORM may run; * allows any command")
 	fs.Lookup("allow-transform").NoOptDefVal = "*"
-	fs.IntVar(&f.Slots, "slots", runtime.NumCPU(), "tasks that run at once in this process")
+	fs.IntVar(&f.Slots, "slots", runtime.NumCPU(), "number of tasks that this process runs concurrently")
 }
 
 // WithDefaults returns the configuration with the defaults that depend on the environment: the nearest warehouse, and the time zone of TZ.

@@ -26,7 +26,7 @@ func (f *remoteFlags) register(fs *pflag.FlagSet, name string, url *string, usag
 	f.name = name
 	fs.StringVar(url, name, os.Getenv(f.variable("")), usage)
 	fs.StringVar(&f.passwordFile, name+"-password-file", os.Getenv(f.variable("_PASSWORD_FILE")),
-		"file with the password for --"+name+tokens+" (default: "+f.variable("_PASSWORD")+")")
+		"file containing the password for --"+name+tokens+" (default: "+f.variable("_PASSWORD")+")")
 }
 
 // readPassword sets the password of r, if r has an address.
@@ -38,11 +38,11 @@ func (f *remoteFlags) readPassword(r *instance.Remote) (err error) {
 }
 
 func (f *Flags) registerRemotes(fs *pflag.FlagSet) {
-	const hiveServer = " for queries: hive2://USER@HOST:PORT/DATABASE;ssl=true, as for JDBC"
-	f.trino.register(fs, "trino", &f.Trino.URL, "Trino or PrestoSQL for queries: https://USER@HOST:PORT/CATALOG", ", or with Bearer and a token")
+	const hiveServer = " server to offload queries to: hive2://USER@HOST:PORT/DATABASE;ssl=true, as in JDBC"
+	f.trino.register(fs, "trino", &f.Trino.URL, "Trino or PrestoSQL server to offload queries to: https://USER@HOST:PORT/CATALOG", ", or the word Bearer and a token")
 	f.spark.register(fs, "spark", &f.Spark.URL, "Spark or Kyuubi"+hiveServer, "")
-	f.hive.register(fs, "hive", &f.Hive.URL, "HiveServer2 of Hive 4"+hiveServer, "")
-	fs.StringVar(&f.Athena, "athena", os.Getenv("WINNOW_ATHENA"), "workgroup of AWS Athena for queries: athena://REGION/WORKGROUP?output=s3://BUCKET/FOLDER")
+	f.hive.register(fs, "hive", &f.Hive.URL, "Hive 4 (HiveServer2)"+hiveServer, "")
+	fs.StringVar(&f.Athena, "athena", os.Getenv("WINNOW_ATHENA"), "AWS Athena workgroup to offload queries to: athena://REGION/WORKGROUP?output=s3://BUCKET/FOLDER")
 }
 
 // Password returns the first line of the file that flag names, or the value of an environment variable if file is "".

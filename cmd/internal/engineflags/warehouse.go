@@ -15,7 +15,7 @@ const defaultWarehouse = "warehouse"
 func (f *Flags) RegisterWarehouse(fs *pflag.FlagSet) {
 	f.set = fs
 	fs.StringVar(&f.Warehouse, "warehouse", Env("WINNOW_WAREHOUSE", defaultWarehouse),
-		"folder of the catalog and of managed tables; by default also searched for in the folders above and in the user's data folder")
+		"folder that holds the catalog and managed tables; by default it is also looked for in parent folders and in the user's data folder")
 }
 
 // findWarehouse returns the folder of the catalog: that of the flag, else the nearest folder called warehouse with a catalog, in this folder or

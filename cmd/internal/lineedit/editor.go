@@ -67,7 +67,7 @@ func New(in, out *os.File) *Editor {
 		Raw: func() (func() error, error) {
 			before, err := term.MakeRaw(int(in.Fd()))
 			if err != nil {
-				return nil, fmt.Errorf("set the terminal: %w", err)
+				return nil, fmt.Errorf("configure the terminal: %w", err)
 			}
 			return func() error { return term.Restore(int(in.Fd()), before) }, nil
 		},

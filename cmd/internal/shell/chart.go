@@ -109,7 +109,7 @@ func chartOptions(arg string, columns []chart.Column) (o chart.Options, err erro
 	case 2:
 		o.X, o.Series = keys[0], keys[1]
 	default:
-		return o, errors.New(`"by" takes the column of the x axis, and optionally a second one for the series: \chart hits by day, status`)
+		return o, errors.New(`"by" expects the column of the x axis, and optionally a second one for the series: \chart hits by day, status`)
 	}
 	return o, nil
 }

@@ -39,21 +39,21 @@ type Grep struct {
 // Register adds the flags to fs.
 func (g *Grep) Register(fs *pflag.FlagSet) {
 	p := &g.search.Pattern
-	fs.BoolVarP(&p.IgnoreCase, "ignore-case", "i", false, "match letters in either case")
+	fs.BoolVarP(&p.IgnoreCase, "ignore-case", "i", false, "ignore case when matching")
 	fs.BoolVarP(&p.WholeWords, "word-regexp", "w", false, "match whole words only; word filters can then skip files")
-	fs.BoolVarP(&g.extended, "extended-regexp", "E", false, "the pattern is an extended regular expression (default: a basic one)")
-	fs.BoolVarP(&g.fixed, "fixed-strings", "F", false, "the pattern is plain text")
-	fs.StringArrayVarP(&g.patterns, "regexp", "e", nil, "a pattern, in place of the first argument; may be repeated")
+	fs.BoolVarP(&g.extended, "extended-regexp", "E", false, "treat the pattern as an extended regular expression (default: basic)")
+	fs.BoolVarP(&g.fixed, "fixed-strings", "F", false, "treat the pattern as a literal string")
+	fs.StringArrayVarP(&g.patterns, "regexp", "e", nil, "pattern to search for, instead of the first argument; may be repeated")
 	fs.BoolVarP(&p.Invert, "invert-match", "v", false, "select the records that do not match")
 	fs.BoolVarP(&g.count, "count", "c", false, "print the number of selected records")
-	fs.BoolVarP(&g.silent, "quiet", "q", false, "print no records; the exit code tells whether there are any")
+	fs.BoolVarP(&g.silent, "quiet", "q", false, "print no records; the exit code shows whether any matched")
 	fs.IntVarP(&g.around.After, "after-context", "A", 0, "also print this many records after each match")
 	fs.IntVarP(&g.around.Before, "before-context", "B", 0, "also print this many records before each match")
 	fs.IntVarP(&g.both, "context", "C", 0, "also print this many records before and after each match")
-	fs.StringVar(&g.since, "since", "", "only records from this time on: 2024-05-01, '2024-05-01 10:30', 10:30, yesterday, 15m, 2h, 3d")
-	fs.StringVar(&g.until, "until", "", "only records before this time")
-	fs.StringVar(&g.search.Where, "where", "", "only records that meet this SQL condition")
-	fs.BoolVar(&g.showSQL, "sql", false, "print the query in place of running it")
+	fs.StringVar(&g.since, "since", "", "search only records from this time on: 2024-05-01, '2024-05-01 10:30', 10:30, yesterday, 15m, 2h, 3d")
+	fs.StringVar(&g.until, "until", "", "search only records before this time (same formats as --since)")
+	fs.StringVar(&g.search.Where, "where", "", "select only records that satisfy this SQL condition")
+	fs.BoolVar(&g.showSQL, "sql", false, "print the SQL query instead of running it")
 	g.labels.register(fs)
 }
 
@@ -72,9 +72,9 @@ func (g *Grep) resolve(args []string, now time.Time) (err error) {
 	case len(g.patterns) == 0 && len(args) == 0:
 		return errors.New("grep needs a pattern: grep [flags] PATTERN [TABLE | PATH]…")
 	case g.extended && g.fixed:
-		return errors.New("-E and -F exclude each other")
+		return errors.New("-E and -F cannot be combined")
 	case min(g.around.Before, g.around.After, g.both) < 0 || max(g.around.Before, g.around.After, g.both) > mostContext:
-		return fmt.Errorf("-A, -B and -C take a number from 0 to %d", mostContext)
+		return fmt.Errorf("-A, -B and -C need a number from 0 to %d", mostContext)
 	case g.extended:
 		p.Syntax = logsearch.Extended
 	case !g.fixed:
@@ -189,7 +189,7 @@ func (r *grepRun) isCut(n int) bool { return r.most > 0 && n > r.most }
 
 func (r *grepRun) counts(ctx context.Context) error {
 	if r.labels.paths && r.count {
-		return r.shell.fail(errors.New("-c counts for each table, so it does not go with -H"))
+		return r.shell.fail(errors.New("-c cannot be combined with -H: it counts per table, not per file"))
 	}
 	counts := map[string]int64{}
 	sql, err := r.search.Counts(r.tables)
@@ -222,7 +222,7 @@ func (r *grepRun) warnOfTimeless(ctx context.Context, tables []*logsearch.Table)
 	s.opts.Quiet = true // the search has shown the warnings of these files
 	err = s.eachRow(ctx, sql, func(c cells, i int) error {
 		if n := c.number(1, i); n > 0 {
-			warnings = append(warnings, fmt.Sprintf("%d matching records of %s have no time that can be read, so --since and --until leave them out", n, c.text(0, i)))
+			warnings = append(warnings, fmt.Sprintf("%d matching records of %s have no readable time, so --since and --until exclude them", n, c.text(0, i)))
 		}
 		return nil
 	}, func(coord.Summary) error { return nil })

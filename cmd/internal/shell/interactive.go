@@ -109,7 +109,7 @@ func (s *Shell) Interactive(ctx context.Context) error {
 	s.person = s.newEditor(ctx)
 	state := s.opts.Client.State()
 	s.dialect = state.Dialect
-	fmt.Fprintf(s.opts.Err, "winnow: end statements with ;  help for commands, quit to leave. time zone %s\n", state.Zone)
+	fmt.Fprintf(s.opts.Err, "winnow: end statements with ;  type help for commands, quit to exit. time zone %s\n", state.Zone)
 	interrupted := false
 	for ctx.Err() == nil {
 		draft := s.draft
@@ -125,7 +125,7 @@ func (s *Shell) Interactive(ctx context.Context) error {
 				return nil
 			}
 			interrupted = true
-			fmt.Fprintln(s.opts.Err, "press Ctrl-C again, or Ctrl-D, to leave")
+			fmt.Fprintln(s.opts.Err, "press Ctrl-C again, or Ctrl-D, to exit")
 			continue
 		case errors.Is(err, io.EOF):
 			return nil

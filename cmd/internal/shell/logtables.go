@@ -88,7 +88,7 @@ func (src *logTables) addDatabase(ctx context.Context) error {
 		}
 	}
 	if src.tables = slices.DeleteFunc(src.tables, func(t *logsearch.Table) bool { return t.View }); len(src.tables) == 0 {
-		return diag.Errorf(diag.NotFound, "the database %s has no tables", src.shell.opts.Client.State().Database).WithHint("name a table or a path")
+		return diag.Errorf(diag.NotFound, "the database %s has no tables", src.shell.opts.Client.State().Database).WithHint("specify a table or a path")
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (src *logTables) leaveOut(name string, why error) {
 	if d, ok := errors.AsType[*diag.Error](why); ok {
 		why = errors.New(d.Msg)
 	}
-	src.shell.warning(fmt.Sprintf("%s is left out: %v", name, why))
+	src.shell.warning(fmt.Sprintf("%s is skipped: %v", name, why))
 }
 
 // addPaths adds a table for each kind of file at some paths.
@@ -139,7 +139,7 @@ func (src *logTables) addPaths(ctx context.Context, paths []string) error {
 		return errors.Join(unknown...)
 	}
 	for _, err := range unknown {
-		src.shell.warning("a path is left out, because " + err.Error())
+		src.shell.warning("a path is skipped, because " + err.Error())
 	}
 	return nil
 }
@@ -192,9 +192,9 @@ func (src *logTables) infer(ctx context.Context, kind sample.Named) (made bool, 
 	if _, others, mixed := strings.Cut(strings.Join(warnings, "; "), sample.OtherKinds); mixed { // the files of a server are not sorted into kinds
 		others, _, _ = strings.Cut(others, "; ")
 		if src.needsFormat {
-			refusal = diag.Errorf(diag.Unsupported, "%s has several kinds of files, such as %s", kind.Location, others).WithHint("give a path for each kind")
+			refusal = diag.Errorf(diag.Unsupported, "%s contains several kinds of files, such as %s", kind.Location, others).WithHint("specify a separate path for each kind")
 		} else {
-			src.shell.warning(kind.Location + " has several kinds of files, so it is searched line by line, and not in the order of time; a path for each kind avoids that")
+			src.shell.warning(kind.Location + " contains several kinds of files, so it is searched line by line and not in time order; specify a separate path for each kind to avoid that")
 		}
 	} else if src.needsFormat {
 		return true, nil

@@ -35,31 +35,31 @@ type command struct {
 func commands() []command {
 	toggle := []string{"on", "off"}
 	return []command{
-		{name: `\?`, help: "this list (also: help)", run: (*Shell).help},
-		{name: `\h`, help: "how a statement or function is written: \\h create table", run: (*Shell).syntax},
-		{name: `\q`, help: "leave (also: quit, exit)", run: func(*Shell, context.Context, string) error { return errQuit }},
+		{name: `\?`, help: "show this list (also: help)", run: (*Shell).help},
+		{name: `\h`, help: "show the syntax of a statement or function: \\h create table", run: (*Shell).syntax},
+		{name: `\q`, help: "exit the shell (also: quit, exit)", run: func(*Shell, context.Context, string) error { return errQuit }},
 		{name: `\dt`, help: "list tables", sql: "show tables"},
 		{name: `\dp`, help: "list the partitions of a table", sql: "show partitions %s", takes: aTable},
-		{name: `\d`, help: "the columns of a table; without a name list tables", run: (*Shell).describe, takes: aTable},
-		{name: `\d+`, help: "all that is known of a table", sql: "describe formatted %s", takes: aTable},
+		{name: `\d`, help: "show the columns of a table; without a name, list tables", run: (*Shell).describe, takes: aTable},
+		{name: `\d+`, help: "show all details of a table", sql: "describe formatted %s", takes: aTable},
 		{name: `\l`, help: "list databases", sql: "show databases"},
-		{name: `\df`, help: "list functions: all, or those with the argument in their name", sql: "show functions"},
-		{name: `\c`, help: "change to a database", sql: "use %s", takes: aDatabase},
-		{name: `\g`, help: "run the last statement again; its rows go to a FILE or | COMMAND", run: (*Shell).again, takes: aFile},
-		{name: `\gx`, help: "the same, with a line per value", run: (*Shell).againVertical},
+		{name: `\df`, help: "list all functions, or those whose name contains the argument", sql: "show functions"},
+		{name: `\c`, help: "switch to a database", sql: "use %s", takes: aDatabase},
+		{name: `\g`, help: "run the last statement again, optionally sending its rows to a FILE or | COMMAND", run: (*Shell).again, takes: aFile},
+		{name: `\gx`, help: "run the last statement again with vertical output (one line per value)", run: (*Shell).againVertical},
 		{name: `\e`, help: "edit the last statement, or a FILE, with $EDITOR, and run it", run: (*Shell).edit, takes: aFile},
 		{name: `\watch`, help: "run the last statement every N seconds, or: \\watch N select …", run: (*Shell).watch},
 		{name: `\chart`, help: "draw the last result: \\chart [bar | line] [column, …] [by column[, column]]", run: (*Shell).chart, takes: aChoice, choices: []string{"bar", "line"}},
 		{name: `\grep`, help: "search all tables, or some, for a pattern: \\grep [flags] PATTERN [TABLE | PATH]…", run: (*Shell).grep, takes: aTable},
-		{name: `\x`, help: "a line per value: on, off", run: (*Shell).vertical, takes: aChoice, choices: toggle},
-		{name: `\rows`, help: "how many rows of a long result are shown: N, all", run: (*Shell).setRows, takes: aChoice, choices: []string{"all"}},
+		{name: `\x`, help: "vertical output (one line per value): on, off", run: (*Shell).vertical, takes: aChoice, choices: toggle},
+		{name: `\rows`, help: "set how many rows of a long result are shown: N, all", run: (*Shell).setRows, takes: aChoice, choices: []string{"all"}},
 		{name: `\timing`, help: "show how long a statement took: on, off", run: (*Shell).setTiming, takes: aChoice, choices: toggle},
-		{name: `\warnings`, help: "all warnings of the last statement", run: func(s *Shell, _ context.Context, _ string) error { s.warn(true); return nil }},
+		{name: `\warnings`, help: "show all warnings of the last statement", run: func(s *Shell, _ context.Context, _ string) error { s.warn(true); return nil }},
 		{name: `\format`, help: "set the output format", run: (*Shell).setFormat, takes: aChoice, choices: render.Formats()},
-		{name: `\o`, help: "send rows to a file; without a name back here", run: (*Shell).redirect, takes: aFile},
+		{name: `\o`, help: "send rows to a file; without a name, send them to the terminal again", run: (*Shell).redirect, takes: aFile},
 		{name: `\i`, help: "run a file of statements", run: func(s *Shell, ctx context.Context, arg string) error { return s.source(ctx, unquote(arg)) }, takes: aFile},
-		{name: `\set`, help: "list or set settings", sql: "set %s"},
-		{name: `\!`, help: "run a command of the system (also: !command)", run: (*Shell).system, takes: aFile},
+		{name: `\set`, help: "list or change settings", sql: "set %s"},
+		{name: `\!`, help: "run an operating system command (also: !command)", run: (*Shell).system, takes: aFile},
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *Shell) command(ctx context.Context, statement, line string) error {
 	}
 	i := slices.IndexFunc(commands(), func(c command) bool { return c.name == name })
 	if i < 0 {
-		return s.fail(fmt.Errorf("no command %s; help lists them", name))
+		return s.fail(fmt.Errorf("unknown command %s; type help for a list", name))
 	}
 	if !parse.Blank(statement) {
 		if !slices.Contains([]string{`\g`, `\gx`, `\watch`, `\chart`, `\e`, `\q`}, name) {
@@ -113,7 +113,7 @@ func (s *Shell) help(context.Context, string) error {
 	for _, c := range commands() {
 		fmt.Fprintf(s.opts.Err, "  %-9s %s\n", c.name, c.help)
 	}
-	fmt.Fprintln(s.opts.Err, "Ctrl-C cancels a statement, Tab completes, Ctrl-R searches what was typed. show functions; explain QUERY; set time zone 'Europe/Berlin';")
+	fmt.Fprintln(s.opts.Err, "Ctrl-C cancels a statement, Tab completes, Ctrl-R searches the history. Try: show functions; explain QUERY; set time zone 'Europe/Berlin';")
 	return nil
 }
 
@@ -146,7 +146,7 @@ func (s *Shell) syntax(ctx context.Context, topic string) error {
 	}
 	switch {
 	case topic == "":
-		fmt.Fprintln(s.opts.Err, `\h WORDS shows the statements that have them, \h NAME tells of a function`)
+		fmt.Fprintln(s.opts.Err, `\h WORDS shows the syntax of the statements that contain these words; \h NAME describes a function`)
 	case len(forms) == 0:
 		return s.Statement(ctx, "describe function "+topic)
 	default:
@@ -181,7 +181,7 @@ func choose(arg string, now bool) (bool, error) {
 	case "off", "false", "0":
 		return false, nil
 	}
-	return now, fmt.Errorf("write on or off, not %q", arg)
+	return now, fmt.Errorf("expected on or off, not %q", arg)
 }
 
 func (s *Shell) vertical(_ context.Context, arg string) error {
@@ -205,7 +205,7 @@ func (s *Shell) setTiming(_ context.Context, arg string) (err error) {
 func (s *Shell) setRows(_ context.Context, arg string) error {
 	n, err := strconv.Atoi(arg)
 	if arg != "all" && (err != nil || n < 1) {
-		return s.fail(fmt.Errorf(`write \rows and a number or all, not %q`, arg))
+		return s.fail(fmt.Errorf(`\rows expects a number or all, not %q`, arg))
 	}
 	s.most = n // all is 0
 	return nil
@@ -422,7 +422,7 @@ func (s *Shell) watch(ctx context.Context, arg string) error {
 	if seconds, err := strconv.ParseFloat(number, 64); err == nil && seconds > 0 {
 		every = time.Duration(seconds * float64(time.Second))
 	} else if number != "" {
-		return s.fail(errors.New(`write \watch SECONDS, or \watch SECONDS statement`))
+		return s.fail(errors.New(`usage: \watch SECONDS, or \watch SECONDS statement`))
 	}
 	if sql = cmp.Or(strings.TrimSpace(sql), s.last); sql == "" {
 		return s.fail(errors.New("no statement has run yet"))
@@ -431,7 +431,7 @@ func (s *Shell) watch(ctx context.Context, arg string) error {
 	defer stop()
 	for {
 		if s.person != nil {
-			fmt.Fprintf(s.opts.Err, "%s (every %s, Ctrl-C ends)\n", time.Now().Format(time.DateTime), every)
+			fmt.Fprintf(s.opts.Err, "%s (every %s, Ctrl-C stops)\n", time.Now().Format(time.DateTime), every)
 		}
 		if err := s.one(ctx, sql); err != nil {
 			return err

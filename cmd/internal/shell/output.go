@@ -62,7 +62,7 @@ func (p *planWriter) Close() error {
 		return p.other.Close()
 	}
 	if p.price.scans > 0 && p.cost != nil {
-		_, err := p.w.WriteString("in all " + p.cost(p.price) + "\n")
+		_, err := p.w.WriteString("total: " + p.cost(p.price) + "\n")
 		return err
 	}
 	return nil

@@ -160,7 +160,7 @@ func (s *Shell) agreed(ctx context.Context, sql string) bool {
 	}
 	key, err := s.person.Ask("this reads "+s.cost(p)+". Run it? [y/N] ", "ny")
 	if err != nil || key != 'y' {
-		fmt.Fprintln(s.opts.Err, "not run; --ask sets from which time on the shell asks")
+		fmt.Fprintln(s.opts.Err, "not run; --ask sets the estimated run time above which the shell asks for confirmation")
 		return false
 	}
 	s.priced.allowed = sql

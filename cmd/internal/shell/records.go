@@ -24,8 +24,8 @@ import (
 type labelFlags struct{ paths, none bool }
 
 func (l *labelFlags) register(fs *pflag.FlagSet) {
-	fs.BoolVarP(&l.paths, "with-filename", "H", false, "begin each line with the path of its file (default: with the name of its table, if there are several)")
-	fs.BoolVarP(&l.none, "no-filename", "h", false, "begin lines with nothing but their text")
+	fs.BoolVarP(&l.paths, "with-filename", "H", false, "prefix each line with the path of its file (default: the name of its table, if there are several)")
+	fs.BoolVarP(&l.none, "no-filename", "h", false, "print lines without a file or table prefix")
 	fs.Bool("help", false, "show this help") // so that -h is free
 }
 

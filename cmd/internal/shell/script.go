@@ -111,7 +111,7 @@ func (s *Shell) source(ctx context.Context, file string) error {
 	file = expand(file)
 	text, err := os.ReadFile(file)
 	if err == nil && s.sources == maxSources {
-		err = diag.Errorf(diag.Limit, "%s: files run each other more than %d levels deep", file, maxSources).WithHint("a file that runs itself never ends")
+		err = diag.Errorf(diag.Limit, "%s: script files are nested more than %d levels deep", file, maxSources).WithHint("check whether a file runs itself")
 	}
 	if err != nil {
 		return s.fail(err)

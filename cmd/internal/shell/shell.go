@@ -92,7 +92,7 @@ func New(opts Options) (*Shell, error) {
 	}
 	for flag, v := range map[string]string{"--progress": opts.Progress, "--color": opts.Color} {
 		if v != "" && v != "auto" && v != "always" && v != "never" {
-			return nil, fmt.Errorf("%s is auto, always or never, not %q", flag, v)
+			return nil, fmt.Errorf("%s must be auto, always or never, not %q", flag, v)
 		}
 	}
 	return &Shell{opts: opts, out: bufio.NewWriterSize(opts.Out, render.BufferSize), timing: !opts.NoSummary, most: shownRows, speed: readSpeed(opts.Speed)}, nil
@@ -274,7 +274,7 @@ func (s *Shell) summary(sum coord.Summary) {
 func (s *Shell) warn(all bool) {
 	for i, text := range s.warnings {
 		if i == render.MaxWarnings && !all {
-			fmt.Fprintf(s.opts.Err, "warning: … and %d kinds more; \\warnings shows them all\n", len(s.warnings)-i)
+			fmt.Fprintf(s.opts.Err, "warning: … and %d more kinds; \\warnings shows them all\n", len(s.warnings)-i)
 			return
 		}
 		s.warning(text)

@@ -41,7 +41,7 @@ func StdioJSON(ctx context.Context, c client.Client, in io.Reader, out io.Writer
 		}
 		line = appendAnswer(ctx, line[:0], c, lines.Bytes())
 		if _, err := out.Write(line); err != nil {
-			return fmt.Errorf("write an answer: %w", err)
+			return fmt.Errorf("write a response: %w", err)
 		}
 		if cap(line) > pipeSize {
 			line = nil // the next answer is rarely as large

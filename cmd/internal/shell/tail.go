@@ -31,9 +31,9 @@ type Tail struct {
 
 // Register adds the flags to fs.
 func (t *Tail) Register(fs *pflag.FlagSet) {
-	fs.BoolVarP(&t.follow, "follow", "f", false, "go on to print new records, from growing, rotated and new files, until Ctrl-C")
-	fs.StringVarP(&t.lines, "lines", "n", "10", "how many of the last records of each table to print first; with -f also: all")
-	fs.StringVar(&t.where, "where", "", "only records that meet this SQL condition")
+	fs.BoolVarP(&t.follow, "follow", "f", false, "keep printing new records from growing, rotated and new files, until Ctrl-C")
+	fs.StringVarP(&t.lines, "lines", "n", "10", "number of most recent records to print first for each table; with -f, all is also accepted")
+	fs.StringVar(&t.where, "where", "", "select only records that satisfy this SQL condition")
 	t.labels.register(fs)
 }
 
@@ -46,7 +46,7 @@ func (t *Tail) Check(args []string) error {
 	case t.follow && slices.Contains(args, "-"):
 		return errors.New("standard input cannot be followed")
 	case err != nil && (t.lines != "all" || !t.follow):
-		return fmt.Errorf("-n takes a number, or all with -f, not %q", t.lines)
+		return fmt.Errorf("-n expects a number, or all with -f, not %q", t.lines)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func TestErrorShape(t *testing.T) {
 		}
 	}
 	if seen < 30 {
-		t.Errorf("only %d errors were looked at", seen)
+		t.Errorf("only %d errors were sampled", seen)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestErrorCalls(t *testing.T) {
 		})
 	})
 	if calls < 400 {
-		t.Errorf("only %d calls were looked at", calls)
+		t.Errorf("only %d calls were sampled", calls)
 	}
 }
 

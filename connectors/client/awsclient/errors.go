@@ -26,9 +26,9 @@ func Explain(err error, subject, server string) error {
 	reason := Reason(f.Err)
 	switch f.Class {
 	case Throttled:
-		return diag.Errorf(diag.Throttled, "%s: %s asks to slow down: %w", subject, server, reason)
+		return diag.Errorf(diag.Throttled, "%s: %s is throttling requests: %w", subject, server, reason)
 	case Broken:
-		return diag.Errorf(diag.Unavailable, "%s: %s does not answer properly: %w", subject, server, reason)
+		return diag.Errorf(diag.Unavailable, "%s: %s returned an invalid response or a server error: %w", subject, server, reason)
 	case Refused:
 		return diag.Errorf(diag.Unavailable, "%s: cannot reach %s: %w", subject, server, reason).WithHint("check the endpoint and the network")
 	}
@@ -43,7 +43,7 @@ func Explain(err error, subject, server string) error {
 		code == "MissingAuthenticationToken", code == "MissingAuthenticationTokenException", status == http.StatusUnauthorized:
 		return diag.Errorf(diag.Auth, "%s: the AWS credentials are not accepted: %w", subject, reason)
 	case code == "RequestTimeTooSkewed":
-		return diag.Errorf(diag.Auth, "%s: %w", subject, reason).WithHint("set this machine's clock")
+		return diag.Errorf(diag.Auth, "%s: %w", subject, reason).WithHint("correct this machine's clock")
 	case status == http.StatusForbidden, code == "AllAccessDisabled", code == "AccessDeniedException", strings.HasPrefix(code, "KMS."):
 		return diag.Errorf(diag.Denied, "%s: %w", subject, reason)
 	case status >= 300 && status < 400:

@@ -156,8 +156,8 @@ func (s *Service) Call(ctx context.Context, operation, subject string, idempoten
 	}
 	s.metrics.Leave(Unanswered(err))
 	if lost {
-		return diag.Errorf(diag.Unavailable, "%s: %s did not answer: %w", subject, s.server(), Reason(err)).
-			WithHint("it may or may not have made the change: check before you run the statement again")
+		return diag.Errorf(diag.Unavailable, "%s: %s did not respond: %w", subject, s.server(), Reason(err)).
+			WithHint("the change may or may not have been made: check before you run the statement again")
 	}
 	return Explain(err, subject, s.server())
 }
@@ -208,14 +208,14 @@ func (s *Service) send(ctx context.Context, creds aws.Credentials, operation str
 	case err != nil:
 		return fmt.Errorf("%w: %w", io.ErrUnexpectedEOF, err)
 	case len(response) > maxResponseBytes:
-		return diag.Errorf(diag.Protocol, "%s has answered with more than %d bytes", s.server(), maxResponseBytes)
+		return diag.Errorf(diag.Protocol, "the response of %s exceeds the limit of %d bytes", s.server(), maxResponseBytes)
 	case resp.StatusCode != http.StatusOK:
 		return refusal(resp, response)
 	case out == nil:
 		return nil
 	}
 	if err := json.Unmarshal(response, out); err != nil {
-		return diag.Errorf(diag.Protocol, "%s does not answer as %s does: %w", s.endpoint, s.api.Name, err).WithHint("check the endpoint")
+		return diag.Errorf(diag.Protocol, "%s does not respond like %s: %w", s.endpoint, s.api.Name, err).WithHint("check the endpoint")
 	}
 	return nil
 }

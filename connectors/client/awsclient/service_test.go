@@ -82,12 +82,12 @@ func TestAnswers(t *testing.T) {
 	}{
 		{"well", []func(http.ResponseWriter){well}, false, "", "", 1},
 		{"throttled once", []func(http.ResponseWriter){slow, well}, true, "", "", 2},
-		{"throttled for long", []func(http.ResponseWriter){slow}, false, diag.Throttled, "the tables: AWS Glue at HOST asks to slow down: ThrottlingException: Rate exceeded", 0},
+		{"throttled for long", []func(http.ResponseWriter){slow}, false, diag.Throttled, "the tables: AWS Glue at HOST is throttling requests: ThrottlingException: Rate exceeded", 0},
 		{"cut once", []func(http.ResponseWriter){cut, well}, false, "", "", 2},
 		{"cut, and may have changed something", []func(http.ResponseWriter){cut, well}, true, diag.Unavailable, "check before you run the statement again", 1},
 		{"denied", []func(http.ResponseWriter){refuse(400, `{"__type":"com.amazonaws.glue#AccessDeniedException","Message":"no"}`)}, false, diag.Denied, "the tables: AccessDeniedException: no", 1},
 		{"expired", []func(http.ResponseWriter){refuse(400, `{"__type":"ExpiredTokenException","Message":"old"}`)}, false, diag.Auth, "the AWS credentials are not accepted", 1},
-		{"a web page", []func(http.ResponseWriter){refuse(200, "<html>")}, false, diag.Protocol, "HOST does not answer as Glue does", 1},
+		{"a web page", []func(http.ResponseWriter){refuse(200, "<html>")}, false, diag.Protocol, "HOST does not respond like Glue", 1},
 		{"another service", []func(http.ResponseWriter){refuse(404, "<html>")}, false, diag.NotFound, "Not Found", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {

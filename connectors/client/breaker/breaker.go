@@ -99,7 +99,7 @@ func (s *Service) Enter() error {
 		s.state = halfOpen
 		return nil
 	}
-	next := "a test call has ended"
+	next := "a test call has finished"
 	if s.state == open {
 		next = s.now().Add(s.remainingPause()).UTC().Format("15:04:05 MST")
 	}
@@ -107,7 +107,7 @@ func (s *Service) Enter() error {
 	if s.hung {
 		why = "it hangs"
 	}
-	return diag.Errorf(diag.Unavailable, "%s gets no calls until %s, because %s: %w", s.title(), next, why, s.last).
+	return diag.Errorf(diag.Unavailable, "calls to %s are suspended until %s, because %s: %w", s.title(), next, why, s.last).
 		WithHint("select * from sys.breakers shows the state of each service")
 }
 

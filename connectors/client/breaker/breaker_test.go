@@ -23,7 +23,7 @@ func TestBreaker(t *testing.T) {
 		bad.Leave(errors.New("no answer"))
 	}
 	err := bad.Enter()
-	if diag.KindOf(err) != diag.Unavailable || !strings.Contains(err.Error(), "s3 bad gets no calls until") || !strings.Contains(err.Error(), "no answer") {
+	if diag.KindOf(err) != diag.Unavailable || !strings.Contains(err.Error(), "s3 bad are suspended until") || !strings.Contains(err.Error(), "no answer") {
 		t.Errorf("refused with %v", err)
 	}
 	if err := good.Enter(); err != nil {

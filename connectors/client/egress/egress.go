@@ -110,8 +110,8 @@ func (g *Guard) Judge(host string, at netip.AddrPort) error {
 	if what == "" {
 		return nil
 	}
-	return diag.Errorf(diag.Denied, "%s leads to %s address, which this server does not talk to for users", host, what).
-		WithHint("an administrator of the server can allow it with --allow-endpoint %s", host)
+	return diag.Errorf(diag.Denied, "%s resolves to %s address, which users of this server may not connect to", host, what).
+		WithHint("a server administrator can allow it with --allow-endpoint %s", host)
 }
 
 // ranges are the non-public addresses that the methods of netip.Addr do not know.
@@ -207,13 +207,13 @@ func (g *Guard) resolve(ctx context.Context, network, address string) (string, [
 	}
 	port, err := strconv.ParseUint(service, 10, 16)
 	if err != nil {
-		return "", nil, diag.Errorf(diag.BadValue, "%q has no port number", address)
+		return "", nil, diag.Errorf(diag.BadValue, "the address %q has no port number", address)
 	}
 	if at, err := netip.ParseAddr(host); err == nil {
 		return host, []netip.AddrPort{netip.AddrPortFrom(at, uint16(port))}, nil
 	}
 	if numeric(host) {
-		return "", nil, diag.Errorf(diag.Denied, "%q is not a host", host).WithHint("write an address as 192.0.2.1 or [2001:db8::1]")
+		return "", nil, diag.Errorf(diag.Denied, "%q is not a valid host", host).WithHint("write an address as 192.0.2.1 or [2001:db8::1]")
 	}
 	if name := normalizeHost(host); name == "localhost" || strings.HasSuffix(name, ".localhost") { // these are not looked up in DNS
 		return host, []netip.AddrPort{
@@ -229,7 +229,7 @@ func (g *Guard) resolve(ctx context.Context, network, address string) (string, [
 		return "", nil, err
 	}
 	if len(found) == 0 {
-		return "", nil, diag.Errorf(diag.Unavailable, "%s has no address", host)
+		return "", nil, diag.Errorf(diag.Unavailable, "%s does not resolve to any address", host)
 	}
 	out := make([]netip.AddrPort, len(found))
 	for i, at := range found {

@@ -44,8 +44,8 @@ func readConf() (conf, error) {
 		}
 	}
 	if read == 0 {
-		return conf{}, diag.Errorf(diag.Config, "Kerberos: there is no %s, which names the realm and its KDC", named).
-			WithHint("copy the one of the cluster, or set KRB5_CONFIG to it")
+		return conf{}, diag.Errorf(diag.Config, "Kerberos: cannot find %s, which defines the realm and its KDC", named).
+			WithHint("copy the file from the cluster, or set KRB5_CONFIG to its path")
 	}
 	parsed, err := config.NewFromString(s.text())
 	if unsupported := (config.UnsupportedDirective{}); err != nil && !errors.As(err, &unsupported) {
@@ -60,7 +60,7 @@ type sections map[string][]string
 // read adds the lines of a file and of those that it includes.
 func (s sections) read(file string, depth int) error {
 	if depth > maxIncludeDepth {
-		return errors.New(file + ": files include each other too deeply")
+		return errors.New(file + ": includes are nested too deeply")
 	}
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -178,8 +178,8 @@ func (c conf) ticketFile() (string, error) {
 		}
 		return filepath.Join(file, strings.TrimSpace(string(b))), nil
 	}
-	return "", diag.Errorf(diag.Auth, "Kerberos: the tickets are stored in %s, which only the programs of Kerberos can read", named).
-		WithHint("keep them in a file: export KRB5CCNAME=FILE:/tmp/krb5cc_%s; kinit", uid)
+	return "", diag.Errorf(diag.Auth, "Kerberos: the tickets are stored in %s, a type of credential cache that winnow cannot read", named).
+		WithHint("store them in a file: export KRB5CCNAME=FILE:/tmp/krb5cc_%s; kinit", uid)
 }
 
 // kdcs returns the addresses of the KDCs that the configuration names for a realm.

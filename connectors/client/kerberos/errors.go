@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	errSilent         = errors.New("no KDC has answered within " + exchangeTime.String())
+	errSilent         = errors.New("no KDC responded within " + exchangeTime.String())
 	errUnknownService = errors.New("the KDC does not know it")
 )
 
@@ -29,29 +29,29 @@ func explain(err error, user, service string, kdcs []string) error {
 		}
 		return false
 	}
-	const again = "make the keytab again, with ktadd or ktpass"
+	const again = "regenerate the keytab with ktadd or ktpass"
 	switch {
 	case is("KDC_ERR_C_PRINCIPAL_UNKNOWN"):
-		return diag.Errorf(diag.Auth, "Kerberos: the KDC does not know %s", user).WithHint("klist shows who is logged in, klist -k whose keys are in a keytab")
+		return diag.Errorf(diag.Auth, "Kerberos: the KDC does not know %s", user).WithHint("klist shows the current principal, and klist -k the principals in a keytab")
 	case is("KDC_ERR_S_PRINCIPAL_UNKNOWN"):
 		return diag.Errorf(diag.Auth, "Kerberos: there is no service %s: %w", service, errUnknownService).
-			WithHint("its name is made of the principal in the configuration of Hadoop and the host in the location or address: write the host's full name")
+			WithHint("the service name is built from the principal in the Hadoop configuration and the host in the location or address: use the fully qualified host name")
 	case is("KRB_AP_ERR_SKEW", "clock skew"):
 		return diag.Errorf(diag.Auth, "Kerberos: the clocks of this machine and of the KDC differ by more than the realm %s allows", realm).
-			WithHint("set this machine's clock, by NTP for example")
+			WithHint("correct this machine's clock, for example with NTP")
 	case is("KDC_ERR_PREAUTH_FAILED", "KRB_AP_ERR_BAD_INTEGRITY", "matching key not found", "integrity"):
-		return diag.Errorf(diag.Auth, "Kerberos: the KDC has other keys for %s than the keytab", user).WithHint(again)
+		return diag.Errorf(diag.Auth, "Kerberos: the keys for %s in the keytab do not match those of the KDC", user).WithHint(again)
 	case is("KDC_ERR_ETYPE_NOSUPP"):
-		return diag.Errorf(diag.Auth, "Kerberos: the KDC and this client have no type of encryption in common: %s", last(text)).WithHint(again)
+		return diag.Errorf(diag.Auth, "Kerberos: the KDC and this client have no encryption type in common: %s", last(text)).WithHint(again)
 	case is("KRB_AP_ERR_TKT_EXPIRED"):
 		return diag.Errorf(diag.Auth, "Kerberos: the ticket of %s has expired", user).WithHint("run kinit")
 	case is("KDC_ERR_CLIENT_REVOKED", "KDC_ERR_NAME_EXP", "KDC_ERR_KEY_EXPIRED"):
-		return diag.Errorf(diag.Auth, "Kerberos: %s may not log in: %s", user, last(text)).WithHint("ask the administrator of the realm")
+		return diag.Errorf(diag.Auth, "Kerberos: the KDC refuses to authenticate %s: %s", user, last(text)).WithHint("ask the administrator of the realm")
 	case is("no KDCs defined", "no KDC SRV records", "lookup _kerberos"):
-		return diag.Errorf(diag.Config, "Kerberos: cannot find the KDC of the realm %s", realm).WithHint("name it in krb5.conf, under [realms]")
+		return diag.Errorf(diag.Config, "Kerberos: cannot find the KDC of the realm %s", realm).WithHint("add it to krb5.conf, under [realms]")
 	case errors.Is(err, errSilent), is("communicat", "error sending", "Networking_Error"):
-		return diag.Errorf(diag.Unavailable, "Kerberos: no KDC of the realm %s answers: %s", realm, cmp.Or(strings.Join(kdcs, ", "), last(text))).
-			WithHint("krb5.conf says where they are, under [realms]")
+		return diag.Errorf(diag.Unavailable, "Kerberos: no KDC of the realm %s responds: %s", realm, cmp.Or(strings.Join(kdcs, ", "), last(text))).
+			WithHint("check their addresses in krb5.conf, under [realms]")
 	}
 	return diag.Errorf(diag.Auth, "Kerberos: %s: %s", user, last(text))
 }

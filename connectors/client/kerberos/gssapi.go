@@ -26,7 +26,7 @@ const (
 // maxMessage is the size of the largest message that this client accepts. The protocol has three bytes for it.
 const maxMessage = 1<<24 - 1
 
-var errDamaged = errors.New("a message of the server is not what it has signed or encrypted")
+var errDamaged = errors.New("a message from the server failed its integrity check")
 
 // GSSAPI authenticates to a service with the SASL mechanism of that name, and then protects the messages. One goroutine may use Wrap while another
 // uses Unwrap.
@@ -53,7 +53,7 @@ func (s *Session) GSSAPI(service, host string) (*GSSAPI, error) {
 	}
 	kind, err := crypto.GetEtype(key.KeyType)
 	if err != nil {
-		return nil, diag.Errorf(diag.Unsupported, "Kerberos: the ticket for %s is encrypted in a way that is not known here: %w", name, err)
+		return nil, diag.Errorf(diag.Unsupported, "Kerberos: the ticket for %s uses an unsupported encryption type: %w", name, err)
 	}
 	// The server proves who it is by its first signature, for which it needs the key in the ticket.
 	token, err := spnego.NewKRB5TokenAPREQ(s.Client, ticket, key, []int{gssapi.ContextFlagInteg, gssapi.ContextFlagConf}, nil)

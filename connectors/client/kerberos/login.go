@@ -44,7 +44,7 @@ func (l *Login) ticket(conf conf) (*tgt, error) {
 	}
 	if !l.now().Before(fresh.EndTime) {
 		return nil, diag.Errorf(diag.Auth, "Kerberos: the ticket of %s expired at %s", fresh.client, fresh.EndTime.UTC().Format("2006-01-02 15:04:05 MST")).
-			WithHint("run kinit; a server logs in by itself with --kerberos-keytab")
+			WithHint("run kinit; a server can renew its own tickets with --kerberos-keytab")
 	}
 	l.tgt = fresh
 	if l.cfg.Keytab == "" {
@@ -135,19 +135,19 @@ func readTickets(conf conf) (*tgt, error) {
 	b, err := os.ReadFile(file)
 	if os.IsNotExist(err) {
 		return nil, diag.Errorf(diag.Auth, "Kerberos: there is no ticket: %s does not exist", file).
-			WithHint("run kinit, or set KRB5CCNAME to the file of your tickets; a server logs in by itself with --kerberos-keytab")
+			WithHint("run kinit, or set KRB5CCNAME to your ticket cache; a server can get its own tickets with --kerberos-keytab")
 	}
 	if err != nil {
 		return nil, diag.Errorf(diag.Auth, "Kerberos: the tickets cannot be read: %w", err)
 	}
 	cache, ok := parseTickets(b)
 	if !ok {
-		return nil, diag.Errorf(diag.Auth, "Kerberos: %s is not a file of tickets, or is damaged", file).WithHint("run kinit")
+		return nil, diag.Errorf(diag.Auth, "Kerberos: %s is not a ticket cache, or is damaged", file).WithHint("run kinit")
 	}
 	user := cache.GetClientCredentials()
 	c, ok := cache.GetEntry(grantor(user.Domain()))
 	if !ok {
-		return nil, diag.Errorf(diag.Auth, "Kerberos: %s has no ticket of %s for its realm", file, name(user)).WithHint("run kinit")
+		return nil, diag.Errorf(diag.Auth, "Kerberos: %s contains no ticket-granting ticket for %s", file, name(user)).WithHint("run kinit")
 	}
 	cache.Credentials = []*credentials.Credential{c} // service tickets are requested again
 	return &tgt{client: name(user), cache: cache, Credential: c}, nil
@@ -230,14 +230,14 @@ func (l *Login) principal(keys *keytab.Keytab, defaultRealm string) (user, realm
 			fit = append(fit, p)
 		}
 	}
-	in := fmt.Sprintf("%s has keys of %s", l.cfg.Keytab, strings.Join(found, ", "))
+	in := fmt.Sprintf("%s contains keys for %s", l.cfg.Keytab, strings.Join(found, ", "))
 	switch {
 	case len(found) == 0:
-		return "", "", diag.Errorf(diag.Config, "--kerberos-keytab: %s has no keys", l.cfg.Keytab)
+		return "", "", diag.Errorf(diag.Config, "--kerberos-keytab: %s contains no keys", l.cfg.Keytab)
 	case len(fit) == 0:
 		return "", "", diag.Errorf(diag.Config, "--kerberos-principal: there is no key for %s: %s", want, in)
 	case len(fit) > 1:
-		return "", "", diag.Errorf(diag.Config, "--kerberos-keytab: %s", in).WithHint("say which one by --kerberos-principal")
+		return "", "", diag.Errorf(diag.Config, "--kerberos-keytab: %s", in).WithHint("choose one with --kerberos-principal")
 	}
 	at := strings.LastIndexByte(fit[0], '@')
 	return fit[0][:at], fit[0][at+1:], nil

@@ -114,7 +114,7 @@ func (a *answer) page(ctx context.Context) (arrow.Record, error) {
 		return nil, err
 	}
 	if page.NextToken != "" && page.NextToken == a.next {
-		return nil, diag.Errorf(diag.Protocol, "athena repeats a page of %s", a.id)
+		return nil, diag.Errorf(diag.Protocol, "athena returned the same result page twice for %s", a.id)
 	}
 	first := a.next == ""
 	a.next, a.last = page.NextToken, page.NextToken == ""
@@ -130,7 +130,7 @@ func (a *answer) page(ctx context.Context) (arrow.Record, error) {
 	}
 	rec, err := rows(a.columns, &page, first && a.names)
 	if err != nil {
-		return nil, diag.Errorf(diag.Protocol, "the answer of athena to %s: %w", a.id, err)
+		return nil, diag.Errorf(diag.Protocol, "invalid response from athena for %s: %w", a.id, err)
 	}
 	return rec, nil
 }
@@ -163,7 +163,7 @@ func (a *answer) wait(ctx context.Context) error {
 			return a.fault(status.State, status.StateChangeReason, status.AthenaError.ErrorCategory)
 		case "QUEUED", "RUNNING":
 		default:
-			return diag.Errorf(diag.Protocol, "athena says that %s is in the state %q", a.id, status.State)
+			return diag.Errorf(diag.Protocol, "athena reports that %s is in the unknown state %q", a.id, status.State)
 		}
 		t := time.NewTimer(pause)
 		select {
@@ -196,7 +196,7 @@ func (a *answer) fault(state, reason string, category int) error {
 	if reason == "" {
 		reason = "it was " + strings.ToLower(state)
 	}
-	return diag.Errorf(kind, "athena could not answer %s: %s", a.id, reason)
+	return diag.Errorf(kind, "athena could not run %s: %s", a.id, reason)
 }
 
 // rows returns the rows of a page as remote.Answer has them. names: the first one has the names of the columns, as in all queries.
@@ -205,11 +205,11 @@ func rows(columns []remote.Column, page *results, names bool) (arrow.Record, err
 	defer b.Release()
 	list := page.ResultSet.Rows
 	if names && len(list) == 0 && len(columns) > 0 {
-		return nil, errors.New("it has no names of columns")
+		return nil, errors.New("it has no column names")
 	}
 	for i, row := range list {
 		if len(row.Data) != len(columns) {
-			return nil, fmt.Errorf("row %d of a page has %d values, and there are %d columns", i+1, len(row.Data), len(columns))
+			return nil, fmt.Errorf("row %d of a page has %d values, but there are %d columns", i+1, len(row.Data), len(columns))
 		}
 		for j, value := range row.Data {
 			text := value.VarCharValue
@@ -233,7 +233,7 @@ func rows(columns []remote.Column, page *results, names bool) (arrow.Record, err
 				}
 				value, err := hex.DecodeString(strings.ReplaceAll(*text, " ", ""))
 				if err != nil {
-					return nil, fmt.Errorf("column %q: the bytes are not in hexadecimal digits", columns[j].Name)
+					return nil, fmt.Errorf("column %q: the binary value is not hexadecimal", columns[j].Name)
 				}
 				to.Append(value)
 			}

@@ -73,7 +73,7 @@ func New(address string, m *sys.Machine) (*Engine, error) {
 }
 
 func malformed(address string) error {
-	return diag.Errorf(diag.Config, "%q is not the address of a workgroup of Athena", redact.Text(address)).
+	return diag.Errorf(diag.Config, "%q is not the address of an Athena workgroup", redact.Text(address)).
 		WithHint("write %sREGION/WORKGROUP, and ?output=s3://BUCKET/FOLDER if the workgroup has no folder for results", Scheme)
 }
 
@@ -123,7 +123,7 @@ func (e *Engine) Run(ctx context.Context, sql string) (remote.Answer, error) {
 		return nil, err
 	}
 	if out.QueryExecutionId == "" {
-		return nil, diag.Errorf(diag.Protocol, "athena has taken a statement without giving it an ID")
+		return nil, diag.Errorf(diag.Protocol, "athena accepted a statement but returned no query ID")
 	}
 	return &answer{e: e, id: out.QueryExecutionId}, nil
 }

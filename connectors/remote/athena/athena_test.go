@@ -145,10 +145,10 @@ func TestFaults(t *testing.T) {
 		"bad value":        {failed("DIVISION_BY_ZERO: Division by zero", 2), "", diag.BadValue, "Division"},
 		"busy":             {failed("Query exhausted resources at this scale factor", 1), "", diag.Unavailable, "exhausted"},
 		"cancelled":        {`{"QueryExecution":{"Status":{"State":"CANCELLED"}}}`, "", diag.Cancelled, "it was cancelled"},
-		"another state":    {`{}`, "", diag.Protocol, `the state ""`},
+		"another state":    {`{}`, "", diag.Protocol, `the unknown state ""`},
 		"no names":         {done, strings.Replace(first, names+",", "", 1), diag.Protocol, "does not begin with the name"},
-		"a short row":      {done, strings.Replace(first, `{"VarCharValue":"1.50"},`, "", 1), diag.Protocol, "has 2 values, and there are 3 columns"},
-		"the same page":    {done, first, diag.Protocol, "repeats a page"},
+		"a short row":      {done, strings.Replace(first, `{"VarCharValue":"1.50"},`, "", 1), diag.Protocol, "has 2 values, but there are 3 columns"},
+		"the same page":    {done, first, diag.Protocol, "same result page twice"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := &fake{states: []string{c.state}, pages: []string{c.page, strings.Replace(c.page, names+",", "", 1)}}

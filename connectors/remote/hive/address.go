@@ -40,12 +40,12 @@ func parse(text string) (*address, error) {
 	u, err := url.Parse("hive2://" + place)
 	switch {
 	case strings.Contains(place, ","):
-		return nil, refuse("names several servers, which needs ZooKeeper: name one")
+		return nil, refuse("lists several servers, which would need ZooKeeper: specify one")
 	case err != nil || u.Hostname() == "":
 		return nil, refuse("has no HOST:PORT")
 	}
 	if _, has := u.User.Password(); has {
-		return nil, refuse("must not have the password in it")
+		return nil, refuse("must not contain the password")
 	}
 	a := &address{user: u.User.Username(), database: strings.Trim(u.Path, "/"), settings: map[string]string{}}
 	if strings.Contains(a.database, "/") {
@@ -64,12 +64,12 @@ func parse(text string) (*address, error) {
 			a.tls = strings.EqualFold(value, "true")
 		case "auth":
 			if a.plain = strings.EqualFold(value, "noSasl"); !a.plain && !strings.EqualFold(value, "plain") {
-				return nil, refuse("wants a login of another kind than a user and password")
+				return nil, refuse("requires an authentication method other than user and password")
 			}
 		case "user":
 			a.user = value
 		case "password":
-			return nil, refuse("must not have the password in it")
+			return nil, refuse("must not contain the password")
 		default:
 			return nil, refuse("has the option %q, which is not supported", key)
 		}

@@ -89,7 +89,7 @@ func (a *answer) next(ctx context.Context) (arrow.Record, error) {
 	n := rec.NumRows()
 	if at := page.Results.StartRowOffset; at != 0 && at != a.rows && n > 0 { // some servers leave it out
 		rec.Release()
-		return nil, a.e.garbage(fmt.Sprintf("it sends row %d after row %d", at+1, a.rows))
+		return nil, a.e.garbage(fmt.Sprintf("it sent row %d after row %d", at+1, a.rows))
 	}
 	if n == 0 && !page.GetHasMoreRows() { // true says that there are more, false says nothing
 		rec.Release()
@@ -110,7 +110,7 @@ func (a *answer) finish(ctx context.Context) error {
 			return err
 		}
 		if status.OperationState == nil {
-			return a.e.garbage("it does not tell the state of the statement")
+			return a.e.garbage("it did not report the state of the statement")
 		}
 		switch *status.OperationState {
 		case hiveserver2pb.TOperationState_FINISHED_STATE:
@@ -145,12 +145,12 @@ func (a *answer) describe(ctx context.Context) error {
 		return err
 	}
 	if meta.Schema == nil || len(meta.Schema.Columns) == 0 {
-		return a.e.garbage("it sends rows without columns")
+		return a.e.garbage("it sent rows without columns")
 	}
 	for _, c := range meta.Schema.Columns {
 		name := typeName(c.TypeDesc)
 		if name == "" {
-			return a.e.garbage("it does not tell the type of a column")
+			return a.e.garbage("it did not report the type of a column")
 		}
 		a.columns = append(a.columns, remote.Column{Name: c.ColumnName, Type: name})
 	}
@@ -193,7 +193,7 @@ type response interface {
 // call makes one call and never repeats it. A connection on which it has failed is not used again.
 func (a *answer) call(ctx context.Context, name string, request thrift.TStruct, into response) error {
 	if a.conn == nil {
-		return diag.Errorf(diag.Unavailable, "the connection to %s is lost", a.e.at.host)
+		return diag.Errorf(diag.Unavailable, "the connection to %s was lost", a.e.at.host)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, callTime, errSilent)
 	defer cancel()
@@ -210,7 +210,7 @@ func (a *answer) call(ctx context.Context, name string, request thrift.TStruct, 
 	status := into.GetStatus()
 	switch {
 	case !got.there || status == nil:
-		return a.e.garbage("its answer to " + name + " is empty")
+		return a.e.garbage("its response to " + name + " is empty")
 	case status.StatusCode == hiveserver2pb.TStatusCode_SUCCESS_STATUS, status.StatusCode == hiveserver2pb.TStatusCode_SUCCESS_WITH_INFO_STATUS:
 		return nil
 	}

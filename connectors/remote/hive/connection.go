@@ -97,7 +97,7 @@ func (e *Engine) connect(ctx context.Context) (*connection, error) {
 	return c, nil
 }
 
-var errSilent = errors.New("accepts the connection but does not answer")
+var errSilent = errors.New("accepts the connection but does not respond")
 
 // web returns Thrift's transport over HTTP.
 func (e *Engine) web(over *http.Transport) (thrift.TTransport, error) {
@@ -138,7 +138,7 @@ func (e *Engine) login(in io.Reader, out io.Writer) error {
 	refused, err := thriftsasl.Login(in, out, user, password)
 	switch {
 	case diag.KindOf(err) == diag.Protocol:
-		return e.garbage("it does not answer the login")
+		return e.garbage("it did not respond to the authentication request")
 	case refused != "":
 		return diag.Errorf(diag.Auth, "the server at %s refuses the login of %q: %s", e.at.host, user, words(refused))
 	}

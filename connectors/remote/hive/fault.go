@@ -14,10 +14,10 @@ import (
 
 // garbage returns the error for what no HiveServer2 sends.
 func (e *Engine) garbage(what string) error {
-	return diag.Errorf(diag.Protocol, "%s does not answer as HiveServer2 does: %s", e.at.host, what).WithHint(otherwise)
+	return diag.Errorf(diag.Protocol, "%s does not respond like HiveServer2: %s", e.at.host, what).WithHint(otherwise)
 }
 
-const otherwise = "give the port of HiveServer2's protocol, and ;transportMode=http or ;ssl=true if it speaks so"
+const otherwise = "use the HiveServer2 port, and add ;transportMode=http or ;ssl=true if the server requires it"
 
 // lost returns the error of a call without a whole answer.
 func (e *Engine) lost(ctx context.Context, err error) error {
@@ -32,7 +32,7 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 	case errors.As(err, &known):
 		return known
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return diag.Errorf(diag.Unavailable, "%s at %s has ended the connection in the middle of an answer", e.Name(), e.at.host)
+		return diag.Errorf(diag.Unavailable, "%s at %s closed the connection in the middle of a response", e.Name(), e.at.host)
 	case errors.As(err, &other):
 		return e.garbage(words(other.Error()))
 	case strings.HasSuffix(err.Error(), "code: 401") || strings.HasSuffix(err.Error(), "code: 403"): // Thrift has no other sign of it
@@ -40,7 +40,7 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 	case errors.As(err, &protocol) && protocol.TypeId() != thrift.UNKNOWN_PROTOCOL_EXCEPTION, strings.Contains(err.Error(), "code: 4"), strings.Contains(err.Error(), "frame size"):
 		return e.garbage(err.Error())
 	}
-	return diag.Errorf(diag.Unavailable, "%s at %s does not answer: %w", e.Name(), e.at.host, err)
+	return diag.Errorf(diag.Unavailable, "%s at %s does not respond: %w", e.Name(), e.at.host, err)
 }
 
 // kinds of errors by how their SQLSTATE begins, the longest first.
@@ -61,7 +61,7 @@ func (e *Engine) fault(state, message string) error {
 			break
 		}
 	}
-	return diag.Errorf(kind, "%s could not answer: %s", e.Name(), words(message))
+	return diag.Errorf(kind, "%s could not run the query: %s", e.Name(), words(message))
 }
 
 // class matches a text up to the last name of an exception's class: what follows is for people.
@@ -81,7 +81,7 @@ func words(message string) string {
 	}
 	message = strings.TrimPrefix(strings.TrimSpace(message), "Error running query: ")
 	if message == "" {
-		return "it gives no reason"
+		return "no reason was given"
 	}
 	return message
 }

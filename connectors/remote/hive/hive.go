@@ -82,11 +82,11 @@ func (a *answer) begin(ctx context.Context, sql string) error {
 		return a.e.noSession(err)
 	}
 	if session.SessionHandle == nil || session.SessionHandle.SessionId == nil {
-		return a.e.garbage("it opens no session")
+		return a.e.garbage("it did not open a session")
 	}
 	a.session = session.SessionHandle
 	if session.ServerProtocolVersion < hiveserver2pb.TProtocolVersion_V6 {
-		return diag.Errorf(diag.Unsupported, "the server at %s is older than Hive 0.13 and sends rows in another form", a.e.at.host)
+		return diag.Errorf(diag.Unsupported, "the server at %s is older than Hive 0.13, and its result format is not supported", a.e.at.host)
 	}
 	if err := a.identify(ctx); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (a *answer) begin(ctx context.Context, sql string) error {
 		return err
 	}
 	if started.OperationHandle == nil || started.OperationHandle.OperationId == nil {
-		return a.e.garbage("it does not name the statement")
+		return a.e.garbage("it returned no handle for the statement")
 	}
 	a.operation = started.OperationHandle
 	if id := a.operation.OperationId.GUID; len(id) == 16 { // written as on Spark's pages

@@ -48,7 +48,7 @@ func TestAddress(t *testing.T) {
 
 func TestWords(t *testing.T) {
 	for message, want := range map[string]string{
-		"": "it gives no reason",
+		"": "no reason was given",
 		"Vertex failed, vertexName=Map 1: java.lang.RuntimeException: in a row\n\tat a.B.c(D:1)\nCaused by: org.a.HiveException: too large\n\tat a.B.c(D:1)":                                                       "too large",
 		"org.apache.hive.service.cli.HiveSQLException: Error running query: [NO] org.apache.spark.sql.AnalysisException: [NO] No `x`. Look.; line 1 pos 14;\n'Project [*]\n+- 'U [x]\n\n\tat org.a.B.c(D.scala:4)": "[NO] No `x`. Look.; line 1 pos 14",
 		"Error running query: [P] org.apache.spark.sql.catalyst.parser.ParseException: \n[P] near 'selec'.(line 1, pos 0)\n\n== SQL ==\nselec 1\n^^^":                                                              "[P] near 'selec'.(line 1, pos 0)",
@@ -222,17 +222,17 @@ func TestBrokenServer(t *testing.T) {
 		want   string
 	}{
 		"login refused":    {"login", failed, 0, diag.Auth, "no such user"},
-		"dies at first":    {"OpenSession", nil, 0, diag.Unavailable, "ended the connection"},
+		"dies at first":    {"OpenSession", nil, 0, diag.Unavailable, "closed the connection"},
 		"another product":  {"GetInfo", tells("Spark SQL"), 0, diag.Config, "is Spark SQL"},
-		"an old setting":   {"OpenSession", old, 0, diag.Config, "a Spark or an old Hive"},
+		"an old setting":   {"OpenSession", old, 0, diag.Config, "is Spark or an old Hive"},
 		"an old version":   {"GetInfo", tells("Apache Hive", "3.1.3"), 0, diag.Unsupported, "is Hive 3.1.3"},
-		"dies in rows":     {"FetchResults", nil, 0, diag.Unavailable, "ended the connection"},
+		"dies in rows":     {"FetchResults", nil, 0, diag.Unavailable, "closed the connection"},
 		"dies after rows":  {"FetchResults", dying, 2, diag.Unavailable, "after 2 rows"},
-		"fails":            {"FetchResults", failed, 0, diag.BadValue, "could not answer: out of coffee"},
-		"too many columns": {"FetchResults", func() thrift.TStruct { return page(0, []int32{1}, []int32{1}) }, 0, diag.Protocol, "2 columns of 1"},
+		"fails":            {"FetchResults", failed, 0, diag.BadValue, "could not run the query: out of coffee"},
+		"too many columns": {"FetchResults", func() thrift.TStruct { return page(0, []int32{1}, []int32{1}) }, 0, diag.Protocol, "2 columns instead of 1"},
 		"rows left out":    {"FetchResults", func() thrift.TStruct { return page(7, []int32{1}) }, 0, diag.Protocol, "row 8 after row 0"},
-		"no page":          {"FetchResults", func() thrift.TStruct { return &pb.TFetchResultsResp{Status: &pb.TStatus{}} }, 0, diag.Protocol, "no rows"},
-		"no handle":        {"ExecuteStatement", func() thrift.TStruct { return &pb.TOperationResp{Status: &pb.TStatus{}} }, 0, diag.Protocol, "name the statement"},
+		"no page":          {"FetchResults", func() thrift.TStruct { return &pb.TFetchResultsResp{Status: &pb.TStatus{}} }, 0, diag.Protocol, "no row set"},
+		"no handle":        {"ExecuteStatement", func() thrift.TStruct { return &pb.TOperationResp{Status: &pb.TStatus{}} }, 0, diag.Protocol, "no handle for the statement"},
 	} {
 		f := script()
 		f[c.call] = c.answer

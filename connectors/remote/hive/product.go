@@ -55,8 +55,8 @@ func (e *Engine) noSession(err error) error {
 	if !strings.Contains(err.Error(), "hive.local.time.zone does not exist") {
 		return err
 	}
-	return diag.Errorf(diag.Config, "the server at %s is a Spark or an old Hive, and queries are written for Hive %d and later", e.at.host, oldestHive).
-		WithHint("for a Spark, start winnow with --spark ADDRESS, and set winnow.engine=spark")
+	return diag.Errorf(diag.Config, "the server at %s is Spark or an old Hive, but --hive requires Hive %d or later", e.at.host, oldestHive).
+		WithHint("for Spark, start winnow with --spark ADDRESS, and set winnow.engine=spark")
 }
 
 // identify returns an error if the server is known to be another product than the one for which queries are written.
@@ -67,7 +67,7 @@ func (a *answer) identify(ctx context.Context) error {
 	case err != nil || is == "":
 		return err
 	case is != a.e.cfg.Product:
-		return diag.Errorf(diag.Config, "the server at %s is %s, whose SQL is not that of %s", a.e.at.host, name, a.e.Name()).
+		return diag.Errorf(diag.Config, "the server at %s is %s, whose SQL dialect differs from that of %s", a.e.at.host, name, a.e.Name()).
 			WithHint("start winnow with --%s ADDRESS, and set winnow.engine=%[1]s", is)
 	case is != Hive:
 		return nil
@@ -75,7 +75,7 @@ func (a *answer) identify(ctx context.Context) error {
 	version, err := a.info(ctx, infoVersion)
 	major, _, _ := strings.Cut(version, ".")
 	if n, unread := strconv.Atoi(major); unread == nil && n < oldestHive {
-		return diag.Errorf(diag.Unsupported, "the server at %s is Hive %s, and queries are written for Hive %d and later", a.e.at.host, version, oldestHive)
+		return diag.Errorf(diag.Unsupported, "the server at %s is Hive %s, but offloading requires Hive %d or later", a.e.at.host, version, oldestHive)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func typeName(t *hiveserver2pb.TTypeDesc) string {
 // record returns the rows of a page as remote.Answer has them, and the bytes of their values.
 func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record, int64, error) {
 	if page == nil {
-		return nil, 0, errors.New("it sends no rows")
+		return nil, 0, errors.New("it sent no row set")
 	}
 	if len(page.Columns) == 0 { // Spark's answer to DDL has a column and no page
 		page.Columns = make([]*hiveserver2pb.TColumn, len(columns))
@@ -48,7 +48,7 @@ func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record,
 		}
 	}
 	if len(page.Columns) != len(columns) {
-		return nil, 0, fmt.Errorf("it sends %d columns of %d", len(page.Columns), len(columns))
+		return nil, 0, fmt.Errorf("it sent %d columns instead of %d", len(page.Columns), len(columns))
 	}
 	fields, arrays := make([]arrow.Field, len(columns)), make([]arrow.Array, 0, len(columns))
 	defer func() {
@@ -67,7 +67,7 @@ func record(columns []remote.Column, page *hiveserver2pb.TRowSet) (arrow.Record,
 		}
 		arrays = append(arrays, a)
 		if a.Len() != arrays[0].Len() {
-			return nil, 0, fmt.Errorf("column %q has %d rows and the first %d", columns[i].Name, a.Len(), arrays[0].Len())
+			return nil, 0, fmt.Errorf("column %q has %d rows, but the first column has %d", columns[i].Name, a.Len(), arrays[0].Len())
 		}
 		fields[i] = arrow.Field{Name: columns[i].Name, Type: a.DataType(), Nullable: true}
 		size += n
@@ -119,7 +119,7 @@ func column(c *hiveserver2pb.TColumn, t string) (arrow.Array, int64, error) {
 		}
 		return b.NewArray(), size, nil
 	}
-	return nil, 0, errors.New("it has values of no kind")
+	return nil, 0, errors.New("its values have no known type")
 }
 
 // null reports whether value i is one, by a mask whose first bit is the lowest. A mask may end before the last value.
@@ -140,7 +140,7 @@ func texts[V any](values []V, nulls []byte, write func(V, []byte) []byte) (arrow
 		text = write(v, text[:0])
 		size += int64(len(text))
 		if size > math.MaxInt32 {
-			return nil, 0, errors.New("a page has more than 2 GB")
+			return nil, 0, errors.New("a result page is larger than 2 GB")
 		}
 		b.BinaryBuilder.Append(text)
 	}

@@ -84,7 +84,7 @@ func (a *answer) Next(ctx context.Context) (arrow.Record, error) {
 		if len(a.data) > 0 {
 			rec, err := rows(a.Columns(), a.data)
 			if a.data = nil; err != nil {
-				a.failed = diag.Errorf(diag.Protocol, "the answer of trino to %s: %w", a.id, err)
+				a.failed = diag.Errorf(diag.Protocol, "invalid response from trino for %s: %w", a.id, err)
 				return nil, a.failed
 			}
 			return rec, nil
@@ -109,7 +109,7 @@ func (a *answer) turn(ctx context.Context) error {
 		return err
 	}
 	if p.ID != a.id {
-		return diag.Errorf(diag.Protocol, "trino answers %s in place of %s", p.ID, a.id)
+		return diag.Errorf(diag.Protocol, "trino responded for query %s instead of %s", p.ID, a.id)
 	}
 	return a.take(p)
 }
@@ -132,9 +132,9 @@ func (a *answer) take(p *page) error {
 	}
 	switch {
 	case len(p.Data) > 0 && a.columns == nil:
-		return diag.Errorf(diag.Protocol, "trino sends rows of %s without their columns", a.id)
+		return diag.Errorf(diag.Protocol, "trino sent rows of %s without their columns", a.id)
 	case p.NextURI == "" && st.State != "FINISHED":
-		return diag.Errorf(diag.Protocol, "trino ends its answer to %s in the state %q", a.id, st.State)
+		return diag.Errorf(diag.Protocol, "trino ended the result of %s in the unexpected state %q", a.id, st.State)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (e *Engine) fault(p *page) error {
 	if !known {
 		kind = diag.Unavailable
 	}
-	err := diag.Errorf(kind, "trino could not answer %s: %s (%s)", p.ID, p.Error.Message, p.Error.ErrorName)
+	err := diag.Errorf(kind, "trino could not run %s: %s (%s)", p.ID, p.Error.Message, p.Error.ErrorName)
 	if strings.HasSuffix(p.Error.Message, ".LongTimestampType") {
 		err.Kind, err.Hint = diag.Unsupported, "this version reads all digits of a Parquet timestamp only from INT96: write the table with 'parquet.timestamp'='int96'"
 	}

@@ -23,11 +23,11 @@ func rows(columns []remote.Column, data []byte) (arrow.Record, error) {
 		if s.value(); bytes.Equal(data, []byte("null")) {
 			return b.NewRecord(), nil
 		}
-		return nil, errors.New("rows are no array")
+		return nil, errors.New("the rows are not a JSON array")
 	}
 	for n := 1; s.more(); n++ {
 		if !s.opens('[') {
-			return nil, fmt.Errorf("row %d of a page is no array", n)
+			return nil, fmt.Errorf("row %d of a page is not a JSON array", n)
 		}
 		at := 0
 		for ; s.more(); at++ {
@@ -40,7 +40,7 @@ func rows(columns []remote.Column, data []byte) (arrow.Record, error) {
 			}
 		}
 		if at != len(columns) {
-			return nil, fmt.Errorf("row %d of a page has %d values, and there are %d columns", n, at, len(columns))
+			return nil, fmt.Errorf("row %d of a page has %d values, but there are %d columns", n, at, len(columns))
 		}
 	}
 	return b.NewRecord(), nil
@@ -143,7 +143,7 @@ func (s *scanner) add(to array.Builder, value []byte) error {
 	case *array.BinaryBuilder:
 		var err error
 		if s.text, err = base64.StdEncoding.AppendDecode(s.text[:0], value); err != nil {
-			return errors.New("bytes are not in Base64")
+			return errors.New("a binary value is not valid Base64")
 		}
 		to.Append(s.text)
 	}

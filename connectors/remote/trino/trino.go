@@ -57,20 +57,20 @@ const (
 func New(cfg Config) (*Engine, error) {
 	u, err := url.Parse(cfg.URL)
 	if err != nil {
-		return nil, diag.Errorf(diag.Config, "the address of Trino is no URL").WithHint("give https://HOST:PORT/CATALOG")
+		return nil, diag.Errorf(diag.Config, "the Trino address is not a valid URL").WithHint("write https://HOST:PORT/CATALOG")
 	}
 	catalog := strings.Trim(u.Path, "/")
 	switch {
 	case u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || catalog == "" || strings.Contains(catalog, "/"):
-		return nil, diag.Errorf(diag.Config, "the address of Trino is https://HOST:PORT/CATALOG, not %q", u.Redacted())
+		return nil, diag.Errorf(diag.Config, "the Trino address must have the form https://HOST:PORT/CATALOG, not %q", u.Redacted())
 	case u.User != nil:
 		if _, has := u.User.Password(); has {
-			return nil, diag.Errorf(diag.Config, "the address of Trino must not have the password in it")
+			return nil, diag.Errorf(diag.Config, "the Trino address must not contain the password")
 		}
 		cfg.User = u.User.Username()
 	}
 	if u.Scheme == "http" && cfg.Password+cfg.Token != "" {
-		return nil, diag.Errorf(diag.Config, "a password or token is sent to Trino by https only, not to %q", u.Redacted())
+		return nil, diag.Errorf(diag.Config, "a password or token is sent to Trino only over https, not to %q", u.Redacted())
 	}
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: cfg.Dial, ResponseHeaderTimeout: silence, TLSHandshakeTimeout: 10 * time.Second,
@@ -148,7 +148,7 @@ func (e *Engine) post(ctx context.Context, sql string, headers http.Header) (*pa
 		return nil, err
 	}
 	if afterGateway.again(res.status) {
-		return nil, diag.Errorf(diag.Unavailable, "trino at %s takes no questions now: HTTP %d", e.base.Host, res.status)
+		return nil, diag.Errorf(diag.Unavailable, "trino at %s is not accepting queries: HTTP %d", e.base.Host, res.status)
 	}
 	return e.read(res)
 }
@@ -165,7 +165,7 @@ type response struct {
 func (e *Engine) send(ctx context.Context, method, path, body string, headers http.Header) (*response, error) {
 	target, err := e.base.Parse(path)
 	if err != nil {
-		return nil, diag.Errorf(diag.Protocol, "trino at %s names a next page that is no URL", e.base.Host)
+		return nil, diag.Errorf(diag.Protocol, "trino at %s returned an invalid URL for the next result page", e.base.Host)
 	}
 	// The engine builds addresses from what a proxy tells it of itself. Name and password go to the configured host only.
 	target.Scheme, target.Host, target.User = e.base.Scheme, e.base.Host, nil
@@ -193,7 +193,7 @@ func (e *Engine) send(ctx context.Context, method, path, body string, headers ht
 		return nil, e.lost(ctx, err)
 	}
 	if len(b) > mostBytes {
-		return nil, diag.Errorf(diag.Limit, "trino at %s sent an answer of more than %d bytes", e.base.Host, mostBytes)
+		return nil, diag.Errorf(diag.Limit, "trino at %s sent a response of more than %d bytes", e.base.Host, mostBytes)
 	}
 	return &response{status: res.StatusCode, kind: res.Header.Get("Content-Type"), after: retryAfter(res.Header.Get("Retry-After")), body: b}, nil
 }
@@ -208,12 +208,12 @@ func (e *Engine) lost(ctx context.Context, err error) error {
 		err = u.Err // the rest is the address, with the engine's key to the statement
 	}
 	// The cause is told and not wrapped: it can be io.EOF, which would be the end of the rows.
-	return diag.Errorf(diag.Unavailable, "trino at %s does not answer: %s", e.base.Host, err)
+	return diag.Errorf(diag.Unavailable, "trino at %s does not respond: %s", e.base.Host, err)
 }
 
 // garbage returns the error for what no Trino sends.
 func (e *Engine) garbage(res *response) error {
-	return diag.Errorf(diag.Protocol, "%s does not answer as Trino does: HTTP %d, %s", e.base.Host, res.status, cmp.Or(res.kind, "of no type")).
+	return diag.Errorf(diag.Protocol, "%s does not respond like Trino: HTTP %d, %s", e.base.Host, res.status, cmp.Or(res.kind, "no content type")).
 		WithHint("it may be a proxy, or another program at this address")
 }
 
@@ -223,14 +223,14 @@ func (e *Engine) read(res *response) (*page, error) {
 	case res.status == http.StatusUnauthorized || res.status == http.StatusForbidden:
 		return nil, diag.Errorf(diag.Auth, "trino at %s refuses the login of %q: HTTP %d", e.base.Host, e.cfg.User, res.status)
 	case res.status == http.StatusNotFound || res.status == http.StatusGone:
-		return nil, diag.Errorf(diag.Unavailable, "trino at %s does not know the question any more: it may have started again", e.base.Host)
+		return nil, diag.Errorf(diag.Unavailable, "trino at %s no longer knows the query: it may have restarted", e.base.Host)
 	case res.status >= 300 && res.status < 400:
-		return nil, diag.Errorf(diag.Protocol, "%s sends questions elsewhere: HTTP %d", e.base.Host, res.status).
-			WithHint("give the address of Trino itself")
+		return nil, diag.Errorf(diag.Protocol, "%s redirects queries to another address: HTTP %d", e.base.Host, res.status).
+			WithHint("use the address of Trino itself")
 	case res.status == http.StatusTooManyRequests:
-		return nil, diag.Errorf(diag.Throttled, "trino at %s asks to slow down: HTTP %d", e.base.Host, res.status)
+		return nil, diag.Errorf(diag.Throttled, "trino at %s is throttling requests: HTTP %d", e.base.Host, res.status)
 	case res.status >= 500:
-		return nil, diag.Errorf(diag.Unavailable, "trino at %s has failed: HTTP %d", e.base.Host, res.status)
+		return nil, diag.Errorf(diag.Unavailable, "trino at %s returned a server error: HTTP %d", e.base.Host, res.status)
 	case res.status != http.StatusOK:
 		return nil, e.garbage(res)
 	}

@@ -164,27 +164,27 @@ func TestFaults(t *testing.T) {
 		text         string
 	}{
 		"queue full":      {posts: []func(http.ResponseWriter){says(`{"id":"q1","error":{"message":"Too many queued queries","errorName":"QUERY_QUEUE_FULL","errorType":"INSUFFICIENT_RESOURCES"}}`)}, kind: diag.Throttled, text: "Too many queued queries"},
-		"busy":            {posts: []func(http.ResponseWriter){status(503)}, kind: diag.Unavailable, text: "takes no questions now"},
+		"busy":            {posts: []func(http.ResponseWriter){status(503)}, kind: diag.Unavailable, text: "is not accepting queries"},
 		"login":           {posts: []func(http.ResponseWriter){status(401)}, kind: diag.Auth, text: `refuses the login of "ann"`},
-		"redirect":        {posts: []func(http.ResponseWriter){status(307)}, kind: diag.Protocol, text: "sends questions elsewhere"},
-		"a page":          {posts: []func(http.ResponseWriter){says("<html>login</html>")}, kind: diag.Protocol, text: "does not answer as Trino does"},
-		"an empty answer": {posts: []func(http.ResponseWriter){says("")}, kind: diag.Protocol, text: "does not answer as Trino does"},
-		"post lost":       {posts: []func(http.ResponseWriter){hangUp("")}, kind: diag.Unavailable, text: "does not answer"},
+		"redirect":        {posts: []func(http.ResponseWriter){status(307)}, kind: diag.Protocol, text: "redirects queries"},
+		"a page":          {posts: []func(http.ResponseWriter){says("<html>login</html>")}, kind: diag.Protocol, text: "does not respond like Trino"},
+		"an empty answer": {posts: []func(http.ResponseWriter){says("")}, kind: diag.Protocol, text: "does not respond like Trino"},
+		"post lost":       {posts: []func(http.ResponseWriter){hangUp("")}, kind: diag.Unavailable, text: "does not respond"},
 
-		"page lost":          {pages: []func(http.ResponseWriter){says(first), hangUp("")}, kind: diag.Unavailable, text: "does not answer"},
-		"page cut":           {pages: []func(http.ResponseWriter){says(first), hangUp("HTTP/1.1 200 OK\r\nContent-Length: 900\r\n\r\n" + last)}, kind: diag.Unavailable, text: "does not answer"},
+		"page lost":          {pages: []func(http.ResponseWriter){says(first), hangUp("")}, kind: diag.Unavailable, text: "does not respond"},
+		"page cut":           {pages: []func(http.ResponseWriter){says(first), hangUp("HTTP/1.1 200 OK\r\nContent-Length: 900\r\n\r\n" + last)}, kind: diag.Unavailable, text: "does not respond"},
 		"page 502":           {pages: []func(http.ResponseWriter){says(first), status(502)}, kind: diag.Unavailable, text: "HTTP 502"},
 		"page 503":           {pages: []func(http.ResponseWriter){says(first), status(503)}, kind: diag.Unavailable, text: "HTTP 503"},
-		"page unknown":       {pages: []func(http.ResponseWriter){says(first)}, kind: diag.Unavailable, text: "may have started again"},
-		"page garbage":       {pages: []func(http.ResponseWriter){says(first), says(last[:len(last)-9])}, kind: diag.Protocol, text: "does not answer as Trino does"},
-		"page with more":     {pages: []func(http.ResponseWriter){says(first), says(last + "{}")}, kind: diag.Protocol, text: "does not answer as Trino does"},
-		"page of another":    {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "q1", "q2", 1))}, kind: diag.Protocol, text: "trino answers q2 in place of q1"},
-		"page elsewhere":     {pages: []func(http.ResponseWriter){says(first), status(302)}, kind: diag.Protocol, text: "sends questions elsewhere"},
+		"page unknown":       {pages: []func(http.ResponseWriter){says(first)}, kind: diag.Unavailable, text: "may have restarted"},
+		"page garbage":       {pages: []func(http.ResponseWriter){says(first), says(last[:len(last)-9])}, kind: diag.Protocol, text: "does not respond like Trino"},
+		"page with more":     {pages: []func(http.ResponseWriter){says(first), says(last + "{}")}, kind: diag.Protocol, text: "does not respond like Trino"},
+		"page of another":    {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "q1", "q2", 1))}, kind: diag.Protocol, text: "trino responded for query q2 instead of q1"},
+		"page elsewhere":     {pages: []func(http.ResponseWriter){says(first), status(302)}, kind: diag.Protocol, text: "redirects queries"},
 		"killed":             {pages: []func(http.ResponseWriter){says(first), says(`{"id":"q1","error":{"message":"Query killed","errorName":"ADMINISTRATIVELY_KILLED","errorType":"USER_ERROR"}}`)}, kind: diag.Cancelled, text: "Query killed"},
 		"node lost":          {pages: []func(http.ResponseWriter){says(first), says(`{"id":"q1","error":{"message":"Encountered too many errors","errorName":"PAGE_TRANSPORT_ERROR","errorType":"INTERNAL_ERROR"}}`)}, kind: diag.Unavailable, text: "too many errors"},
-		"ends too early":     {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "FINISHED", "RUNNING", 1))}, kind: diag.Protocol, text: `in the state "RUNNING"`},
-		"a value is missing": {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "[3,", "[", 1))}, kind: diag.Protocol, text: "has 1 values, and there are 2 columns"},
-		"rows are no rows":   {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "[[3", "[3,[3", 1))}, kind: diag.Protocol, text: "row 1 of a page is no array"},
+		"ends too early":     {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "FINISHED", "RUNNING", 1))}, kind: diag.Protocol, text: `in the unexpected state "RUNNING"`},
+		"a value is missing": {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "[3,", "[", 1))}, kind: diag.Protocol, text: "has 1 values, but there are 2 columns"},
+		"rows are no rows":   {pages: []func(http.ResponseWriter){says(first), says(strings.Replace(last, "[[3", "[3,[3", 1))}, kind: diag.Protocol, text: "row 1 of a page is not a JSON array"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := &fake{version: "350", posts: c.posts, pages: c.pages}
@@ -331,12 +331,12 @@ func TestConfig(t *testing.T) {
 	for url, want := range map[string]string{
 		"https://h:8443/hive":          "",
 		"https://ann@h:8443/hive":      "",
-		"https://ann:hu5h@h:8443/hive": "must not have the password",
+		"https://ann:hu5h@h:8443/hive": "must not contain the password",
 		"https://h:8443":               "https://HOST:PORT/CATALOG",
 		"https://h:8443/hive/default":  "https://HOST:PORT/CATALOG",
 		"h:8443/hive":                  "https://HOST:PORT/CATALOG",
-		"http://h:8080/hive":           "by https only",
-		"http://ann:hu5h@h /hive":      "no URL",
+		"http://h:8080/hive":           "only over https",
+		"http://ann:hu5h@h /hive":      "not a valid URL",
 	} {
 		_, err := New(Config{URL: url, User: "ann", Password: secret})
 		if want == "" && err != nil || !strings.Contains(fmt.Sprint(err), want) || strings.Contains(fmt.Sprint(err), secret) {

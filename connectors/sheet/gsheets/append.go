@@ -131,7 +131,7 @@ func (a *appender) collect(ctx context.Context, rows array.RecordReader) (record
 		records = append(records, r)
 		n += r.NumRows()
 		if a.cells+(n+1)*width > maxCells {
-			return records, 0, diag.Errorf(diag.Limit, "%s: a spreadsheet holds %d cells, and these rows would be more", a.where(), maxCells)
+			return records, 0, diag.Errorf(diag.Limit, "%s: these rows would exceed the limit of %d cells per spreadsheet", a.where(), maxCells)
 		}
 	}
 	return records, n, rows.Err()
@@ -298,7 +298,7 @@ func (a *appender) send(ctx context.Context) error {
 			}
 			var d *diag.Error
 			if errors.As(err, &d) && (d.Kind == diag.Unavailable || d.Kind == diag.Throttled) {
-				return d.WithHint("%d rows are in the sheet and the next %d may be: look at its end before you repeat the statement",
+				return d.WithHint("%d rows were added and the next %d may have been: check the end of the sheet before you repeat the statement",
 					a.before, len(a.rows))
 			}
 			return err
@@ -309,7 +309,7 @@ func (a *appender) send(ctx context.Context) error {
 		}
 		return nil
 	}
-	return diag.Errorf(diag.Conflict, "%s: its metadata leaves no id for chunk %d of run %q", a.where(), a.chunk, a.run.ID)
+	return diag.Errorf(diag.Conflict, "%s: no free metadata ID is left to record chunk %d of run %q", a.where(), a.chunk, a.run.ID)
 }
 
 // sendAs adds the chunk under a metadata id, and returns how often it was sent. It returns false if the id belongs to another run.

@@ -263,7 +263,7 @@ func (c *client) findByName(ctx context.Context, name string) (string, error) {
 			break
 		}
 		if page.NextPageToken == query.Get("pageToken") {
-			return "", diag.Errorf(diag.Protocol, "spreadsheet %q: Google Drive repeats a page of its search", name)
+			return "", diag.Errorf(diag.Protocol, "spreadsheet %q: Google Drive returned the same page of search results twice", name)
 		}
 		query.Set("pageToken", page.NextPageToken)
 	}
@@ -274,7 +274,7 @@ func (c *client) findByName(ctx context.Context, name string) (string, error) {
 	case 1:
 		return ids[0], nil
 	}
-	return "", diag.Errorf(diag.Conflict, "%d spreadsheets are called %q", len(ids), name).
+	return "", diag.Errorf(diag.Conflict, "the name is ambiguous: %d spreadsheets are called %q", len(ids), name).
 		WithHint("set %q to one of %s", property.SpreadsheetID.Key, strings.Join(ids, ", "))
 }
 

@@ -40,7 +40,7 @@ func authenticate(ctx context.Context, base http.RoundTripper, file string) (_ h
 	}
 	if key.Type == string(google.ServiceAccount) {
 		if block, _ := pem.Decode([]byte(key.PrivateKey)); block == nil { // oauth2 would only fail with the first request, which is retried
-			return nil, "", errors.New("the file of the service account has no valid private_key")
+			return nil, "", errors.New("the service account file contains no valid private_key")
 		}
 	}
 	return tokenTransport{base, creds.TokenSource}, cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), key.QuotaProject), nil

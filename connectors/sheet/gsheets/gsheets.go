@@ -100,7 +100,7 @@ func (h *Handler) open(ctx context.Context, props map[string]string, at time.Tim
 func (h *Handler) spreadsheet(ctx context.Context, props map[string]string) (c *client, id string, err error) {
 	id, name := trimmed(props, property.SpreadsheetID), trimmed(props, property.SpreadsheetName)
 	if id == "" && name == "" {
-		return nil, "", diag.Errorf(diag.Config, "the table's properties name no spreadsheet").WithHint("set %q", property.SpreadsheetID.Key)
+		return nil, "", diag.Errorf(diag.Config, "the table's properties do not specify a spreadsheet").WithHint("set %q", property.SpreadsheetID.Key)
 	}
 	if c, err = h.client(ctx, trimmed(props, property.Credentials)); err == nil && id == "" {
 		id, err = c.findByName(ctx, name)
@@ -171,7 +171,7 @@ func (t *tab) find(ctx context.Context, title string, reading bool) error {
 		if near := diag.DidYouMean(title, titles); near != "" {
 			return e.WithHint("%s", near)
 		}
-		return e.WithHint("it has %q", titles)
+		return e.WithHint("its worksheets are %q", titles)
 	}
 	t.props = tabs[0]
 	if t.head, err = t.readHead(ctx, false); diag.KindOf(err) != diag.NotFound {
@@ -199,7 +199,7 @@ func (t *tab) find(ctx context.Context, title string, reading bool) error {
 		return nil
 	}
 	return diag.Errorf(diag.Conflict, "spreadsheet %s has the table's headers on the worksheets %q and %q", t.spreadsheet, found[0].props.Title, found[1].props.Title).
-		WithHint("name one of them in the table's property %q", property.Worksheet.Key)
+		WithHint("choose one of them with the table property %q", property.Worksheet.Key)
 }
 
 // readHead finds the header among the first rows of the worksheet.

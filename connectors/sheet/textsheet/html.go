@@ -70,7 +70,7 @@ func (page) rows(r io.Reader, yield func([]string) bool) error {
 	for {
 		tok, err := d.Token()
 		if err == io.EOF && !found {
-			return errors.New("the page has no table with a header")
+			return errors.New("the HTML file contains no table with a header")
 		}
 		if err == io.EOF {
 			return nil
@@ -121,5 +121,5 @@ func (page) insertAt(text io.ReaderAt, size int64) (int64, string, error) {
 			return size - int64(len(tail)) + int64(i), "", nil
 		}
 	}
-	return 0, "", errors.New("cannot add rows: the page has no closing tag of a table")
+	return 0, "", errors.New("cannot add rows: the HTML file has no closing </table> tag")
 }

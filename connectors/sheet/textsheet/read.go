@@ -44,7 +44,7 @@ func (h *Handler) Read(ctx context.Context, props map[string]string) (array.Reco
 		return nil, err
 	}
 	if o == nil {
-		return nil, diag.Errorf(diag.NotFound, "there is no file %s", t.path).WithHint("an insert into the table makes it")
+		return nil, diag.Errorf(diag.NotFound, "there is no file %s", t.path).WithHint("the first INSERT into the table creates it")
 	}
 	head, err := t.head(ctx, *o, true)
 	if err != nil {

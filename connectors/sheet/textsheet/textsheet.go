@@ -199,8 +199,8 @@ func (h *Handler) writeOnce(ctx context.Context, t *target, run connectors.Run, 
 		ctx := context.WithoutCancel(ctx)
 		if stuck := sheet.Rewrite(ctx, h.machine, t.store, t.runsFile(), func() error { return t.forget(ctx, run) }); stuck != nil {
 			// The cause is not wrapped, because a retry would take the rows for already written.
-			return 0, diag.Errorf(diag.Conflict, "no rows were added to %s, but %s says so: %s", t.path, t.runsFile(), stuck).
-				WithHint("run the statement again under another ID")
+			return 0, diag.Errorf(diag.Conflict, "no rows were added to %s, but %s still records them as added: %s", t.path, t.runsFile(), stuck).
+				WithHint("run the statement again with another run ID")
 		}
 	}
 	return n, err

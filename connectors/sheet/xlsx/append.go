@@ -30,8 +30,8 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		return connectors.Added{}, err
 	}
 	if t.start != nil {
-		return connectors.Added{}, diag.Errorf(diag.Unsupported, "rows are added below a header, and a table with %q has none", property.XLSXStart.Key).
-			WithHint("unset the property, and the columns are found by their headers")
+		return connectors.Added{}, diag.Errorf(diag.Unsupported, "cannot insert: rows are appended below a header, and a table with %q has none", property.XLSXStart.Key).
+			WithHint("unset the property to match the columns by their headers")
 	}
 	unlock, err := h.lock(ctx, t)
 	if err != nil {
@@ -74,7 +74,7 @@ func (h *Handler) Append(ctx context.Context, props map[string]string, run conne
 		return connectors.Added{}, errors.Join(err, t.store.(connectors.Remover).Remove(context.WithoutCancel(ctx), file))
 	}
 	h.watch(ctx, t)
-	return connectors.Added{Rows: n, Warnings: []string{fmt.Sprintf("%s; the rows wait beside it and are added when it is closed", plainError(open))}}, nil
+	return connectors.Added{Rows: n, Warnings: []string{fmt.Sprintf("%s; the rows were saved next to it and will be added when it is closed", plainError(open))}}, nil
 }
 
 // plainError returns the text of a user's error with its hint.
@@ -178,7 +178,7 @@ func (t *target) checkOpen(ctx context.Context) error {
 		}
 		if o != nil {
 			return diag.Errorf(diag.Conflict, "%s is open in another program", t.path).
-				WithHint("close it there, or delete %s if no program runs", o.Path)
+				WithHint("close it there, or delete %s if no program has it open", o.Path)
 		}
 	}
 	return nil

@@ -201,7 +201,7 @@ func TestADeletedHiddenWorksheetIsReported(t *testing.T) {
 		appendRows(t, h, props, "2024-05-01|1")
 		resave(t, file, regexp.MustCompile(`<sheet name="winnow[^>]*>`).FindString(partText(t, file, "xl/workbook.xml")), "", "'"+name+"'!", reference)
 		added, err := h.Append(t.Context(), props, connectors.Run{}, rowsOf(t, props, "2024-05-02|2"))
-		if err != nil || !strings.Contains(fmt.Sprint(added.Warnings), "no longer follows the rows") {
+		if err != nil || !strings.Contains(fmt.Sprint(added.Warnings), "is no longer updated with new rows") {
 			t.Errorf("%s: %v, %v", reference, added, err)
 		}
 	}

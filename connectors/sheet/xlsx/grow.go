@@ -173,7 +173,7 @@ func (b *book) growTables(p *section) error {
 			continue
 		}
 		if t.Totals > 0 {
-			return diag.Errorf(diag.Unsupported, "%s: the table at %s has a total row, and rows cannot go below it", b.where(p.ref), t.Ref).
+			return diag.Errorf(diag.Unsupported, "%s: cannot append rows, because the table at %s has a total row", b.where(p.ref), t.Ref).
 				WithHint("switch the total row off in the table's design, and put the totals above the table or on another sheet")
 		}
 		if err := b.edit(t.part, func(data []byte) ([]byte, error) { return rewrite(data, p.growRanges) }); err != nil {

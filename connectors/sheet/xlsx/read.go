@@ -199,7 +199,7 @@ func (b *book) findSheet(t *target, reading bool) (*sheetRef, error) {
 		return found[0], nil
 	case len(found) > 1:
 		return nil, diag.Errorf(diag.Conflict, "%s has the table's headers on the sheets %q and %q", b.path, found[0].name, found[1].name).
-			WithHint("name one of them in the table's property %q", property.XLSXSheet.Key)
+			WithHint("choose one of them with the table property %q", property.XLSXSheet.Key)
 	}
 	if reading {
 		return ref, nil // it may have some of the columns
@@ -301,7 +301,7 @@ func (b *book) noSheet(name string) error {
 	if near := diag.DidYouMean(name, names); near != "" {
 		return e.WithHint("%s", near)
 	}
-	return e.WithHint("it has %q", names)
+	return e.WithHint("its worksheets are %q", names)
 }
 
 // Warnings returns warnings about the worksheet.

@@ -38,7 +38,7 @@ func startOf(props map[string]string) (*start, error) {
 	for _, key := range []string{property.Headers.Key, property.XLSXHeaders.Key, property.Period.Key} {
 		if props[key] != "" {
 			return nil, diag.Errorf(diag.Config, "a table with %q reads one worksheet by position, so %q has no effect", property.XLSXStart.Key, key).
-				WithHint("leave one of them out")
+				WithHint("remove one of the two properties")
 		}
 	}
 	return &start{column: column, row: row, totals: totals}, nil

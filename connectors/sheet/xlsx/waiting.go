@@ -120,7 +120,7 @@ func (t *target) openWaiting(ctx context.Context, o connectors.Object) (in inser
 	}
 	if err != nil {
 		file.Close()
-		return in, nil, diag.Errorf(diag.BadFile, "%s does not hold the rows that wait for %s: %w", o.Path, t.path, err)
+		return in, nil, diag.Errorf(diag.BadFile, "cannot read %s, which should contain pending rows for %s: %w", o.Path, t.path, err)
 	}
 	return in, &waitingReader{rows, file}, nil
 }
@@ -160,7 +160,7 @@ func (h *Handler) deliverOnce(ctx context.Context, t *target) error {
 		}
 		rows.Release()
 		if err != nil {
-			return fmt.Errorf("add the rows that wait in %s: %w", o.Path, err)
+			return fmt.Errorf("add the pending rows in %s: %w", o.Path, err)
 		}
 		if err := remover.Remove(ctx, o.Path); err != nil {
 			return err

@@ -91,7 +91,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 		return nil, err
 	}
 	if len(columns) > maxColumns {
-		return nil, diag.Errorf(diag.Limit, "a worksheet holds %d columns, not %d", maxColumns, len(columns))
+		return nil, diag.Errorf(diag.Limit, "a worksheet can have at most %d columns, not %d", maxColumns, len(columns))
 	}
 	period, err := sheet.PeriodOf(props)
 	if err != nil {
@@ -107,7 +107,7 @@ func (h *Handler) target(props map[string]string) (*target, error) {
 	}
 	if first != nil {
 		if len(columns) == 0 {
-			return nil, diag.Errorf(diag.Config, "a table with %q needs columns, since it has no header to name them", property.XLSXStart.Key)
+			return nil, diag.Errorf(diag.Config, "a table with %q needs a column list, because it has no header row", property.XLSXStart.Key)
 		}
 		t.sheet = props[property.XLSXSheet.Key] // it exists, even if its name is not a valid one
 	}
@@ -178,7 +178,7 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 		}
 		if len(waiting) > 0 {
 			if err := h.deliverNow(ctx, t); err != nil {
-				warnings = append(warnings, fmt.Sprintf("the rows of %d INSERTs into %s still wait: %s", len(waiting), t.path, plainError(err)))
+				warnings = append(warnings, fmt.Sprintf("the rows of %d INSERTs into %s are still pending: %s", len(waiting), t.path, plainError(err)))
 			}
 		}
 	}
@@ -187,7 +187,7 @@ func (h *Handler) open(ctx context.Context, t *target) (*reader, error) {
 		return nil, err
 	}
 	if o == nil {
-		return nil, diag.Errorf(diag.NotFound, "there is no file %s", t.path).WithHint("an insert into the table makes it")
+		return nil, diag.Errorf(diag.NotFound, "there is no file %s", t.path).WithHint("the first INSERT into the table creates it")
 	}
 	b, err := h.openBook(ctx, t.store, *o)
 	if err != nil {

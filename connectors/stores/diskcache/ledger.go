@@ -27,7 +27,7 @@ const (
 )
 
 var (
-	errBusy   = errors.New("another process keeps the cache locked")
+	errBusy   = errors.New("the cache is locked by another process")
 	errNoRoom = errors.New("the entry does not fit into the cache")
 )
 

@@ -78,7 +78,7 @@ type conf struct {
 // read adds the properties of a file. The properties of an included file are added at the place of the include.
 func (c *conf) read(file string, depth int) error {
 	if depth > maxIncludeDepth {
-		return fmt.Errorf("%s: files include each other more than %d deep", file, maxIncludeDepth)
+		return fmt.Errorf("%s: includes are nested more than %d levels deep", file, maxIncludeDepth)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

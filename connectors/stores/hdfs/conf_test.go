@@ -75,7 +75,7 @@ func TestReadable(t *testing.T) {
 		want string
 	}{
 		{"", ""},
-		{"\x7a\x06\x2a\x04logs", `encryption zone of HDFS (key "logs")`}, // fileEncryptionInfo.keyName
+		{"\x7a\x06\x2a\x04logs", `HDFS encryption zone (key "logs")`}, // fileEncryptionInfo.keyName
 		{"\x8a\x01\x02\x20\x02", "erasure-coded (RS-3-2-1024k)"},         // ecPolicy.id
 		{"\x8a\x01\x02\x20\x00", ""},
 	} {

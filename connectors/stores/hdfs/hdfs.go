@@ -111,7 +111,7 @@ func (s site) namenodes(host string) ([]string, error) {
 			fs = s.conf["fs.default.name"]
 		}
 		if !strings.HasPrefix(fs, "hdfs://") {
-			return nil, diag.Errorf(diag.Config, "the location names no name node and there is no fs.defaultFS").
+			return nil, diag.Errorf(diag.Config, "the HDFS location has no name node, and fs.defaultFS is not set").
 				WithHint("write hdfs://host:port/path or set HADOOP_CONF_DIR")
 		}
 		host, _, _ = strings.Cut(fs[len("hdfs://"):], "/")
@@ -185,7 +185,7 @@ func (s *Store) locate(location string) (c *cluster, name, base string, err erro
 func (s *Store) file(location string) (*cluster, string, error) {
 	c, name, _, err := s.locate(location)
 	if err == nil && (name == "/" || strings.HasSuffix(location, "/")) {
-		err = diag.Errorf(diag.NotFound, "%q names a folder, not a file", location)
+		err = diag.Errorf(diag.NotFound, "expected a file, but %q is a folder name", location)
 	}
 	return c, name, err
 }

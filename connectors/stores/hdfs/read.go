@@ -205,7 +205,7 @@ func readable(info os.FileInfo, location string) error {
 	}
 	const gateway = "read it through HttpFS or a mount, or copy it"
 	if e := st.GetFileEncryptionInfo(); e != nil {
-		return diag.Errorf(diag.Unsupported, "%s is in an encryption zone of HDFS (key %q), whose files cannot be decrypted here", location, e.GetKeyName()).
+		return diag.Errorf(diag.Unsupported, "%s is in an HDFS encryption zone (key %q), whose files winnow cannot decrypt", location, e.GetKeyName()).
 			WithHint("%s to a folder outside of the zone", gateway)
 	}
 	if p := st.GetEcPolicy(); p != nil && p.GetId() > 0 {
@@ -213,7 +213,7 @@ func readable(info os.FileInfo, location string) error {
 		if name == "" {
 			name = policies[p.GetId()]
 		}
-		return diag.Errorf(diag.Unsupported, "%s is erasure-coded (%s), which cannot be read here", location, name).
+		return diag.Errorf(diag.Unsupported, "%s is erasure-coded (%s), which winnow cannot read", location, name).
 			WithHint("%s to a folder with replication", gateway)
 	}
 	return nil

@@ -54,7 +54,7 @@ func (s *security) logIn(options hdfs.ClientOptions) (hdfs.ClientOptions, error)
 	for _, address := range options.Addresses {
 		host, port, err := net.SplitHostPort(address)
 		if err != nil {
-			return options, diag.Errorf(diag.Config, "the address of a name node: %w", err)
+			return options, diag.Errorf(diag.Config, "invalid name node address: %w", err)
 		}
 		service, err := session.Ticket(s.principal, host)
 		if err != nil {
@@ -97,8 +97,8 @@ func weakest(value string) (string, error) {
 			i++
 		}
 		if i == len(known) {
-			return "", diag.Errorf(diag.Config, "dfs.data.transfer.protection is %q in the Hadoop configuration", v).
-				WithHint("it is %s, or several of these", strings.Join(known, ", "))
+			return "", diag.Errorf(diag.Config, "invalid dfs.data.transfer.protection %q in the Hadoop configuration", v).
+				WithHint("it must be one or more of %s", strings.Join(known, ", "))
 		}
 		least = min(least, i)
 	}
@@ -114,10 +114,10 @@ func (s *security) explain(err error) error {
 	switch {
 	case strings.Contains(text, "kerberos authentication not supported"):
 		return diag.Errorf(diag.Config, "the name node does not support Kerberos, but the Hadoop configuration requires it").
-			WithHint("hadoop.security.authentication of core-site.xml is simple for such a cluster")
+			WithHint("for such a cluster, set hadoop.security.authentication to simple in core-site.xml")
 	case strings.Contains(text, "GSS initiate failed"):
 		return diag.Errorf(diag.Auth, "the name node refuses the Kerberos ticket of %s", *s.user.Load()).
-			WithHint("its log says why: the clocks may differ, or its keytab may be older than its keys")
+			WithHint("see the name node's log: the clocks may differ, or its keytab may be out of date")
 	}
 	return err
 }

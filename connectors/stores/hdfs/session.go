@@ -230,7 +230,7 @@ func (c *cluster) connect() (*hdfs.Client, error) {
 		client.Close()
 		if c.security == nil && strings.Contains(err.Error(), "unexpected sequence number") { // the server responded to a missing authentication step
 			return nil, diag.Errorf(diag.Auth, "the name node at %s refuses %s before the first call: it may require Kerberos", c.where(), c.options.User).
-				WithHint("HADOOP_CONF_DIR names the configuration of the cluster, where hadoop.security.authentication is kerberos then")
+				WithHint("set HADOOP_CONF_DIR to the cluster's configuration, in which hadoop.security.authentication is kerberos")
 		}
 		return nil, err
 	}
@@ -290,7 +290,7 @@ func (c *cluster) explain(err error, location string) error {
 	case errors.As(err, &l) && errors.As(err, &remote):
 		return diag.Errorf(diag.Unavailable, "%s: the name node at %s is not ready: %w", location, c.where(), brief{remote})
 	case errors.As(err, &l):
-		return diag.Errorf(diag.Unavailable, "%s: cannot reach the HDFS at %s: %w", location, c.where(), l.err).
+		return diag.Errorf(diag.Unavailable, "%s: cannot reach HDFS at %s: %w", location, c.where(), l.err).
 			WithHint("check the host and the port of the location")
 	case errors.Is(err, fs.ErrPermission):
 		return diag.Errorf(diag.Denied, "%s: user %q has no permission: %w", location, c.who(), fs.ErrPermission)

@@ -30,11 +30,11 @@ func (s *Store) Create(ctx context.Context, location string) (io.WriteCloser, er
 		return nil, err
 	}
 	if !utf8.ValidString(name) {
-		return nil, diag.Errorf(diag.BadValue, "%q is not UTF-8, as the names of HDFS must be", location)
+		return nil, diag.Errorf(diag.BadValue, "%q is not valid UTF-8, which HDFS requires for file names", location)
 	}
 	info, err := c.stat(ctx, name)
 	if err == nil && info.IsDir() {
-		return nil, diag.Errorf(diag.Exists, "%q is a folder", location)
+		return nil, diag.Errorf(diag.Exists, "cannot write the file %q: it is a folder", location)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, c.explain(err, location)

@@ -213,7 +213,7 @@ func (s *Store) checkLink(top, link string) error {
 			return nil
 		}
 	}
-	return diag.Errorf(diag.Denied, "cannot follow %s: it is a link that leads out of the folders of --allow-path", link).WithHint("an administrator of the server can open a folder with --allow-path")
+	return diag.Errorf(diag.Denied, "cannot follow %s: it is a link that leads out of the folders of --allow-path", link).WithHint("a server administrator can allow a folder with --allow-path")
 }
 
 // real returns the absolute path with all symbolic links resolved.

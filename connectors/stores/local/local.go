@@ -41,7 +41,7 @@ func name(path string) (string, error) {
 		if after, ok := strings.CutPrefix(rest, "//"); ok {
 			host, _, _ := strings.Cut(after, "/")
 			if host != "" && !strings.EqualFold(host, "localhost") {
-				return "", diag.Errorf(diag.Denied, "%q names the host %q, not this machine", path, host).
+				return "", diag.Errorf(diag.Denied, "cannot use %q: it refers to the host %q, not to this machine", path, host).
 					WithHint("write file:///path or a plain path")
 			}
 			rest = after[len(host):]
@@ -51,7 +51,7 @@ func name(path string) (string, error) {
 		return "", diag.Errorf(diag.Denied, "cannot use the path %q: it contains a NUL byte", path)
 	}
 	if rest == "" {
-		return "", diag.Errorf(diag.NotFound, "empty path")
+		return "", diag.Errorf(diag.NotFound, "the path is empty")
 	}
 	return filepath.FromSlash(rest), nil
 }
@@ -64,9 +64,9 @@ func fault(err error) error {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return diag.Errorf(diag.Denied, "%w", err)
 	case errors.Is(err, syscall.ENOTDIR):
-		return diag.Errorf(diag.Conflict, "%w", err).WithHint("a part of the path is a file; name another location")
+		return diag.Errorf(diag.Conflict, "%w", err).WithHint("a part of the path is a file; choose another location")
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return diag.Errorf(diag.Limit, "%w", err).WithHint("make room, or name a folder on another disk")
+		return diag.Errorf(diag.Limit, "%w", err).WithHint("free some disk space, or choose a folder on another disk")
 	}
 	return err
 }

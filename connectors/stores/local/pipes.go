@@ -109,10 +109,10 @@ func (p *Pipes) fill(c *pipeCopy, m *sys.Machine, file string) (err error) {
 	}
 	close(c.opened)
 	if c.file, err = m.Spill(); err != nil {
-		return fault(fmt.Errorf("keep a copy of %s: %w", file, err))
+		return fault(fmt.Errorf("store a copy of %s: %w", file, err))
 	}
 	if c.size, err = io.Copy(c.file, r); err != nil {
-		return fault(fmt.Errorf("keep a copy of %s: %w", file, errors.Join(err, c.file.Close())))
+		return fault(fmt.Errorf("store a copy of %s: %w", file, errors.Join(err, c.file.Close())))
 	}
 	c.ended = m.Now()
 	return nil
@@ -130,7 +130,7 @@ func (s *Store) pipe(ctx context.Context, path, file string) (connectors.Object,
 		if isStdin(file) {
 			return connectors.Object{}, connectors.NoStdin()
 		}
-		return connectors.Object{}, diag.Errorf(diag.Unsupported, "%s is a pipe, which a server does not read", path).
+		return connectors.Object{}, diag.Errorf(diag.Unsupported, "%s is a pipe, which a server cannot read", path).
 			WithHint("write its content to a file, or run winnow sql without --server")
 	}
 	c := s.Pipes.begin(s.machine, pipeName(file))
@@ -142,7 +142,7 @@ func (s *Store) pipe(ctx context.Context, path, file string) (connectors.Object,
 			opened = nil
 			noWriter.Stop()
 		case <-noWriter.C:
-			return connectors.Object{}, diag.Errorf(diag.Timeout, "no program has opened the pipe %s for writing in %s", path, writerWait).
+			return connectors.Object{}, diag.Errorf(diag.Timeout, "no program opened the pipe %s for writing within %s", path, writerWait).
 				WithHint("start the program that writes to it first")
 		case <-ctx.Done():
 			return connectors.Object{}, context.Cause(ctx)

@@ -32,10 +32,10 @@ func (s *Store) Create(ctx context.Context, path string) (io.WriteCloser, error)
 		return nil, err
 	}
 	if strings.HasSuffix(path, "/") {
-		return nil, diag.Errorf(diag.NotFound, "%q names a folder, not a file", path)
+		return nil, diag.Errorf(diag.NotFound, "expected a file, but %q is a folder name", path)
 	}
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return nil, diag.Errorf(diag.Exists, "%q is a folder", path)
+		return nil, diag.Errorf(diag.Exists, "cannot write the file %q: it is a folder", path)
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return nil, fault(err)

@@ -47,7 +47,7 @@ func (b *bucket) encryptionOf(ctx context.Context) (encryption, error) {
 	case key == "" && pairs == nil, ownAlgorithm && !ownKey && !ownPairs: // a key for all buckets does not apply to a bucket whose own algorithm uses none
 		return encryption{method: methods[algorithm]}, nil
 	}
-	return encryption{}, diag.Errorf(diag.Config, "a key or context for encryption is set for bucket %s, but no algorithm that uses it", b.name).
+	return encryption{}, diag.Errorf(diag.Config, "an encryption key or context is set for bucket %s, but no algorithm that uses it", b.name).
 		WithHint("set %s=SSE-KMS", settings.Encryption.Key)
 }
 

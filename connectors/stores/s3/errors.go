@@ -25,9 +25,9 @@ func (b *bucket) explainArchived(ctx context.Context, state *types.InvalidObject
 	err := diag.Errorf(diag.Denied, "%s is archived: %w", path, awsclient.Reason(state))
 	set := settings.OfBucket(settings.Archived, b.name).Get(settings.FromContext(ctx))
 	if state.StorageClass == types.StorageClassIntelligentTiering || set != settings.ReadAll {
-		return err.WithHint("restore it, or leave it out by a condition on its partition or on $path: listings do not show the archive tiers of Intelligent-Tiering")
+		return err.WithHint("restore it, or exclude it with a filter on its partition or on $path: listings do not show the archive tiers of Intelligent-Tiering")
 	}
-	return err.WithHint("restore it, or leave out what is archived: set %s=%s", settings.Archived.Key, strings.ToUpper(settings.SkipArchived))
+	return err.WithHint("restore it, or skip archived objects: set %s=%s", settings.Archived.Key, strings.ToUpper(settings.SkipArchived))
 }
 
 // status returns the HTTP status of the response behind err, or 0.

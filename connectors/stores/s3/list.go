@@ -283,7 +283,7 @@ func (p *pager) next(ctx context.Context) ([]connectors.Object, bool, error) {
 	}
 	token := aws.ToString(out.NextContinuationToken)
 	if token == "" || p.seen[token] {
-		return nil, false, diag.Errorf(diag.Unavailable, "%s%s: %s repeats or lacks the continuation token of its listing",
+		return nil, false, diag.Errorf(diag.Unavailable, "%s%s: %s returned a repeated or missing continuation token in its listing",
 			p.base, p.prefix, p.b.conn.where())
 	}
 	if p.seen == nil {

@@ -109,10 +109,10 @@ func (s *Store) locate(path string) (b *bucket, key, base string, err error) {
 	if strings.Contains(name, "@") {
 		// The message does not show the text, because the part before the @ is a secret.
 		return nil, "", "", diag.Errorf(diag.Denied, "cannot use an S3 location that contains credentials").
-			WithHint("take them out; winnow uses the AWS environment, shared files or role")
+			WithHint("remove them; winnow uses the AWS environment variables, shared files or role")
 	}
 	if err != nil || !isBucketName(name) {
-		return nil, "", "", diag.Errorf(diag.Denied, "%q is not the name of a bucket in %q", name, path).WithHint("write s3://bucket/key")
+		return nil, "", "", diag.Errorf(diag.Denied, "%q is not a valid bucket name in %q", name, path).WithHint("write s3://bucket/key")
 	}
 	conn, err := s.connect()
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *Store) locate(path string) (b *bucket, key, base string, err error) {
 func (s *Store) object(path string) (*bucket, string, error) {
 	b, key, _, err := s.locate(path)
 	if err == nil && (key == "" || strings.HasSuffix(key, "/")) {
-		err = diag.Errorf(diag.NotFound, "%q names a folder, not an object", path)
+		err = diag.Errorf(diag.NotFound, "expected an object, but %q is a folder name", path)
 	}
 	return b, key, err
 }

@@ -441,7 +441,7 @@ func TestErrors(t *testing.T) {
 		{403, "RequestTimeTooSkewed", diag.Auth, "clock"},
 		{403, "InvalidObjectState", diag.Denied, "InvalidObjectState"},
 		{404, "NoSuchBucket", diag.NotFound, `no bucket "b" at http://127.0.0.1`},
-		{503, "SlowDown", diag.Throttled, "slow down"},
+		{503, "SlowDown", diag.Throttled, "is throttling requests"},
 		{500, "InternalError", diag.Unavailable, "InternalError"},
 		{501, "NotImplemented", diag.Protocol, "NotImplemented"},
 	} {

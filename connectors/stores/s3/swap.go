@@ -59,8 +59,8 @@ func (u *uploader) commit(ctx context.Context, region func(*s3.Options), send fu
 	case u.only == condition{}:
 		return err
 	}
-	return diag.Errorf(diag.Unavailable, "%s: a response of %s was lost, and another program has written the object since", u.path, u.b.conn.where()).
-		WithHint("it may or may not have the new rows: check before you run the statement again")
+	return diag.Errorf(diag.Unavailable, "%s: a response from %s was lost, and another program has written the object since", u.path, u.b.conn.where()).
+		WithHint("it may or may not contain the new rows: check before you run the statement again")
 }
 
 // isOvertaken reports whether a conditional write was refused because the object was written or deleted by somebody else.

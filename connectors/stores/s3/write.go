@@ -45,7 +45,7 @@ func (s *Store) create(ctx context.Context, path string, only condition) (io.Wri
 		return nil, err
 	}
 	if !utf8.ValidString(key) {
-		return nil, diag.Errorf(diag.BadValue, "%q is not UTF-8, as the keys of S3 must be", path)
+		return nil, diag.Errorf(diag.BadValue, "%q is not valid UTF-8, which S3 requires for keys", path)
 	}
 	u := &uploader{
 		S3APIClient: b.conn.client, b: b, path: path, key: key, id: fmt.Sprintf("%016x", s.machine.Rand()), only: only, settings: settings.FromContext(ctx),

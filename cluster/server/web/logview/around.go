@@ -33,14 +33,14 @@ type Lines struct {
 // Around returns the lines around a record.
 func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
 	if at.Lines < 1 || at.Lines > maxLines {
-		return Lines{}, diag.Errorf(diag.Limit, "from 1 to %d lines around a record can be shown", maxLines)
+		return Lines{}, diag.Errorf(diag.Limit, "the number of context lines must be between 1 and %d", maxLines)
 	}
 	src, err := p.source(ctx, at.Table)
 	if err != nil {
 		return Lines{}, err
 	}
 	if _, err := src.field(file); err != nil {
-		return Lines{}, diag.Errorf(diag.Unsupported, "%s has no lines around a record: it is not a table of text files, or you may read only some of its values", at.Table)
+		return Lines{}, diag.Errorf(diag.Unsupported, "cannot show context lines for %s: it is not a table of text files, or you may read only some of its values", at.Table)
 	}
 	if at.Checksum != nil {
 		if at.Path, err = p.currentPath(ctx, src, at); err != nil {
@@ -76,5 +76,5 @@ func (p Planner) currentPath(ctx context.Context, src *source, at Place) (string
 			return *row[0], nil
 		}
 	}
-	return "", diag.Errorf(diag.Changed, "%s has changed, and the record is no longer at its place there", at.Path).WithHint("search again")
+	return "", diag.Errorf(diag.Changed, "%s has changed, and the record is no longer at the same position", at.Path).WithHint("search again")
 }

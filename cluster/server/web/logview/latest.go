@@ -77,7 +77,7 @@ func (p Planner) sourceOrFirst(ctx context.Context, name string) (*source, error
 	if untimed != nil {
 		return untimed, nil
 	}
-	return nil, diag.Errorf(diag.NotFound, "no table that can be read was found").WithHint("run winnow ui PATH for the log files at a path")
+	return nil, diag.Errorf(diag.NotFound, "no readable table was found").WithHint("run winnow ui PATH to view the log files at a path")
 }
 
 // lastPartition returns the filters for the last partition that has rows. The maximum of a partition column is found by reading one row.

@@ -131,7 +131,7 @@ func (p Planner) source(ctx context.Context, name string) (*source, error) {
 	case !all:
 		return p.open(ctx, list[0])
 	case len(list) > maxTables:
-		return nil, diag.Errorf(diag.Limit, "the database has %d tables, and at most %d are searched at once", len(list), maxTables).WithHint("choose one table")
+		return nil, diag.Errorf(diag.Limit, "the database has %d tables, but one search can cover at most %d", len(list), maxTables).WithHint("choose one table")
 	}
 	var logs []*logsearch.Table
 	var notes []string

@@ -52,7 +52,7 @@ func (p Planner) Plan(ctx context.Context, s Search, allowed int64) (*Plan, erro
 	}
 	if src.time == "" {
 		from, to = time.Time{}, time.Time{}
-		src.notes = append(src.notes, "No column with the time of the records was found, so no time range applies and there is no histogram.")
+		src.notes = append(src.notes, "No time column was found, so no time range applies and there is no histogram.")
 	} else if !from.IsZero() || !to.IsZero() {
 		src.dropUntimed()
 	}

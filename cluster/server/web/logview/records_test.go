@@ -70,7 +70,7 @@ func TestNotes(t *testing.T) {
 		{f, "Etc/UTC", "v", "1h", "1", ""},
 		{f, "Asia/Tokyo", "t", "all", "1", ""},
 		{f, "Asia/Tokyo", "v", "all", "1", "whether the files of v write"},
-		{clerk, "Asia/Tokyo", "t", "all", "1", "taken to be in Asia/Tokyo"},
+		{clerk, "Asia/Tokyo", "t", "all", "1", "assumed to be in Asia/Tokyo"},
 	} {
 		c.as.first("set time zone '" + c.zone + "'")
 		plan := c.as.plan(Search{Table: c.table, Range: c.span, Text: "r77"})

@@ -211,7 +211,7 @@ func (s *source) condition(filter Filter) (string, error) {
 	}
 	switch {
 	case !f.comparable():
-		return "", diag.Errorf(diag.Unsupported, "values of %s cannot be compared, because it is of the type %s", f.Name, f.Type)
+		return "", diag.Errorf(diag.Unsupported, "values of %s cannot be compared, because its type is %s", f.Name, f.Type)
 	case filter.Value == nil && filter.Not:
 		return f.sql + " is not null", nil
 	case filter.Value == nil:

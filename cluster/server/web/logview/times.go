@@ -40,7 +40,7 @@ func (p Planner) bounds(s Search) (from, to time.Time, err error) {
 	}
 	length, err := time.ParseDuration(s.Range)
 	if err != nil || length < time.Second {
-		return from, to, diag.Errorf(diag.Syntax, "%q is not a length of time, such as 15m or 24h", s.Range)
+		return from, to, diag.Errorf(diag.Syntax, "%q is not a duration such as 15m or 24h", s.Range)
 	}
 	clock := func(t time.Time) time.Time {
 		_, offset := t.In(p.Conn.Session.Zone()).Zone()

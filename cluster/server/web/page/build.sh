@@ -39,7 +39,7 @@ if [ "${1:-}" = check ]; then
   cp -r "$here/../built" committed
   gzip -d "$out"/*.gz committed/*.gz # versions of gzip may differ in their bytes
   if ! diff -rq "$out" committed || ! diff -rq "$plan" "$here/../../../../cluster/profile/built"; then
-    echo "the built page is not that of its source: run page/build.sh"
+    echo "the built web UI does not match its sources: run page/build.sh"
     exit 1
   fi
 fi

@@ -189,16 +189,16 @@ async function call(path: string, init?: RequestInit): Promise<Response> {
   } catch (e) {
     if (e instanceof DOMException && e.name === "AbortError") throw e;
     heard(true);
-    throw new Gone("the server does not answer");
+    throw new Gone("the server does not respond");
   }
   if (r.status >= 502 && r.status <= 504) {
     heard(true);
-    throw new Gone("the server does not answer");
+    throw new Gone("the server does not respond");
   }
   heard(false);
   if (r.ok) return r;
   const text = await r.text();
-  let fault: Fault = { kind: "", message: text.trim() || `the server answers ${r.status}`, start: 0, end: 0 };
+  let fault: Fault = { kind: "", message: text.trim() || `the server responded with ${r.status}`, start: 0, end: 0 };
   try {
     fault = (JSON.parse(text) as { error: Fault }).error ?? fault;
   } catch {

@@ -58,7 +58,7 @@ function TabBar({ tabs }: { tabs: Tabs }) {
     requestAnimationFrame(() => document.querySelector<HTMLElement>('.tabs [aria-selected="true"]')?.focus());
   };
   const rename = (t: Tab) => {
-    const name = prompt("Name of the tab", title(t));
+    const name = prompt("Tab name", title(t));
     if (name !== null) tabs.change(t.id, { name: name.trim() });
   };
   return (
@@ -66,7 +66,7 @@ function TabBar({ tabs }: { tabs: Tabs }) {
       {tabs.list.map((t) => (
         <span key={t.id} class={t.id === tabs.at ? "tab on" : "tab"}>
           <button type="button" role="tab" aria-selected={t.id === tabs.at} tabIndex={t.id === tabs.at ? 0 : -1} onClick={() => tabs.choose(t.id)}
-            onDblClick={() => rename(t)} title="Double click gives it a name">
+            onDblClick={() => rename(t)} title="Double-click to rename">
             {t.status?.state === "running" && <Icon name="run" />} <bdi>{title(t)}</bdi>
           </button>
           {t.id === tabs.at && <button type="button" aria-label={`Close ${title(t)}`} onClick={() => tabs.close(t.id)}><Icon name="x" /></button>}
@@ -172,7 +172,7 @@ function Cost({ price, onRepair }: { price: Price; onRepair: (f: Fault) => void 
     <span>
       Will read <b>{bytes(sum("bytes"))}</b> in {plural(sum("files"), "file")}
       {total > 0 && `, ${count(sum("partitions"))} of ${plural(total, "partition")}`}
-      {whole.length > 0 && <span class="warn"> <Icon name="warn" /> the whole archive of <bdi>{whole.map((r) => r.table).join(", ")}</bdi></span>}
+      {whole.length > 0 && <span class="warn"> <Icon name="warn" /> all partitions of <bdi>{whole.map((r) => r.table).join(", ")}</bdi></span>}
     </span>
   );
 }
@@ -182,7 +182,7 @@ function Going({ status: s }: { status: Status }) {
   return (
     <span class="row" role="status">
       <b>{duration(s.seconds)}</b>
-      {s.splits > 0 && <><progress value={part} max={1} aria-label="Part that is read" /> {Math.floor(part * 100)} % read, {bytes(s.bytes)}</>}
+      {s.splits > 0 && <><progress value={part} max={1} aria-label="Scan progress" /> {Math.floor(part * 100)} % read, {bytes(s.bytes)}</>}
       {otherWork(s).map((text) => <span key={text} class="soft">{text}</span>)}
       {s.rows > 0 && <span class="soft">{plural(s.rows, "row")} so far</span>}
       {s.query && <a href={`#/running/${s.query}`}>Plan</a>}
@@ -196,7 +196,7 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
   const [chosen, setChosen] = useState<Chosen>();
   const [said, setSaid] = useState("");
   const wait = useRef(0);
-  if (!s) return <div class="blank soft">Rows appear here. Ctrl and Enter run the statement under the cursor.</div>;
+  if (!s) return <div class="blank soft">Results appear here. Ctrl+Enter runs the statement under the cursor.</div>;
   const table = s.columns.length > 0;
   if (s.error && !(table && s.rows))
     return (
@@ -205,7 +205,7 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
           <b><Icon name={s.state === "cancelled" ? "stop" : "fail"} /> {s.state === "cancelled" ? "Cancelled" : s.error.kind}</b>
           <pre>{s.error.message}</pre>
           {s.error.hint && <p><span class="soft">hint: </span>{s.error.hint}</p>}
-          {old && <p class="soft">This was the text before the change.</p>}
+          {old && <p class="soft">The statement has been edited since this error.</p>}
         </div>
       </div>
     );
@@ -247,10 +247,10 @@ function Answer({ tab, tabs, status: s, old, onLost }: { tab: Tab; tabs: Tabs; s
       <div class="foot row">
         <span><b>{plural(s.rows, "row")}</b>{s.state === "running" ? " so far" : ` in ${duration(s.seconds)}`}</span>
         {!!s.bad?.length && <span class="warn"><Icon name="warn" /> {unread(s.bad)}</span>}
-        {s.cut && <span class="warn"><Icon name="warn" /> there are more: the result is larger than the server keeps</span>}
+        {s.cut && <span class="warn"><Icon name="warn" /> truncated: the result is larger than the server can store</span>}
         {sight.find && <span>{count(total)} found</span>}
         <span class="soft small cut" title={s.summary}>{whatWasRead(s)}</span>
-        {old && <span class="soft">of the text before the change</span>}
+        {old && <span class="soft">statement edited since this run</span>}
         <span class="grow" role="status">{said}</span>
         <input class="find" type="search" placeholder="Find in the result" aria-label="Find in the result" onInput={find} />
         {s.state !== "running" && <button type="button" class="plain draw" onClick={draw}>Chart</button>}

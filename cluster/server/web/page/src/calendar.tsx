@@ -36,7 +36,7 @@ export function Calendar({ list, now, onPick }: { list: Day[]; now: string; onPi
   };
   return (
     <div class="calendar">
-      <div class="month" tabIndex={0} role="slider" aria-label="Day. Arrows move, Enter asks for its rows" aria-valuemin={first} aria-valuemax={end} aria-valuenow={at}
+      <div class="month" tabIndex={0} role="slider" aria-label="Day. Arrow keys move, Enter queries its rows" aria-valuemin={first} aria-valuemax={end} aria-valuenow={at}
         aria-valuetext={`${spoken(day.day)}: ${told.text}`} onKeyDown={keys}
         onClick={(e) => { const i = (e.target as HTMLElement).dataset.day; if (i) setAt(Number(i)); }}>
         {["Mo", "Tu", "We", "Th", "Fr", "Sa", "Su"].map((d) => <small key={d} class="soft">{d}</small>)}
@@ -55,7 +55,7 @@ export function Calendar({ list, now, onPick }: { list: Day[]; now: string; onPi
       <p role="status" class="small">
         {told.bad && <span class="bad"><Icon name="fail" /> </span>}<b>{spoken(day.day)}</b>{day.files > 0 && ` ${bytes(day.bytes)}`}, <span class={told.bad ? "bad" : "soft"}>{told.text}</span>
       </p>
-      {day.names.length > 0 && <button type="button" class="plain" onClick={ask}>Ask for its rows</button>}
+      {day.names.length > 0 && <button type="button" class="plain" onClick={ask}>Query its rows</button>}
     </div>
   );
 }

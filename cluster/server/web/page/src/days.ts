@@ -101,7 +101,7 @@ function arrival(list: Day[], i: number, now: string): Arrival {
   const d = list[i] as Day;
   const open = d.day === now;
   if (!d.files) return { text: open ? "nothing so far" : d.names.length ? "no files" : "no partition", bad: !open, missing: [] };
-  if (!hourly(list)) return { text: open ? "so far" : "has come in", bad: false, missing: [] };
+  if (!hourly(list)) return { text: open ? "so far" : "has data", bad: false, missing: [] };
   const from = i === 0 ? d.hours.findIndex(Boolean) : 0;
   const to = i === list.length - 1 ? d.hours.length : 24;
   const missing = Array.from({ length: Math.max(to - from, 0) }, (_, h) => from + h).filter((h) => !d.hours[h]?.files);

@@ -36,7 +36,7 @@ function BadFile({ of: b }: { of: Bad }) {
       {mine.map((f) => (
         <p key={f.Offset}>line {count(f.Line)}, byte {count(f.Offset)}: {f.Reason}<code class="value">{f.Text}</code>{f.Record !== f.Text && <code class="value soft">{f.Record}</code>}</p>
       ))}
-      {list && mine.length < b.count && <p class="soft small">{mine.length ? "These are the first." : "They are not in the file any more."}</p>}
+      {list && mine.length < b.count && <p class="soft small">{mine.length ? "Only the first ones are shown." : "They are no longer in the file."}</p>}
     </details>
   );
 }

@@ -16,7 +16,7 @@ export const plural = (n: number, one: string, many = `${one}s`) => `${count(n)}
 
 /** avoided has a phrase for each reason for which files were not read. */
 export function avoided(u: Avoided): string[] {
-  const reasons = [[u.bytes_skipped, "skipped"], [u.bytes_cached, "from cached columns"], [u.bytes_reused, "from earlier tasks"]] as const;
+  const reasons = [[u.bytes_skipped, "skipped"], [u.bytes_cached, "from cached columns"], [u.bytes_reused, "from cached task results"]] as const;
   return reasons.flatMap(([n, how]) => (n ? [`${bytes(n)} ${how}`] : []));
 }
 

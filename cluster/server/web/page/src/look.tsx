@@ -29,10 +29,10 @@ export function Running({ of }: { of?: string }) {
   const { value: now, trouble } = useAsked(() => get<Query[]>("ui/view/running"), [], 1);
   const [said, setSaid] = useState("");
   const id = of || now?.[0]?.id || "";
-  const cancel = (query: string) => carryOut(`kill query '${query}'`).then(() => setSaid(`${query} is cancelled`), (e) => setSaid(message(e)));
+  const cancel = (query: string) => carryOut(`kill query '${query}'`).then(() => setSaid(`${query} was cancelled`), (e) => setSaid(message(e)));
   return (
     <div class="page">
-      <div class="row"><h1>Running</h1><span class="soft" role="status">{said || (now && (now.length ? plural(now.length, "query", "queries") : "No query runs. Those that ended are in History."))}</span></div>
+      <div class="row"><h1>Running</h1><span class="soft" role="status">{said || (now && (now.length ? plural(now.length, "query", "queries") : "No queries are running. Finished queries are in History."))}</span></div>
       <Trouble text={trouble} />
       {!!now?.length && (
         <table class="list">
@@ -64,7 +64,7 @@ function Detail({ id, live }: { id: string; live: boolean }) {
     <>
       <section aria-label="Progress">
         <h2><bdi>{id}</bdi></h2>
-        {live && !!q.splits && <progress class="long" value={part} max={1} aria-label="Part that is read" />}
+        {live && !!q.splits && <progress class="long" value={part} max={1} aria-label="Scan progress" />}
         <p class="row">
           <State of={q.state} />{live && !!q.splits && <b>{Math.floor(part * 100)} % read</b>}<span>{bytes(q.bytes ?? 0)} in {duration(took)}</span>
           {[...otherWork(q), ...avoided(q)].map((text) => <span key={text} class="soft">{text}</span>)}
@@ -81,7 +81,7 @@ function Detail({ id, live }: { id: string; live: boolean }) {
           {!!q.partitions && (
             <>
               <h2>Partitions</h2>
-              <p>{count(q.partitions)} read{(q.of ?? 0) > q.partitions && <span class="soft"> {count((q.of ?? 0) - q.partitions)} of {count(q.of ?? 0)} left out</span>}</p>
+              <p>{count(q.partitions)} read{(q.of ?? 0) > q.partitions && <span class="soft"> {count((q.of ?? 0) - q.partitions)} of {count(q.of ?? 0)} pruned</span>}</p>
               {(q.of ?? 0) > 0 && <Bar part={q.partitions / (q.of ?? 1)} />}
             </>
           )}
@@ -142,10 +142,10 @@ export function History({ onOpen }: { onOpen: OpenText }) {
         <select aria-label="State" value={only} onChange={(e) => setOnly(e.currentTarget.value)}>
           <option value="">all states</option>{["running", "finished", "failed", "cancelled"].map((s) => <option key={s}>{s}</option>)}
         </select>
-        <input class="find" type="search" placeholder="Find a text, user or error" aria-label="Find" onInput={(e) => setWord(e.currentTarget.value)} />
+        <input class="find" type="search" placeholder="Find by statement, user or error" aria-label="Find" onInput={(e) => setWord(e.currentTarget.value)} />
       </div>
       <Trouble text={trouble} />
-      {all && !list.length && <p class="soft">No query {all.length ? "like this" : "has run yet; Ask runs one"}.</p>}
+      {all && !list.length && <p class="soft">{all.length ? "No query matches." : "No query has run yet. Run one in the Query tab."}</p>}
       <table class="list hist">
         <thead><tr><th>Started</th><th>State</th><th>User</th><th>Client</th><th class="num">Time</th><th class="num">Read</th><th class="num">Rows</th><th>Statement</th></tr></thead>
         <tbody>
@@ -168,7 +168,7 @@ export function History({ onOpen }: { onOpen: OpenText }) {
 
 export function Tables({ catalog, of, onOpen }: { catalog: Catalog; of?: string; onOpen: OpenText }) {
   const t = catalog.tables.find((x) => `${x.database}.${x.name}` === of) ?? catalog.tables.find((x) => x.database !== "information_schema") ?? catalog.tables[0];
-  if (!t) return <div class="page"><h1>Tables</h1><p class="soft">No tables yet. create external table … location tells winnow where files are.</p></div>;
+  if (!t) return <div class="page"><h1>Tables</h1><p class="soft">No tables yet. Use CREATE EXTERNAL TABLE … LOCATION to define one over your files.</p></div>;
   return (
     <div class="page">
       <div class="row">
@@ -177,7 +177,7 @@ export function Tables({ catalog, of, onOpen }: { catalog: Catalog; of?: string;
           {catalog.tables.map((x) => <option key={`${x.database}.${x.name}`}>{`${x.database}.${x.name}`}</option>)}
         </select>
         <span class="soft path"><bdi>{t.location}</bdi></span><span class="grow" />
-        <button type="button" onClick={() => onOpen({ sql: `select * from ${quoted(t.database)}.${quoted(t.name)}\nlimit 100;` })}>Ask this table</button>
+        <button type="button" onClick={() => onOpen({ sql: `select * from ${quoted(t.database)}.${quoted(t.name)}\nlimit 100;` })}>Query this table</button>
       </div>
       <OneTable key={`${t.database}.${t.name}`} t={t} zone={catalog.zone} onOpen={onOpen} />
     </div>
@@ -234,7 +234,7 @@ export function Reports({ onOpen }: { onOpen: OpenText }) {
     <div class="page">
       <div class="row"><h1>Reports</h1>{failed > 0 && <span class="bad"><Icon name="fail" /> {failed} failed</span>}<span class="soft" role="status">{said}</span></div>
       <Trouble text={trouble} />
-      {all && !all.length && <p class="soft">No reports yet. create scheduled query … makes one.</p>}
+      {all && !all.length && <p class="soft">No reports yet. Use CREATE SCHEDULED QUERY to add one.</p>}
       {list.map((r) => {
         const name = r.schedule_name ?? "";
         const on = r.enabled === "true";
@@ -245,8 +245,8 @@ export function Reports({ onOpen }: { onOpen: OpenText }) {
             <div class={bad(r) ? "bad" : ""}>{bad(r) && <Icon name="fail" />} {r.last_state ? `${r.last_state.toLowerCase()} ${when(r.last_execution, clock())}` : "has not run"}</div>
             <div class="soft">{on ? `next ${when(r.next_execution, clock())}` : <><Icon name="pause" /> paused</>}</div>
             <div class="row">
-              <button type="button" onClick={() => void act(name, "execute", "runs now")}>Run now</button>
-              <button type="button" onClick={() => void act(name, on ? "disabled" : "enabled", on ? "is paused" : "goes on")}>{on ? "Pause" : "Go on"}</button>
+              <button type="button" onClick={() => void act(name, "execute", "was started")}>Run now</button>
+              <button type="button" onClick={() => void act(name, on ? "disabled" : "enabled", on ? "is paused" : "was resumed")}>{on ? "Pause" : "Resume"}</button>
               <button type="button" class="plain" onClick={() => onOpen({ sql: r.query ?? "", name })}>Open the query</button>
             </div>
             {bad(r) && r.last_error && (
@@ -272,8 +272,8 @@ function Failure({ error, run, onRun }: { error: string; run?: string; onRun: (s
       setSaid(message(e));
     }
   };
-  const check = () => ask({}, (f) => setSaid(!f ? "It would end well now." : error.includes(f.message) ? "It would fail the same way." : `It would fail in another way: ${f.message}`));
-  const again = (readable: boolean) => ask({ again: true, readable }, (f) => (f ? setSaid(f.message) : onRun("runs again for that time")));
+  const check = () => ask({}, (f) => setSaid(!f ? "It would succeed now." : error.includes(f.message) ? "It would fail the same way." : `It would fail with a different error: ${f.message}`));
+  const again = (readable: boolean) => ask({ again: true, readable }, (f) => (f ? setSaid(f.message) : onRun("is running again for that time")));
   return (
     <div class="note err">
       <b>The rows of this run are missing.</b><pre>{error}</pre>
@@ -281,7 +281,7 @@ function Failure({ error, run, onRun }: { error: string; run?: string; onRun: (s
         <div class="row">
           <button type="button" onClick={() => void check()}>Would it fail again?</button>
           <button type="button" onClick={() => void again(false)}>Run it again</button>
-          {error.startsWith("BAD_FILE") && <button type="button" class="main" onClick={() => void again(true)}>Run with what can be read</button>}
+          {error.startsWith("BAD_FILE") && <button type="button" class="main" onClick={() => void again(true)}>Run with the readable data</button>}
           <span role="status">{said}</span>
         </div>
       )}
@@ -328,7 +328,7 @@ export function Cluster() {
       <section>
         <h2>Nodes</h2>
         <table>
-          <thead><tr><th>Node</th><th class="wide">Role</th><th>State</th><th>Tasks of slots</th><th>Memory</th><th class="wide">Version</th><th class="wide">Since</th></tr></thead>
+          <thead><tr><th>Node</th><th class="wide">Role</th><th>State</th><th>Tasks / slots</th><th>Memory</th><th class="wide">Version</th><th class="wide">Since</th></tr></thead>
           <tbody>
             {nodes.value?.map((n) => (
               <tr key={n.name}>
@@ -341,14 +341,14 @@ export function Cluster() {
         </table>
       </section>
       <section>
-        <h2>Outside services</h2>
+        <h2>External services</h2>
         {outside.value && !outside.value.length && <p class="soft">None has been called yet.</p>}
         <table><tbody>
           {outside.value?.map((b) => (
             <tr key={`${b.kind} ${b.name}`}>
               <td><b><bdi>{b.kind} {b.name}</bdi></b></td>
-              <td class={b.state === "closed" ? "soft" : "bad"}>{b.state === "closed" ? "fine" : <><Icon name="fail" /> {b.state === "open" ? "cut off" : "trying again"}</>}</td>
-              <td class="path">{b.reason}</td><td class="soft">{count(Number(b.requests))} calls, {count(Number(b.retries))} repeated, {count(Number(b.errors))} errors{b.next_try && `; next try ${when(b.next_try, clock())}`}</td>
+              <td class={b.state === "closed" ? "soft" : "bad"}>{b.state === "closed" ? "healthy" : <><Icon name="fail" /> {b.state === "open" ? "suspended" : "retrying"}</>}</td>
+              <td class="path">{b.reason}</td><td class="soft">{count(Number(b.requests))} calls, {count(Number(b.retries))} retries, {count(Number(b.errors))} errors{b.next_try && `; next try ${when(b.next_try, clock())}`}</td>
             </tr>
           ))}
         </tbody></table>

@@ -9,16 +9,16 @@ import { Cluster, History, Reports, Running, Tables, view } from "./look";
 import { Icon, useAsked } from "./parts";
 import { type Tab, Tabs, opened } from "./tabs";
 
-const views = { ask: "Ask", logs: "Logs", running: "Running", history: "History", tables: "Tables", reports: "Reports", cluster: "Cluster" };
+const views = { ask: "Query", logs: "Logs", running: "Running", history: "History", tables: "Tables", reports: "Reports", cluster: "Cluster" };
 type Name = keyof typeof views;
 const addressOf = (view: string) => (view === "logs" ? lastAddress() : `#/${view}`);
 
 const keyList = [
-  ["Ctrl Enter", "run the statement under the cursor"], ["Ctrl .", "cancel it"], ["Ctrl Space", "complete"], ["Ctrl S", "save or open a query"], ["Tab", "go on, from the editor too"],
+  ["Ctrl Enter", "run the statement under the cursor"], ["Ctrl .", "cancel it"], ["Ctrl Space", "complete"], ["Ctrl S", "save or open a query"], ["Tab", "move the focus, also out of the editor"],
   ["Arrows", "move in tabs and results"], ["Enter", "show the whole record"], ["Ctrl C", "copy the value"], ["s", "sort by the column"], ["/", "find"],
   ["+ - *", "in Logs: show only this value, exclude it, search all tables for it"], ["Shift Arrows, Enter", "in the histogram: select a time, zoom in"],
  
-  ["g then a l w h t r c", "Ask, Logs, Running (watch), History, Tables, Reports, Cluster"], ["?", "this list"],
+  ["g then q l w h t r c", "go to Query, Logs, Running (watch), History, Tables, Reports, Cluster"], ["?", "this list"],
 ];
 
 // The tables are asked for while the page is still being drawn; what only completion needs comes after that.
@@ -92,7 +92,7 @@ function App() {
     const keys = (e: KeyboardEvent) => {
       const at = e.target as HTMLElement;
       if (at.isContentEditable || /^(TEXTAREA|INPUT|SELECT)$/.test(at.tagName) || e.ctrlKey || e.metaKey || e.altKey) return;
-      const to = ({ a: "ask", l: "logs", w: "running", h: "history", t: "tables", r: "reports", c: "cluster" } as Record<string, string>)[e.key];
+      const to = ({ q: "ask", a: "ask", l: "logs", w: "running", h: "history", t: "tables", r: "reports", c: "cluster" } as Record<string, string>)[e.key];
       if (e.key === "?") dialog.current?.showModal();
       else if (e.key === "/") (document.querySelector<HTMLElement>("input.find") ?? document.querySelector<HTMLElement>(".tree input"))?.focus();
       else if (e.key === "g") {
@@ -122,10 +122,10 @@ function App() {
         </nav>
         <span class="grow" />
         <span class="soft wide"><bdi>{state?.user}</bdi>{state && `, ${(name === "ask" && tabs.now.session?.z) || state.zone}`}</span>
-        <select aria-label="Colours" value={theme} onChange={(e) => setTheme(e.currentTarget.value)}><option value="auto">Auto</option><option value="light">Light</option><option value="dark">Dark</option></select>
-        <button type="button" class="plain keys" aria-label="Keys" onClick={() => dialog.current?.showModal()}><kbd>?</kbd></button>
+        <select aria-label="Theme" value={theme} onChange={(e) => setTheme(e.currentTarget.value)}><option value="auto">Auto</option><option value="light">Light</option><option value="dark">Dark</option></select>
+        <button type="button" class="plain keys" aria-label="Keyboard shortcuts" onClick={() => dialog.current?.showModal()}><kbd>?</kbd></button>
       </header>
-      {gone && <div class="gone" role="alert"><Icon name="warn" /> The server has not answered since {gone.toTimeString().slice(0, 8)}; trying again every 3 s. What you have written is kept in this browser.</div>}
+      {gone && <div class="gone" role="alert"><Icon name="warn" /> The server has not responded since {gone.toTimeString().slice(0, 8)}; retrying every 3 s. Your statements are saved in this browser.</div>}
       <main ref={main} tabIndex={-1}>
         {name === "ask" && <Ask tabs={tabs} known={known} gone={!!gone} />}
         {name === "logs" && <Logs catalog={known.catalog} onOpen={open} />}
@@ -135,8 +135,8 @@ function App() {
         {name === "reports" && <Reports onOpen={open} />}
         {name === "cluster" && <Cluster />}
       </main>
-      <dialog ref={dialog} aria-label="Keys">
-        <div class="row"><h1 class="grow">Keys</h1><button type="button" onClick={() => dialog.current?.close()}>Close</button></div>
+      <dialog ref={dialog} aria-label="Keyboard shortcuts">
+        <div class="row"><h1 class="grow">Keyboard shortcuts</h1><button type="button" onClick={() => dialog.current?.close()}>Close</button></div>
         <table><tbody>{keyList.map(([k, what]) => <tr key={k}><td><kbd>{k}</kbd></td><td>{what}</td></tr>)}</tbody></table>
       </dialog>
     </>

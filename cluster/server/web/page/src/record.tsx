@@ -21,7 +21,7 @@ export async function wholeValue(run: string, c: Chosen): Promise<string | null>
 
 /** copyValue copies a cell, and returns what to tell the user. */
 export const copyValue = (run: string, c: Chosen): Promise<string> =>
-  wholeValue(run, c).then(async (value) => ((await copy(value ?? "")) ? "copied" : "the browser does not let the page copy"), message);
+  wholeValue(run, c).then(async (value) => ((await copy(value ?? "")) ? "copied" : "the browser does not allow copying to the clipboard"), message);
 
 interface Props {
   run: string;
@@ -82,7 +82,7 @@ export function Long({ at, cell, load }: { at: string; cell: [string, number]; l
       <pre class="value" dir="auto">{visible(value?.text ?? `${cell[0]}…`)}</pre>
       {trouble && <p class="bad small">{trouble}</p>}
       {!wanted && <button type="button" class="plain" onClick={() => setAsked(true)}>Show all {bytes(cell[1])}</button>}
-      {value?.more && <p class="soft small">The beginning of {bytes(cell[1])}. <a href={at} download="value.txt">Save the whole value</a></p>}
+      {value?.more && <p class="soft small">Showing the beginning of {bytes(cell[1])}. <a href={at} download="value.txt">Save the whole value</a></p>}
     </div>
   );
 }

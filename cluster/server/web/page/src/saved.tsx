@@ -69,7 +69,7 @@ export function Saved({ tabs, onClose }: { tabs: Tabs; onClose: () => void }) {
               <bdi class="part">{visible(q.name)}</bdi><code class="soft cut">{q.sql.slice(0, 200)}</code>
             </button>
             <span class="soft small">{q.saved.slice(0, 10)}</span>
-            <button type="button" class={doomed === q.name ? "bad" : "plain"} onClick={() => remove(q)}>{doomed === q.name ? "Really delete" : "Delete"}</button>
+            <button type="button" class={doomed === q.name ? "bad" : "plain"} onClick={() => remove(q)}>{doomed === q.name ? "Confirm delete" : "Delete"}</button>
           </li>
         ))}
       </ul>

@@ -11,7 +11,7 @@ const clock = () => new Date().toISOString().replace("T", " ");
 const mostGaps = 8;
 
 export function Sizes({ t, list, zone, onOpen }: { t: KnownTable; list: Stored[]; zone: string; onOpen: (tab: Partial<Tab>) => void }) {
-  if (!t.partition.length) return <p>{list[0] ? `None: each query reads the whole table, ${bytes(list[0].bytes)} in ${plural(list[0].files, "file")}.` : "This table has no files."}</p>;
+  if (!t.partition.length) return <p>{list[0] ? `Not partitioned: each query reads the whole table, ${bytes(list[0].bytes)} in ${plural(list[0].files, "file")}.` : "This table has no files."}</p>;
   const sum = list.reduce((n, p) => n + p.bytes, 0);
   const now = today(zone);
   const times = days(list, now);
@@ -99,8 +99,8 @@ function ByHour({ list, all, onOpen }: { list: Day[]; all: Arrival[]; onOpen: (s
   };
   return (
     <>
-      <p class="small soft">size an hour, {plural(list.length, "day")}; stronger colour is more</p>
-      <div class="hours" tabIndex={0} role="slider" aria-label="Hour. Arrows move, Enter asks for its rows" aria-valuemin={0} aria-valuemax={list.length * 24 - 1}
+      <p class="small soft">size per hour, {plural(list.length, "day")}; a stronger colour means more data</p>
+      <div class="hours" tabIndex={0} role="slider" aria-label="Hour. Arrow keys move, Enter queries its rows" aria-valuemin={0} aria-valuemax={list.length * 24 - 1}
         aria-valuenow={at.day * 24 + at.hour} aria-valuetext={day && `${spoken(day.day)} ${time(at.hour)}`} onKeyDown={keys} onClick={click}>
         <span />
         {Array.from({ length: 24 }, (_, h) => <small key={h} class="soft">{h % 6 ? "" : String(h).padStart(2, "0")}</small>)}
@@ -122,7 +122,7 @@ function ByHour({ list, all, onOpen }: { list: Day[]; all: Arrival[]; onOpen: (s
       {day && (
         <p role="status">
           <b>{spoken(day.day)} {time(at.hour)}</b> {it?.files ? `${bytes(it.bytes)} in ${plural(it.files, "file")}` : it ? "no files" : "no partition"}{" "}
-          {it && <><button type="button" class="plain" onClick={() => onOpen(it)}>Ask for its rows</button><br /><bdi class="soft path small">{it.location}</bdi></>}
+          {it && <><button type="button" class="plain" onClick={() => onOpen(it)}>Query its rows</button><br /><bdi class="soft path small">{it.location}</bdi></>}
         </p>
       )}
     </>

@@ -22,7 +22,7 @@ export function Tree({ catalog, shown, onPick }: { catalog: Catalog; shown: bool
   return (
     <nav class={shown ? "tree" : "tree shut"} aria-label="Tables" ref={list} onKeyDown={move} onFocusIn={(e) => turnTo((e.target as HTMLElement).closest("summary"))}>
       <input type="search" placeholder="Find a table or column" aria-label="Find a table or column" onInput={(e) => setWord(e.currentTarget.value)} />
-      {catalog.tables.length === 0 && <p class="soft">No tables yet. create external table … location tells winnow where files are.</p>}
+      {catalog.tables.length === 0 && <p class="soft">No tables yet. Use CREATE EXTERNAL TABLE … LOCATION to define one over your files.</p>}
       {found.slice(0, mostTables).map((t) => <Branch key={`${t.database}.${t.name}`} t={t} open={found.length <= 2} zone={catalog.zone} onPick={onPick} />)}
       {found.length > mostTables && <p class="soft">and {count(found.length - mostTables)} more</p>}
     </nav>
@@ -73,7 +73,7 @@ function Branch({ t, folder = "", given, open = false, zone, onPick }: { t: Know
       {opened && (
         <div class="below">
           {typeof size === "string" && <p class="warn small">{size}</p>}
-          <button type="button" class="plain" onClick={() => onPick(`select * from ${full(t)}${where}\nlimit 100;`)}>{folder ? "Ask for its rows" : "Ask this table"}</button>
+          <button type="button" class="plain" onClick={() => onPick(`select * from ${full(t)}${where}\nlimit 100;`)}>{folder ? "Query its rows" : "Query this table"}</button>
           {!folder && known && timely(t, known.folders[0]?.name) && <Recent t={t} zone={zone} onPick={(condition) => onPick(`select * from ${full(t)}\nwhere ${condition}\nlimit 100;`)} />}
           {[...(known?.folders ?? [])].reverse().map((f) => <Branch key={f.name} t={t} folder={folder ? `${folder}/${f.name}` : f.name} given={f.bytes} zone={zone} onPick={onPick} />)}
           {known && known.total > known.folders.length && <p class="soft small">and {count(known.total - known.folders.length)} before</p>}

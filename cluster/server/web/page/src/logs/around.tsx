@@ -23,7 +23,7 @@ export function Around({ query, place, path, change }: { query: Query; place: Pl
       <p class="row file">
         <bdi class="soft path grow">{path}</bdi>
         {path !== place.path && <span class="warn" role="status">The file has been rotated. The record is now in this one.</span>}
-        {at < 0 && <span class="warn" role="alert">The record is no longer at this place. The file may have been rotated.</span>}
+        {at < 0 && <span class="warn" role="alert">The record is no longer at this position. The file may have been rotated.</span>}
         {place.lines < mostLines && <button type="button" class="plain" onClick={() => change({ around: { ...place, lines: Math.min(place.lines * 4, mostLines) } })}>More lines</button>}
       </p>
       <div class="scroll around" ref={box}>

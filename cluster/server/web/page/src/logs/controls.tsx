@@ -37,7 +37,7 @@ export function Controls(p: { catalog: Catalog; search: Search; plan?: Plan; cha
           <option key={nameOf(db, "*")} value={nameOf(db, "*")}>All tables{databases.length > 1 && ` of ${db}`}</option>,
         ])}
       </select>
-      <input class="find" type="search" placeholder="Search for a text" aria-label="Search for a text" value={text} onInput={type("text")} />
+      <input class="find" type="search" placeholder="Search text" aria-label="Search text" value={text} onInput={type("text")} />
       <select aria-label="Time range" disabled={untimed} value={range} onChange={(e) => p.change({ text, range: e.currentTarget.value, from: undefined, to: undefined })}>
         {!Object.hasOwn(ranges, range) && <option value={range}>{range === "first" ? "Latest part" : range ? `Last ${range}` : "Between"}</option>}
         {Object.entries(ranges).map(([k, name]) => <option key={k} value={k}>{name}</option>)}

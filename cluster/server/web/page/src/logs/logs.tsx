@@ -123,7 +123,7 @@ function Results({ tools, said, onSay }: { tools: Tools; said: string; onSay: (t
   const sql = tools.stale ? "" : { records: plan.records, kinds: plan.kinds, around: around.now?.sql ?? "" }[view];
   const query = useQuery("results", sql, turn);
   const s = query.done;
-  const views = { records: "Records", kinds: "Kinds of messages", ...(search.around ? { around: "Lines around" } : {}) };
+  const views = { records: "Records", kinds: "Kinds of messages", ...(search.around ? { around: "Context lines" } : {}) };
   return (
     <>
       <div class="tabs">

@@ -56,5 +56,5 @@ export function useRows(q: Query): Query & { rows?: Part["rows"] } {
 export function Waiting({ of: { status: s, trouble } }: { of: Query }) {
   if (trouble) return <div class="waiting"><p class="note err" role="alert"><Icon name="fail" /> {trouble}</p></div>;
   if (s?.state !== "running") return <div class="waiting soft late" role="status">Preparing…</div>;
-  return <div class="waiting soft" role="status">Searching for {duration(s.seconds)} <progress value={s.progress} max={1} aria-label="Part that is read" /></div>;
+  return <div class="waiting soft" role="status">Searching for {duration(s.seconds)} <progress value={s.progress} max={1} aria-label="Scan progress" /></div>;
 }
