@@ -108,13 +108,13 @@ func TestContents(t *testing.T) {
 	}
 }
 
-// TestTerms checks that the documentation avoids the words in testdata/terms.tsv.
+// TestTerms checks that the documentation avoids the words in testdata/manual/terms.tsv.
 func TestTerms(t *testing.T) {
 	texts := map[string]string{}
 	for _, file := range markdownFiles(t) {
 		texts[file] = strings.ToLower(strings.Join(strings.Fields(prose(t, file)), " "))
 	}
-	for line := range strings.Lines(read(t, "../testdata/terms.tsv")) {
+	for line := range strings.Lines(read(t, "../testdata/manual/terms.tsv")) {
 		pattern, usual, _ := strings.Cut(strings.TrimSpace(line), "\t")
 		if strings.HasPrefix(pattern, "#") {
 			continue

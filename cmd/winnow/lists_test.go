@@ -19,10 +19,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// TestLists holds the generated lists of the manual to what the program has; -update writes them.
+// TestLists compares the generated lists of the manual with the program; -update writes them.
 func TestLists(t *testing.T) {
 	for name, list := range map[string]func(*testing.T) string{"statements.md forms": formsList, "functions.md functions": functionsList, "settings.md settings": settingsList,
-		"settings.md properties": tablePropertiesList, "reports.md properties": propertiesList, "engine-functions.md functions": engineFunctions} {
+		"flags.md flags": flagsList, "errors.md errors": errorsList, "limits.md limits": limitsList, "system-tables.md tables": systemTablesList,
+		"table-properties.md properties": tablePropertiesList, "reports.md properties": propertiesList, "engine-functions.md functions": engineFunctions} {
 		page, block, _ := strings.Cut(name, " ")
 		path := filepath.Join("..", "..", "docs", page)
 		text, err := os.ReadFile(path)
@@ -98,7 +99,7 @@ func settingsList(*testing.T) string { return declarationsList(sessionsettings.A
 
 func declarationsList(list sessionsettings.List) string {
 	var b strings.Builder
-	b.WriteString("| key | default | what it does |\n|---|---|---|\n")
+	b.WriteString("\n| Key | Default | Description |\n|---|---|---|\n")
 	for _, s := range list {
 		value := ""
 		if s.Default != "" {
@@ -112,9 +113,9 @@ func declarationsList(list sessionsettings.List) string {
 		if s.Wanted != "" {
 			doc += "; " + s.Wanted
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s |\n", strings.Join(keys, ", "), value, doc)
+		fmt.Fprintf(&b, "| %s | %s | %s |\n", strings.Join(keys, ", "), value, strings.NewReplacer("|", `\|`, "<", "&lt;").Replace(doc))
 	}
-	return b.String()
+	return b.String() + "\n"
 }
 
 // formsList has the forms of testdata/forms.tsv by group, and parses the example of each.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,7 +63,7 @@ func manPage(cmd *cobra.Command, name string) string {
 		if f.Shorthand != "" {
 			flag = "-" + f.Shorthand + ", " + flag
 		}
-		if f.DefValue != "" && f.DefValue != "false" && f.DefValue != "[]" && f.DefValue != "0" && f.DefValue != "0s" && !strings.Contains(usage, "(default") {
+		if hasDefault(f) {
 			usage += " (default " + f.DefValue + ")"
 		}
 		b.WriteString(heading + ".TP\n.B " + roff(strings.TrimSpace(flag+" "+kind)) + "\n" + roff(usage) + "\n")
@@ -84,6 +85,11 @@ func manPage(cmd *cobra.Command, name string) string {
 	}
 	b.WriteString(roff("winnow help PAGE prints a page of the manual: "+strings.Join(docs.Names(), ", ")) + "\n")
 	return b.String()
+}
+
+// hasDefault reports whether f has a default value that is not a zero value, and that its description does not already explain.
+func hasDefault(f *pflag.Flag) bool {
+	return !slices.Contains([]string{"", "false", "[]", "0", "0s"}, f.DefValue) && !strings.Contains(f.Usage, "(default")
 }
 
 // roff escapes text for troff: backslashes, hyphens that are typed, and lines that would be requests.

@@ -1,0 +1,241 @@
+package main
+
+import (
+	"fmt"
+	"go/constant"
+	"go/token"
+	"go/types"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/winnowdb/winnow/proto/diag"
+	"github.com/winnowdb/winnow/proto/settings"
+	"github.com/winnowdb/winnow/proto/settings/property"
+)
+
+// descriptions returns the fields of the lines of a file in testdata/manual.
+func descriptions(t *testing.T, name string) (rows [][]string) {
+	t.Helper()
+	for line := range strings.Lines(readTree(t, "testdata/manual/"+name)) {
+		if !strings.HasPrefix(line, "#") {
+			rows = append(rows, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
+		}
+	}
+	return rows
+}
+
+// readTree returns the contents of a file, given its path in the repository.
+func readTree(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join("..", "..", path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// errorsList returns the reference of error codes. It fails unless the descriptions cover exactly the codes of package diag.
+func errorsList(t *testing.T) string {
+	var codes, described []string
+	for _, m := range regexp.MustCompile(`Kind = "(\w+)"`).FindAllStringSubmatch(readTree(t, "proto/diag/diag.go"), -1) {
+		codes = append(codes, m[1])
+	}
+	var table, sections strings.Builder
+	table.WriteString("\n| Error code | Exit code | HTTP status | gRPC status |\n|---|--:|--:|---|\n")
+	for _, row := range descriptions(t, "errors.tsv") {
+		kind := diag.Kind(row[0])
+		described = append(described, row[0])
+		fmt.Fprintf(&table, "| [`%s`](#%s) | %d | %d | `%s` |\n", kind, strings.ToLower(row[0]), kind.ExitCode(), kind.HTTP(), kind.GRPC())
+		fmt.Fprintf(&sections, "## %s\n\n**Cause:** %s\n\n**Remedy:** %s\n\n", kind, row[1], row[2])
+	}
+	if slices.Sort(codes); !slices.Equal(codes, described) {
+		t.Errorf("testdata/manual/errors.tsv describes %v, but the codes are %v", described, codes)
+	}
+	return table.String() + "\n" + sections.String()
+}
+
+// limitsList returns the table of limits, with the values of the constants that enforce them.
+func limitsList(t *testing.T) string {
+	var b strings.Builder
+	b.WriteString("\n| Limit | Maximum |\n|---|--:|\n")
+	for _, row := range descriptions(t, "limits.tsv") {
+		fmt.Fprintf(&b, "| %s | %s |\n", row[0], amount(constantValue(t, row[1], row[2]), len(row) > 3))
+	}
+	b.WriteString("\nThese limits can be changed:\n\n| Limit | Default | Changed by |\n|---|--:|---|\n")
+	fmt.Fprintf(&b, "| Tables and subqueries in a statement | %s | the setting `%s` |\n", amount(settings.MaxPlanNodes.Get(nil), false), settings.MaxPlanNodes.Key)
+	fmt.Fprintf(&b, "| Length of a line or record | %s | the table property `%s` |\n", amount(property.MaxLine.Get(nil), true), property.MaxLine.Key)
+	return b.String() + "\n"
+}
+
+func amount(n int64, bytes bool) string {
+	switch {
+	case !bytes:
+		return thousands(n)
+	case n%(1<<20) == 0:
+		return fmt.Sprintf("%d MiB", n>>20)
+	}
+	return thousands(n) + " bytes"
+}
+
+func thousands(n int64) string {
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%s,%03d", thousands(n/1000), n%1000)
+}
+
+// constantValue returns the value of an integer constant of the package in a folder. It reads the source, because most limits are not exported.
+func constantValue(t *testing.T, folder, name string) int64 {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join("..", "..", folder, "*.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	definition := regexp.MustCompile(`(?m)^(?:const |\t)` + name + ` += ([^/\n]+)`)
+	for _, file := range files {
+		if m := definition.FindStringSubmatch(readTree(t, filepath.Join(folder, filepath.Base(file)))); m != nil {
+			value, err := types.Eval(token.NewFileSet(), nil, token.NoPos, m[1])
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			n, _ := constant.Int64Val(value.Value)
+			return n
+		}
+	}
+	t.Fatalf("%s has no constant %s", folder, name)
+	return 0
+}
+
+// systemTablesList returns the reference of system tables, with the columns and types that the engine reports.
+func systemTablesList(t *testing.T) string {
+	warehouse := t.TempDir()
+	output(t, "sql", "-q", "--warehouse", warehouse, "-e", "create table t (a int) partitioned by (day string)")
+	rows := descriptions(t, "system-tables.tsv")
+	var b strings.Builder
+	for i, row := range rows {
+		if row[0] == "" {
+			continue
+		}
+		meaning := map[string]string{}
+		for _, column := range rows[i+1:] {
+			if column[0] != "" {
+				break
+			}
+			meaning[column[1]] = column[2]
+		}
+		query := "describe select * from " + strings.ReplaceAll(row[0], `"`, "`")
+		columns := strings.Split(strings.TrimSpace(output(t, "sql", "-q", "--warehouse", warehouse, "--format", "tsv", "-e", query)), "\n")[1:]
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n%s", code(row[0]), row[1], columnsList(t, row[0], columns, meaning))
+	}
+	for _, file := range []string{"live.go", "runtime.go", "schedules.go", "sys.go", "systables.go"} {
+		for _, m := range regexp.MustCompile(`(?m)^\tcase "(\w+)"`).FindAllStringSubmatch(readTree(t, "cluster/systables/"+file), -1) {
+			if !strings.Contains(b.String(), "."+m[1]+"`\n") {
+				t.Errorf("testdata/manual/system-tables.tsv does not describe the table %s of %s", m[1], file)
+			}
+		}
+	}
+	return b.String() + "\n"
+}
+
+// columnsList formats the lines of DESCRIBE: as a table if the columns have descriptions, and otherwise as one paragraph.
+func columnsList(t *testing.T, table string, columns []string, meaning map[string]string) string {
+	var lines, short []string
+	for _, column := range columns {
+		fields := strings.Split(column, "\t")
+		if len(meaning) > 0 && (meaning[fields[0]] == "" || len(meaning) != len(columns)) {
+			t.Fatalf("testdata/manual/system-tables.tsv must describe exactly these columns of %s: %q", table, columns)
+		}
+		lines = append(lines, fmt.Sprintf("| `%s` | %s | %s |\n", fields[0], fields[1], meaning[fields[0]]))
+		short = append(short, fmt.Sprintf("`%s` (%s)", fields[0], fields[1]))
+	}
+	if len(meaning) == 0 {
+		return "Columns: " + strings.Join(short, ", ") + ".\n"
+	}
+	return "| Column | Type | Description |\n|---|---|---|\n" + strings.Join(lines, "")
+}
+
+const flagsHead = "| Flag | Default | Description |\n|---|---|---|\n"
+
+// flagsList returns the reference of commands and flags. A flag that is identical in many commands is described once, at the end.
+func flagsList(t *testing.T) string {
+	for _, variable := range os.Environ() { // variables provide the defaults of some flags
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "WINNOW_") || name == "TZ" {
+			t.Setenv(name, "")
+		}
+	}
+	commands := visibleCommands(rootCommand())[1:]
+	uses := map[string]int{}
+	for _, cmd := range commands {
+		for _, f := range visibleFlags(cmd) {
+			uses[flagRow(f)]++
+		}
+	}
+	var b strings.Builder
+	var shared []string
+	for _, cmd := range commands {
+		fmt.Fprintf(&b, "\n## %s\n\n%s.\n\nUsage: %s\n", cmd.CommandPath(), strings.ToUpper(cmd.Short[:1])+cmd.Short[1:], code(cmd.UseLine()))
+		var own, common []string
+		for _, f := range visibleFlags(cmd) {
+			const many = 5
+			if row := flagRow(f); uses[row] < many {
+				own = append(own, row)
+			} else {
+				common, shared = append(common, code("--"+f.Name)), append(shared, f.Name+"\x00"+row)
+			}
+		}
+		if len(own) > 0 {
+			b.WriteString("\n" + flagsHead + strings.Join(own, ""))
+		}
+		if len(common) > 0 {
+			b.WriteString("\n[Common flags](#common-flags): " + strings.Join(common, ", ") + ".\n")
+		}
+	}
+	b.WriteString("\n## Common flags\n\nThese flags have the same meaning in every command that lists them above.\n\n" + flagsHead)
+	slices.Sort(shared)
+	for _, entry := range slices.Compact(shared) {
+		_, row, _ := strings.Cut(entry, "\x00")
+		b.WriteString(row)
+	}
+	return b.String() + "\n"
+}
+
+func visibleCommands(cmd *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{cmd}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			all = append(all, visibleCommands(sub)...)
+		}
+	}
+	return all
+}
+
+func visibleFlags(cmd *cobra.Command) (flags []*pflag.Flag) {
+	for _, set := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+		set.VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				flags = append(flags, f)
+			}
+		})
+	}
+	return flags
+}
+
+func flagRow(f *pflag.Flag) string {
+	kind, usage := pflag.UnquoteUsage(f)
+	name := strings.TrimSpace("--" + f.Name + " " + kind)
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	value := ""
+	if hasDefault(f) {
+		value = code(f.DefValue)
+	}
+	return fmt.Sprintf("| %s | %s | %s |\n", code(name), value, strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ").Replace(usage))
+}
