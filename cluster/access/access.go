@@ -19,11 +19,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Rules says who may do what.
+// Rules is the authorization policy of a server.
 type Rules struct {
-	// Rights returns the privileges of all users. It is called for each statement. nil: there is no authentication, and everybody may do everything.
+	// Rights returns the privileges of all users. It is called for each statement. It is nil without authentication, in which case every user has all
+	// privileges.
 	Rights func() *privileges.Policy
-	// Paths are the folders and URLs below which statements may name paths; nil: any.
+	// Paths are the folders and URLs below which statements may name paths. If it is nil, any path is allowed.
 	Paths []string
 }
 
@@ -41,13 +42,13 @@ func (r Rules) PrivilegesOf(user string, snap *catalog.Snapshot) *privileges.Set
 // unrestricted reports whether every user may name every path.
 func (r Rules) unrestricted() bool { return r.Rights == nil && r.Paths == nil }
 
-// Host is what a Checker needs of the statement that it checks.
+// Host gives a Checker access to the statement being checked.
 type Host interface {
 	// Env returns the environment in which the names of the statement are resolved.
 	Env(ctx context.Context) (*ddl.Env, error)
 	// Snapshot returns the catalog as the statement sees it.
 	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
-	// Privileges returns those of the user in that snapshot; nil without authentication.
+	// Privileges returns the user's privileges in that snapshot; nil without authentication.
 	Privileges(ctx context.Context) (*privileges.Set, error)
 	// HideStatistics notes that the statement reads data that the user may only see in part.
 	HideStatistics()

@@ -55,8 +55,8 @@ func (s *visibleCatalog) Hold(ctx context.Context) (*catalog.Snapshot, func(), e
 	return s.show(whole), release, nil
 }
 
-// replaceUsers revokes the privileges of removed users whose names have been given out again. The users file changes without the catalog, so this comes
-// before anybody reads or grants a privilege.
+// replaceUsers revokes the privileges of removed users whose names have been reused. The users file changes without the catalog, so this must run before
+// any privilege is read or granted.
 func (s *visibleCatalog) replaceUsers(ctx context.Context) error {
 	for name, at := range s.policy().Replaced {
 		snap, err := s.Warehouse.Load(ctx)
@@ -84,7 +84,8 @@ func (s *visibleCatalog) show(whole *catalog.Snapshot) *catalog.Snapshot {
 	return s.part
 }
 
-// StoreGroups stores the groups that a user has at authentication, for all coordinators and for scheduled queries, which run while the user is away.
+// StoreGroups stores the groups that a user has at authentication, for all coordinators and for scheduled queries, which run while the user is not
+// connected.
 func StoreGroups(ctx context.Context, source catalog.Warehouse, user string, groups []string, at time.Time) error {
 	snap, err := source.Load(ctx)
 	if err != nil {

@@ -15,7 +15,7 @@ const (
 	DefaultQueued  = 1000
 )
 
-// One in reservedPart slots is kept for users who run few statements.
+// One in reservedPart slots is reserved for users who run few statements.
 const reservedPart = 8
 
 // Queue limits how many statements run at the same time, and lets the others wait. Three rules keep a user with many statements from holding up
@@ -33,7 +33,7 @@ type Queue struct {
 	turns []*user          // who wait, in the order in which they have had a slot or arrived
 }
 
-// user has the statements of one user.
+// user holds the running and waiting statements of one user.
 type user struct {
 	name    string
 	running int
@@ -42,7 +42,7 @@ type user struct {
 
 func (u *user) statements() int { return u.running + len(u.waiting) }
 
-// New returns a queue that lets running statements run and queued others wait.
+// New returns a queue that allows up to running statements to run and up to queued more to wait.
 func New(running, queued int) *Queue {
 	return &Queue{limit: running, free: running, room: queued, users: map[string]*user{}}
 }
@@ -84,7 +84,7 @@ func (q *Queue) Leave(name string) {
 	}
 }
 
-// ask takes a slot or refuses the statement, and returns no channel then. Otherwise the statement waits for the channel.
+// ask requests a slot. If the slot is granted or refused immediately, turn is nil. Otherwise the statement waits on turn.
 func (q *Queue) ask(name string) (turn chan error, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -108,7 +108,7 @@ func (q *Queue) ask(name string) (turn chan error, err error) {
 	return turn, nil
 }
 
-// giveUp leaves the queue. It returns false if turn has its answer already.
+// giveUp removes a waiting statement from the queue. It returns false if the decision has already been sent on turn.
 func (q *Queue) giveUp(name string, turn chan error) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -130,7 +130,7 @@ func (q *Queue) take(u *user) bool {
 	return true
 }
 
-// makeRoom refuses the newest statement of the waiting user who has the most, unless u would have as many with one more.
+// makeRoom rejects the newest statement of the waiting user who has the most statements, unless one more statement would give u as many.
 func (q *Queue) makeRoom(u *user) bool {
 	if len(q.turns) == 0 {
 		return false

@@ -9,15 +9,15 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Quota limits what one user may run. 0 is no limit. Administrators have no quota. For scheduled queries and the web UI's own queries only
-// RunTime holds.
+// Quota limits what one user may run. 0 is no limit. Administrators have no quota. For scheduled queries and the web UI's own queries only RunTime
+// applies.
 type Quota struct {
 	Queries int           // that run or wait at once
 	Bytes   int64         // that queries read in a day of UTC, as they are stored
 	RunTime time.Duration // of one statement
 }
 
-// Of returns the quota of a user: what ALTER USER and ALTER ROLE have set, else q.
+// Of returns the quota of a user: the limits set by ALTER USER and ALTER ROLE, with q as the default.
 func (q Quota) Of(r *privileges.Set) Quota {
 	if r == nil || r.Admin() {
 		return Quota{}
@@ -42,7 +42,7 @@ type Usage struct {
 	bytes map[string]int64
 }
 
-// SameDay reports whether a and b count for the same day.
+// SameDay reports whether a and b fall on the same quota day.
 func SameDay(a, b time.Time) bool { return dayOf(a) == dayOf(b) }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }

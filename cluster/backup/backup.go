@@ -31,8 +31,8 @@ func Create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	return s, explain("backup", err)
 }
 
-// attempts is how often a file is tried that changes while it is copied, and a backup from which one has gone. A snapshot does not hold
-// workbooks, exports and the files of other programs.
+// attempts is how many times to try a file that changes while it is copied, or a backup during which a file disappears. Both can happen because a
+// snapshot does not protect workbooks, exports or the files of other programs.
 const attempts = 3
 
 func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse, dest string) (_ *Summary, err error) {
@@ -78,8 +78,8 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	return &p.Summary, nil
 }
 
-// begin creates the folder for the data of a backup on disk. Only its owner may enter it, because the catalog has secrets in clear and the
-// folders of the original may have been closed too.
+// begin creates the folder for the data of a backup on disk. Only its owner may enter it, because the catalog contains secrets in plain text and the
+// original folders may have had restricted permissions too.
 func begin(dest string) error {
 	if !isLocal(dest) {
 		return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// atOnce is how many files are copied at a time.
+// atOnce is the number of files that are copied concurrently.
 const atOnce = 8
 
 // each calls f for 0 to n-1, several at a time, and stops at the first error.
@@ -89,7 +89,7 @@ func hasFiles(ctx context.Context, set *connectors.Set, location string) (bool, 
 	return false, nil
 }
 
-// locate returns the normal form of the place of a backup.
+// locate returns the normalized form of a backup's location.
 func locate(place string) (string, error) {
 	switch scheme := connectors.Scheme(catalog.Canonical(place)); {
 	case strings.TrimSpace(place) == "":
@@ -100,7 +100,7 @@ func locate(place string) (string, error) {
 	return connectors.Absolute(catalog.Canonical(place))
 }
 
-// explain gives an error of the file system a kind and says what was being done.
+// explain adds an error code and the failed operation to a file system error.
 func explain(doing string, err error) error {
 	var known *diag.Error
 	switch {

@@ -40,7 +40,7 @@ type Summary struct {
 	Elsewhere []Elsewhere `json:",omitempty"`
 }
 
-// Moved is a database, managed table or partition of one that lies outside of the original, and inside of a restored warehouse.
+// Moved is a database, a managed table or a managed table's partition that is stored outside the original warehouse but inside a restored one.
 type Moved struct {
 	Name string // such as "table shop.orders"
 	From string // its location in the original
@@ -70,7 +70,7 @@ type entry struct {
 	SHA256   string      `json:",omitempty"`
 }
 
-// relative is a path in a warehouse. It is stored as in a URL, because JSON cannot hold every name of a file.
+// relative is a path in a warehouse. It is stored as in a URL, because JSON cannot represent every file name.
 type relative string
 
 // MarshalText implements encoding.TextMarshaler.
@@ -138,7 +138,7 @@ func readManifest(ctx context.Context, set *connectors.Set, backup string) (*man
 	return m, nil
 }
 
-// noManifest returns the error for a place without a manifest.
+// noManifest returns the error for a location without a manifest.
 func noManifest(ctx context.Context, set *connectors.Set, backup string) error {
 	begun, err := hasFiles(ctx, set, backup+"/"+dataFolder)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// plan decides which files a backup has, and where each lies in a restored warehouse.
+// plan decides which files a backup contains, and where each is stored in a restored warehouse.
 type plan struct {
 	manifest
 	set     *connectors.Set
@@ -33,7 +33,7 @@ type plan struct {
 	moved   map[string]string // the new folders of managed tables, by their old ones
 }
 
-// source is a file of the original.
+// source is a file to copy from the original warehouse.
 type source struct {
 	connectors.Object
 	to string // relative to the warehouse
@@ -48,7 +48,7 @@ func newPlan(set *connectors.Set, snap *catalog.Snapshot, warehouse string, now 
 	return p
 }
 
-// make lists the files, and changes the copy of the catalog so that all that it manages lies in its warehouse.
+// make lists the files, and changes the copied catalog so that all managed data is stored inside its warehouse.
 func (p *plan) make(ctx context.Context, copied *store.Copy, dest string) error {
 	all, err := copied.Read(ctx)
 	if err != nil {
@@ -101,7 +101,8 @@ func tablesOf(all *store.Contents) (tables []*catalog.Table) {
 	return tables
 }
 
-// folderOf returns the folder of a location, or the one above its first pattern, and a function that matches the pattern; nil if it has none.
+// folderOf returns the folder of a location, or the folder above its first pattern, and a function that matches the pattern. The function is nil if the
+// location has no pattern.
 func folderOf(location string) (string, func(string) bool) {
 	folder, matches := connectors.Glob(catalog.Canonical(location))
 	return strings.TrimSuffix(folder, "/"), matches
@@ -118,8 +119,8 @@ func (p *plan) inside(location string) (rel string, ok bool) {
 	return rel, ok && !passedOver(top)
 }
 
-// passedOver reports whether an entry of the warehouse's folder is left out: the catalog, which is copied in another way, the rows of
-// running reports, temporary tables, and what belongs to the file system.
+// passedOver reports whether an entry of the warehouse's folder is left out: the catalog, which is copied in another way, the rows of running reports,
+// temporary tables, and the file system's own entries.
 func passedOver(name string) bool {
 	return strings.HasPrefix(name, store.File) || name == ".reports" || name == ".temporary" || name == lostAndFound || transient(name)
 }
@@ -127,7 +128,7 @@ func passedOver(name string) bool {
 // lostAndFound is a folder at the top of a file system.
 const lostAndFound = "lost+found"
 
-// transient reports whether a name in any folder is that of a trash, or of what winnow keeps while it runs.
+// transient reports whether name, in any folder, is a trash folder or one of winnow's temporary working files.
 func transient(name string) bool { return name == trash.Folder || strings.HasPrefix(name, ".winnow-") }
 
 // addLocation notes the location of a table or partition. Its folder is restored even if it has no files.
@@ -142,7 +143,7 @@ func (p *plan) addLocation(location string, managed bool) {
 	}
 }
 
-// reserve keeps moved tables away from a location.
+// reserve prevents tables from being moved to location.
 func (p *plan) reserve(location string) {
 	for rel, ok := p.inside(location); ok && rel != "." && !p.taken[rel]; rel = path.Dir(rel) {
 		p.taken[rel] = true
@@ -161,7 +162,7 @@ func (p *plan) addFolder(rel, from string) {
 // isRead reports whether a file is at or below the location of a table or partition.
 func (p *plan) isRead(file string) bool { return within(p.read, file) != "" }
 
-// within returns the deepest of folders that is location or lies above it, or "".
+// within returns the deepest of folders that is location or contains it, or "".
 func within[V any](folders map[string]V, location string) string {
 	for at := location; ; at = at[:strings.LastIndexByte(at, '/')] {
 		if _, ok := folders[at]; ok {
@@ -205,7 +206,7 @@ func (p *plan) addFile(o connectors.Object, rel string) {
 	p.addFolder(path.Dir(rel), strings.TrimSuffix(o.Path, "/"+path.Base(o.Path)))
 }
 
-// visible returns the files at or below location that count in the snapshot.
+// visible returns the files at or below location that are visible in the snapshot.
 func (p *plan) visible(ctx context.Context, location string) ([]connectors.Object, error) {
 	filter := &visibility.Filter{Snapshot: p.snap, Backup: true}
 	all, err := filter.List(ctx, p.set, nil, location, func(string) {}) // the warnings are about files that do not count
@@ -215,7 +216,7 @@ func (p *plan) visible(ctx context.Context, location string) ([]connectors.Objec
 	}), err
 }
 
-// apart returns an error if the backup would lie in a folder that it copies.
+// apart returns an error if the backup would be stored in a folder that it copies.
 func (p *plan) apart(folder string) error {
 	if connectors.Below(p.dest, p.links.Folder(folder)) {
 		return diag.Errorf(diag.Conflict, "cannot write the backup inside %s, which is itself being backed up", folder).WithHint("choose a location outside the warehouse and its tables")

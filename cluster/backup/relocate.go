@@ -20,7 +20,7 @@ import (
 // manages outside of its folder gets a place inside. The new locations are written as if they were in the original's folder: the catalog
 // stores those relative to its warehouse.
 
-// relocate adds the files of the managed tables that lie outside, and returns the new locations.
+// relocate adds the files of the managed tables that are stored outside the warehouse, and returns the new locations.
 func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*catalog.Table) (store.Relocation, error) {
 	r := store.Relocation{Partitions: map[uint64][]catalog.PartitionSpec{}}
 	homes := map[string]string{} // the folder of each database
@@ -65,7 +65,7 @@ func (p *plan) relocate(ctx context.Context, all *store.Contents, tables []*cata
 	return r, nil
 }
 
-// readers has the IDs of the tables that read each folder of the backup.
+// readers maps each folder of the backup to the IDs of the tables that read it.
 type readers map[string][]uint64
 
 // readers returns which tables read the folders, once the managed tables have been moved, and reserves those folders.
@@ -107,7 +107,7 @@ func (r readers) highest(t *catalog.Table, location, warehouse string) (folder s
 	return folder
 }
 
-// relocateTable completes the locations of next, which is t in the backup, and returns the partitions that get another one.
+// relocateTable completes the locations of next, which is t in the backup, and returns the partitions that get a new location.
 func (p *plan) relocateTable(ctx context.Context, t, next *catalog.Table, parts []catalog.PartitionSpec, readers readers) (changed []catalog.PartitionSpec, err error) {
 	if t.Kind == catalog.View {
 		return nil, nil
@@ -186,7 +186,7 @@ func (p *plan) free(folder string) string {
 	}
 }
 
-// bring adds the files at location to the backup, in the folder to, and returns the location that has them there.
+// bring adds the files at location to the backup, in the folder to, and returns their new location.
 func (p *plan) bring(ctx context.Context, name, location, to string) (string, error) {
 	from, matches := folderOf(location)
 	if err := p.apart(from); err != nil {
@@ -213,7 +213,7 @@ func (p *plan) bring(ctx context.Context, name, location, to string) (string, er
 	return to + strings.TrimPrefix(catalog.Canonical(location), from), nil
 }
 
-// note adds a move to the summary, unless it is that of a table which UNDROP has brought back and which is still in the trash.
+// note records a move in the summary, unless the table was restored by UNDROP and its files are still in the trash.
 func (p *plan) note(name, from, to string) {
 	if !connectors.Below(catalog.Canonical(from), p.Warehouse) {
 		rel, _ := p.inside(to)

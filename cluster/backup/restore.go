@@ -24,7 +24,8 @@ type Restored struct {
 	Paused  []string // the scheduled queries that were enabled in the original
 }
 
-// stagingFolder is the folder in the new warehouse that has everything until all of it is checked. The name of the lock file begins with it.
+// stagingFolder is the folder in the new warehouse that holds the restored files until all of them are verified. The name of the lock file begins with
+// it.
 const stagingFolder = ".winnow-restore"
 
 // Restore makes a warehouse in a new or empty folder from the backup at source. After an error the folder is as it was before.
@@ -73,7 +74,7 @@ type stored struct {
 	object connectors.Object
 }
 
-// vacant returns an error if the folder of the warehouse has anything but the remains of a restore.
+// vacant returns an error if the folder of the warehouse contains anything but the leftovers of an earlier restore.
 func (r *restore) vacant() error {
 	entries, err := os.ReadDir(r.warehouse)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -196,7 +197,7 @@ func (r *restore) detach(copied *store.Copy) (paused []string, err error) {
 	return paused, err
 }
 
-// pause disables all scheduled queries, and ends their runs and notices: the original may still be sending the same rows and messages.
+// pause disables all scheduled queries, and cancels their runs and notifications: the original may still be sending the same rows and messages.
 func pause(s schedule.State, now time.Time) (paused []string, err error) {
 	queries, err := s.Queries()
 	if err != nil {

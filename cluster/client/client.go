@@ -18,8 +18,8 @@ import (
 type Client interface {
 	// Query runs one statement. args are the values of its ? marks. The error is a *diag.Error.
 	Query(ctx context.Context, sql string, args ...any) (Rows, error)
-	// Progress returns how far the running statement is, as far as the user may see it. It may be called while Query or Rows.Next waits. It returns
-	// false if no statement runs, or if the server does not tell.
+	// Progress returns the progress of the running statement, as far as the user may see it. It may be called while Query or Rows.Next waits. It returns
+	// false if no statement runs, or if the server does not report progress.
 	Progress(ctx context.Context) (tracker.Progress, bool)
 	// State returns the present state of the session, or the zero value if the server does not respond.
 	State() State
@@ -38,7 +38,7 @@ type State struct {
 // Rows is the result of a statement. The caller closes it.
 type Rows interface {
 	Schema() *arrow.Schema
-	// Next returns the next batch, which the caller releases; io.EOF ends.
+	// Next returns the next batch, which the caller releases. It returns io.EOF after the last batch.
 	Next(ctx context.Context) (arrow.Record, error)
 	Summary() coord.Summary
 	Close() error

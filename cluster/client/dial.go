@@ -50,7 +50,7 @@ const (
 	pingTimeout = 30 * time.Second
 )
 
-// Dial opens a session on a server. The error is of kind UNAVAILABLE if nothing responds, and AUTH if authentication fails.
+// Dial opens a session on a server. The error code is UNAVAILABLE if nothing responds, and AUTH if authentication fails.
 func Dial(ctx context.Context, s Server) (*Remote, error) {
 	host, port, err := member.SplitAddress(s.Address, DefaultAddress)
 	if err != nil {

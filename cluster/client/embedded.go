@@ -45,13 +45,13 @@ func (e Embedded) Query(ctx context.Context, sql string, args ...any) (Rows, err
 	return embeddedRows{r}, nil
 }
 
-// Progress returns how far the running statement is.
+// Progress returns the progress of the running statement.
 func (e Embedded) Progress(context.Context) (tracker.Progress, bool) {
 	id, p := e.Conn.Current()
 	return p, id != ""
 }
 
-// Price returns which files sql would read. It leaves no entry in the history.
+// Price returns the scan estimate for sql: the files that it would read. It leaves no entry in the history.
 func (e Embedded) Price(ctx context.Context, sql string) ([]scans.Estimate, error) {
 	return e.Conn.EstimateScans(ctx, sql)
 }

@@ -38,7 +38,7 @@ const (
 	ActionVar = "winnow.var"
 )
 
-// actionTimeout limits the calls that have no context of a caller.
+// actionTimeout limits the calls for which the caller passes no context.
 const actionTimeout = 5 * time.Second
 
 // Remote is the Client of a server. Its session lasts as long as its network connection.
@@ -135,7 +135,7 @@ func (c *Remote) execute(ctx context.Context, sql string, params arrow.Record) (
 	return prepared.Execute(ctx)
 }
 
-// Progress asks the server how far the running statement is. Older servers refuse the question.
+// Progress requests the progress of the running statement from the server. Older servers reject the request.
 func (c *Remote) Progress(ctx context.Context) (tracker.Progress, bool) {
 	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
 	defer cancel()

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rawColumn is the name of the column that has the whole record.
+// rawColumn is the name of the column that contains the whole record.
 const rawColumn = "$raw"
 
 // Analyze runs ANALYZE TABLE. Only FOR COLUMNS has work to do. Scripts for Hive run it on tables of every kind and do not depend on its effect,
@@ -71,7 +71,7 @@ func (s *Statement) bindStatistics(ctx context.Context, st *ast.Analyze, t *cata
 	return bind.Query(env, query.(*ast.Query))
 }
 
-// statisticsQuery returns a query that reads the columns and partitions of st. It warns of named columns that can have no statistics.
+// statisticsQuery returns a query that reads the columns and partitions of st. It warns of named columns that do not support statistics.
 func (s *Statement) statisticsQuery(st *ast.Analyze, t *catalog.Table) (string, error) {
 	var counts, conds []string
 	count := func(name string) { counts = append(counts, "count("+ast.HiveName(name)+")") }

@@ -17,9 +17,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// keepColumns looks at the files of a table whose columns change. A table that is Parquet only by default behaves as a table of text does: if
-// names change, c.New gets the property that matches columns by position, and a change that its files cannot follow is an error.
-// dependsOnFiles: the outcome holds only for the files that exist now.
+// keepColumns checks the files of a table whose columns change. A table that is Parquet only by default behaves like a text table: if names change,
+// c.New gets the property that matches columns by position, and a change that is incompatible with the files is an error. dependsOnFiles reports that
+// the outcome is valid only for the files that exist now.
 func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (dependsOnFiles bool, err error) {
 	old, next := c.Old, c.New
 	if !ddl.ParquetByDefault(old) {
@@ -77,7 +77,7 @@ func (s *Statement) keepColumns(ctx context.Context, c catalog.ReplaceTable) (de
 	return true, nil
 }
 
-// partitionsOrAll returns the registered partitions of t, or else one that stands for its whole folder.
+// partitionsOrAll returns the registered partitions of t, or else a single partition that represents its whole folder.
 func (s *Statement) partitionsOrAll(ctx context.Context, t *catalog.Table) ([]catalog.PartitionSpec, error) {
 	if t.IsPartitioned() && !t.PathPartitioned() {
 		return s.env.Partitions(ctx, t)

@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Host is what a command needs of the statement that runs it.
+// Host gives a command access to the statement that runs it.
 type Host interface {
 	// Env returns the environment in which the names of the statement are resolved.
 	Env(ctx context.Context) (*ddl.Env, error)
@@ -32,7 +32,7 @@ type Host interface {
 	Offload(ctx context.Context, query logical.Node) (logical.Node, error)
 	// Execute runs a plan and calls each with its batches.
 	Execute(ctx context.Context, plan logical.Node, each func(arrow.Record)) error
-	// BuildStatistics reads the files of t that lack statistics with the result of query, and says what it has done.
+	// BuildStatistics builds statistics from the result of query for the files of t that lack them, and returns a description of the work done.
 	BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (string, error)
 	// Warn adds a warning for the user.
 	Warn(text string)

@@ -73,7 +73,7 @@ func (t *transaction) finish(ctx context.Context) {
 	t.s.warnCleanUp(t.s.Source.Tidy(ctx, t.s.Trash))
 }
 
-// declare tells the catalog which folders the write uses.
+// declare records in the catalog which folders the write uses.
 func (t *transaction) declare() {
 	t.write.Files = t.placed
 	access := &t.write.Access
@@ -101,7 +101,7 @@ func (t *transaction) replaced() (all []catalog.Replace) {
 	return all
 }
 
-// markReplaced creates the tombstones of replaced files outside the warehouse. Like new files, they count once the write has committed.
+// markReplaced creates the tombstones of replaced files outside the warehouse. Like new files, they take effect once the write has committed.
 func (t *transaction) markReplaced(ctx context.Context) error {
 	var folders, tombstones []string
 	for _, r := range t.replaced() {
@@ -121,7 +121,7 @@ func (t *transaction) markReplaced(ctx context.Context) error {
 	return visibility.Mark(ctx, t.s.Set, tombstones...)
 }
 
-// commitUnrecorded ends an export that the catalog cannot record, by moving the old files away.
+// commitUnrecorded completes an export that the catalog cannot record, by moving the old files away.
 func (t *transaction) commitUnrecorded(ctx context.Context) error {
 	if len(t.changes) > len(t.replaced()) {
 		return diag.Errorf(diag.Denied, "the warehouse is read-only: nothing was changed")
@@ -242,7 +242,7 @@ func (t *transaction) committed(ctx context.Context) (bool, error) {
 	return commit.State == catalog.Committed, err
 }
 
-// removeFiles removes all that the transaction has created.
+// removeFiles removes all files that the transaction has created.
 func (t *transaction) removeFiles(ctx context.Context) error {
 	var errs []error
 	for _, folder := range t.folders {

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// copyTo runs COPY … TO 'path'. It writes one file, which appears whole; with PARTITION_BY it fills an empty folder, as UNLOAD does.
+// copyTo runs COPY … TO 'path'. It writes one file, which appears atomically; with PARTITION_BY it fills an empty folder, as UNLOAD does.
 func (s *Statement) copyTo(ctx context.Context, st *ast.Unload) error {
 	n, err := bind.Query(s.env.Bind, st.Query)
 	if err != nil {

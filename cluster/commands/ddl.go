@@ -41,7 +41,7 @@ func (s *Statement) define(ctx context.Context, st ast.Statement) error {
 	return s.Apply(ctx, change)
 }
 
-// simpleChange returns the change of a statement that does nothing but change the catalog; nil: there is nothing to do.
+// simpleChange returns the change of a statement that does nothing but change the catalog, or nil if there is nothing to do.
 func simpleChange(env *ddl.Env, st ast.Statement) (catalog.Change, error) {
 	switch st := st.(type) {
 	case *ast.CreateDatabase:

@@ -53,7 +53,7 @@ func (s *Statement) delete(ctx context.Context, st *ast.Delete) (Outcome, error)
 	return Outcome{Text: fmt.Sprintf("partitions deleted: %d", len(parts))}, nil
 }
 
-// deleted returns the partitions of t for which the condition of st holds. A table without partitions is its own.
+// deleted returns the partitions of t for which the condition of st holds. A table without partitions is treated as a single partition.
 func (s *Statement) deleted(ctx context.Context, t *catalog.Table, st *ast.Delete) ([]catalog.PartitionSpec, error) {
 	all, plan, err := s.env.Deleted(ctx, t, st)
 	if err != nil || plan == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// placedByProjection is why a table with projected partitions is read-only.
+// placedByProjection is the reason why a table with projected partitions is read-only.
 const placedByProjection = "storage.location.template or the format of a projected date sets the locations of its partitions"
 
 // readOnly returns why the files of t cannot be changed, or "", and how it gets new rows instead.
@@ -52,7 +52,8 @@ func writable(t *catalog.Table) error {
 	return diag.Errorf(diag.Unsupported, "%s is read-only: %s", t.FullName(), why).WithHint("%s", instead)
 }
 
-// staticDestination returns where the rows go if the statement has the values of all partition columns. A table without partitions is its own.
+// staticDestination returns where the rows go if the statement has the values of all partition columns. A table without partitions is treated as a
+// single partition.
 func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, values []catalog.Value) (ddl.Destination, error) {
 	if !t.IsPartitioned() {
 		return ddl.Destination{PartitionSpec: catalog.PartitionSpec{Location: t.Location}}, nil
@@ -65,7 +66,7 @@ func (s *Statement) staticDestination(ctx context.Context, t *catalog.Table, val
 }
 
 // dynamicDestinations returns the partitions for which tasks have written files. Tasks know only default folders, so it redirects the files of
-// partitions that lie elsewhere.
+// partitions that are stored elsewhere.
 func (s *Statement) dynamicDestinations(ctx context.Context, tx *transaction, t target, files []written) ([]ddl.Destination, error) {
 	names := partitionsOf(files)
 	values := make([][]catalog.Value, len(names))
@@ -106,7 +107,7 @@ func (t target) takeFormat(ctx context.Context, tx *transaction, to *ddl.Destina
 	return tx.move(ctx, t.seen, to.Location) // files that others add meanwhile would have the old format
 }
 
-// fill adds the changes to tx by which new files in the destinations belong to t. With overwrite they replace the files that are there now.
+// fill adds to tx the changes that make the new files in the destinations part of t. With overwrite, they replace the existing files.
 func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table, overwrite bool, destinations ...ddl.Destination) error {
 	if err := tx.open(ctx); err != nil {
 		return err
@@ -136,7 +137,7 @@ func (s *Statement) fill(ctx context.Context, tx *transaction, t *catalog.Table,
 	return nil
 }
 
-// register adds the partitions that got files to the catalog, if it has the list of the table's partitions.
+// register adds the partitions that got files to the catalog, if the catalog tracks the table's partitions.
 func (t *transaction) register(table *catalog.Table, destinations []ddl.Destination) {
 	if !table.IsPartitioned() || table.PathPartitioned() || len(destinations) == 0 {
 		return

@@ -35,8 +35,7 @@ func (s *Statement) withBackslash(ctx context.Context, t *catalog.Table, files [
 	return "", nil
 }
 
-// warnEscapes warns if t reads the backslashes of files that are loaded otherwise than they were written, because of escapes that a table
-// has by default.
+// warnEscapes warns if a table's default escaping makes t interpret the backslashes in loaded files differently from how they were written.
 func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []connectors.Object) error {
 	written, err := InEscapedTable(ctx, s.Source, files[0].Path)
 	read := ddl.EscapedByDefault(t)
@@ -56,8 +55,8 @@ func (s *Statement) warnEscapes(ctx context.Context, t *catalog.Table, files []c
 	return err
 }
 
-// exchangedFormat returns own, the definition that partition p of from brings to t; or none if the tables differ only in escapes that
-// its files do not use.
+// exchangedFormat returns own, the table definition that partition p keeps when it moves from table from to t. It returns no definition if the tables
+// differ only in escaping that the partition's files do not use.
 func (s *Statement) exchangedFormat(ctx context.Context, t, from *catalog.Table, p catalog.PartitionSpec, own catalog.Own) (catalog.Own, error) {
 	if own == "" || p.Own != "" {
 		return own, nil

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// This file says what INSERT INTO does with the partitions that exist, by Trino's property of the session.
+// This file implements Trino's session property that controls how INSERT INTO treats existing partitions.
 
 // existing is a value of winnow.insert_existing_partitions_behavior.
 type existing string
@@ -25,7 +25,8 @@ func existingOf(session *funcs.Session) existing {
 	return existing(settings.ExistingPartitions.Get(session.Settings))
 }
 
-// AsRun returns st with OVERWRITE if it is an INSERT INTO that replaces rows in this session, and else st. Privileges are checked on that.
+// AsRun returns st as it will run: with OVERWRITE if it is an INSERT INTO that replaces rows in this session, and otherwise unchanged. Privileges are
+// checked on the returned statement.
 func AsRun(st ast.Statement, session *funcs.Session) ast.Statement {
 	if existingOf(session) != overwriteExisting {
 		return st

@@ -55,7 +55,7 @@ func templateInFolder(t *catalog.Table) bool {
 	return connectors.Below(catalog.Canonical(t.Properties()[property.Template.Key]), catalog.Canonical(t.Location))
 }
 
-// limited reports whether the user has logged in and is not an administrator.
+// limited reports whether the user is authenticated and is not an administrator.
 func (s *Statement) limited() bool { return s.env.Bind.Rights != nil && !s.env.Bind.Rights.Admin() }
 
 // namesDefaultFolder reports whether a table is managed and names its default folder, as the text of SHOW CREATE TABLE does.
@@ -63,8 +63,8 @@ func (s *Statement) namesDefaultFolder(t *catalog.Table) bool {
 	return t.Kind == catalog.Managed && t.Location == catalog.NamedFolder(s.env.Bind.Snapshot.Database(t.Database).Location, t.Name)
 }
 
-// chooseFolder gives a table its default folder, or one with a number in its name if that one has files or belongs to another table.
-// filled: the table is made from a query, and must have no other rows.
+// chooseFolder gives a table its default folder, or a numbered folder if the default contains files or belongs to another table. filled means that the
+// table is created from a query and must have no other rows.
 func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, filled bool) error {
 	s, named := t.s, table.Location
 	n := s.env.Bind.Snapshot.Version
@@ -104,7 +104,7 @@ func takenMeanwhile(table *catalog.Table) error {
 	return diag.Errorf(diag.Conflict, "another table has started using %s since the statement began", table.Location).WithHint("run the statement again")
 }
 
-// managedAt returns the managed table of owners that has a location.
+// managedAt returns the managed table among owners that is stored at location.
 func managedAt(owners []catalog.Owner, location string) (catalog.Owner, bool) {
 	folder := new(catalog.Resolver).Folder(location)
 	for _, o := range owners {
@@ -131,7 +131,7 @@ func (s *Statement) free(ctx context.Context, location string) (bool, error) {
 	return true, nil
 }
 
-// useFolder prepares the folder that a table must have.
+// useFolder prepares the folder of a table whose location is fixed.
 func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, filled bool) error {
 	s := t.s
 	owners, err := s.Source.Owners(ctx, catalog.At(table.Location))
@@ -167,10 +167,10 @@ func (t *transaction) useFolder(ctx context.Context, table *catalog.Table, fille
 	})
 }
 
-// inherit keeps the folder of a new table in its place if it is in that of a dropped table. A managed table begins without the rows that were
-// inserted into an earlier one at its location: a dropped one, also if a restore had moved it away. inherit
-// returns the names of their files. Files of other programs stay, and so do all files if another managed table reads them.
-// For external tables over the folder it is an overwrite.
+// inherit keeps the folder of a new table in place if it is inside the folder of a dropped table. A managed table starts without the rows that were
+// inserted into an earlier, dropped table at its location, even if a restore had moved that table away. inherit returns the names of the files with
+// those rows. Files of other programs stay, and all files stay if another managed table reads them. For external tables over the folder, the effect is
+// an overwrite.
 func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners []catalog.Owner) (map[string]bool, error) {
 	if table.Temporary {
 		return nil, nil
@@ -217,8 +217,8 @@ func (t *transaction) inherit(ctx context.Context, table *catalog.Table, owners 
 	return names, t.replace(ctx, table, old)
 }
 
-// madeAgain reports whether t has the name of a dropped table, and a resolved folder that is shared with the original of the warehouse. That is how
-// a job that drops and creates its table looks after a restore has moved the table away.
+// madeAgain reports whether t has the name of a dropped table and a resolved folder that is shared with the original warehouse. This happens when a job
+// drops and recreates its table after a restore has moved the table away.
 func (s *Statement) madeAgain(ctx context.Context, t *catalog.Table, folder string) (bool, error) {
 	shared, err := s.Source.Shared(ctx)
 	if err != nil || !slices.Contains(shared.Folders, folder) {

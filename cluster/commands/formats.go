@@ -29,7 +29,7 @@ func (s *Statement) misfit(ctx context.Context, t *catalog.Table, files []connec
 	return "", nil
 }
 
-// checkLoad returns an error unless partition p of t can read the files that LOAD DATA brings.
+// checkLoad returns an error unless partition p of t can read the files that LOAD DATA loads.
 func (s *Statement) checkLoad(ctx context.Context, t *catalog.Table, p catalog.PartitionSpec, files []connectors.Object) error {
 	defined, err := p.Defined(t)
 	if err != nil || defined.Format.Links() { // such files are lists of files

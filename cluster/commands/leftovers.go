@@ -53,7 +53,7 @@ func (t *transaction) warnLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// chosen returns the folders that the changes of t give to managed tables of the warehouse and to their partitions, each with its table.
+// chosen returns the folders that the changes of t assign to managed tables of the warehouse and to their partitions, each mapped to its table.
 func (t *transaction) chosen() map[string]*catalog.Table {
 	folders := map[string]*catalog.Table{}
 	add := func(table *catalog.Table, location string) {
@@ -82,7 +82,7 @@ func (t *transaction) chosen() map[string]*catalog.Table {
 	return folders
 }
 
-// newFolders returns those of the chosen folders that their tables do not have yet, and that no partition brings along.
+// newFolders returns the chosen folders that their tables do not use yet and that do not come with a moved partition.
 func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 	chosen := t.chosen()
 	if len(chosen) == 0 {
@@ -101,8 +101,8 @@ func (t *transaction) newFolders(ctx context.Context) ([]string, error) {
 	}), err
 }
 
-// hasEarlierWrites is a quick test that spares most folders a full listing. One that cannot be listed can still become a table, whose queries
-// report the error.
+// hasEarlierWrites is a quick test for files of earlier writes, which spares most folders a full listing. A folder that cannot be listed can still
+// become a table, whose queries report the error.
 func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool {
 	store, err := t.s.Set.Store(folder)
 	if err != nil {
@@ -120,7 +120,7 @@ func (t *transaction) hasEarlierWrites(ctx context.Context, folder string) bool 
 	return false
 }
 
-// hasLeftovers reports whether files that winnow wrote count in a folder after the commit.
+// hasLeftovers reports whether files that winnow wrote are visible in a folder after the commit.
 func (t *transaction) hasLeftovers(ctx context.Context, folder string) (bool, error) {
 	objects, err := t.s.objectsIn(ctx, nil, folder, true)
 	replaced := map[string]bool{}

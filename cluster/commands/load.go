@@ -114,7 +114,7 @@ func (s *Statement) loadable(ctx context.Context, st *ast.Load) ([]connectors.Ob
 	return files, nil
 }
 
-// counting returns the paths of the files at or below location that are neither replaced nor of a write that has not committed.
+// counting returns the paths of the visible files at or below location, excluding replaced files and files of uncommitted writes.
 func (s *Statement) counting(ctx context.Context, location string) (map[string]bool, error) {
 	visible := &visibility.Filter{Snapshot: s.env.Bind.Snapshot}
 	objects, err := visible.List(ctx, s.Set, nil, location, s.Warn)

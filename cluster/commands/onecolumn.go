@@ -19,12 +19,12 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file keeps the promise of ADD COLUMN, RENAME COLUMN and DROP COLUMN: each column has the values that it had, and a new one has none of
-// another's. No file is rewritten, so a change that the files cannot follow is refused. Hive's statements for columns are held to that
-// only in a table that has traces of RENAME COLUMN or DROP COLUMN.
+// This file implements the guarantee of ADD COLUMN, RENAME COLUMN and DROP COLUMN: each column keeps its values, and a new column does not get the
+// values of another. No file is rewritten, so a change that is incompatible with the files is rejected. For Hive's column statements, the guarantee is
+// enforced only in a table that has traces of RENAME COLUMN or DROP COLUMN.
 
-// fitColumns gives c.New the properties with which it reads the files of c.Old after action. dependsOnFiles: the outcome holds only for the files
-// that exist now.
+// fitColumns gives c.New the properties with which it reads the files of c.Old after action. dependsOnFiles reports that the outcome is valid only for
+// the files that exist now.
 func (s *Statement) fitColumns(ctx context.Context, c catalog.ReplaceTable, action ast.AlterAction) (dependsOnFiles bool, err error) {
 	fit := func(parts []filled) (string, error) { return fitAdded(c, parts), nil }
 	switch a := action.(type) {
@@ -66,8 +66,8 @@ type filled struct {
 	files []connectors.Object
 }
 
-// filled returns the parts of t that have files or a definition of their own. Other programs may write those of an external table at any time, so
-// it always has one.
+// filled returns the parts of t that have files or a definition of their own. Other programs may write files to an external table at any time, so such a
+// table always has a part.
 func (s *Statement) filled(ctx context.Context, t *catalog.Table) (out []filled, err error) {
 	parts, err := s.partitionsOrAll(ctx, t)
 	if err != nil {
@@ -137,7 +137,7 @@ func fitAdded(c catalog.ReplaceTable, parts []filled) string {
 	return ""
 }
 
-// fitDropped returns why other columns would change their values in parts without the one called name, or "".
+// fitDropped returns the reason why dropping the column called name would change the values of other columns in parts, or "".
 func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	if len(parts) == 0 {
 		return ""
@@ -155,7 +155,7 @@ func fitDropped(c catalog.ReplaceTable, name string, parts []filled) string {
 	return ""
 }
 
-// fitRenamed makes c.New find the column that was called from in parts, or returns why it cannot.
+// fitRenamed makes c.New find the renamed column in parts, where its name was from, or returns the reason why it cannot.
 func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from, to string, parts []filled) (string, error) {
 	for _, p := range parts {
 		if p.own || !matchesByName(p.table) { // a partition with a definition of its own keeps its names
@@ -178,7 +178,8 @@ func (s *Statement) fitRenamed(ctx context.Context, c catalog.ReplaceTable, from
 	return "", nil
 }
 
-// mapKey makes the column of a JSON table that is now called to read and write the key that it had, or returns why it cannot.
+// mapKey makes a renamed column of a JSON table keep reading and writing its old key, or returns the reason why it cannot. from and to are the old and
+// new column names.
 func mapKey(c catalog.ReplaceTable, from, to string) string {
 	if hasField(c.New, to) {
 		return "a struct field is also named " + to + ", and would be looked up under the column's old name"
@@ -195,7 +196,7 @@ func mapKey(c catalog.ReplaceTable, from, to string) string {
 	return ""
 }
 
-// hasField reports whether a struct in a column of t has a field called name. The mapping of a name holds for such fields too.
+// hasField reports whether a struct in a column of t has a field called name. The mapping of a name applies to such fields too.
 func hasField(t *catalog.Table, name string) bool {
 	var within func(arrow.DataType) bool
 	within = func(t arrow.DataType) bool {

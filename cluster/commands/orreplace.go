@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// This file has what CREATE OR REPLACE TABLE does besides CREATE TABLE.
+// This file implements the parts of CREATE OR REPLACE TABLE that go beyond CREATE TABLE.
 
-// checkSuccessor returns an error unless one commit can put t, which st creates, in the place of old, and the rules for old hold for t.
+// checkSuccessor returns an error unless t, which st creates, can replace old in one commit and the rules for old also apply to t.
 func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) error {
 	refuse := func(kind diag.Kind, why string) *diag.Error {
 		return diag.At(st.Name.Span(), kind, "%s cannot be replaced: %s", old.FullName(), why).WithHint("run DROP TABLE, and then CREATE TABLE")
@@ -36,7 +36,7 @@ func (s *Statement) checkSuccessor(st *ast.CreateTable, old, t *catalog.Table) e
 	return nil
 }
 
-// warnEndedGrants warns if old, which has been replaced, had grants of columns.
+// warnEndedGrants warns if old, which has been replaced, had column-level grants.
 func (s *Statement) warnEndedGrants(old *catalog.Table) {
 	if slices.ContainsFunc(old.Grants, func(g catalog.Grant) bool { return g.Columns != nil }) {
 		s.Warn("the column-level grants on " + old.FullName() + " were revoked, because the new columns may contain different data: grant them again")

@@ -40,8 +40,8 @@ func (t *transaction) checkOwners(ctx context.Context) error {
 	return nil
 }
 
-// require calls check with the owners of locations, and makes the commit call it again: another statement may take a folder meanwhile. table is
-// the one that gets the locations.
+// require calls check with the owners of locations, and makes the commit call it again: another statement may take a folder meanwhile. table is the
+// table that gets the locations.
 func (t *transaction) require(ctx context.Context, table *catalog.Table, locations []string, check func([]catalog.Owner) error) error {
 	owners, err := t.s.Source.Owners(ctx, catalog.At(locations...))
 	if err != nil {
@@ -81,8 +81,8 @@ func valuesKey(values []catalog.Value) (key string) {
 	return key
 }
 
-// checkPartitions refuses new partitions whose default folders belong to another partition, as they do after that one was renamed or exchanged.
-// Partitions may share a folder if one of them names it after the other has got it.
+// checkPartitions refuses new partitions whose default folders belong to another partition, as they do after that partition was renamed or exchanged.
+// Partitions may share a folder if one of them specifies it explicitly when the other already uses it.
 func (t *transaction) checkPartitions(ctx context.Context, database, name string, parts []catalog.PartitionSpec) error {
 	table := t.s.env.Bind.Snapshot.Table(database, name)
 	if table == nil { // the commit reports it
@@ -127,8 +127,8 @@ func (t *transaction) checkPartitions(ctx context.Context, database, name string
 	})
 }
 
-// warnReader warns if the folder of a managed table that is dropped or renamed stays for another table, which then keeps its rows, and reports
-// whether it does. The tables of the database dropped do not count.
+// warnReader warns if the folder of a dropped or renamed managed table stays in place because another table reads it, so that the other table keeps its
+// rows. It reports whether the folder stays. Tables of the database named by dropped are ignored.
 func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped string) (stays bool) {
 	if t.Kind != catalog.Managed || t.Temporary || t.Catalog != "" || !t.InFiles() {
 		return false
@@ -155,7 +155,7 @@ func (s *Statement) warnReader(ctx context.Context, t *catalog.Table, dropped st
 	return stays
 }
 
-// warnDisplaced warns if a path is in the default folder of a managed table that lies elsewhere.
+// warnDisplaced warns if a path is in the default folder of a managed table that is stored elsewhere.
 func (s *Statement) warnDisplaced(location string) {
 	if t, r := s.env.Bind.Snapshot.Displaced(location), s.env.Bind.Rights; t != nil && (r == nil || r.SeesAll(t)) {
 		s.Warn(catalog.DisplacedWarning(t))
@@ -268,8 +268,8 @@ func (t *transaction) checkReplaced(ctx context.Context) error {
 	return nil
 }
 
-// checkShared keeps a copy of a warehouse from removing the files of its original's managed tables. If the original is not on this machine, the
-// warehouse may only have been moved, and its jobs must go on; then the statement warns.
+// checkShared prevents a copy of a warehouse from removing the files of the original's managed tables. If the original is not on this machine, the
+// warehouse may just have been moved and its jobs must keep working, so the statement only warns.
 func (t *transaction) checkShared(ctx context.Context) error {
 	var removed []catalog.Folder
 	for _, change := range t.changes {

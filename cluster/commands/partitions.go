@@ -78,8 +78,8 @@ func (s *Statement) applyTo(ctx context.Context, t *catalog.Table, folders []str
 	return tx.commit(ctx)
 }
 
-// registerFound makes the commit begin by registering the partitions of table, if they have been found by their folders so far. The catalog has the
-// list from then on, so it must not miss a folder that another statement writes meanwhile.
+// registerFound makes the commit begin by registering the partitions of table, if until now they were discovered from its folders. The catalog tracks
+// the partitions from then on, so it must not miss a folder that another statement writes meanwhile.
 func (t *transaction) registerFound(ctx context.Context, table *catalog.Table) error {
 	if !table.Found {
 		return nil
@@ -92,7 +92,7 @@ func (t *transaction) registerFound(ctx context.Context, table *catalog.Table) e
 	return t.move(ctx, table, table.Location)
 }
 
-// registered returns t as it is when the catalog has the list of its partitions.
+// registered returns t as it is once its partitions are registered in the catalog.
 func registered(t *catalog.Table) *catalog.Table {
 	if t.Found {
 		t = t.Clone()
@@ -101,7 +101,7 @@ func registered(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// listed returns the change that registers the partitions of t, if they have been found by their folders so far.
+// listed returns the change that registers the partitions of t, if until now they were discovered from its folders.
 func listed(t *catalog.Table) []catalog.Change {
 	if !t.Found {
 		return nil
@@ -219,8 +219,8 @@ func (s *Statement) renamePartition(ctx context.Context, t *catalog.Table, st *a
 	return tx.commit(ctx)
 }
 
-// movePartition declares that the partition p of from becomes the one with these values of to. Both tables must stay as they are, and no other
-// statement may write to either partition.
+// movePartition declares that the partition p of from becomes the partition of table to with the given values. Both tables must stay as they are, and no
+// other statement may write to either partition.
 func (t *transaction) movePartition(ctx context.Context, from *catalog.Table, p catalog.PartitionSpec, to *catalog.Table, values []catalog.Value) error {
 	t.change(catalog.Into{Table: registered(from)}, catalog.Into{Table: registered(to)})
 	if err := t.move(ctx, from, p.Location); err != nil {

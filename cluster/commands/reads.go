@@ -8,8 +8,8 @@ import (
 // maxRead is the most partitions of a scan that a write declares one by one.
 const maxRead = 64
 
-// NoteRead adds the folders of a scan to those that a write declares at its commit. The folder of the table stands for all partitions in it,
-// also for new ones.
+// NoteRead adds the folders of a scan to the read set that a write declares at its commit. The table's folder represents all partitions in it, including
+// new ones.
 func (s *Statement) NoteRead(scan *logical.Scan) {
 	if scan.Table.Location == "" {
 		return

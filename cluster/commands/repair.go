@@ -92,7 +92,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	return Outcome{Column: RepairColumn, Lines: lines}, nil
 }
 
-// addFound registers folders of t. If they are its first registered ones, no other statement may add a folder meanwhile, which t would not read.
+// addFound registers folders of t. If they are its first registered partitions, no other statement may add a folder meanwhile, which t would not read.
 func (s *Statement) addFound(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) error {
 	tx := s.begin()
 	defer tx.end()

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// foreignFilesHint is the hint for an overwrite that meets files of other programs.
+// foreignFilesHint is the hint for an overwrite that finds files of other programs.
 const foreignFilesHint = "use INSERT INTO, write to an empty partition, or set winnow.force.overwrite=true to move the old files to the trash"
 
 // replace adds the files in folder, as the statement sees them, to the files that tx replaces.
@@ -88,7 +88,7 @@ func owns(t *catalog.Table, folder string) bool {
 	return t.Catalog == "" && t.Kind == catalog.Managed && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location))
 }
 
-// ownFiles returns those of the files in folder that this warehouse has written.
+// ownFiles returns the files in folder that this warehouse has written.
 func (s *Statement) ownFiles(folder string, files []catalog.File) (own []catalog.File, err error) {
 	for _, f := range files {
 		if wrote, err := s.env.Bind.Snapshot.Files.Wrote(folder + "/" + f.Name); err != nil {
@@ -113,7 +113,7 @@ func (s *Statement) allOwn(folder string, files []catalog.File) (bool, error) {
 	return s.env.Bind.Snapshot.Files.Writes.Added(paths)
 }
 
-// filesIn returns the records of the files of objectsIn, with names relative to folder.
+// filesIn returns catalog records for the files that objectsIn lists, with names relative to folder.
 func (s *Statement) filesIn(ctx context.Context, t *catalog.Table, folder string, deep bool) ([]catalog.File, error) {
 	objects, err := s.objectsIn(ctx, t, folder, deep)
 	if err != nil {

@@ -17,15 +17,15 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// SavedHandler is the handler of tables that keep the rows of a scheduled run in a file.
+// SavedHandler is the handler of tables that store the rows of a scheduled run in a file.
 const SavedHandler = "saved"
 
 // Scheduled describes a run of a scheduled query to its statement.
 type Scheduled struct {
 	Saved string // file that keeps rows for a spreadsheet until they have arrived there; further spreadsheets add .1, .2 and so on
-	// Check is called before the rows take effect. An error ends the run.
+	// Check is called before the rows take effect. An error fails the run.
 	Check func() error
-	// Delivered is called when spreadsheets have their rows, before Commit. An error ends the attempt.
+	// Delivered is called when spreadsheets have their rows, before Commit. An error fails the attempt.
 	Delivered func([]Sheet) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
@@ -41,7 +41,7 @@ type Sheet struct {
 	SeesAll bool
 	// MayReadFile reports whether the user may read the whole file at a path.
 	MayReadFile func(path string) bool
-	// Settings are those of the session, which stores need.
+	// Settings are the session's settings, which stores need.
 	Settings map[string]string
 }
 

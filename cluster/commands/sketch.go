@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/chart"
 )
 
-// withSketch returns the spreadsheet of the n-th target of an INSERT, with a property that tells its charts how the columns are computed.
+// withSketch returns the spreadsheet of the n-th target of an INSERT, with a property that describes for its charts how the columns are computed.
 func withSketch(b *bind.Target, st ast.Statement, n int) *catalog.Table {
 	var with []ast.CTE
 	var text string

@@ -19,10 +19,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file tests the promise of a time column on a few files, when it is made and when rows are written.
+// This file verifies on a few files that a time column matches its folders, both when the column is declared and when rows are written.
 
-// checkTimeColumn looks at the oldest and newest files of a table that is created, or whose time column the action changes; old is nil for the
-// former. It adds the property that says how a number or a string writes times, and warns of what keeps the column from pruning correctly.
+// checkTimeColumn examines the oldest and newest files of a table that is being created (old is nil) or whose time column the action changes. It adds
+// the property that specifies how a number or string encodes times, and warns of anything that prevents correct partition pruning on the column.
 func (s *Statement) checkTimeColumn(ctx context.Context, old, t *catalog.Table, action ast.AlterAction) error {
 	column, err := timecolumn.Of(t)
 	if err != nil || column == nil || old != nil && !sets(action, property.TimePrefix) && timecolumn.SameValues(old, t) {
@@ -66,8 +66,8 @@ func (s *Statement) mayRead(old, t *catalog.Table) bool {
 	return b.Rights == nil || (old == nil || b.Rights.SeesAll(old) && b.Files(b.Rights, old) == nil) && b.Files(b.Rights, t) == nil
 }
 
-// committed gives the registered partitions of a table as it is in the catalog, whichever definition of it is asked for. A warehouse remembers its
-// answers, so it must not see a definition that is not committed.
+// committed returns the registered partitions of the committed version of a table, whichever definition is requested. A warehouse caches its results, so
+// it must not see an uncommitted definition.
 type committed struct {
 	catalog.Warehouse
 	table *catalog.Table
@@ -84,7 +84,7 @@ func sets(action ast.AlterAction, prefix string) bool {
 	return ok && slices.ContainsFunc(set.Props, func(p ast.Property) bool { return strings.HasPrefix(strings.ToLower(p.Key), prefix) })
 }
 
-// checkWrittenTimes warns if the first rows of some new files lie outside the time of their folders.
+// checkWrittenTimes warns if the first rows of some new files fall outside the time range of their folders.
 func (s *Statement) checkWrittenTimes(ctx context.Context, t target, files []written) error {
 	column, err := timecolumn.Of(t.table)
 	if r := s.env.Bind.Rights; err != nil || column == nil || r != nil && t.seen != nil && !r.SeesAll(t.seen) {

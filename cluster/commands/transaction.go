@@ -88,7 +88,7 @@ func (t *transaction) beginWrite(ctx context.Context) error {
 	return err
 }
 
-// into prepares a folder of table for new files. It returns what stage returns.
+// into prepares a folder of table for new files. Its results are the same as for stage.
 func (t *transaction) into(ctx context.Context, table *catalog.Table, folder string) (staging, name string, err error) {
 	folder = strings.TrimSuffix(folder, "/")
 	if err := t.open(ctx); err != nil {
@@ -120,7 +120,7 @@ func (t *transaction) stage(folder, beside string) (staging, name string, err er
 	return staging + "/" + at, name, t.enter(folder, staging)
 }
 
-// pend tells other warehouses that the write has not committed, before it changes a folder outside the warehouse. table may be nil.
+// pend marks the write as uncommitted for other warehouses, before it changes a folder outside the warehouse. table may be nil.
 func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder string) error {
 	if t.s.Trash.InWarehouse(folder) {
 		return nil
@@ -142,7 +142,7 @@ func (t *transaction) pend(ctx context.Context, table *catalog.Table, folder str
 	return nil
 }
 
-// enter records paths in the catalog. If this process is killed, another one finds what the write has left there and removes it.
+// enter records paths in the catalog. If this process is killed, another process finds and removes the files that the write has left there.
 func (t *transaction) enter(paths ...string) error {
 	known := len(t.folders)
 	for _, p := range paths {
@@ -157,7 +157,7 @@ func (t *transaction) enter(paths ...string) error {
 	return t.s.Source.Enter(t.write, t.folders...)
 }
 
-// move declares that the transaction drops, renames or reformats what is in a folder of table. It then conflicts with every other write there.
+// move declares that the transaction drops, renames or reformats the contents of a folder of table. It then conflicts with every other write there.
 func (t *transaction) move(ctx context.Context, table *catalog.Table, folder string) error {
 	if table.Catalog != "" || table.Temporary { // a metastore has its own rules, and a temporary table has one writer
 		return nil
@@ -226,5 +226,5 @@ func moves(store connectors.Store) bool {
 	return ok
 }
 
-// parent returns the folder that has p. Unlike path.Dir it keeps the two slashes of a URL.
+// parent returns the folder that contains p. Unlike path.Dir it keeps the two slashes of a URL.
 func parent(p string) string { return p[:max(0, strings.LastIndexByte(p, '/'))] }

@@ -113,7 +113,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 			return diag.Errorf(diag.Unsupported, "cannot insert into partition %s of %s: its columns differ from those of the table", b.Table.PartitionName(t.static), b.Table.FullName()).
 				WithHint("drop the partition and insert into a new one")
 		}
-		// Before the plan runs, so that files which others add meanwhile are not replaced.
+		// This comes before the plan runs, so that files which other writers add meanwhile are not replaced.
 		if err := s.fill(ctx, tx, b.Table, t.overwrite, to); err != nil {
 			return err
 		}
@@ -234,7 +234,7 @@ func (s *Statement) writeNode(plan logical.Node, t target) *logical.Write {
 	}
 }
 
-// tooMany returns an error if the tasks of an insert have together created more than limit partitions. 0: no limit.
+// tooMany returns an error if the tasks of an insert have together created more than limit partitions. A limit of 0 means unlimited.
 func tooMany(files []written, limit int64) error {
 	partitions := map[string]bool{}
 	for _, f := range files {

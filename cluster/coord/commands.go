@@ -47,7 +47,7 @@ func (s *statement) noteRead(scan *logical.Scan) {
 	}
 }
 
-// commandResult returns the result of a command that has ended with out and err.
+// commandResult returns the result of a command that returned out and err.
 func (s *statement) commandResult(out commands.Outcome, err error) (*Result, error) {
 	if err != nil {
 		return nil, err

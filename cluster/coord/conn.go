@@ -37,7 +37,7 @@ func (c *Coordinator) Connect(user string) *Conn {
 // SetClient sets the name of the client program. It is called before the first statement.
 func (n *Conn) SetClient(name string) { n.origin.Client = name }
 
-// SetNextID gives the next statement an ID of Tracker.NewID, for a front end that sends its client the ID before the statement runs.
+// SetNextID gives the next statement an ID from Tracker.NewID, for a front end that sends its client the ID before the statement runs.
 func (n *Conn) SetNextID(id string) { n.origin.ID = id }
 
 // SetQuiet hides the statements of the connection from the history and from the list of running statements. Front ends use it for their own
@@ -85,13 +85,13 @@ func (n *Conn) Statements(ctx context.Context) (tracker.View, error) {
 // Current returns the ID of the connection's running statement, and its progress as far as the user may see it. The ID is "" if there is none.
 func (n *Conn) Current() (id string, p tracker.Progress) { return n.coord.Tracker.Current(n.Session) }
 
-// Progress returns how far the connection's running statement is, also before Query has returned.
+// Progress returns the progress of the connection's running statement, even before Query has returned.
 func (n *Conn) Progress() tracker.Progress {
 	_, p := n.Current()
 	return p
 }
 
-// Browser returns what examines the files of tables for the user.
+// Browser returns an inspect.Browser, which examines the files of tables with the user's privileges.
 func (n *Conn) Browser() inspect.Browser {
 	c, s := n.coord, n.newStatement(nil, nil)
 	return inspect.Browser{

@@ -1,4 +1,4 @@
-// Package coord has the connections of clients and takes each statement through its life: parsing, authorization, retries, and the end. It binds
+// Package coord manages client connections and the life cycle of each statement: parsing, authorization, retries and completion. It binds
 // SELECT and EXPLAIN itself and passes other statements to the packages that run them. Front ends call it and only encode the rows.
 //
 // Read Coordinator first, then Conn, statement and Result.
@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/trash"
 )
 
-// Config has the parts and limits of a coordinator.
+// Config holds the components and limits of a coordinator.
 type Config struct {
 	execution.Cluster // where and how plans run
 	tracker.Options   // how many statements run, and where they are recorded
@@ -36,15 +36,15 @@ type Config struct {
 	Zone      *time.Location // of new connections; nil: UTC
 	Dialect   string         // of new connections; "" is hive
 	Engine    string         // where queries of new connections run; "" is local
-	// CheckReceiver returns an error if messages about a scheduled query cannot be sent to a receiver; nil: all receivers are accepted.
+	// CheckReceiver returns an error if messages about a scheduled query cannot be sent to a receiver. If it is nil, all receivers are accepted.
 	CheckReceiver func(to string) error
 }
 
-// Coordinator runs statements. Its methods may be called at once from several goroutines.
+// Coordinator runs statements. Its methods may be called concurrently from several goroutines.
 type Coordinator struct {
-	// Tracker knows the running statements.
+	// Tracker tracks the running statements.
 	Tracker *tracker.Tracker
-	// Requests has the open requests of the servers and the scheduler, which a drain waits for.
+	// Requests tracks the open requests of the servers and the scheduler, which a drain waits for.
 	Requests *requests.Gate
 
 	cfg       Config
@@ -75,7 +75,7 @@ func New(cfg Config) *Coordinator {
 	return c
 }
 
-// Config returns what the coordinator was made with.
+// Config returns the configuration that the coordinator was created with.
 func (c *Coordinator) Config() Config { return c.cfg }
 
 // Trash returns the trash of the warehouse.

@@ -50,13 +50,13 @@ func (s *statement) Env(ctx context.Context) (*ddl.Env, error) {
 	return commands.NewEnv(b, cfg.Set, s.Source, cfg.Warehouse, s.checker().TableCheck(ctx)), nil
 }
 
-// checker returns what authorizes the statement.
+// checker returns the access.Checker that authorizes the statement.
 func (s *statement) checker() *access.Checker {
 	cfg := &s.conn.coord.cfg
 	return &access.Checker{Rules: cfg.Rules, Host: s, Set: cfg.Set, Source: s.Source, Warehouse: cfg.Warehouse, Session: s.Session}
 }
 
-// systemTables returns what makes the rows of system tables for the statement.
+// systemTables returns the reader that produces the rows of system tables for the statement.
 func (s *statement) systemTables() systables.Reader {
 	c := s.conn.coord
 	return systables.Reader{

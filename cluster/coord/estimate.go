@@ -25,7 +25,8 @@ func (n *Conn) EstimateScans(ctx context.Context, sql string) ([]scans.Estimate,
 	return estimates, err
 }
 
-// estimateScans is EstimateScans of a parsed statement. ifHidden is the error for one that reads a table which the user sees only in part; it may be nil.
+// estimateScans is EstimateScans of a parsed statement. ifHidden is the error for a statement that reads a table which the user sees only in part; it
+// may be nil.
 func (n *Conn) estimateScans(ctx context.Context, parsed ast.Statement, params []expr.Expr, ifHidden error) ([]scans.Estimate, error) {
 	switch st := parsed.(type) {
 	case *ast.Query, *ast.Insert:

@@ -61,8 +61,8 @@ func (s *statement) explain(ctx context.Context, st *ast.Explain) (*Result, erro
 	return s.lines("explain", splitLines(s.Tracked.SecretsWith(p).SQL(strings.Join(steps, "\n")))), nil
 }
 
-// explainRoute returns lines that say where n runs, if the settings leave a choice, and the plan that winnow itself runs; nil if that is nothing. EXPLAIN
-// ANALYZE runs the query in the other engine.
+// explainRoute returns lines that say where n runs, if the settings leave a choice, and the plan that winnow itself runs, which is nil if winnow runs no
+// part of the query. EXPLAIN ANALYZE runs the query in the other engine.
 func (s *statement) explainRoute(ctx context.Context, st *ast.Explain, n logical.Node) ([]string, logical.Node, error) {
 	runs := st.Mode == ast.ExplainAnalyze || st.Mode == ast.ExplainHTML
 	if !s.MayOffload() || !runs && st.Mode != ast.ExplainPlan {
@@ -98,7 +98,7 @@ func (s *statement) profile(ctx context.Context, st *ast.Explain, p *planner.Pla
 	return page, nil
 }
 
-// explainPlan returns p, made of n, in the form that the mode of st asks for.
+// explainPlan formats p, the plan of n, as the EXPLAIN mode of st requests.
 func (s *statement) explainPlan(ctx context.Context, st *ast.Explain, n logical.Node, p *planner.Planned) ([]string, error) {
 	switch st.Mode {
 	case ast.ExplainLogical:
@@ -161,7 +161,7 @@ func (s *statement) bindQueryOf(ctx context.Context, st ast.Statement) (logical.
 
 func splitLines(text string) []string { return strings.Split(strings.TrimRight(text, "\n"), "\n") }
 
-// measure runs p, which is admitted, drops its rows and returns the metrics of the run.
+// measure runs p, which has already been admitted, discards its rows and returns the metrics of the run.
 func (s *statement) measure(ctx context.Context, p *planner.Planned) (Summary, error) {
 	out, rows, err := s.Measure(ctx, p)
 	if err != nil {

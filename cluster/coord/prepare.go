@@ -21,9 +21,9 @@ import (
 type Prepared struct {
 	// Schema is the schema of the rows. It has no fields if the statement returns no rows.
 	Schema *arrow.Schema
-	// Params has the type of each ?; nil: the statement does not determine it.
+	// Params has the type of each ?, or nil where the statement does not determine it.
 	Params []arrow.DataType
-	// Acts: the statement does more than return rows. It runs when a client executes it, even if the client fetches no rows.
+	// Acts is true if the statement does more than return rows. It runs when a client executes it, even if the client fetches no rows.
 	Acts bool
 }
 
@@ -51,7 +51,8 @@ func (n *Conn) prepare(ctx context.Context, text string, st ast.Statement, value
 	return p, err
 }
 
-// PrepareUnplanned is Prepare for a caller that only needs the number of parameters. It only parses sql, so the statement counts as one that acts.
+// PrepareUnplanned is Prepare for a caller that only needs the number of parameters. It only parses sql, so the statement is assumed to have side
+// effects (Acts).
 func (n *Conn) PrepareUnplanned(ctx context.Context, sql string) (Prepared, error) {
 	_, st, err := n.Parse(ctx, sql)
 	if err != nil {
@@ -72,7 +73,7 @@ func refuseStoredParams(st ast.Statement) error {
 	return nil
 }
 
-// describe fills p.
+// describe fills p with the description of st.
 func (n *Conn) describe(ctx context.Context, text string, st ast.Statement, values []expr.Expr, p *Prepared) error {
 	p.Acts = true
 	switch st := st.(type) {
@@ -176,7 +177,7 @@ func (s *statement) executePrepared(ctx context.Context, text string, st *ast.Ex
 	return res, nil
 }
 
-// inLiteral moves the place of err from the text inner to the literal in outer that has this text.
+// inLiteral translates the position of err from the SQL text inner to the literal in outer that contains this text.
 func inLiteral(err error, inner, outer string, literal diag.Span) error {
 	d, ok := err.(*diag.Error)
 	if !ok || d.Span == (diag.Span{}) || d.Span.End > len(inner) || literal.End > len(outer) {

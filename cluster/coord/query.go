@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Query runs one statement. params are the values of its ? marks. The result of a blank statement, or of comments only, has no rows. Errors are
+// Query runs one statement. params are the values of its ? marks. The result of an empty statement, or of comments only, has no rows. Errors are
 // *diag.Error with spans in the text that Session.Substitute returns.
 func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res *Result, err error) {
 	text, st, err := n.Parse(ctx, sql)
@@ -23,8 +23,8 @@ func (n *Conn) Query(ctx context.Context, sql string, params ...expr.Expr) (res 
 	return n.Run(ctx, text, st, params...)
 }
 
-// Parse is the first half of Query, for a front end that looks at a statement before it runs. text is sql with the values of its variables. st is
-// nil for a blank statement. A statement that does not parse is added to the history.
+// Parse is the first half of Query, for a front end that looks at a statement before it runs. text is sql with its variables substituted. st is nil for
+// an empty statement. A statement that does not parse is added to the history.
 func (n *Conn) Parse(ctx context.Context, sql string) (text string, st ast.Statement, err error) {
 	if text, st, err = n.Session.Parse(sql); err != nil {
 		err = n.refuse(ctx, text, err, false)
@@ -40,7 +40,7 @@ func (n *Conn) Run(ctx context.Context, text string, st ast.Statement, params ..
 	return n.run(ctx, text, st, params, nil)
 }
 
-// Do runs a parsed statement and drops its rows. Its warnings go to the next statement.
+// Do runs a parsed statement and drops its rows. Its warnings are reported with the next statement.
 func (n *Conn) Do(ctx context.Context, st ast.Statement) error {
 	res, err := n.run(ctx, ast.Print(st), st, nil, nil)
 	if err != nil {
@@ -50,7 +50,7 @@ func (n *Conn) Do(ctx context.Context, st ast.Statement) error {
 	return res.Close()
 }
 
-// Refuse adds a statement that ends with err before it runs to the history and the audit. It returns err without secrets.
+// Refuse records, in the history and the audit log, a statement that failed with err before it could run. It returns err with secrets removed.
 func (n *Conn) Refuse(ctx context.Context, sql string, err error) error {
 	return n.refuse(ctx, sql, err, diag.KindOf(err) != diag.Syntax)
 }
@@ -74,8 +74,8 @@ func (n *Conn) begin(ctx context.Context, sql string) (context.Context, *tracker
 	return n.coord.Tracker.Begin(ctx, from, sql)
 }
 
-// run takes a parsed statement through its life. It counts as running until its last row is read or the Result is closed. scheduled is nil unless
-// it is a run of a scheduled query.
+// run executes a parsed statement from start to finish. The statement counts as running until its last row is read or the Result is closed. scheduled is
+// nil unless it is a run of a scheduled query.
 func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []expr.Expr, scheduled *Scheduled) (res *Result, err error) {
 	ctx, tracked := n.begin(ctx, text)
 	s := n.newStatement(tracked, params)
@@ -119,7 +119,7 @@ func (n *Conn) run(ctx context.Context, text string, st ast.Statement, params []
 	return s.runWithRetries(ctx, text, st)
 }
 
-// maxPlans is how often a statement is planned again because another one has altered a table that it reads.
+// maxPlans is the maximum number of times that a statement is replanned because another statement altered a table that it reads.
 const maxPlans = 10
 
 // runWithRetries runs st again while it fails without any effect because the catalog has changed, or because an inferred table does not fit its

@@ -12,9 +12,9 @@ import (
 	"github.com/winnowdb/winnow/cluster/tracker"
 )
 
-// Result has the rows of a statement, and metrics of the run. It must be closed.
+// Result holds the rows of a statement, and metrics of the run. It must be closed.
 type Result struct {
-	// Schema has the result's columns with types of exec/datatype; none for a statement without rows.
+	// Schema describes the result's columns, with the types of exec/datatype. It has no fields for a statement without rows.
 	Schema *arrow.Schema
 	// ID is the ID of the statement while it runs; "" if it has ended.
 	ID string
@@ -26,7 +26,7 @@ type Result struct {
 	once    sync.Once
 }
 
-// newResult returns the result that has the rows of out. tracked may be nil if no plan has computed them.
+// newResult returns the result that contains the rows of out. tracked may be nil if no plan has computed them.
 func (c *Coordinator) newResult(out *execution.Output, tracked *tracker.Statement) *Result {
 	r := &Result{Schema: out.Schema, out: out, now: c.cfg.Machine.Now}
 	if out.Plan != nil {
@@ -49,7 +49,7 @@ func (s *statement) lines(column string, lines []string) *Result {
 	return s.result(execution.Lines(column, lines))
 }
 
-// noRows returns the result of a statement without rows that has ended with err.
+// noRows returns the result of a statement without rows that returned err.
 func (s *statement) noRows(err error) (*Result, error) {
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (s *statement) noRows(err error) (*Result, error) {
 	return s.result(execution.NoRows()), nil
 }
 
-// Next returns the next batch, which has at least one row; the caller releases it. io.EOF: there is none.
+// Next returns the next batch, which has at least one row; the caller releases it. It returns io.EOF after the last batch.
 func (r *Result) Next(ctx context.Context) (arrow.Record, error) {
 	for {
 		rec, err := r.out.Next(ctx)
@@ -96,7 +96,7 @@ func (r *Result) clean(err error) error {
 	return r.redact(err)
 }
 
-// Progress returns how far the statement is.
+// Progress returns the progress of the statement.
 func (r *Result) Progress() dispatch.Progress { return r.out.Progress() }
 
 // Summary returns the metrics so far.

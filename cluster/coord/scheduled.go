@@ -17,9 +17,10 @@ import (
 type Scheduled struct {
 	Saved string // file that keeps rows for a spreadsheet until they have arrived there
 	Keep  bool   // the rows of a SELECT go to that file too
-	// Check is called before the rows take effect. An error ends the run.
+	// Check is called before the rows take effect. An error fails the run.
 	Check func(Summary) error
-	// Delivered is called before Commit, with the spreadsheets that have got rows. It gets all warnings of the write, also those that came after Check.
+	// Delivered is called before Commit, with the spreadsheets that received rows. It gets all warnings of the write, including those raised after
+	// Check.
 	Delivered func(sheets []commands.Sheet, warnings []string) error
 	// Commit is a change that is committed together with the rows.
 	Commit catalog.Change
@@ -47,7 +48,7 @@ func (n *Conn) Inputs(ctx context.Context, st ast.Statement) (execution.Inputs, 
 	return s.Inputs(ctx, query)
 }
 
-// ScheduleDDL returns what checks the definitions of scheduled queries in this connection.
+// ScheduleDDL returns the runner that checks the definitions of scheduled queries in this connection.
 func (n *Conn) ScheduleDDL() scheduleddl.Runner { return n.newStatement(nil, nil).scheduleDDL() }
 
 func (s *statement) scheduleDDL() scheduleddl.Runner {

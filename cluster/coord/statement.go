@@ -154,7 +154,7 @@ func (s *statement) changeSession(ctx context.Context, st ast.Statement) (*Resul
 	return s.lines(out.Column, out.Lines), nil
 }
 
-// kill runs KILL QUERY. Only administrators can end the statements of others.
+// kill runs KILL QUERY. Only administrators can cancel other users' statements.
 func (s *statement) kill(ctx context.Context, st *ast.KillQuery) error {
 	r, err := s.Privileges(ctx)
 	if err != nil {

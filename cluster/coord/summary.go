@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Summary has the metrics of a statement. Servers send it to clients of other versions as JSON, so its keys stay.
+// Summary holds the metrics of a statement. Servers send it as JSON to clients of other versions, so its keys must not change.
 type Summary struct {
 	Rows             int64
 	Elapsed          time.Duration

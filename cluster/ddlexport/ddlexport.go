@@ -1,4 +1,4 @@
-// Package ddlexport collects what planner/export needs from a running engine, to write the definitions of tables for another engine or of a whole
+// Package ddlexport collects the metadata that planner/export needs from a running engine, to write the definitions of tables for another engine or of a whole
 // warehouse for a new one.
 //
 // Read Tables and Warehouse first.
@@ -27,7 +27,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// named returns the catalog, and the tables that names stand for.
+// named returns the catalog, and the tables that names refer to.
 func named(ctx context.Context, conn *coord.Conn, names []string) (snap *catalog.Snapshot, tables []*catalog.Table, err error) {
 	if snap, err = conn.Snapshot(ctx); err != nil {
 		return nil, nil, err
@@ -93,7 +93,7 @@ func partitionsOf(ctx context.Context, conn *coord.Conn, t *catalog.Table) ([]ca
 	return catalog.Specs(t, rec), nil
 }
 
-// dumpAttempts is how often a dump begins again because a table was altered meanwhile.
+// dumpAttempts is how many times a dump is restarted because a table was altered meanwhile.
 const dumpAttempts = 10
 
 // Warehouse returns the script that creates the named tables and databases in another warehouse, or everything if there are no names.
@@ -166,7 +166,8 @@ func checkView(ctx context.Context, conn *coord.Conn, snap *catalog.Snapshot, v 
 		WithHint("recreate it with CREATE OR REPLACE VIEW; check rows in VALUES and UNNEST, and intervals written without the keyword INTERVAL")
 }
 
-// formOf returns what TrinoForms can change of a type: its nesting, and where it has intervals. The rest may have changed with the tables of a view.
+// formOf returns the aspects of a type that TrinoForms can change: its nesting and the positions of its intervals. Other aspects may have changed along
+// with the view's tables.
 func formOf(t arrow.DataType) string {
 	return datatype.Name(datatype.MapLeaves(t, func(leaf arrow.DataType) arrow.DataType {
 		if strings.HasPrefix(datatype.Name(leaf), "interval") {

@@ -11,15 +11,16 @@ import (
 )
 
 const (
-	// patience is how long a worker is idle, and a task waits, before the worker takes it from its busy owner. Tasks whose columns are cached
-	// are short, so their owner is often done before another worker could have parsed their files. It also lets the tasks of a listing arrive.
+	// patience is how long a worker must be idle, and a task must wait, before the worker steals the task from its busy owner. Tasks whose columns are
+	// cached are short, so their owner often finishes before another worker could have parsed their files. The delay also gives the tasks of a listing
+	// time to arrive.
 	patience = 25 * time.Millisecond
-	// An idle worker looks at the waiting tasks of at most victims workers, and at the last ranked ones of each.
+	// An idle worker examines the waiting tasks of at most victims workers, and only the last ranked tasks of each.
 	victims = 16
 	ranked  = 16
 )
 
-// readsOf returns what identifies the files of a split: its first pack, or else its first range.
+// readsOf returns a key that identifies the files of a split: its first pack, or else its first range.
 func readsOf(split *winnowpb.Split) uint64 {
 	for _, f := range split.Files {
 		if f.Pack != 0 {
@@ -39,7 +40,7 @@ type owners struct {
 	classes []class
 }
 
-// class has the workers with one number of slots. Their hashes can be compared without a logarithm.
+// class groups the workers that have the same number of slots. Their hashes can be compared without a logarithm.
 type class struct {
 	slots  int
 	seeds  []uint64
@@ -94,7 +95,7 @@ func rank(t *taker, it *taskState) float64 {
 	return math.Log((float64(mix(t.seed, it.reads)>>11)+0.5)/(1<<53)) / float64(t.slots())
 }
 
-// waitingTasks has the waiting tasks of a stage, in the order in which they were added.
+// waitingTasks holds the waiting tasks of a stage, in the order in which they were added.
 type waitingTasks struct {
 	anywhere []*taskState
 	owned    map[*taker][]*taskState // without empty lists
@@ -114,8 +115,8 @@ func (w *waitingTasks) push(owner *taker, it *taskState) {
 	w.owned[owner] = append(w.owned[owner], it)
 }
 
-// take removes the task that t runs now, and returns it; nil if there is none. A worker takes its own in their order. If it has none, it helps a
-// busy worker with one of the tasks that this would reach last, and tends to choose the same ones again.
+// take removes and returns the task that t should run next, or nil if there is none. A worker takes its own tasks in order. If it has none, it steals
+// one of the tasks that a busy worker would reach last, and tends to choose the same tasks each time.
 func (w *waitingTasks) take(t *taker, now time.Time) (it *taskState) {
 	switch own := w.owned[t]; {
 	case len(w.anywhere) > 0:
@@ -165,7 +166,7 @@ func (w *waitingTasks) set(owner *taker, tasks []*taskState) {
 	}
 }
 
-// reassign gives the tasks to their owners among the usable workers, of which joined were not usable before.
+// reassign redistributes the tasks to their owners among the usable workers. joined are the workers that have just become usable.
 func (w *waitingTasks) reassign(usable, joined owners) {
 	if len(joined.all) == 0 {
 		for owner, tasks := range w.owned {

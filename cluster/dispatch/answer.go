@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// answer passes the batches of the root on until a damaged file is found. Rows after that would be incomplete, and aggregates could be wrong. The
-// query then continues only to find more damaged files, and its result is their error. The damage of a task is recorded before its output is
-// committed. A row that depends on a whole stage therefore comes after all damage of that stage.
+// answer forwards the batches of the root stage until a damaged file is found. Later rows would be incomplete, and aggregates could be wrong. The query
+// then continues only to find more damaged files, and fails with an error that lists them. A task's damage is recorded before its output is committed,
+// so a row that depends on a whole stage arrives after all damage in that stage is known.
 type answer struct {
 	damage *damage
 	emit   worker.Emit

@@ -86,7 +86,7 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 	q.ended(a, result{out: out, stats: a.counters.Snapshot(), err: err, elsewhere: op.IsSpillError(err)})
 }
 
-// result is how an attempt has ended.
+// result is the outcome of an attempt.
 type result struct {
 	out       *exchange.Output // what has reached this process
 	kept      int64            // the size of the output if its worker has kept it
@@ -122,7 +122,7 @@ func (q *Query) ended(a *attempt, r result) {
 	q.q.finish(a, returned)
 }
 
-// blame returns whose fault a failure on t is, and the error for the user if the query ends with it.
+// blame classifies the cause of a failure on t, and returns the error to show the user if the query fails because of it.
 func (q *Query) blame(t *taker, r result) (blame, error) {
 	switch kind := diag.KindOf(r.err); {
 	case r.elsewhere && q.cfg.Remote == nil:
@@ -143,8 +143,8 @@ func onWorker(t *taker, err error) error {
 	return wire.Error(fault)
 }
 
-// won commits the winning attempt of a task. That includes one that has found a damaged file: it counts as empty, so that the query goes on to find
-// the other damaged files.
+// won commits the winning attempt of a task. That includes an attempt that has found a damaged file: it counts as empty, so that the query goes on to
+// find the other damaged files.
 func (q *Query) won(a *attempt, r result, rerun bool) error {
 	it := a.task
 	if it.endExpecting != nil {
@@ -179,7 +179,7 @@ func (q *Query) won(a *attempt, r result, rerun bool) error {
 	return q.commit(it, a.Id, r.out)
 }
 
-// count adds the counters of a task, which has read splits of that many stored bytes. The error says that the query has read too much.
+// count adds the counters of a task. bytes is the stored size of the splits that it has read. It returns an error if the query has read too much.
 func (q *Query) count(it *taskState, stats *winnowpb.Stats, bytes int64) (err error) {
 	q.note(func(p *Progress) {
 		p.SplitsDone, p.BytesDone = p.SplitsDone+len(it.splits), p.BytesDone+bytes

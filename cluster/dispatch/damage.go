@@ -12,13 +12,14 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// After a damaged file a query has no result any more. It continues for a while, so that one run names all damaged files and not only the first.
+// Once a damaged file is found, a query can no longer succeed. It continues for a while, so that one run reports all damaged files and not only the
+// first.
 const (
 	maxDamaged = 100
 	lookOn     = 10 * time.Second // after the first
 )
 
-// damage has the damaged files of a query.
+// damage collects the damaged files of a query.
 type damage struct {
 	now func() time.Time
 
@@ -31,8 +32,8 @@ type damage struct {
 // damaged describes a damaged file and what the user can do.
 type damaged struct{ text, hint string }
 
-// add records the error of a task, which has a line for each damaged file. It returns nil if the query should search for more of them, else the
-// error that ends it.
+// add records the error of a task, which has a line for each damaged file. It returns nil if the query should search for more of them, else the error
+// with which the query fails.
 func (d *damage) add(err error) error {
 	var one *diag.Error
 	if !errors.As(err, &one) {
@@ -61,7 +62,7 @@ func (d *damage) met() bool {
 	return len(d.found) > 0
 }
 
-// err returns the error of all damaged files, in the order of their names; nil if there are none.
+// err returns an error that lists all damaged files, in the order of their names; nil if there are none.
 func (d *damage) err() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package dispatch runs the stages of one plan on the workers that are alive. Large outputs stay on the worker that has made them. If a worker is
+// Package dispatch runs the stages of one plan on the workers that are alive. Large outputs stay on the worker that produced them. If a worker is
 // lost, its tasks run again elsewhere, finished ones too, and a late task gets a second copy. Only the first complete attempt of a task is
 // committed, so no row is lost or doubled.
 //
@@ -30,7 +30,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config has the parts and limits of a query.
+// Config holds the components and limits of a query.
 type Config struct {
 	QueryID        string
 	MemoryBytes    int64
@@ -47,25 +47,25 @@ type Config struct {
 	NoWorkers time.Duration
 	// MaxAttempts bounds the runs of one task that fail, or whose outputs are lost, because of their workers.
 	MaxAttempts uint32
-	// MaxScanBytes is how many bytes of text all tasks may read; 0 for any number.
+	// MaxScanBytes is how many bytes of text all tasks may read; 0 means unlimited.
 	MaxScanBytes int64
 	// ScannedBefore is how many of those bytes earlier plans of the statement have read.
 	ScannedBefore int64
-	// Read is called with the number of stored bytes that each task has read. Its error ends the query. It may be nil.
+	// Read is called with the number of stored bytes that each task has read. If it returns an error, the query fails. It may be nil.
 	Read func(bytes int64) error
-	// Cache has the statistics of files and the outputs of earlier tasks. If it is nil, the query uses no cache, also on its workers.
+	// Cache holds the statistics of files and the outputs of earlier tasks. If it is nil, the query uses no cache, also on its workers.
 	Cache *diskcache.Cache
-	// Fragments: the outputs of tasks are cached.
+	// Fragments enables caching of task outputs.
 	Fragments bool
-	// Hidden: the user may not see all that the files have, so their statistics must not decide what the query reads.
+	// Hidden means that the user may not see all data in the files, so their statistics must not influence what the query reads.
 	Hidden bool
-	// Analyze: the query runs only to build the statistics of the columns that it reads.
+	// Analyze means that the query runs only to build the statistics of the columns that it reads.
 	Analyze bool
-	// Listed has, by ID, the scans that were listed before the query. The others are listed while they are read.
+	// Listed holds, by ID, the listings of the scans that were listed before the query. The others are listed while they are read.
 	Listed map[uint32]*splits.Listing
 }
 
-// Query is a plan under way.
+// Query is a running plan.
 type Query struct {
 	cfg    Config
 	plan   *winnowpb.Plan
@@ -188,7 +188,7 @@ func (q *Query) runStages(ctx context.Context) error {
 	return err
 }
 
-// fail ends the query with err, unless it has failed already. It does not block.
+// fail aborts the query with err, unless it has failed already. It does not block.
 func (q *Query) fail(err error) {
 	select {
 	case q.failures <- err:
@@ -196,7 +196,7 @@ func (q *Query) fail(err error) {
 	}
 }
 
-// root runs the last stage here, while its inputs are still being made.
+// root runs the last stage in this process, while its inputs are still being produced.
 func (q *Query) root(ctx context.Context, s *winnowpb.Stage, emit worker.Emit) error {
 	if len(s.Scans) > 0 {
 		return diag.Errorf(diag.Internal, "the root stage reads files")

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// handOver copies the outputs that a draining worker keeps and a task may still read to this process. When the worker has no more, it ends the link,
-// so that the worker can stop. If a copy fails, the outputs count as lost.
+// handOver copies to this process the outputs that a draining worker holds and that a task may still read. When none are left, it closes the link so
+// that the worker can stop. If a copy fails, the outputs are treated as lost.
 func (l *link) handOver() {
 	defer l.handingOver.Store(false)
 	outputs, done := l.q.q.toHandOver(l)
@@ -75,5 +75,5 @@ func (l *link) forward(ctx context.Context, req *winnowpb.FetchRequest, send fun
 	return l.q.cfg.Remote.exchange.Read(ctx, l.taker.Address, &winnowpb.FetchRequest{Store: l.store, Outputs: req.Outputs, Partition: req.Partition}, send)
 }
 
-// messageOf returns the text of err without its kind and its hint.
+// messageOf returns the text of err without its error code and its hint.
 func messageOf(err error) string { return wire.Fault(err).GetMessage() }

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// lateAfter is the least time after which a task gets a second copy.
+	// lateAfter is the minimum time after which a task gets a second copy.
 	lateAfter = time.Second
-	// slowestRate is the number of stored bytes in a second below which a task is late, if no other task of its stage has ended. Since not all
-	// scans report their progress at once, a task is taken to have read at least the part assumedPart of its input.
+	// slowestRate is the rate, in stored bytes per second, below which a task is considered late if no other task of its stage has finished. Not all
+	// scans report progress immediately, so a task is assumed to have read at least the fraction assumedPart of its input.
 	slowestRate = 1 << 20
 	assumedPart = 4
 )
 
-// recentTimes has the times of the last attempts of a stage that have won.
+// recentTimes holds the durations of the most recent winning attempts of a stage.
 type recentTimes struct {
 	times []time.Duration
 	next  int
@@ -38,7 +38,7 @@ func (r *recentTimes) median() time.Duration {
 	return slices.Sorted(slices.Values(r.times))[len(r.times)/2]
 }
 
-// review follows what has changed with time: workers that have rested, have fallen silent or answer again, and tasks that are late.
+// review handles time-based changes: workers that have finished their backoff, have gone silent or respond again, and tasks that are late.
 func (q *queue) review() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -68,7 +68,7 @@ func (q *queue) review() {
 // makes it late.
 func (t *taker) busy() bool { return int(t.health.attempts.Load()) >= t.slots() }
 
-// late reports whether a takes much longer than the other tasks of its stage, or than its progress explains.
+// late reports whether attempt a takes much longer than the other tasks of its stage, or longer than its progress justifies.
 func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool {
 	s, age := a.task.stage, now.Sub(a.since)
 	if age <= lateAfter {
@@ -90,7 +90,7 @@ func late(a *attempt, now time.Time, medians map[*stageState]time.Duration) bool
 	return !s.outside && (age-lateAfter).Seconds() > float64(max(read, bytes/assumedPart))/slowestRate
 }
 
-// copyTask starts another attempt of a task on one of the candidates, and returns those that may still have room. onlyIdle excludes busy ones.
+// copyTask starts another attempt of a task on one of the candidates, and returns those that may still have room. onlyIdle excludes busy workers.
 func (q *queue) copyTask(it *taskState, candidates []*taker, onlyIdle bool) []*taker {
 	for len(candidates) > 0 && len(candidates[0].attempts) >= candidates[0].slots() {
 		candidates = candidates[1:]

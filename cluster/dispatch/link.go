@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// link is the stream between a query and one worker. When it ends, the worker drops all that it has of the query.
+// link is the stream between a query and one worker. When it ends, the worker drops all its state for the query.
 type link struct {
 	q     *Query
 	taker *taker
@@ -57,16 +57,16 @@ type arrival struct {
 	batches int64
 }
 
-// A worker that has been quiet for probeTicks is probed, since a large message may only take long. After silentTicks it gets no more tasks, and its
-// tasks get copies. After lostTicks it counts as lost, or already after silentTicks if gossip agrees. Gossip alone can be wrong about a busy worker,
-// which would cost all its outputs.
+// A worker that has been quiet for probeTicks is probed, since a large message may only take long. After silentTicks it gets no more tasks, and copies
+// of its tasks are started elsewhere. After lostTicks it counts as lost, or already after silentTicks if gossip agrees. Gossip alone can be wrong about
+// a busy worker, which would cost all its outputs.
 const (
 	probeTicks  = 2
 	silentTicks = 4
 	lostTicks   = 24
 )
 
-// newLink starts to connect to the worker t. Messages can be posted at once.
+// newLink starts to connect to the worker t. Messages can be posted immediately.
 func (q *Query) newLink(t *taker) *link {
 	l := &link{
 		q: q, taker: t, store: q.cfg.Remote.storeName(q.cfg.QueryID), ended: make(chan struct{}), posted: make(chan struct{}, 1),
@@ -80,7 +80,7 @@ func (q *Query) newLink(t *taker) *link {
 	return l
 }
 
-// run sends an attempt, with what the worker does not know yet.
+// run sends an attempt to the worker, together with any information that the worker does not have yet.
 func (l *link) run(a *attempt) {
 	req := &winnowpb.WorkRequest{Run: a.Assignment}
 	if len(l.sentStages) == 0 {
@@ -120,7 +120,7 @@ func (l *link) working() bool {
 	return len(l.attempts) > 0
 }
 
-// tick notices that the worker is silent, and takes over the outputs of one that drains.
+// tick detects a silent worker, and takes over the outputs of a draining worker.
 func (l *link) tick() {
 	remote, h := l.q.cfg.Remote, l.taker.health
 	if signs := h.signs.Load(); signs != l.signs || l.handling.Load() {
@@ -172,7 +172,7 @@ func (l *link) work() {
 	l.q.q.loseLink(l, lost, b, err)
 }
 
-// workerFault is the cause of the end of a link whose worker cannot work for the query.
+// workerFault is the error that closes a link whose worker cannot run tasks of the query.
 type workerFault struct{ error }
 
 func (f workerFault) Unwrap() error { return f.error }
@@ -224,7 +224,7 @@ func (l *link) send(stream winnowpb.WorkerService_WorkClient) {
 	}
 }
 
-// broken returns an error of kind Lost if err, the error of the stream, means that the worker is gone.
+// broken returns an error with code Lost if err, the error of the stream, means that the worker is gone.
 func (l *link) broken(err error) error {
 	name := l.taker.Name
 	if told := wire.FromStatus(err); told != nil {
@@ -241,7 +241,7 @@ func (l *link) broken(err error) error {
 	return diag.Errorf(diag.Lost, "worker %s: %w", name, err)
 }
 
-// handle carries out a message of the worker. Its error ends the link.
+// handle processes a message from the worker. An error closes the link.
 func (l *link) handle(reply *winnowpb.WorkReply) error {
 	if reply.Draining && l.draining.CompareAndSwap(false, true) {
 		l.q.q.review()

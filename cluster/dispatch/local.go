@@ -16,13 +16,13 @@ type Runner interface {
 	Run(ctx context.Context, t *winnowpb.Task, l *Local, emit worker.Emit) error
 }
 
-// Local has what an attempt in this process needs besides its task.
+// Local holds the resources that an attempt in this process needs besides its task.
 type Local struct {
 	Inputs   op.Inputs
 	Shared   *op.Shared
 	Budget   *op.Budget
 	Counters *op.Counters
-	// Root: it is the root task, which takes no slot, since it waits for all others.
+	// Root marks the root task, which takes no slot because it waits for all other tasks.
 	Root bool
 }
 

@@ -34,9 +34,9 @@ func (a *attempt) returnBytes() *int64 {
 	return proto.Int64(max(a.taken, a.task.cacheBytes))
 }
 
-// mustReturn reports whether the outputs of s are kept by the coordinator, because a second run of a task might put other rows into a partition.
-// If a worker lost such an output after some of its partitions had been read, rows would be lost or doubled. Assume that a task gets its rows in
-// another order and other batches each time.
+// mustReturn reports whether the outputs of s must be stored on the coordinator, because a second run of a task might put other rows into a partition.
+// If a worker lost such an output after some of its partitions had been read, rows would be lost or doubled. Assume that a task gets its rows in another
+// order and other batches each time.
 func mustReturn(s *winnowpb.Stage) bool {
 	if out := s.GetOutput(); out.GetKind() == winnowpb.Output_HASH && len(out.Keys) == 0 {
 		return true

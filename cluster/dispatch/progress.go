@@ -5,10 +5,10 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Progress is how far a query is.
+// Progress describes the progress of a query.
 type Progress struct {
 	SplitsTotal, SplitsRunning, SplitsDone int
-	// BytesTotal is the stored size of the splits that tasks have to read, and BytesDone how much of it is behind them.
+	// BytesTotal is the stored size of the splits that tasks have to read, and BytesDone is how much of it they have read.
 	BytesTotal, BytesDone int64
 	Listing               bool // more splits may come
 	Stats                 *winnowpb.Stats
@@ -19,7 +19,7 @@ type Progress struct {
 	listings   int   // that are under way
 }
 
-// firstProgress returns the progress of a plan that has not begun. listed has the scans that were listed before.
+// firstProgress returns the progress of a plan that has not begun. listed contains the scans that were listed before.
 func firstProgress(plan *winnowpb.Plan, listed map[uint32]*splits.Listing) Progress {
 	p := Progress{Stats: &winnowpb.Stats{}}
 	for _, s := range plan.Stages {

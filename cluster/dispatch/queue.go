@@ -13,21 +13,21 @@ import (
 type actor interface {
 	// start starts an attempt, whose end is reported by win and then finish, or by lose.
 	start(*attempt)
-	// stop asks an attempt to end, because another one has won.
+	// stop asks an attempt to end, because another attempt has won.
 	stop(*attempt)
 	// full reports whether no more tasks of a stage shall start for now.
 	full(stage uint32) bool
-	// fillLater has fill called after a time.
+	// fillLater schedules a call of fill after a delay.
 	fillLater(time.Duration)
 	// inputOf describes where the outputs of the tasks are.
 	inputOf(*stageState) *winnowpb.Input
-	// fail ends the query.
+	// fail aborts the query with an error.
 	fail(error)
 }
 
-// queue decides which task of a query runs where and when. Each worker gets as many tasks as it has slots; its own pool then shares the slots
-// between queries. Tasks of earlier stages come first, and affinity chooses among those of one stage. The work for a task does not depend on the
-// number of tasks, and hardly on that of workers.
+// queue decides which task of a query runs where and when. Each worker gets as many tasks as it has slots; its own pool then shares the slots between
+// queries. Tasks of earlier stages come first, and affinity chooses among the tasks of one stage. The cost of scheduling a task is independent of the
+// number of tasks, and nearly independent of the number of workers.
 type queue struct {
 	actor       actor
 	now         func() time.Time
@@ -77,7 +77,7 @@ func (q *queue) add(it *taskState) {
 	}
 }
 
-// addDone adds a task whose output is known, and returns an ID for that output. commit follows.
+// addDone adds a task whose output is known, and returns an ID for that output. The caller then calls commit.
 func (q *queue) addDone(it *taskState) uint32 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -87,7 +87,7 @@ func (q *queue) addDone(it *taskState) uint32 {
 	return q.lastID
 }
 
-// seal says that all tasks of s have been added.
+// seal records that all tasks of s have been added.
 func (q *queue) seal(s *stageState) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -126,7 +126,7 @@ func (q *queue) fillLater() {
 	}
 }
 
-// offer starts a waiting task on t, if t has a free slot and there is one for it. It reports whether it did.
+// offer starts a waiting task on t, if t has a free slot and a suitable task is waiting. It reports whether it did.
 func (q *queue) offer(t *taker) bool {
 	if q.closed || !t.usable || len(t.attempts) >= t.slots() {
 		return false
@@ -165,8 +165,8 @@ func (q *queue) start(it *taskState, t *taker) {
 	q.actor.start(a)
 }
 
-// win is called when an attempt has succeeded. It reports whether it is the first of its task, and then stops the others. rerun says that the task
-// has been committed before. commit follows if it has won, and finish in any case.
+// win is called when an attempt has succeeded. It reports whether the attempt is the first of its task to succeed, and if so stops the others. rerun
+// reports that the task has been committed before. The caller then calls commit if the attempt has won, and finish in any case.
 func (q *queue) win(a *attempt) (won, rerun bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -231,7 +231,7 @@ func (q *queue) outputBytes(s *stageState) int64 {
 	return s.bytes
 }
 
-// underWay returns how far the running tasks are that are not counted yet, and the number of their splits.
+// underWay returns the total progress of the running tasks that have not been counted yet, and the number of their splits.
 func (q *queue) underWay() (sum op.Progress, splits int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// blame says whose fault a failure is.
+// blame classifies the cause of a failure.
 type blame int
 
 const (
@@ -50,7 +50,7 @@ func (q *queue) exclude(t *taker, err error) {
 	}
 }
 
-// fail ends the query, and starts no more attempts.
+// fail aborts the query with err, and starts no more attempts.
 func (q *queue) fail(err error) {
 	q.closed = true
 	q.actor.fail(err)
@@ -71,8 +71,8 @@ func (q *queue) detachLocked(l *link) {
 	}
 }
 
-// loseLink ends the attempts of a link that has ended with err and is detached, and forgets the outputs that its worker has kept. Their tasks run
-// again if they are needed.
+// loseLink fails the attempts of a detached link that broke with err, and forgets the outputs stored on its worker. Their tasks run again if they are
+// needed.
 func (q *queue) loseLink(l *link, attempts []*attempt, b blame, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -114,7 +114,7 @@ func (q *queue) rerun(cause error) {
 	}
 }
 
-// toHandOver returns the tasks whose outputs the worker of l keeps and a task may still read, with the IDs of these outputs. If there are none and
+// toHandOver returns the tasks whose outputs the worker of l stores and a task may still read, with the IDs of these outputs. If there are none and
 // nothing runs there, it detaches l from its worker and returns done.
 func (q *queue) toHandOver(l *link) (outputs map[uint32]*taskState, done bool) {
 	q.mu.Lock()
@@ -132,7 +132,7 @@ func (q *queue) toHandOver(l *link) (outputs map[uint32]*taskState, done bool) {
 	return outputs, false
 }
 
-// handedOver records that this process now has the outputs with these IDs, which the worker of l has kept.
+// handedOver records that this process now holds the outputs with these IDs, which were stored on the worker of l.
 func (q *queue) handedOver(l *link, outputs map[uint32]*taskState) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -14,11 +14,11 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Remote is how the queries of a coordinator reach workers in other processes, and what they have learnt about them. A nil *Remote has no workers.
+// Remote connects the queries of a coordinator to workers in other processes, and tracks the health of those workers. A nil *Remote has no workers.
 type Remote struct {
-	// Address is that of this node's RPC service. A worker at this address is this process.
+	// Address is the address of this node's RPC service. A worker at this address is this process.
 	Address string
-	// Report is called with what is wrong with a worker, or with "" when a silent one answers again. It is set before the first query.
+	// Report is called with a description of a worker's problem, or with "" when a silent worker responds again. It must be set before the first query.
 	Report func(worker, trouble string)
 	// KeepSmall makes workers keep small outputs too. It is for tests of shuffles with few rows.
 	KeepSmall bool
@@ -49,7 +49,7 @@ func (r *Remote) storeName(queryID string) string {
 	return fmt.Sprintf("%s/%x", queryID, rand.Uint64())
 }
 
-// health is what all queries know about a worker.
+// health is the state of a worker that all queries share.
 type health struct {
 	name, address string
 	attempts      atomic.Int64 // that it runs or queues for them
@@ -92,7 +92,7 @@ func (r *Remote) forgetOthers(alive []member.Worker) {
 	r.healths = kept
 }
 
-// fellSilent records that a worker has stopped to answer.
+// fellSilent records that a worker has stopped responding.
 func (r *Remote) fellSilent(h *health) {
 	if h.silent.CompareAndSwap(false, true) {
 		r.Report(h.name, "it does not respond at "+h.address+", so its tasks run elsewhere")
@@ -106,7 +106,7 @@ func (r *Remote) answered(h *health) {
 	}
 }
 
-// probeTime is how long a worker has to answer one probe.
+// probeTime is how long a worker has to respond to one probe.
 const probeTime = 2 * time.Second
 
 func (r *Remote) probeIfSilent(h *health) {
@@ -115,7 +115,7 @@ func (r *Remote) probeIfSilent(h *health) {
 	}
 }
 
-// probe asks a worker in the background for a sign of life.
+// probe checks in the background whether a worker is alive.
 func (r *Remote) probe(h *health) {
 	if !h.probing.CompareAndSwap(false, true) {
 		return
@@ -138,8 +138,8 @@ func (r *Remote) info(ctx context.Context, address string) (*winnowpb.InfoReply,
 	return c.Info(ctx, &winnowpb.InfoRequest{})
 }
 
-// MemoryUsed returns how many bytes queries hold on the node whose RPC service is at address. ok is false if it does not tell, as one of an earlier
-// version.
+// MemoryUsed returns how many bytes queries hold on the node whose RPC service is at address. ok is false if the node does not report it, as is the case
+// with earlier versions.
 func (r *Remote) MemoryUsed(ctx context.Context, address string) (bytes int64, ok bool) {
 	info, err := r.info(ctx, address)
 	return info.GetMemoryUsed(), err == nil && info.MemoryUsed != nil

@@ -56,8 +56,8 @@ func (q *Query) reuse(it *taskState, outputs *fragmentcache.Stage) (bool, error)
 // encodingBytes is about how much larger a batch becomes when it is encoded.
 const encodingBytes = 2 << 10
 
-// keepOutput stores the output of the winning attempt of a task in the fragment cache, if that is worth it. The summaries that the task has
-// returned are stored by now, and may show that more filters hold than before it ran.
+// keepOutput stores the output of the winning attempt of a task in the fragment cache, if that is worth it. The summaries that the task has returned are
+// stored by now, and may show that more filters are true than before it ran.
 func (it *taskState) keepOutput(out *exchange.Output, stats *winnowpb.Stats) (err error) {
 	if it.cached == nil || out.Spilled() > 0 { // then memory is short
 		return nil

@@ -25,7 +25,7 @@ type rootInputs struct {
 	isSlow  bool // the reader of the result is slow
 }
 
-// rootInput has the outputs of one stage.
+// rootInput holds the outputs of one stage.
 type rootInput struct {
 	read bool // by the root
 	once bool // by nothing else, so that each batch is released when it has been read
@@ -34,7 +34,7 @@ type rootInput struct {
 	whole     bool               // no more will come
 	changed   chan struct{}      // closed at the next change
 
-	// streamed: the root reads outputs once, as soon as they are committed. unread is the number of bytes that it has not read yet.
+	// streamed means that the root reads outputs once, as soon as they are committed. unread is the number of bytes that it has not read yet.
 	streamed bool
 	unread   int64
 	wasFull  bool // tasks have been held back
@@ -67,7 +67,7 @@ func (x *rootInputs) update(stage uint32, f func(*rootInput)) {
 	s.changed = make(chan struct{})
 }
 
-// commit passes a published output to the root, if that reads its stage.
+// commit passes a published output to the root, if the root reads its stage.
 func (x *rootInputs) commit(stage uint32, o *exchange.Output) (err error) {
 	x.update(stage, func(s *rootInput) {
 		if s.streamed && x.isSlow {
@@ -81,7 +81,7 @@ func (x *rootInputs) commit(stage uint32, o *exchange.Output) (err error) {
 	return err
 }
 
-// finish says that all tasks of the stage are committed.
+// finish records that all tasks of the stage are committed.
 func (x *rootInputs) finish(stage uint32) { x.update(stage, func(s *rootInput) { s.whole = true }) }
 
 // slow moves the batches that wait for the root to disk, and all later ones, because the reader of the result is slow.
@@ -129,7 +129,7 @@ func (x *rootInputs) at(ctx context.Context, stage uint32, i int) (*exchange.Out
 	}
 }
 
-// full reports whether enough of stage waits for the root.
+// full reports whether so much output of stage is waiting for the root that no more tasks should start.
 func (x *rootInputs) full(stage uint32) bool {
 	s := &x.stages[stage]
 	if !s.once {
@@ -178,7 +178,7 @@ func (x *rootInputs) Open(ctx context.Context, stage, partition uint32, schema *
 	}
 }
 
-// rootReader returns the batches of a stage, from the output with the index output to that with the index last, or to the end if last is -1.
+// rootReader returns the batches of a stage, from the output at index output to the output at index last, or to the end if last is -1.
 type rootReader struct {
 	x                *rootInputs
 	stage, partition uint32

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// maxRuns bounds the attempts that a query remembers; the first ones are.
+// maxRuns limits the number of attempts that a query records. The earliest attempts are retained.
 const maxRuns = 1000
 
 // begin records an attempt and returns its index for end.
@@ -52,7 +52,7 @@ func (q *Query) end(a *attempt, stats *winnowpb.Stats, err error) {
 	}
 }
 
-// Outcome returns the state, the error kind and the error text of a statement in the history. err is the error with which it ended.
+// Outcome returns the state, the error code and the error text of a statement in the history. err is the error that the statement returned.
 func Outcome(err error) (state string, kind diag.Kind, text string) {
 	switch kind = diag.KindOf(err); {
 	case err == nil:

@@ -19,13 +19,13 @@ func ScanNode(s *winnowpb.Stage, src *winnowpb.ScanSource) (found *winnowpb.Node
 	return found
 }
 
-// skipper returns what decides which ranges of src are read.
+// skipper returns the skipping.Scan that decides which ranges of src are read.
 func (q *Query) skipper(ctx context.Context, s *winnowpb.Stage, src *winnowpb.ScanSource) (*skipping.Scan, error) {
 	cfg := skipping.Config{Cache: q.cfg.Cache, Session: q.plan.Session, QueryID: q.cfg.QueryID, Analyze: q.cfg.Analyze, Hidden: q.cfg.Hidden}
 	return skipping.New(ctx, cfg, s, src, ScanNode(s, src))
 }
 
-// foreseen returns the splits of a listing as they come, or after the last one if skip needs to see all of them first.
+// foreseen yields the splits of a listing as they arrive, or only after the last split if skip needs to see all of them first.
 func foreseen(skip *skipping.Scan, listing <-chan *winnowpb.Split) iter.Seq[*winnowpb.Split] {
 	each := func(yield func(*winnowpb.Split) bool) {
 		for split := range listing {

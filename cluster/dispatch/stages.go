@@ -42,7 +42,7 @@ func (q *Query) stage(ctx context.Context, s *stageState) error {
 	return s.wait(ctx)
 }
 
-// scanTasks makes tasks of the splits while the listing continues.
+// scanTasks creates tasks from the splits while the listing continues.
 func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) error {
 	var index uint32
 	least := q.leastTaskBytes(s)
@@ -105,11 +105,11 @@ func (q *Query) scanTasks(ctx context.Context, s *stageState, pending *pending) 
 	return nil
 }
 
-// A broadcast input of more than this part of a query's memory may be spilled.
+// A broadcast input of more than 1/broadcastPart of a query's memory may be spilled.
 const broadcastPart = 4
 
-// leastTaskBytes returns how many bytes of files a task of s should read at least. Each task reads a spilled broadcast input anew. If it reads
-// several times as much of its own, the work does not grow with the product of both.
+// leastTaskBytes returns how many bytes of files a task of s should read at least. Each task reads a spilled broadcast input anew. If a task reads
+// several times that amount from its own files, the total work does not grow with the product of the two sizes.
 func (q *Query) leastTaskBytes(s *stageState) (least int64) {
 	for _, in := range s.inputs {
 		if n := q.q.outputBytes(in); q.cfg.MemoryBytes > 0 && n > max(q.cfg.MemoryBytes/broadcastPart, 1<<20) {
@@ -149,7 +149,7 @@ func (q *Query) list(ctx context.Context, src *winnowpb.ScanSource, scan *winnow
 	return nil
 }
 
-// Listed returns the listings of all scans of the plan by ID. It returns nil if one is incomplete because the query ended before.
+// Listed returns the listings of all scans of the plan by ID. It returns nil if a listing is incomplete because the query ended early.
 func (q *Query) Listed() map[uint32]*splits.Listing {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -163,7 +163,7 @@ func (q *Query) Listed() map[uint32]*splits.Listing {
 	return maps.Clone(q.listed)
 }
 
-// pending has what the next task of a stage gets besides its splits.
+// pending holds the data that the next task of a stage receives besides its splits.
 type pending struct {
 	ahead   bool           // what the tasks read is announced before they begin
 	skip    *skipping.Scan // of the scan whose tasks are being made

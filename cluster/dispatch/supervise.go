@@ -10,11 +10,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// tickEvery is the time between two looks at the workers and the running tasks. Times of silence are counted in ticks, so that a pause of this
-// process does not count against its workers.
+// tickEvery is the interval between checks of the workers and the running tasks. Silence is counted in ticks, so that a pause of this process does not
+// count against its workers.
 const tickEvery = 250 * time.Millisecond
 
-// followMembers tells the queue which workers are alive, and returns a channel that is closed when that changes.
+// followMembers informs the queue which workers are alive, and returns a channel that is closed when that changes.
 func (q *Query) followMembers() <-chan struct{} {
 	changed, alive := q.cfg.Members.Changed(), q.cfg.Members.Workers()
 	r := q.cfg.Remote

@@ -32,15 +32,15 @@ type taker struct {
 
 func (t *taker) slots() int { return max(1, t.workerSlots) }
 
-// available reports whether t runs tasks of this query now or after a rest. This process does so even while it drains, because it waits for its
+// available reports whether t runs tasks of this query now or after a backoff. This process does so even while it drains, because it waits for its
 // statements.
 func (t *taker) available() bool {
 	draining := t.draining || t.link != nil && t.link.draining.Load()
 	return !t.gone && !t.excluded && (t.here || !draining) && !t.health.silent.Load()
 }
 
-// setWorkers follows a change of the workers that are alive. describe sets here and health of a new one. A worker that was restarted at another
-// address is a new one.
+// setWorkers applies a change in the set of live workers. describe sets the here and health fields of a new worker. A worker that was restarted at
+// another address is a new worker.
 func (q *queue) setWorkers(alive []member.Worker, describe func(*taker, member.Worker)) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -90,7 +90,7 @@ func (q *queue) refresh() {
 	q.fillLocked()
 }
 
-// A worker rests after it was lost before it is tried again, each time twice as long.
+// A lost worker is tried again only after a backoff, which doubles each time.
 const (
 	lostPause    = 500 * time.Millisecond
 	maxLostPause = 8 * time.Second

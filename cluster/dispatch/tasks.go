@@ -62,7 +62,7 @@ func newStages(plan *winnowpb.Plan, remote *Remote) []*stageState {
 	return stages
 }
 
-// wait waits until s is whole.
+// wait waits until s is complete.
 func (s *stageState) wait(ctx context.Context) error {
 	select {
 	case <-s.whole:
@@ -107,7 +107,7 @@ type taskState struct {
 	output             place
 }
 
-// place says where the output of a task is.
+// place describes where the output of a task is.
 type place struct {
 	link  *link // of the worker that keeps it; nil: it is in this process
 	bytes int64 // 0: it is empty, and is nowhere
@@ -125,14 +125,14 @@ type attempt struct {
 	taken  int64 // of the stage's allowance
 	run    int   // its index among the query's runs
 
-	// An attempt in this process has cancel and counters. One elsewhere has link, and the progress that its worker has reported.
+	// An attempt in this process has cancel and counters. A remote attempt has link, and the progress that its worker has reported.
 	cancel   context.CancelFunc
 	counters *op.Counters
 	link     *link
 	reported atomic.Pointer[winnowpb.Progress]
 }
 
-// progress returns how far a is.
+// progress returns the progress of a.
 func (a *attempt) progress() op.Progress {
 	if a.counters != nil {
 		return a.counters.Progress()

@@ -34,7 +34,7 @@ func newVersions(plan *winnowpb.Plan) *versions {
 	return v
 }
 
-// pin notes which versions split reads of table's files; CHANGED if another scan reads others.
+// pin records which versions of table's files split reads. It fails with error CHANGED if another scan reads different versions.
 func (v *versions) pin(table string, split *winnowpb.Split) error {
 	if !v.shared[table] {
 		return nil

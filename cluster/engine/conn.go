@@ -99,7 +99,7 @@ func (c *Conn) closeLocked() error {
 // Client returns the session with its progress reports and scan estimates. It is for winnow's shell and is not part of the public API.
 func (c *Conn) Client() client.Client { return c.client }
 
-// refuseSessionChange returns an error if sql would have no effect in a session that ends with it.
+// refuseSessionChange returns an error if sql would have no effect in a session that is closed right after it.
 func refuseSessionChange(sql string) error {
 	for _, d := range []dialect.Dialect{dialect.Hive, dialect.Athena} {
 		list, err := parse.Parse(d, sql)

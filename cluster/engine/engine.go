@@ -35,7 +35,7 @@ type (
 // ErrClosed is the error of a DB or Conn that is used after Close, and of Rows that Close has interrupted.
 var ErrClosed = errors.New("winnow: the database or the connection is closed")
 
-// ErrorKind returns the kind of an error of a statement, such as "SYNTAX", "UNKNOWN", "DENIED" or "UNAVAILABLE". It returns "" for any other error.
+// ErrorKind returns the error code of a statement's error, such as "SYNTAX", "UNKNOWN", "DENIED" or "UNAVAILABLE". It returns "" for any other error.
 func ErrorKind(err error) string {
 	if e, ok := errors.AsType[*diag.Error](err); ok {
 		return string(e.Kind)
@@ -139,5 +139,5 @@ func (db *DB) Close() error {
 	return errors.Join(errs...)
 }
 
-// Instance returns the parts of an engine in this process, or nil for a server. It is for the winnow program and is not part of the public API.
+// Instance returns the components of an engine in this process, or nil for a server. It is for the winnow binary and is not part of the public API.
 func (db *DB) Instance() *instance.Engine { return db.instance }

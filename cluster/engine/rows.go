@@ -68,7 +68,7 @@ func (r *Rows) Next() bool {
 	return false
 }
 
-// explain returns err in a form by which errors.Is finds out that the statement was cancelled, has timed out, or was interrupted by Close.
+// explain returns err wrapped so that errors.Is can detect that the statement was cancelled, has timed out, or was interrupted by Close.
 func (r *Rows) explain(err error) error {
 	switch reason := r.ctx.Err(); {
 	case r.conn.closing.Err() != nil:

@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	// directPatience is how long a worker may send nothing, and then how long it has to answer a probe, before its outputs are fetched through the
+	// directPatience is how long a worker may send nothing, and then how long it has to respond to a probe, before its outputs are fetched through the
 	// coordinator. That is safe at any time, and costs only the coordinator's bandwidth.
 	directPatience = time.Second
 	// detourTime is how long a worker that was silent is not tried again, so that only one query waits for it.
 	detourTime = 30 * time.Second
 )
 
-// detour says why and until when the outputs of a node are fetched through coordinators.
+// detour records why and until when the outputs of a node are fetched through coordinators.
 type detour struct {
 	why   string
 	until time.Time
 }
 
-// fetch passes the batches that h has for a partition to send. If h fails, the coordinator sends the remaining ones: it may reach h, or have taken
-// over its outputs. If it fails too, it knows that they are lost.
+// fetch passes to send the batches that h holds for a partition. If h fails, the coordinator sends the remaining batches: it may be able to reach h, or
+// may have taken over its outputs. If the coordinator fails too, it knows that the outputs are lost.
 func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, partition uint32, reader string, send func([]*winnowpb.Batch) error) error {
 	req := &winnowpb.FetchRequest{Store: h.Store, Outputs: h.Outputs, Partition: &partition}
 	if h.Store == coordinator.GetStore() {
@@ -53,7 +53,7 @@ func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, pa
 	return err
 }
 
-// detourOf returns why the node at address is not asked directly, or "".
+// detourOf returns why the node at address is not contacted directly, or "".
 func (s *Service) detourOf(address string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 // Inputs implements op.Inputs for one task. The stages that it reads are complete.
 type Inputs struct {
 	Stages []*winnowpb.Input
-	// Store has the outputs of the holder whose store is called StoreName. They are read without the network.
+	// Store holds the outputs of the holder whose store is called StoreName. They are read without the network.
 	Store     *Store
 	StoreName string
 	// The rest is needed only if other nodes hold outputs.

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Source has outputs that other nodes can fetch.
+// Source holds outputs that other nodes can fetch.
 type Source interface {
 	// Fetch passes the batches that req asks for to send, including those that req skips.
 	Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error
@@ -119,7 +119,7 @@ func (p *Packer) Rest() []*winnowpb.Batch {
 	return rest
 }
 
-// Read sends req to the node at address, and passes the batches to send. An error that neither send nor that node has reported is of kind Lost.
+// Read sends req to the node at address, and passes the batches to send. An error that neither send nor that node has reported has the code Lost.
 func (s *Service) Read(ctx context.Context, address string, req *winnowpb.FetchRequest, send func(*winnowpb.Batch) error) error {
 	return s.read(ctx, address, req, false, func(batches []*winnowpb.Batch) error {
 		for _, b := range batches {
@@ -131,14 +131,14 @@ func (s *Service) Read(ctx context.Context, address string, req *winnowpb.FetchR
 	})
 }
 
-// unreachable is the cause of an error of kind Lost if the connection has failed, and not the node behind it.
+// unreachable is the cause of an error with code Lost if the connection has failed, and not the node behind it.
 type unreachable struct{ error }
 
 func (u unreachable) Unwrap() error { return u.error }
 
 var errSilent = errors.New("it does not respond")
 
-// answers reports whether the node at the other end of conn answers in time. It refuses the request, which names no store.
+// answers reports whether the node at the other end of conn responds in time. The probe names no store, so a live node responds by rejecting it.
 func answers(ctx context.Context, conn *grpc.ClientConn) bool {
 	ctx, cancel := context.WithTimeout(ctx, directPatience)
 	defer cancel()
@@ -149,7 +149,7 @@ func answers(ctx context.Context, conn *grpc.ClientConn) bool {
 	return wire.FromStatus(err) != nil
 }
 
-// read is Read for whole messages. If it is impatient, it gives up when the node has sent nothing for directPatience and does not answer a probe.
+// read is Read for whole messages. If impatient is set, it gives up when the node has sent nothing for directPatience and does not respond to a probe.
 func (s *Service) read(outer context.Context, address string, req *winnowpb.FetchRequest, impatient bool, send func([]*winnowpb.Batch) error) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()

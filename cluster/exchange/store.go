@@ -1,5 +1,5 @@
-// Package exchange keeps the outputs of tasks, and brings them to the tasks that read them, on the same node or on another one. It does not know
-// which outputs count or what to do when one is lost: the dispatcher decides that.
+// Package exchange stores the outputs of tasks, and delivers them to the tasks that read them, on the same node or on another one. It does not know
+// which outputs are committed or what to do when one is lost: the dispatcher decides that.
 //
 // Read Store first, then Service and Inputs.
 package exchange
@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Store has the outputs of one query on one node: in memory up to a part of the query's budget, the rest in one spill file. The space of failed
+// Store holds the outputs of one query on one node: in memory up to a part of the query's budget, the rest in one spill file. The space of failed
 // attempts in that file is not reused before the query ends. Several goroutines may use it.
 type Store struct {
 	machine *sys.Machine
@@ -30,7 +30,7 @@ type Store struct {
 	end     int64    // of the file
 }
 
-// Outputs use at most this part of a query's memory, because operators need the rest.
+// Outputs use at most 1/outputPart of a query's memory, because operators need the rest.
 const outputPart = 2
 
 // NewStore returns an empty store, which takes its memory from budget. The caller closes it.
@@ -58,7 +58,7 @@ func (s *Store) Drop(id uint32) {
 	}
 }
 
-// output returns a published output. The error is of kind Lost.
+// output returns a published output. The error has the code Lost.
 func (s *Store) output(id uint32) (*Output, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

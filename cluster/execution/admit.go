@@ -32,7 +32,7 @@ func (s *Statement) Arrive(ctx context.Context) error {
 	return s.Tracked.WaitForSlot(ctx)
 }
 
-// admit makes all checks that need no data, and then waits for a slot.
+// admit performs all checks that need no data, and then waits for a slot.
 func (s *Statement) admit(ctx context.Context, p *planner.Planned) error {
 	if !s.executor.AllowTransform && hasTransform(p.Logical) {
 		return diag.Errorf(diag.Denied, "TRANSFORM is refused, because running external commands is disabled").WithHint("start winnow with --allow-transform")
@@ -124,8 +124,8 @@ func (s *Statement) warnStale(t *catalog.Table) {
 	}
 }
 
-// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is made with
-// it: outside the warehouse a missing one has been moved away, or its disk is not mounted.
+// checkFolder returns an error if nothing is at the location of an external table. A managed table may have no rows, but its folder is created with the
+// table, so a missing folder outside the warehouse has been moved away, or its disk is not mounted.
 func (s *Statement) checkFolder(ctx context.Context, t *catalog.Table) error {
 	if t.Kind == catalog.External {
 		return splits.Missing(ctx, s.stores, t.FullName(), t.Location)

@@ -56,7 +56,7 @@ func (s *Statement) runCached(ctx context.Context, p *planner.Planned) (*Output,
 	return r, nil
 }
 
-// cachedOutput returns the output of p that has the rows of a.
+// cachedOutput returns the output of p that contains the rows of the cached result a.
 func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	rows, err := a.Rows()
 	if err != nil {
@@ -72,7 +72,7 @@ func cachedOutput(p *planner.Planned, a *resultcache.Result) (*Output, error) {
 	return out, nil
 }
 
-// list returns the files of every scan of p, reusing the listings in some. It returns nil if the cache has no result for the plan or a listing
+// list returns the files of every scan of p, reusing the listings passed as some. It returns nil if the cache has no result for the plan or a listing
 // fails; a run then reports that error itself.
 func (s *Statement) list(ctx context.Context, plan resultcache.Digest, p *winnowpb.Plan, some map[uint32]*splits.Listing) map[uint32]*splits.Listing {
 	if !s.executor.results.Has(plan) {

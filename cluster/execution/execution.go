@@ -1,4 +1,4 @@
-// Package execution takes a bound query to its rows. It decides whether another engine runs it, has it optimised, makes the checks that need no
+// Package execution runs a bound query. It decides whether to offload the query to another engine, optimises it, performs the checks that need no
 // data, waits for a slot, and then uses the result cache or starts the plan on the workers. It does not parse, authorize or write.
 //
 // Read Statement first, then Statement.Query and Output.
@@ -31,7 +31,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Cluster has the machines, stores and limits with which plans run.
+// Cluster holds the machines, stores and limits with which plans run.
 type Cluster struct {
 	Set              *connectors.Set
 	Machine          *sys.Machine
@@ -50,7 +50,7 @@ type Cluster struct {
 	Cache            *diskcache.Cache // for statistics of files and outputs of tasks; nil: none, and workers do not use theirs
 }
 
-// Executor has what the statements of a coordinator share. Its methods may be called from several goroutines.
+// Executor holds the state that the statements of a coordinator share. Its methods may be called from several goroutines.
 type Executor struct {
 	Cluster
 	results   *resultcache.Cache
@@ -69,7 +69,7 @@ type CachedCatalog interface {
 // A table is broadcast if its estimated size is at most 1/broadcastPart of a query's memory.
 const broadcastPart = 8
 
-// New returns an executor for the warehouse that has this trash. metastore may be nil.
+// New returns an executor for the warehouse that owns trash. metastore may be nil.
 func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	if c.Splits.TargetBytes == 0 {
 		c.Splits = splits.DefaultConfig
@@ -89,13 +89,13 @@ func New(c Cluster, trash *trash.Trash, metastore CachedCatalog) *Executor {
 	return &Executor{Cluster: c, results: resultcache.New(c.ResultCacheBytes), trash: trash, metastore: metastore}
 }
 
-// Request says for whom and how the plans of a statement run.
+// Request specifies for whom and how the plans of a statement run.
 type Request struct {
 	Session   *funcs.Session
 	Source    catalog.Warehouse  // the catalog of the connection
 	Tracked   *tracker.Statement // nil: the statement is only bound or planned
 	Scheduled bool               // it is a run of a scheduled query
-	// Policy returns the privileges of all users; nil: there is no authentication.
+	// Policy returns the privileges of all users. It is nil if there is no authentication.
 	Policy func() *privileges.Policy
 	// OnScan is called with each scan of a plan that is about to run.
 	OnScan func(*logical.Scan)
@@ -134,7 +134,7 @@ func (e *Executor) NewStatement(r Request) *Statement {
 	return &Statement{Request: r, Stats: &winnowpb.Stats{}, executor: e}
 }
 
-// BindEnv returns an environment for the binder with the snapshot and the privileges of the statement. What the binder finds is reported to s.
+// BindEnv returns an environment for the binder with the snapshot and the privileges of the statement. The binder reports its findings to s.
 func (s *Statement) BindEnv(ctx context.Context) (*bind.Env, error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
@@ -187,7 +187,7 @@ func (s *Statement) Reset(warnings []string) {
 	s.Warnings, s.LocalOnly, s.remoteOnly, s.remote = warnings, "", nil, nil
 }
 
-// DropMetrics forgets what an attempt has counted that failed without any effect.
+// DropMetrics discards the metrics of an attempt that failed without any effect.
 func (s *Statement) DropMetrics() {
 	s.Tracked.Rows.Store(0)
 	s.Stats = &winnowpb.Stats{}

@@ -16,7 +16,7 @@ import (
 
 // HideStatistics notes that the statement reads data that its user may only see in part: rows behind a filter, values behind a mask, tables below a
 // view. Metrics, warnings and errors of files could reveal the rest. The user therefore gets only the rows, the time, and messages about the rows that
-// they write. The history has everything.
+// they write. The history still records everything.
 func (s *Statement) HideStatistics() {
 	s.hidden = true
 	if s.Tracked != nil {
@@ -27,7 +27,7 @@ func (s *Statement) HideStatistics() {
 // Hidden reports whether HideStatistics was called.
 func (s *Statement) Hidden() bool { return s.hidden }
 
-// VisibleError returns what the user may see of an error of the statement. Errors of the binder reveal nothing.
+// VisibleError returns the form of a statement's error that the user may see. Errors of the binder reveal nothing.
 func (s *Statement) VisibleError(err error) error {
 	if s.hidden && s.planned {
 		return visibleError(err)

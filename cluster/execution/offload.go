@@ -25,8 +25,8 @@ func (s *Statement) AlwaysOffloads() bool {
 // RemoteOnly reports whether the binder has found a table that only another engine can read.
 func (s *Statement) RemoteOnly() bool { return s.remoteOnly != nil }
 
-// Offload sends n to another engine if the settings say so, and returns a query that reads its rows. Otherwise it returns n, and n's plan if the
-// decision needed one.
+// Offload sends n to another engine if the settings require it, and returns a query that reads the resulting rows. Otherwise it returns n, together with
+// n's plan if the decision required planning.
 func (s *Statement) Offload(ctx context.Context, n logical.Node) (logical.Node, *planner.Planned, error) {
 	r, p, err := s.Route(ctx, n)
 	if err != nil || r.Engine == nil {

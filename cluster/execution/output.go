@@ -17,9 +17,9 @@ import (
 
 // Rows returns the rows of a statement.
 type Rows interface {
-	// Next returns the next batch, which the caller releases. io.EOF: there is none.
+	// Next returns the next batch, which the caller releases. It returns io.EOF after the last batch.
 	Next(ctx context.Context) (arrow.Record, error)
-	// Close ends the work for the rows, and returns when it has stopped.
+	// Close stops the work that produces the rows, and waits until it has stopped.
 	Close() error
 	Progress() dispatch.Progress
 }
@@ -28,7 +28,8 @@ type Rows interface {
 type Output struct {
 	Rows
 	Schema *arrow.Schema
-	// Running is true if a plan computes the rows. Its end then ends the statement. Otherwise the rows are in memory, and Count is their number.
+	// Running is true if a plan computes the rows. The statement then ends when the plan does. Otherwise the rows are in memory, and Count is their
+	// number.
 	Running bool
 	Count   int64
 	Cached  bool                 // the rows come from the result cache

@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// maxRowsFirst is the largest number of rows of a part of a query that runs before the rest is planned. These rows become part of the plan.
+// maxRowsFirst is the maximum number of rows in a subquery that runs before the rest of the query is planned. These rows become part of the plan.
 const maxRowsFirst = 1_000_000
 
 // ErrMustRun is the cause of the binder's error if a statement that is only bound or planned needs rows for that, as WITH RECURSIVE and PIVOT do.
@@ -148,7 +148,7 @@ func (s *Statement) onlyRow(ctx context.Context, r *Output) (row []expr.Expr, ok
 	return row, rows <= 1, nil
 }
 
-// withParts adds what the parts of p that ran first have counted to the progress of p.
+// withParts adds the metrics of the parts of p that ran first to the progress of p.
 func withParts(p *planner.Planned, progress dispatch.Progress) dispatch.Progress {
 	if len(p.Before) > 0 {
 		op.MergeStats(progress.Stats, p.Read)

@@ -23,7 +23,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Plan optimises n and cuts it into stages, and reads no data for that. afterRule is called with the plan after every rule; it may be nil.
+// Plan optimises n and splits it into stages, without reading data. afterRule is called with the plan after every rule; it may be nil.
 func (s *Statement) Plan(ctx context.Context, n logical.Node, afterRule func(rule string, plan logical.Node)) (*planner.Planned, error) {
 	var each func(optimize.Step)
 	if afterRule != nil {
@@ -32,7 +32,7 @@ func (s *Statement) Plan(ctx context.Context, n logical.Node, afterRule func(rul
 	return s.planWith(ctx, n, each, nil)
 }
 
-// planWith is Plan, but lets parts, unless it is nil, run the parts of n whose values decide what is read.
+// planWith is like Plan, but if parts is not nil, it runs the parts of n whose values determine what is read.
 func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(optimize.Step), parts *firstParts) (*planner.Planned, error) {
 	if s.remoteOnly != nil && s.remote == nil {
 		return nil, s.remoteOnly
@@ -72,8 +72,8 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	return p, nil
 }
 
-// leastPartitions is the least number of partitions of a hash exchange. With more partitions a task groups, joins or sorts fewer rows at a time,
-// which needs less memory and fits into caches.
+// leastPartitions is the minimum number of partitions of a hash exchange. With more partitions a task groups, joins or sorts fewer rows at a time, which
+// needs less memory and fits into caches.
 const leastPartitions = 8
 
 // partitions returns the number of partitions of a hash exchange.

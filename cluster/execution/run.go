@@ -54,7 +54,7 @@ func (s *Statement) Execute(ctx context.Context, n logical.Node, each func(arrow
 	return nil
 }
 
-// Measure runs p, which is admitted, and drops its rows. It returns their number, and the closed output for its metrics.
+// Measure runs p, which has already been admitted, and discards its rows. It returns their number, and the closed output for its metrics.
 func (s *Statement) Measure(ctx context.Context, p *planner.Planned) (out *Output, rows int64, err error) {
 	listed, err := s.files.Splits(p.Plan)
 	if err != nil {
@@ -99,7 +99,7 @@ func (s *Statement) execute(ctx context.Context, n logical.Node) (*Output, error
 	return s.start(ctx, p, listed), nil
 }
 
-// start runs p. listed has the scans whose files are already listed.
+// start runs p. listed contains the scans whose files are already listed.
 func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[uint32]*splits.Listing) *Output {
 	r := &runningRows{s: s, plan: p, schema: Schema(p.Logical), rows: make(chan arrow.Record, buffered), ended: make(chan error, 1)}
 	r.proposals = s.timeProposals(p)
@@ -109,7 +109,7 @@ func (s *Statement) start(ctx context.Context, p *planner.Planned, listed map[ui
 	return &Output{Rows: r, Schema: r.schema, Running: true, Plan: p, Remote: s.remote}
 }
 
-// newQuery returns a query that runs p. It lists the scans that are not in listed by the stores of set.
+// newQuery returns a query that runs p. It lists the scans that are not in listed using the stores of set.
 func (s *Statement) newQuery(p *planner.Planned, set *connectors.Set, listed map[uint32]*splits.Listing) *dispatch.Query {
 	q := dispatch.New(p.Plan, s.queryConfig(p, set, listed))
 	remote := s.remote

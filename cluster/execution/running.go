@@ -17,8 +17,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement passes its slot and its
-// memory on, because it is idle anyway.
+// A running plan buffers up to buffered batches for a slow client. If a batch waits for longer than slowClient, the statement gives up its slot and its
+// memory, because it is idle anyway.
 const (
 	buffered   = 4
 	slowClient = time.Second
@@ -38,7 +38,7 @@ type runningRows struct {
 	held   []arrow.Record    // batches that holdBack has taken from rows
 	waited bool              // err is set
 	err    error
-	// proposals are the time columns that the user gets a hint about if they would have saved reading.
+	// proposals are candidate time columns. The user gets a hint about each one that would have reduced the data read.
 	proposals []timeProposal
 }
 
@@ -93,7 +93,7 @@ func (r *runningRows) send(ctx context.Context, rec arrow.Record) error {
 	}
 }
 
-// The first rows of a query by path are held back, until they are that many bytes or the first has waited that long.
+// The first rows of a query by path are held back, until they reach this size or the first row has waited this long.
 const (
 	heldBytes = 64 << 20
 	heldTime  = 2 * time.Second
@@ -121,7 +121,7 @@ func (r *runningRows) holdBack(ctx context.Context) error {
 	return nil
 }
 
-// takeMisfit returns the error of a plan that has ended if it is a misfit, and otherwise leaves it for wait.
+// takeMisfit returns the error of a finished plan if the error is that an inferred table does not fit its files. It leaves any other error for wait.
 func (r *runningRows) takeMisfit() error {
 	err := <-r.ended
 	if !isMisfit(err) {
@@ -206,7 +206,7 @@ func (r *runningRows) Progress() dispatch.Progress {
 // errClosed ends a query whose reader needs no more rows.
 var errClosed = errors.New("the result was closed")
 
-// outcome returns the error that the history shows: a query whose reader had enough has not failed.
+// outcome returns the error that the history shows: a query whose reader stopped early has not failed.
 func outcome(err error) error {
 	if errors.Is(err, errClosed) {
 		return nil

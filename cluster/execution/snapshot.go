@@ -38,7 +38,7 @@ func (s *Statement) Release() {
 	s.Tracked.ReleaseSnapshot()
 }
 
-// Privileges returns those of the user in the snapshot of the statement; nil without authentication.
+// Privileges returns the user's privileges in the snapshot of the statement; nil without authentication.
 func (s *Statement) Privileges(ctx context.Context) (*privileges.Set, error) {
 	if s.Policy == nil {
 		return nil, nil
@@ -50,8 +50,8 @@ func (s *Statement) Privileges(ctx context.Context) (*privileges.Set, error) {
 	return s.Policy().Of(s.Session.User, snap), nil
 }
 
-// pinnedPartitions is a warehouse that reads the partitions of each of its tables once. The branches of a multi-insert are planned one after the
-// other, and must read the same rows although a partition is added meanwhile.
+// pinnedPartitions is a warehouse that reads the partitions of each of its tables once. The branches of a multi-insert are planned one after the other,
+// and must read the same rows even if a partition is added meanwhile.
 type pinnedPartitions struct {
 	catalog.Warehouse
 	mu    sync.Mutex

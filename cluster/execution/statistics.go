@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// BuildStatistics reads the files of a table that lack statistics, and says what it has done. query returns the query that reads the columns and
-// partitions to analyse; it is not called if the cache is off.
+// BuildStatistics builds statistics for the files of a table that lack them, and returns a description of the work done. query returns the query that
+// reads the columns and partitions to analyse; it is not called if the cache is off.
 func (s *Statement) BuildStatistics(ctx context.Context, t *catalog.Table, query func() (logical.Node, error)) (outcome string, err error) {
 	p, err := s.statisticsPlan(ctx, query)
 	if err != nil {

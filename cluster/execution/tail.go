@@ -29,7 +29,7 @@ type Tail struct {
 	Draining func() bool
 }
 
-// The pause between two rounds of a TAIL is this many times as long as the listing took, within these bounds.
+// The pause between two rounds of a TAIL is a multiple of the listing's duration, within these bounds.
 const (
 	tailIdleFactor                           = 20
 	tailPause, tailRemotePause, tailMaxPause = 100 * time.Millisecond, time.Second, time.Minute
@@ -52,7 +52,7 @@ type tailScan struct {
 	id uint32
 }
 
-// Tail starts a TAIL. When it returns, the positions in the files are fixed: what is written later is new.
+// Tail starts a TAIL. When it returns, the positions in the files are fixed: data written afterwards counts as new.
 func (s *Statement) Tail(ctx context.Context, spec Tail) (*Output, error) {
 	n, err := spec.Bind(ctx)
 	if err != nil {
@@ -195,7 +195,7 @@ func (t *tail) run(ctx context.Context) error {
 	return nil
 }
 
-// nextRound plans the query again and lists its files. After an error that may pass, the round has no scans.
+// nextRound plans the query again and lists its files. After a transient error, the round has no scans.
 func (t *tail) nextRound(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // ends the listings of the planner
 	defer cancel()
@@ -262,7 +262,7 @@ func (t *tail) poll(ctx context.Context, scan *tailScan) error {
 	return flush()
 }
 
-// last sends the last rows of a scan that are there at the start.
+// last sends the last rows of a scan that already exist when the TAIL starts.
 func (t *tail) last(ctx context.Context, scan *tailScan) error {
 	if t.Rows <= 0 {
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// scan runs the plan over some ranges of one scan, as one task, so that the rows keep their order. The statement has a slot only meanwhile.
+// scan runs the plan over some ranges of one scan, as one task, so that the rows keep their order. The statement holds a slot only during this run.
 func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.FileRange, each func(arrow.Record) error) error {
 	if len(ranges) == 0 {
 		return nil
@@ -43,13 +43,13 @@ func (t *tail) scan(ctx context.Context, scan *tailScan, ranges []*winnowpb.File
 	return err
 }
 
-// publish shows the plan and its last run to those who watch the statement.
+// publish makes the plan and its last run visible to observers of the statement.
 func (t *tail) publish(q *dispatch.Query) {
 	t.query.Store(q)
 	t.s.Tracked.SetPlan(&tracker.Plan{Planned: t.planned, Query: q, Engine: t.s.remote.Identity, Progress: t.Progress})
 }
 
-// Progress implements Rows. A client that follows finds the newest warnings in it.
+// Progress implements Rows. The result includes the newest warnings, for a client that follows the statement.
 func (t *tail) Progress() dispatch.Progress {
 	stats := t.metrics.copy()
 	stats.Warnings = t.s.Tracked.RedactAll(stats.Warnings...)
@@ -91,7 +91,7 @@ func (m *tailMetrics) copy() *winnowpb.Stats {
 	return stats
 }
 
-// lastRows keeps the last rows of parts that come from the newest to the oldest.
+// lastRows collects the last rows of the input, which arrives in parts from newest to oldest.
 type lastRows struct {
 	most    int64
 	batches []arrow.Record // in the order of the rows
@@ -99,7 +99,7 @@ type lastRows struct {
 	rows    int64
 }
 
-// add adds the next rows of the present part.
+// add adds the next rows of the current part.
 func (l *lastRows) add(rec arrow.Record) error {
 	rec.Retain()
 	l.batches = slices.Insert(l.batches, l.part, rec)

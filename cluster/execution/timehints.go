@@ -16,7 +16,8 @@ import (
 // timeProposal is a column that a table could declare as its time column.
 type timeProposal struct{ table, column, example string }
 
-// timeProposals returns the columns by which p filters like by a time, in the tables that the user may alter. A query by path has no such table.
+// timeProposals returns the columns that p filters as if they were time columns, in the tables that the user may alter. A query by path has no such
+// table.
 func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 	if s.hidden || s.snap == nil || s.Scheduled || s.isPart {
 		return nil
@@ -41,7 +42,7 @@ func (s *Statement) timeProposals(p *planner.Planned) (out []timeProposal) {
 	return out
 }
 
-// manyFiles is the number of files that a query must have read in vain to get a hint.
+// manyFiles is the number of files that a query must have read unnecessarily before it gets a hint.
 const manyFiles = 20
 
 // timeHints returns a hint for each proposal that would have saved a finished query many files, and that no row has contradicted.

@@ -29,7 +29,7 @@ type file struct {
 	outside bool   // it is not in the table: it was rotated out of it, moved or deleted
 }
 
-// identity is the same for all versions of a file.
+// identity identifies a file across all its versions.
 type identity struct {
 	inode uint64
 	path  string // only without an inode
@@ -42,7 +42,7 @@ func (f *file) identity() identity {
 	return identity{path: f.Path}
 }
 
-// version is the same as long as the content of a file is, also if it is renamed.
+// version identifies the content of a file. It does not change when the file is renamed.
 type version struct {
 	identity
 	size, modified int64
@@ -125,7 +125,7 @@ func (t *Table) list(ctx context.Context, src *winnowpb.ScanSource, cfg splits.C
 	return files, nil
 }
 
-// describe sets what the name and the store tell of f.
+// describe sets the fields of f that follow from its name and its store.
 func (t *Table) describe(f *file) {
 	if holder, ok := f.store.(connectors.Holder); ok {
 		f.inode = holder.FileID(f.Object)
@@ -145,7 +145,7 @@ func (t *Table) describe(f *file) {
 	}
 }
 
-// rotatedOut returns the rotated files of a location that names a file or has a pattern. They have the records that were written between the last
+// rotatedOut returns the rotated files of a location that names a file or has a pattern. They contain the records that were written between the last
 // listing and the rotation.
 func (t *Table) rotatedOut(ctx context.Context, store connectors.Store, dir *winnowpb.PartitionDir, listed []*file) (beside []*file, err error) {
 	lister, ok := store.(connectors.DirLister)
@@ -190,7 +190,7 @@ func byAge(a, b *file) int {
 	return cmp.Or(folder, b.number-a.number, a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))
 }
 
-// numbers returns the numbers in those values of a partition that begin with one.
+// numbers returns the leading numbers of the partition values that start with a number.
 func numbers(dir *winnowpb.PartitionDir) (all []uint64) {
 	for _, v := range dir.Values {
 		if text := v.GetText(); text != "" && unicode.IsDigit(rune(text[0])) {

@@ -1,5 +1,5 @@
 // Package follow finds the records that are new in the files of a table, for TAIL. It recognises a file by its content, so it keeps its place when
-// the file is renamed, copied and truncated, or compressed. It reads the new bytes itself and hands them on as ranges that carry their text: whatever
+// the file is renamed, copied and truncated, or compressed. It reads the new bytes itself and emits them as ranges that carry their text: whatever
 // happens to the file afterwards, a scan reads exactly these records. It decodes no record and runs no plan.
 //
 // Read Table first, then stream.
@@ -23,7 +23,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Emit takes a range with new records. An error ends the following, unless it is ErrUnread.
+// Emit receives a range with new records. Any error other than ErrUnread stops following.
 type Emit func(*winnowpb.FileRange) error
 
 // ErrUnread is the error of an Emit that could not read a range without an excerpt. The file is tried again when it has changed.
@@ -47,7 +47,7 @@ type Table struct {
 	families map[string]family    // by path
 }
 
-// known is a version of a file that has been dealt with.
+// known is a version of a file that has been processed.
 type known struct {
 	*file
 	stream  *stream
@@ -62,7 +62,7 @@ type family struct {
 	number int
 }
 
-// Limits and times. docs/logs.md states them.
+// Size limits and time intervals of following. They are documented in docs/logs.md.
 const (
 	mostHot       = 256 // streams that are recognised by their content once they are quiet, and files that stay open
 	mostHotRemote = 8   // files of an object store whose ends are read at the start
@@ -73,7 +73,7 @@ const (
 	remembered    = 5 * time.Minute // how long what has left the listings is known
 )
 
-// New returns a follower for which all files are new. It calls warn with problems that do not end it.
+// New returns a follower for which all files are new. It calls warn with non-fatal problems.
 func New(set *connectors.Set, now func() time.Time, warn func(string)) *Table {
 	return &Table{
 		set: set, now: now, warn: warn, versions: map[version]*known{}, latest: map[identity]*known{}, holds: map[uint64]*hold{},
@@ -95,8 +95,8 @@ func (t *Table) List(ctx context.Context, src *winnowpb.ScanSource, spec *winnow
 // Remote reports whether the table has had files in an object store, where a listing costs requests.
 func (t *Table) Remote() bool { return t.remote }
 
-// Skip makes the records in the listed files old. It reads only the ends of the files that were changed last. After ErrChanged, a new Table must
-// begin again.
+// Skip marks the existing records in the listed files as old. It reads only the ends of the files that were changed last. After ErrChanged, a new Table
+// must begin again.
 func (t *Table) Skip(ctx context.Context) error {
 	files := slices.Clone(t.files)
 	slices.SortStableFunc(files, func(a, b *file) int { return b.ModTime.Compare(a.ModTime) })
@@ -142,7 +142,7 @@ func (t *Table) warm(ctx context.Context, f *file, s *stream) error {
 	return err
 }
 
-// note records that f has been dealt with, and has the text of s.
+// note records that f has been processed and contains the text of s.
 func (t *Table) note(f *file, s *stream) *known {
 	k := t.versions[f.version()]
 	if k == nil {
@@ -157,7 +157,7 @@ func (t *Table) note(f *file, s *stream) *known {
 	return k
 }
 
-// see records that a known version is there, as f.
+// see records that a known version still exists, as the file f.
 func (t *Table) see(k *known, f *file) {
 	k.file, k.seen, t.latest[f.identity()] = f, t.now(), k
 	if k.stream != nil {
@@ -167,7 +167,7 @@ func (t *Table) see(k *known, f *file) {
 	}
 }
 
-// Poll passes on the records that are new in the listed files, and in open files that have left the listing: the oldest first.
+// Poll emits the records that are new in the listed files, and in open files that have left the listing, oldest first.
 func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	var changed []*file
 	for _, f := range slices.Concat(t.heldFiles(), t.files) {
@@ -204,7 +204,7 @@ func (t *Table) Poll(ctx context.Context, emit Emit) error {
 	return t.forget(emit)
 }
 
-// excuse returns the error that ends the following, if there is one. Other errors of a file become warnings, and the next round tries it again.
+// excuse returns the error if it must stop following, and otherwise nil. Other file errors become warnings, and the next round tries the file again.
 func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
 	switch {
 	case ofEmit != nil && !errors.Is(ofEmit, ErrUnread), ctx.Err() != nil:
@@ -215,7 +215,7 @@ func (t *Table) excuse(ctx context.Context, f *file, err, ofEmit error) error {
 	return nil
 }
 
-// forget drops what is not needed any more. It passes on the incomplete records of files that are gone.
+// forget drops state that is no longer needed. It emits the incomplete records of files that have disappeared.
 func (t *Table) forget(emit Emit) error {
 	now := t.now()
 	t.release()

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
-// hold is an open file. Its writer may go on after it has been moved away or deleted.
+// hold is an open file. Its writer may keep writing after the file has been moved or deleted.
 type hold struct {
 	connectors.Held
 	file    *file
@@ -18,7 +18,7 @@ type hold struct {
 	changed time.Time
 }
 
-// open returns the text of f. If the store can, the file is held open, and the text is that of its present version.
+// open returns the text of f. If the store supports it, the file is held open, and the text is that of its current version.
 func (t *Table) open(ctx context.Context, f *file) (*text, error) {
 	holder, ok := f.store.(connectors.Holder)
 	if !ok || f.inode == 0 {
@@ -69,7 +69,7 @@ func (t *Table) unlisted(f *file) bool {
 	return h != nil && h.round != t.round
 }
 
-// release closes the files that will hardly grow again, and those that were changed first if too many are open.
+// release closes the files that are unlikely to grow again, and the least recently changed files if too many are open.
 func (t *Table) release() {
 	holds := slices.SortedFunc(maps.Values(t.holds), func(a, b *hold) int { return b.file.ModTime.Compare(a.file.ModTime) })
 	for i, h := range holds {

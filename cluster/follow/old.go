@@ -12,14 +12,14 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// How far Old goes back at most.
+// Limits on how far back Old reads.
 const (
 	mostOldFiles = 1000
 	mostOldBytes = 1 << 30
 )
 
-// Old passes on the records that Skip has made old, or without Skip all records, in parts from the newest to the oldest. Within a part they are in
-// their order. After each part it calls enough, and ends if that returns true.
+// Old emits the records that Skip has marked as old, or all records if Skip was not called, in parts from newest to oldest. Within a part the records
+// are in file order. After each part it calls enough, and stops if that returns true.
 func (t *Table) Old(ctx context.Context, emit Emit, enough func() bool) error {
 	seen := map[identity]bool{} // a link is a second name of a file
 	files := slices.DeleteFunc(slices.Clone(t.files), func(f *file) bool {

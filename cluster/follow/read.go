@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// read passes on what is new in a file that has changed, or that waits.
+// read emits the new records of a file that has changed or is waiting to be read.
 func (t *Table) read(text *text, emit Emit) error {
 	defer text.close()
 	f, before := text.file, t.latest[text.identity()]
@@ -68,7 +68,7 @@ func (t *Table) read(text *text, emit Emit) error {
 	return err
 }
 
-// unchanged returns the cold stream of which f has nothing new, judged by names and sizes: f was touched, or is the compressed copy of an old file.
+// unchanged returns the cold stream to which f adds nothing new, judged by names and sizes: f was touched, or is the compressed copy of an old file.
 func (t *Table) unchanged(f *file, own *stream, before *known) *stream {
 	if own != nil && own.cold && f.grows() && f.Size == before.Size {
 		return own
@@ -114,7 +114,7 @@ func (t *Table) candidates(text *text, own *stream) (list []*stream) {
 	return list
 }
 
-// advance is stream.advance, and notes that the file has the stream if it does. quiet is how long the file has been unchanged.
+// advance calls stream.advance and, if the file contains the stream, records that fact. quiet is how long the file has been unchanged.
 func (t *Table) advance(s *stream, text *text, quiet time.Duration, emit Emit) (match, error) {
 	f, offset, first := text.file, s.offset, s.file == nil
 	grew := s.grew || !first && s.file.Size != f.Size
@@ -150,8 +150,8 @@ func (t *Table) advance(s *stream, text *text, quiet time.Duration, emit Emit) (
 	return m, nil
 }
 
-// unreadable deals with a file that is damaged or no text. It may be one that is still being written, so the error is returned only when it has
-// been quiet.
+// unreadable handles a file that is damaged or is not text. The file may still be being written, so the error is returned only once it has been
+// unchanged for a while.
 func (t *Table) unreadable(f *file, s *stream, quiet time.Duration, err error) error {
 	if kind := diag.KindOf(err); !isDamaged(err) && kind != diag.BadFile && kind != diag.Unsupported {
 		return err
@@ -163,7 +163,7 @@ func (t *Table) unreadable(f *file, s *stream, quiet time.Duration, err error) e
 	return err
 }
 
-// readWhole passes on a file in which records cannot be found from the middle, once it has been quiet.
+// readWhole emits a whole file in which records cannot be found from the middle, once the file has stopped changing.
 func (t *Table) readWhole(text *text, own *stream, quiet time.Duration, emit Emit) error {
 	f := text.file
 	wait := entryQuiet

@@ -20,7 +20,7 @@ const (
 	pieceBytes = 1 << 20  // of the records in one range, unless one of them is longer
 )
 
-// stream is a text that grows, under all the names and in all the copies that rotation gives it.
+// stream is the growing content of a log file, tracked across all the names and copies that rotation gives it.
 type stream struct {
 	form
 	offset int64  // of the first record that has not been passed on
@@ -40,7 +40,7 @@ type stream struct {
 	read      time.Time // when it last had something new
 }
 
-// match is how a text compares with what has been read of a stream.
+// match is the result of comparing a file's text with the part of a stream that has been read.
 type match int
 
 const (
@@ -55,8 +55,8 @@ func (s *stream) begins(t *text) bool {
 	return bytes.Equal(s.head[:n], t.head[:n])
 }
 
-// advance passes on the records of t from the position of s on, if t has the mark there. final decides whether the text after the last complete
-// record is one too.
+// advance emits the records of t from the position of s onward, if t has the stream's mark at that position. final decides whether the text after the
+// last complete record also counts as a record.
 func (s *stream) advance(t *text, final func(rest []byte) bool, emit Emit) (match, error) {
 	defer t.close()
 	r, err := t.from(s.offset - int64(len(s.mark)))
@@ -116,7 +116,7 @@ func (s *stream) check(t *text, next []byte) error {
 	return err
 }
 
-// pass passes on the records at the position of s, and moves it beyond them.
+// pass emits the records at the position of s, and advances the position past them.
 func (s *stream) pass(records []byte, emit Emit) error {
 	if len(s.mark) > 0 && s.mark[len(s.mark)-1] != '\n' { // a line has been passed on without its end
 		for _, end := range []string{"\r\n", "\n"} {
@@ -149,7 +149,7 @@ func (s *stream) skip(b []byte) {
 	s.mark, s.offset, s.rest = s.mark[max(0, len(s.mark)-markBytes):], s.offset+int64(len(b)), nil
 }
 
-// keepOpen sets open after the text b.
+// keepOpen updates s.open after the text b has been read.
 func (s *stream) keepOpen(b []byte) {
 	if s.framing.Last(b) == 0 {
 		b = slices.Concat(s.open, b)
@@ -215,7 +215,7 @@ func (s *stream) warmByReading(t *text, size int64) error {
 	return nil
 }
 
-// cool frees the memory by which s is recognised.
+// cool frees the data that is used to recognise s.
 func (s *stream) cool() {
 	s.cold, s.head, s.mark, s.open = true, nil, nil, nil
 }

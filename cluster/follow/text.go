@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
-// form says how records are found in the text of a file.
+// form describes how records are found in the text of a file.
 type form struct {
 	cut        serde.Cut
 	framing    textfile.Framing
@@ -33,7 +33,7 @@ type text struct {
 	open   []func()        // close the readers in use
 }
 
-// raw returns the bytes of the file from off on. They are read as they are asked for.
+// raw returns the bytes of the file starting at off. They are read lazily.
 func (t *text) raw(off, n int64) (io.Reader, error) {
 	if n = min(n, t.Size-off); n <= 0 {
 		return bytes.NewReader(nil), nil
@@ -114,7 +114,7 @@ func (t *text) skipNuls() (begin int64, err error) {
 	})), err
 }
 
-// from returns the text from off on. Unless the file is plain, that takes reading what is before.
+// from returns the text starting at off. Unless the file is plain, this requires reading all preceding text.
 func (t *text) from(off int64) (io.Reader, error) {
 	if t.plain {
 		return t.raw(t.begin+off, t.Size)
@@ -129,7 +129,7 @@ func (t *text) from(off int64) (io.Reader, error) {
 	return r, nil
 }
 
-// failing is a reader that has only an error.
+// failing is a reader that always returns an error.
 type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
@@ -147,7 +147,7 @@ func (t *text) at(off, n int64) ([]byte, error) {
 	return b, err
 }
 
-// before returns the last records before end: those of about size bytes, and at least one.
+// before returns the last records before end: about size bytes of them, and at least one record.
 func (t *text) before(end, size int64) ([]byte, error) {
 	defer t.close()
 	for ; ; size *= 2 {
@@ -167,7 +167,7 @@ func (t *text) before(end, size int64) ([]byte, error) {
 	}
 }
 
-// directiveBefore returns the last directive of a plain file before end, or nil, and the offset from which on it is surely the last one.
+// directiveBefore returns the last directive of a plain file before end, or nil, and the offset from which it is known to be the last directive.
 func (t *text) directiveBefore(end int64) (line []byte, at int64, err error) {
 	for t.directives && end > 0 {
 		records, err := t.before(end, pieceBytes)

@@ -1,5 +1,5 @@
-// Package fragmentcache keeps the outputs of tasks that aggregate files, or find their first rows in an order. A later task with the same operators
-// over the same versions of the same files need not run. Filters that are true for all rows of a split do not count, so a query over a sliding
+// Package fragmentcache caches the outputs of tasks that aggregate files or find their top N rows. A later task with the same operators
+// over the same versions of the same files need not run. Filters that are true for all rows of a split are ignored, so a query over a sliding
 // window computes only its edges. The package does not decide which filters these are.
 //
 // Read Stage first, then Task.
@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	// An output is kept if it has at most this part of the bytes of text that its task has read.
+	// An output is cached if its size is at most 1/outputPart of the text that its task has read.
 	outputPart = 16
-	// No output beyond this size is kept.
+	// No output beyond this size is cached.
 	largestOutput = 64 << 20
-	// Plain local files are read so fast that the first query over them keeps only this part, or smallOutput bytes.
+	// Plain local files are read so fast that the first query over them caches only outputs up to 1/firstOutputPart of the input, or smallOutput bytes.
 	firstOutputPart = 1024
 	smallOutput     = 4 << 10
-	// The outputs of one stage take at most this part of the cache.
+	// The outputs of one stage take at most 1/stagePart of the cache.
 	stagePart = 8
-	// compressionRatio is the assumed ratio of a file that has not been read yet. Logs reach it.
+	// compressionRatio is the assumed compression ratio of a file that has not been read yet. Log files do reach this ratio.
 	compressionRatio = 16
 	// mostOpen is the number of entries that a stage keeps open for reading, and for writing.
 	mostOpen = 16
@@ -84,8 +84,8 @@ func (s *Stage) Task(split *winnowpb.Split) *Task {
 	return &Task{stage: s, source: src, split: split, member: memberOf(split), period: period(split.Files[0])}
 }
 
-// Get returns the output of the task and its counters; nil counters if the cache does not have it. holds says which rows the filters of the scan
-// are known to keep. The caller releases the batches.
+// Get returns the output of the task and its counters. The counters are nil on a cache miss. holds describes which rows the filters of the scan are
+// known to keep. The caller releases the batches.
 func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 	s, key := t.stage, t.entry(holds)
 	s.reading.Lock()
@@ -112,16 +112,16 @@ func (t *Task) Get(holds []skipping.Coverage) ([]Batch, *winnowpb.Stats) {
 	return batches, stats
 }
 
-// Wants reports whether an output of that many bytes is worth keeping. stats are the counters of the task.
+// Wants reports whether an output of that many bytes is worth caching. stats are the counters of the task.
 func (t *Task) Wants(stats *winnowpb.Stats, bytes int64) bool {
-	// Damage that a table tolerates shows only as a warning. It may have been that of a connection.
+	// Damage that a table tolerates shows only as a warning. The cause may have been a broken connection and not the file.
 	if len(stats.Warnings) > 0 && property.OnBadFile.Get(t.source.spec.Properties) != "error" {
 		return false
 	}
 	return bytes <= t.most(max(stats.BytesDecoded, splits.StoredBytes(t.split)))
 }
 
-// Most returns the size of the largest output that is likely to be worth keeping, before the task has run.
+// Most returns the size of the largest output that is likely to be worth caching, before the task has run.
 func (t *Task) Most() int64 {
 	s := t.stage
 	s.writing.Lock()
@@ -134,7 +134,7 @@ func (t *Task) Most() int64 {
 	return min(t.most(input), room)
 }
 
-// most returns the size of the largest output that is kept of a task that has read that many bytes of text.
+// most returns the size of the largest output that is cached for a task that has read that many bytes of text.
 func (t *Task) most(input int64) int64 {
 	most := min(input/outputPart, largestOutput, t.stage.cache.Limit()/stagePart)
 	if scan.IsPlainLocal(t.split.Files[0]) && !t.split.Caching.GetAgain() {
@@ -175,7 +175,8 @@ func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.S
 	w.End()
 }
 
-// replayed returns the counters of a task as they are when its output is reused: what it has found in its files stays, and what it has cost goes.
+// replayed returns the counters to report when a task's output is reused: counters that describe its files are retained, and counters of its cost are
+// dropped.
 func replayed(split *winnowpb.Split, stats *winnowpb.Stats) *winnowpb.Stats {
 	return &winnowpb.Stats{
 		FilesReused: stats.Files + stats.FilesCached, BytesReused: splits.StoredBytes(split), Splits: stats.Splits,

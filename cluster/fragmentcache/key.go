@@ -48,7 +48,7 @@ func onlyFiles(n *winnowpb.Node) bool {
 	return !slices.ContainsFunc(n.Inputs, func(in *winnowpb.Node) bool { return !onlyFiles(in) })
 }
 
-// reduces reports whether n has an aggregate, or keeps only the first rows of an order.
+// reduces reports whether n has an aggregate, or keeps only the top N rows.
 func reduces(n *winnowpb.Node) bool {
 	return n.GetAggregate() != nil || n.GetSort().GetLimit() > 0 || n.GetWindow().GetFirst() > 0 || slices.ContainsFunc(n.Inputs, reduces)
 }
@@ -60,8 +60,8 @@ type source struct {
 	filters [][]byte // each filter of spec, encoded without names
 }
 
-// digest returns a hash of all that decides the output of a task of s, apart from its files and the constants that the filters of its scans compare
-// with. It also returns the scans by their IDs.
+// digest returns a hash of everything that determines the output of a task of s, apart from its files and the constants that the filters of its scans
+// compare with. It also returns the scans by their IDs.
 func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte, sources map[uint32]*source, err error) {
 	relevant, err := relevantOf(session)
 	if err != nil {
@@ -97,7 +97,7 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 			src.filters = append(src.filters, b)
 			removeBounds(f)
 		}
-		// The identity leaves out the properties that change with every write. Those that place folders in time can cause warnings.
+		// The identity leaves out the properties that change with every write. The properties that map folders to times can cause warnings.
 		identity := scan.Identity(spec)
 		h.Write(identity[:])
 		maps.DeleteFunc(spec.Properties, func(key, _ string) bool {
@@ -111,7 +111,7 @@ func digest(s *winnowpb.Stage, session *winnowpb.Session) (sum [sha256.Size]byte
 	return sum, sources, err
 }
 
-// removeBounds removes the constants of the comparisons in e. The rest of a filter counts even where it is true for all rows, because its
+// removeBounds removes the constants of the comparisons in e. The rest of a filter stays in the key even where it is true for all rows, because its
 // functions may warn.
 func removeBounds(e *winnowpb.Expr) {
 	call := e.GetCall()
@@ -126,7 +126,7 @@ func removeBounds(e *winnowpb.Expr) {
 }
 
 // relevantOf returns the part of a session that a task of a cacheable stage can see. The user and the database are only read by functions without
-// arguments, which are constants by now. The time counts by its period.
+// arguments, which are constants by now. The time is represented by its period.
 func relevantOf(session *winnowpb.Session) (*winnowpb.Session, error) {
 	s, err := worker.Session(session)
 	if err != nil {
@@ -147,7 +147,7 @@ func encode(m proto.Message) ([]byte, error) {
 	return b, nil
 }
 
-// entry returns the key of the entry that has the output of t. holds says which rows the filters of its scan are known to keep.
+// entry returns the key of the entry that contains the output of t. holds describes which rows the filters of its scan are known to keep.
 func (t *Task) entry(holds []skipping.Coverage) diskcache.Key {
 	le := binary.LittleEndian
 	b := le.AppendUint32(append(make([]byte, 0, 256), t.stage.digest[:]...), uint32(t.source.ordinal))
@@ -183,8 +183,8 @@ func chain(a, b uint64) uint64 {
 	return xxh3.Hash(buf[:])
 }
 
-// period returns the entry of the splits that begin with a file like f: one of the same week and, in a table with folders for hours, of the same
-// month. A file for each task would cost more than many tasks do, and one for all would be rewritten for each new split.
+// period returns the cache entry for splits whose first file is like f: from the same week and, in a table with hourly folders, from the same month. A
+// cache file per task would cost more than many tasks do, and a single file for all tasks would be rewritten for each new split.
 func period(f *winnowpb.FileRange) uint64 {
 	const week = 7 * 24 * time.Hour
 	return xxh3.HashStringSeed(path.Dir(path.Dir(path.Dir(f.Path))), uint64(f.ModTimeUnixNanos/int64(week)))

@@ -12,7 +12,7 @@ type Avoided struct {
 	BytesReused  int64 `json:"bytes_reused,omitempty"`
 }
 
-// AvoidedOf returns these counters of st.
+// AvoidedOf extracts the Avoided counters from st.
 func AvoidedOf(st *winnowpb.Stats) Avoided {
 	return Avoided{st.FilesSkipped, st.BytesSkipped, st.FilesCached, st.BytesCached, st.FilesReused, st.BytesReused}
 }

@@ -92,7 +92,7 @@ const (
 	pattern      = "statements-*.jsonl"
 )
 
-// Log has the data of completed statements. Several goroutines may call its methods at once.
+// Log stores data about completed statements. It is safe for concurrent use.
 type Log struct {
 	dir  string
 	keep time.Duration
@@ -128,8 +128,8 @@ func Open(dir string, keep time.Duration, log *slog.Logger) (*Log, error) {
 	return l, nil
 }
 
-// Add stores the statement that tell returns. tell is called soon afterwards, together with those of other statements, because that takes much less
-// time than to do it between the steps of a query.
+// Add stores the statement that tell returns. tell is called shortly afterwards, in a batch with the callbacks of other statements, because that is much
+// cheaper than calling it between the steps of a query.
 func (l *Log) Add(tell func() *Statement) {
 	l.mu.Lock()
 	l.untold = append(l.untold, tell)
@@ -224,7 +224,7 @@ func (l *Log) files() ([]fs.FileInfo, error) {
 	return out, nil
 }
 
-// trim removes files that are too old or too much.
+// trim removes files that are too old or exceed the size limit.
 func (l *Log) trim() {
 	files, err := l.files()
 	if err != nil {

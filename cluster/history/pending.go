@@ -104,7 +104,7 @@ func (l *Log) nextNote() (string, error) {
 	return fmt.Sprintf("%s.%d.json", strings.TrimSuffix(l.lock.Name(), lockSuffix), l.notes), nil
 }
 
-// owners returns the paths of the locks in the folder, each with those of its notes.
+// owners returns the paths of the locks in the folder, each with the paths of its notes.
 func (l *Log) owners() (map[string][]string, error) {
 	entries, err := os.ReadDir(l.dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -140,7 +140,7 @@ func (l *Log) unlock() error {
 	return err
 }
 
-// adoptOrphans adds the statements to the history whose processes have ended while they ran.
+// adoptOrphans adds to the history the statements whose processes died while they were running.
 func (l *Log) adoptOrphans() {
 	l.adopting.Lock()
 	defer l.adopting.Unlock()

@@ -16,10 +16,10 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Parts is a set of the large fields of a Statement. They are most of the history, so a reader names those that it needs.
+// Parts is a set of the large fields of a Statement. They are most of the history, so a reader names the fields that it needs.
 type Parts uint8
 
-// The parts.
+// The large fields that a reader can request.
 const (
 	SQL Parts = 1 << iota
 	Plan
@@ -29,7 +29,7 @@ const (
 // maxListed is how many statements All returns.
 const maxListed = 10_000
 
-// All returns the latest statements, the last first. Their large fields other than parts may be empty.
+// All returns the latest statements, newest first. Large fields that are not in parts may be empty.
 func (l *Log) All(parts Parts) ([]*Statement, error) {
 	if l.dir == "" {
 		return l.inMemory(), nil
@@ -71,7 +71,7 @@ func (l *Log) Find(id string) (found *Statement, err error) {
 	return found, err
 }
 
-// inMemory returns the statements of a log without a folder, the last first.
+// inMemory returns the statements of a log without a folder, newest first.
 func (l *Log) inMemory() []*Statement {
 	l.Flush()
 	l.mu.Lock()
@@ -127,14 +127,14 @@ func readLines(name string, buf []byte, each func(line []byte)) error {
 	return lines.Err()
 }
 
-// partKeys has the text before the value of each part, in the order of the fields of Statement. No string can contain it, because quotes in
-// strings are escaped.
+// partKeys holds the text before the value of each part, in the order of the fields of Statement. No string can contain it, because quotes in strings
+// are escaped.
 var partKeys = []struct {
 	part Parts
 	key  []byte
 }{{SQL, []byte(`,"sql":`)}, {Plan, []byte(`,"plan":`)}, {Tasks, []byte(`,"tasks":`)}}
 
-// keepParts appends line to dst without the large fields other than parts. That is many times faster than to have the decoder skip them.
+// keepParts appends line to dst without the large fields other than parts. That is many times faster than having the decoder skip them.
 func keepParts(dst, line []byte, parts Parts) []byte {
 	for _, p := range partKeys {
 		if parts&p.part != 0 {
@@ -147,7 +147,7 @@ func keepParts(dst, line []byte, parts Parts) []byte {
 	return append(dst, line...)
 }
 
-// skipValue returns the text after the JSON string or array with which b begins; nothing if that has no end.
+// skipValue returns the text after the JSON string or array with which b begins, or nothing if that value is unterminated.
 func skipValue(b []byte) []byte {
 	depth, quoted := 0, false
 	for i := 0; i < len(b); i++ {

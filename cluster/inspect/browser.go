@@ -26,7 +26,7 @@ type Browser struct {
 	Policy func() *privileges.Policy // nil: there is no authentication
 	Now    func() time.Time
 	Cache  *SizeCache
-	// Splits returns how the files that are visible in a snapshot are listed. The snapshot may be nil.
+	// Splits returns the configuration for listing the files that are visible in a snapshot. The snapshot may be nil.
 	Splits func(*catalog.Snapshot) splits.Config
 	// Env returns the environment in which Doctor resolves a name.
 	Env func(context.Context) (*ddl.Env, error)

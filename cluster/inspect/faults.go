@@ -28,7 +28,7 @@ type Fault struct {
 	Record string // text of the record, cut to faultText bytes
 }
 
-// faultText is the most bytes of text in a Fault.
+// faultText is the maximum number of bytes of text in a Fault.
 const faultText = 200
 
 // eachFault reads a file of the table that spec describes, from its start, and calls each for every fault until each returns false. A damaged file

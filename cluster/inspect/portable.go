@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Unportable is what winnow reads in the files of a table, and Hive's classes in other engines turn into NULL without a word.
+// Unportable describes data in a table's files that winnow can read, but that Hive's classes in other engines silently turn into NULL.
 type Unportable struct {
 	File    string   // what is so of a whole file, as a sentence; "": nothing
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
@@ -27,7 +27,7 @@ type Unportable struct {
 // portableRecords is how many records of a file are looked at.
 const portableRecords = 1000
 
-// hadoopSuffixes has, by the name of a compression, the end of a file's name by which Hadoop knows it.
+// hadoopSuffixes maps each compression codec to the file name suffix by which Hadoop recognises it.
 var hadoopSuffixes = map[string]string{"gzip": ".gz", "bzip2": ".bz2", "zstd": ".zst", "deflate": ".deflate", "lz4": ".lz4", "snappy": ".snappy"}
 
 var (
@@ -67,7 +67,7 @@ func (t Table) firstFile(ctx context.Context, prefix string) (o connectors.Objec
 	return o, false, nil
 }
 
-// add adds what the start of a file shows.
+// add records the findings from the start of a file.
 func (u *Unportable) add(spec serde.Spec, t *serde.Table, path string, raw io.Reader) error {
 	in, err := t.OpenInput(path, raw, func(string) {})
 	if kind := diag.KindOf(err); err != nil && (kind == diag.Unsupported || kind == diag.BadFile) {

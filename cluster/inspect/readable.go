@@ -19,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Readable returns an error of kind BAD_FILE or UNSUPPORTED if queries of t would fail on the file o, or find none of their columns in it. It
-// calls warn if text seems to be made for another definition.
+// Readable returns an error with code BAD_FILE or UNSUPPORTED if queries of t would fail on the file o, or find none of their columns in it. It calls
+// warn if text seems to be made for another definition.
 func (t Table) Readable(ctx context.Context, o connectors.Object, warn func(string)) error {
 	if o.Size == 0 { // queries skip it
 		return nil

@@ -27,11 +27,11 @@ type PartitionSize struct {
 	Changed   time.Time `json:"changed"` // when the newest file was written; zero without files
 }
 
-// maxListedPartitions is the most partitions that are listed. They are the last ones, which for logs are the latest.
+// maxListedPartitions is the maximum number of partitions that are listed. The last partitions are listed, which for logs are the latest.
 const maxListedPartitions = 24 * 92
 
-// PartitionSizes describes the files in the last partitions of a table, up to limit; 0: as many as it can.
-// The result is empty for views and for tables with a handler.
+// PartitionSizes describes the files in the last partitions of a table, up to limit, or as many as possible if limit is 0. The result is empty for views
+// and for tables with a handler.
 func (b Browser) PartitionSizes(ctx context.Context, database, table string, limit int64) ([]PartitionSize, error) {
 	snap, t, err := b.withFiles(ctx, database, table)
 	out := []PartitionSize{}
@@ -68,7 +68,7 @@ func (b Browser) PartitionSizes(ctx context.Context, database, table string, lim
 	return out, nil
 }
 
-// SizeEstimate is roughly what is stored of a table, or of its partitions in one folder.
+// SizeEstimate is the approximate stored size of a table, or of its partitions in one folder.
 type SizeEstimate struct {
 	Bytes   int64    `json:"bytes"`
 	Sampled bool     `json:"sampled"` // some of the partitions were listed, and stand for all
@@ -77,7 +77,7 @@ type SizeEstimate struct {
 	Total   int      `json:"total"`   // number of all folders directly below
 }
 
-// Folder has the partitions that begin with the same values.
+// Folder groups the partitions that begin with the same values.
 type Folder struct {
 	Name  string `json:"name"`            // its own, such as month=12
 	Bytes *int64 `json:"bytes,omitempty"` // nil: not known
@@ -94,7 +94,7 @@ const (
 	maxEstimates     = 10000
 )
 
-// SizeCache has the latest estimates by table and folder. Each is used for a while, unless the catalog changes. The zero value is ready for use.
+// SizeCache caches the latest estimates by table and folder. Each is used for a while, unless the catalog changes. The zero value is ready for use.
 type SizeCache struct {
 	mu  sync.Mutex
 	all map[string]cachedEstimate
@@ -106,8 +106,8 @@ type cachedEstimate struct {
 	at      time.Time
 }
 
-// EstimateSize estimates the size of a table or, with a folder such as year=2011, of its partitions there. It is nil for what has no files or may not be
-// seen in whole.
+// EstimateSize estimates the size of a table or, with a folder such as year=2011, of its partitions there. The result is nil for a table that has no
+// files or that the user may see only in part.
 func (b Browser) EstimateSize(ctx context.Context, database, table, folder string) (*SizeEstimate, error) {
 	snap, t, err := b.withFiles(ctx, database, table)
 	if err != nil || t == nil {
@@ -199,7 +199,7 @@ func (b Browser) estimate(ctx context.Context, snap *catalog.Snapshot, t *catalo
 	return out, nil
 }
 
-// folderWalk is a choice of folders of a table whose partitions are its folders: each folder that is listed costs a request.
+// folderWalk chooses which folders to list in a table whose partitions are discovered from its folders, because each listing costs a request.
 type folderWalk struct {
 	t      *catalog.Table
 	within []catalog.Value
@@ -270,7 +270,7 @@ func sampled(n int) []int {
 	return spread(n, samplePartitions)
 }
 
-// spread returns k of the numbers below n. Their distances differ, because hours and weekdays do.
+// spread returns k of the numbers below n. They are unevenly spaced, because data varies by hour and weekday.
 func spread(n, k int) []int {
 	out := make([]int, k)
 	for i := range out {

@@ -33,7 +33,7 @@ import (
 
 // This file compares the times of rows with those of their folders: in all files for a declared time column, and in samples to propose one.
 
-// times reports the rows that lie outside the time of their folder, with the slack that covers all of them.
+// times reports the rows that fall outside the time range of their folder, with the slack that covers all of them.
 func (d *doctor) times(ctx context.Context, files []File) error {
 	if declared, err := timecolumn.Of(d.t.Table); declared == nil {
 		return err
@@ -133,7 +133,7 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	if len(candidates) == 0 {
 		return nil
 	}
-	// A date says less than a time of the day.
+	// A date is less precise than a timestamp.
 	best := candidates[max(0, slices.IndexFunc(candidates, func(c *candidate) bool { return c.time.Type.ID() != arrow.DATE32 }))]
 	found.Table = append(found.Table, infer.Prop{Key: property.TimeColumn.Key, Value: best.time.Name})
 	if best.time.Example != "" {
@@ -145,7 +145,7 @@ func proposeTime(ctx context.Context, set *connectors.Set, found *sample.Table) 
 	return nil
 }
 
-// candidatesIn returns the column of t with this name and type, or its fields, as far as they could be its time column.
+// candidatesIn returns the column of t with this name and type, or its fields, if they could be its time column.
 func candidatesIn(t *catalog.Table, name string, typ arrow.DataType) (out []*candidate) {
 	if s, ok := typ.(*arrow.StructType); ok {
 		for _, f := range s.Fields() {
@@ -179,7 +179,7 @@ func (c *candidate) test(t *catalog.Table, column arrow.Array, f *winnowpb.FileR
 	return true
 }
 
-// inferredTable returns the table that the definition of an inferred one would create.
+// inferredTable returns the catalog table that an inferred definition would create.
 func inferredTable(found *sample.Table) (*catalog.Table, error) {
 	st, err := found.Create()
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// TimeSample is what the first rows of some files say about the declared time column of their table.
+// TimeSample summarises the values of a table's declared time column in the first rows of some files.
 type TimeSample struct {
 	Example  string            // for a column that needs one, if all rows have one form and agree with their folders
 	Strays   []*winnowpb.Stray // the rows that lie farthest outside their folders
@@ -73,7 +73,7 @@ type NewFile struct {
 // sampledNew is the number of new files that are sampled.
 const sampledNew = 8
 
-// SampleNew samples files at even distances in the list.
+// SampleNew samples files at even intervals in the list.
 func (t Table) SampleNew(ctx context.Context, column *timecolumn.Column, files []NewFile) (*TimeSample, error) {
 	s := t.timeSampler(column)
 	for i := 0; i < len(files); i += (len(files) + sampledNew - 1) / sampledNew {
@@ -94,7 +94,7 @@ func (t Table) SampleNew(ctx context.Context, column *timecolumn.Column, files [
 	return s.result(), nil
 }
 
-// timeSampler makes a TimeSample.
+// timeSampler builds a TimeSample.
 type timeSampler struct {
 	t      Table
 	column *timecolumn.Column
@@ -108,7 +108,7 @@ func (t Table) timeSampler(column *timecolumn.Column) *timeSampler {
 	return &timeSampler{t: t, column: column, check: timerange.New(column.Proto(ast.QuoteTable(t.Database, t.Name))), form: candidate{time: column}}
 }
 
-// add reads the first rows of f. Messages call it shown.
+// add reads the first rows of f. shown is the file's name in messages.
 func (s *timeSampler) add(ctx context.Context, f File, shown string) error {
 	rng := fileRange(f.Object, s.column.RangeProto(f.spec.Values))
 	if rng.Time == nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// Config configures an engine in this process. It is part of the public API, as engine.Config. Each field corresponds to the flag of the winnow
-// program that has the same name, and errors name that flag.
+// Config configures an engine in this process. It is part of the public API, as engine.Config. Each field corresponds to the flag of the winnow binary
+// that has the same name, and errors name that flag.
 type Config struct {
 	// Warehouse is the folder of the catalog and of managed tables. The first statement that changes the catalog creates it.
 	Warehouse string
@@ -22,7 +22,7 @@ type Config struct {
 	Memory string
 	// SpillDir is the folder for spilled rows. The default is the system's folder for temporary files.
 	SpillDir string
-	// Slots is the number of tasks that run at once, over all queries. The default is the number of CPUs.
+	// Slots is the number of tasks that run concurrently, across all queries. The default is the number of CPUs.
 	Slots int
 	// TimeZone is the time zone of new sessions, such as "Europe/Berlin". The default is UTC.
 	TimeZone string
@@ -48,7 +48,7 @@ type Config struct {
 	Athena string
 }
 
-// TaskSlots returns the number of tasks that run at once.
+// TaskSlots returns the number of tasks that run concurrently.
 func (c Config) TaskSlots() int {
 	if c.Slots == 0 {
 		return runtime.NumCPU()
@@ -78,7 +78,7 @@ func (c Config) Host() (*sys.Machine, error) {
 	return sys.Host(c.SpillDir), nil
 }
 
-// Folder returns the absolute path of the warehouse. It refuses every URL but one of a local file.
+// Folder returns the absolute path of the warehouse. It refuses every URL except a local file URL.
 func (c Config) Folder() (string, error) {
 	folder := c.Warehouse
 	if connectors.Scheme(folder) == "file" {

@@ -46,7 +46,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// connectorSet returns all stores and handlers of winnow. copies and guard may be nil. roots are those of local.Store.
+// connectorSet returns all stores and handlers of winnow. copies and guard may be nil. roots are the root folders for local.Store.
 func connectorSet(m *sys.Machine, copies *diskcache.Cache, guard *egress.Guard, roots []string, login *kerberos.Login) *connectors.Set {
 	files := local.New(m)
 	files.Roots = roots
@@ -85,11 +85,11 @@ type Engine struct {
 	Warehouse string // its folder, absolute
 }
 
-// Cluster describes the other nodes of an engine, and the users of its server. The zero value is an engine of its own.
+// Cluster describes the other nodes of an engine, and the users of its server. The zero value is a standalone engine.
 type Cluster struct {
 	Members member.Members
 	Remote  *dispatch.Remote // reaches the members that are not this process
-	// Runner, if it is set, returns what runs the tasks in this process. Tests use it to change their environment.
+	// Runner, if it is set, returns the runner for the tasks in this process. Tests use it to change their environment.
 	Runner func(dispatch.InProcess) dispatch.Runner
 
 	Running, Queued int           // most statements that run, and that wait; 0: the coordinator's defaults

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// NewLog returns a log without secrets.
+// NewLog returns a logger that redacts secrets.
 func NewLog(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {

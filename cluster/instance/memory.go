@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// mostQueryBytes is the memory of a query without --memory. It is less if the machine has less than twice as much.
+	// mostQueryBytes is the memory limit of a query if --memory is not set. It is less if the machine has less than twice as much.
 	mostQueryBytes = 4 << 30
 	// batchBytes is the memory of batches in transit, which operators do not count. It is a large share of a small container.
 	batchBytes = 256 << 20

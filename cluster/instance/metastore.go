@@ -41,7 +41,7 @@ func (c Config) attach(w catalog.Warehouse, m *sys.Machine, login *kerberos.Logi
 	return metastore.New(w, cfg), nil
 }
 
-// hiveMetastore returns the metastore that --metastore names, or the hive-site.xml that it names. login is for one that wants Kerberos.
+// hiveMetastore returns the metastore that --metastore names, or the hive-site.xml that it names. login is for a metastore that requires Kerberos.
 func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, error) {
 	cfg := metastore.HiveConfig{URIs: c.Metastore, User: cmp.Or(os.Getenv("HADOOP_USER_NAME"), UserName())}
 	site := c.Metastore
@@ -55,7 +55,7 @@ func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, erro
 	if err != nil {
 		return cfg, diag.Errorf(diag.Config, "--metastore: %w", err)
 	}
-	// Hive 3 and later read the names without hive. too.
+	// Hive 3 and later also accept these names without the "hive." prefix.
 	prop := func(key string) string { return cmp.Or(props["hive.metastore."+key], props["metastore."+key]) }
 	if cfg.URIs = cmp.Or(prop("uris"), props["metastore.thrift.uris"]); cfg.URIs == "" {
 		return cfg, diag.Errorf(diag.Config, "--metastore: %s has no hive.metastore.uris", site).

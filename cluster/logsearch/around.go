@@ -96,7 +96,7 @@ func (t *Table) near(places []Place, c Context) string {
 	return strings.Join(all, " and ")
 }
 
-// partitionValue returns v as a literal; "" if no literal is surely equal to it.
+// partitionValue returns v as a literal; "" if no literal is certain to be equal to it.
 func (t *Table) partitionValue(v catalog.Value, typ arrow.DataType) string {
 	n, err := strconv.ParseInt(v.Text, 10, 32)
 	_, isDate := datatype.ParseDate([]byte(v.Text))

@@ -20,7 +20,7 @@ const (
 	Extended               // POSIX extended regular expressions
 )
 
-// Pattern is what the text of a record must contain. The zero value matches every record.
+// Pattern is a search pattern that the text of a record must match. The zero value matches every record.
 type Pattern struct {
 	Text       string // each of its lines is an alternative
 	Syntax     Syntax
@@ -88,7 +88,7 @@ func (p Pattern) condition(t *Table) (string, error) {
 	return match, nil
 }
 
-// wholeWords returns words that every matching record has as whole words, with blanks between them.
+// wholeWords returns words that every matching record has as whole words, separated by spaces.
 func (p Pattern) wholeWords() string {
 	re, err := javaregex.Compile(p.java(), 0)
 	if err != nil {

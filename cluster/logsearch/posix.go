@@ -10,7 +10,7 @@ import (
 // interval matches the rest of a repetition such as {2,3}.
 var interval = lazyregexp.New(`^(\d+,?\d*|,\d+)\\?\}`)
 
-// fromPOSIX translates a regular expression of grep to Java's syntax. What is not valid stays so, for the compiler to report.
+// fromPOSIX translates a regular expression of grep to Java's syntax. Invalid syntax stays invalid, for the compiler to report.
 func fromPOSIX(pattern string, basic bool) string {
 	var b strings.Builder
 	first := true // nothing precedes that could be repeated
@@ -64,8 +64,8 @@ var posixClasses = map[string]string{
 	"punct": `\p{Punct}`, "xdigit": `\p{XDigit}`, "cntrl": `\p{Cntrl}`, "print": `\P{Cc}`, "graph": `\p{L}\p{M}\p{N}\p{P}\p{S}`,
 }
 
-// writeBracket writes the bracket expression that text continues after its [, and returns the number of bytes that it has used. As in POSIX,
-// a backslash in it is a character.
+// writeBracket writes the bracket expression whose opening [ precedes text, and returns the number of bytes that it has used. As in POSIX, a backslash
+// in it is a literal character.
 func writeBracket(b *strings.Builder, text string) int {
 	b.WriteByte('[')
 	start := 0

@@ -39,7 +39,8 @@ func (s Search) Records(tables []*Table) (string, error) {
 	return "select `time`, `source`, `path`, `offset`, `text` from (\n" + sql + "\n) found\norder by `instant` nulls last, `source`, `changed`, `path`, `offset`", err
 }
 
-// Unsorted returns the query for the selected records in which each row stands alone, as TAIL needs it. Its columns are source, path and text.
+// Unsorted returns the query for the selected records in a form in which no row depends on another, as TAIL requires. Its columns are source, path and
+// text.
 func (s Search) Unsorted(tables []*Table) (string, error) {
 	return s.union(tables, func(t *Table, condition string) string {
 		path := "`$path`"
@@ -78,7 +79,7 @@ func (s Search) union(tables []*Table, query func(t *Table, condition string) st
 	return strings.Join(queries, "\nunion all\n"), nil
 }
 
-// NoTime stands for the time of a record that has none.
+// NoTime is the SQL expression for the time of a record that has none.
 const NoTime = "cast(null as timestamp)"
 
 // recordColumns returns the select list for the columns of Records, for instant, and for changed: the time of the file, which orders

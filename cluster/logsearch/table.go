@@ -29,11 +29,11 @@ type Table struct {
 	Name    string // for people
 	From    string // as a query names it
 	Columns []arrow.Field
-	// Time is the time of a record as a timestamp that shows the session's clock; "" if the table has none.
+	// Time is the time of a record as a timestamp in the session's time zone; "" if the table has none.
 	Time string
 	// Instant is the time in UTC, which orders the records of several tables. Unlike Time it does not repeat when the clocks go back.
 	Instant string
-	// Order gives the records of this table the same order, and may be simpler.
+	// Order sorts the records of this table in the same order as Instant, and may be a simpler expression.
 	Order string
 	// TimeColumn is the name of the column of type timestamp that Time comes from, if there is one and the table declares none.
 	TimeColumn string
@@ -124,7 +124,7 @@ func (t *Table) readDetails(ctx context.Context, c client.Client) (map[string]st
 	return details, nil
 }
 
-// values returns the expression for the values of a row as one text.
+// values returns the expression for the values of a row as one string.
 func (t *Table) values() string {
 	texts := make([]string, len(t.Columns))
 	for i, f := range t.Columns {
@@ -180,7 +180,7 @@ func Tables(ctx context.Context, c client.Client) (names []string, err error) {
 	return names, err
 }
 
-// query returns the rows of a statement as texts. NULL is "".
+// query returns the rows of a statement as strings. NULL is "".
 func query(ctx context.Context, c client.Client, sql string) (_ *arrow.Schema, all [][]string, err error) {
 	rows, err := c.Query(ctx, sql)
 	if err != nil {

@@ -23,8 +23,8 @@ var timeNames = []string{
 	"@timestamp", "timestamp", "ts", "time", "datetime", "event_time", "eventtime", "log_time", "time_local", "requestdatetime", "asctime", "date",
 }
 
-// FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a text or number with
-// a usual name whose first values are times, or the first date.
+// FindTime sets Time: to the column that the table declares, or else to a timestamp with a usual name, the first timestamp, a string or number with a
+// usual name whose first values are times, or the first date.
 func (t *Table) FindTime(ctx context.Context, c client.Client) error {
 	r, err := t.chooseTime(ctx, c)
 	if err != nil || r.time == "" {
@@ -99,7 +99,7 @@ func isTimestamp(t arrow.DataType) bool {
 	return datatype.IsTimestamp(t) || datatype.IsTimestampTZ(t) || datatype.Equal(t, datatype.TimestampLTZ)
 }
 
-// guess returns the first of some readings that gives a likely time in most of the table's first rows, or else otherwise.
+// guess returns the first of some readings that gives a likely time in most of the table's first rows, or the fallback otherwise if none does.
 func (t *Table) guess(ctx context.Context, c client.Client, guesses []reading, otherwise reading) (reading, error) {
 	if len(guesses) == 0 {
 		return otherwise, nil
@@ -209,8 +209,8 @@ func (t *Table) coarseCondition(x string, typ arrow.DataType, example string) fu
 	}
 }
 
-// Range returns the conditions for the records from since on and before until. Both are what a clock shows, whatever their zones; a zero time
-// sets no bound.
+// Range returns the conditions for the records at or after since and before until. Both are wall-clock times whose zones are ignored; a zero time sets
+// no bound.
 func (t *Table) Range(since, until time.Time) (conditions []string, err error) {
 	for _, bound := range []struct {
 		at time.Time

@@ -14,11 +14,11 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone.
-// Only the text of a record tells which kind it has.
+// A scan reads times with an offset, and seconds since 1970, as UTC. Other times stay as they are written, which is taken to be the session's zone. Only
+// the text of a record shows which kind it has.
 
-// A record in which the clock of its time column is written was read as UTC if zeroOffset follows that clock. In another record the clock has been
-// converted if there is an anyOffset.
+// If a record contains the wall-clock time of its time column, it was read as UTC if zeroOffset follows that time. In any other record, the time has
+// been converted if anyOffset matches.
 const (
 	zeroOffset = `[.,\d]* ?(Z|UTC|GMT|[+-]00(:?00)?)\b`
 	anyOffset  = `\d:\d\d[.,\d]* ?(Z|UTC|GMT|[A-Z]{1,2}[ESD]T|[+-]\d\d(:?\d\d)?)\b`
@@ -78,7 +78,8 @@ func isUTC(zone *time.Location) bool {
 	return offset == 0 && change.IsZero()
 }
 
-// inUTC returns the condition that the scan has read the time of a record as UTC. If the text shows neither its clock nor an offset, it is usual.
+// inUTC returns the condition that the scan has read the time of a record as UTC. If the text contains neither the wall-clock time nor an offset, the
+// condition has the value of usual.
 func (t *Table) inUTC(r reading, usual bool) string {
 	if r.written != "" {
 		return "regexp_like(" + r.written + ", " + t.Quote(endsInOffset) + ")"
@@ -91,7 +92,7 @@ func (t *Table) inUTC(r reading, usual bool) string {
 		t.Text, "substr("+t.asText(r.time)+", 12, 8)", t.Quote("<clock>"+zeroOffset), otherwise)
 }
 
-// widen moves a bound on the clock of a zone so that it also holds for the same times in UTC.
+// widen extends a wall-clock bound in zone so that it also holds for the same times in UTC.
 func widen(op string, bound time.Time, zone *time.Location) time.Time {
 	wide := bound
 	for _, days := range []int{-1, 1} { // the offset may change near the bound
@@ -125,7 +126,7 @@ func isInUTC(at time.Time, record string) bool {
 	return hasOffset().MatchString(record) || strings.Contains(record, strconv.FormatInt(at.Unix(), 10))
 }
 
-// ZoneWarning returns what users must be told about the tables whose times may be off by the offset of the session's zone; "" if there are none.
+// ZoneWarning returns a warning about the tables whose times may be off by the offset of the session's zone; "" if there are none.
 func ZoneWarning(tables []*Table) string {
 	var names []string
 	zone := ""

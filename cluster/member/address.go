@@ -52,7 +52,7 @@ func SplitAddress(text, def string) (host, port string, err error) {
 	return host, port, nil
 }
 
-// lookupTimeout is how long a name may take.
+// lookupTimeout is the timeout for resolving a host name.
 const lookupTimeout = 3 * time.Second
 
 // lookup returns the addresses of host. IPv4 addresses come first.

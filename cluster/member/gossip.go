@@ -42,12 +42,12 @@ type GossipConfig struct {
 	// Protocol is the version of the RPC between nodes. A node gets no tasks unless Compatible accepts both versions; nil accepts equal ones.
 	Protocol   int
 	Compatible func(a, b int) bool
-	// Keys returns the keys that encrypt gossip. The first one is used for sending. It is called again every few seconds. nil: gossip is not
+	// Keys returns the keys that encrypt gossip. The first one is used for sending. It is called again every few seconds. If it is nil, gossip is not
 	// encrypted.
 	Keys func() [][]byte
 	Log  *slog.Logger
 	Now  func() time.Time // the clock that is compared with those of others; nil: time.Now
-	// Network, if set, wraps the transport of gossip. Proofs use it to see which messages are sent.
+	// Network, if set, wraps the transport of gossip. Integration tests use it to see which messages are sent.
 	Network func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport
 }
 
@@ -63,14 +63,14 @@ type Node struct {
 	Protocol int    `json:"p"`
 	Draining bool   `json:"d,omitempty"` // it takes no more tasks, or none yet
 	Born     int64  `json:"b,omitempty"` // Unix milliseconds of its start: the later of two of one name counts
-	// Trouble says why this node gives the other node no tasks or, for this node itself, why no worker can run tasks. In the result of Status it
-	// may also be what queries have reported of a worker. It is not gossiped.
+	// Trouble explains why this node gives the other node no tasks or, for this node itself, why no worker can run tasks. In the result of Status it may
+	// also be a problem that queries have reported for a worker. It is not gossiped.
 	Trouble string `json:"trouble,omitempty"`
 }
 
 // Gossip is a node's view of the cluster. It implements Members.
 //
-// The name of a node in gossip includes its address. So a node that returns at another address is a new member at once, and need not wait until the
+// The name of a node in gossip includes its address. So a node that returns at another address is a new member immediately, and need not wait until the
 // old one counts as dead.
 type Gossip struct {
 	list       *memberlist.Memberlist
@@ -102,7 +102,7 @@ type Gossip struct {
 	toldNone  bool
 }
 
-// entry is a member.
+// entry is this node's record of one cluster member.
 type entry struct {
 	Node
 	at     netip.AddrPort
@@ -182,7 +182,7 @@ func Join(cfg GossipConfig) (*Gossip, error) {
 	return g, nil
 }
 
-// gossipName returns the name of a member, and displayName the node's own in it.
+// gossipName returns the name of a member in gossip. displayName extracts the node's own name from it.
 func gossipName(name string, at netip.AddrPort) string { return name + "@" + at.String() }
 
 func displayName(name string, at netip.AddrPort) string {
@@ -192,7 +192,7 @@ func displayName(name string, at netip.AddrPort) string {
 // Address returns the gossip address that others join at.
 func (g *Gossip) Address() string { return g.at.String() }
 
-// Nodes returns all nodes that are alive, by name.
+// Nodes returns all nodes that are alive, sorted by name.
 func (g *Gossip) Nodes() []Node {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -308,7 +308,7 @@ func (g *Gossip) Status() []Node {
 	return nodes
 }
 
-// Leave says good-bye and stops gossip.
+// Leave announces that this node is leaving and stops gossip.
 func (g *Gossip) Leave() error {
 	if g.stop != nil {
 		g.stop()

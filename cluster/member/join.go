@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// defaultGossip completes an address of --join.
+// defaultGossip supplies the missing parts of a --join address.
 const defaultGossip = "127.0.0.1:7946"
 
 // joinFor is how long a starting node tries to reach one of the nodes of --join.
@@ -32,7 +32,7 @@ const (
 	knownAsFor = 30 * time.Second
 )
 
-// maxLost bounds the nodes that are remembered after they were lost, and triedLost how many of them a look tries.
+// maxLost bounds the nodes that are remembered after they were lost, and triedLost how many of them one search tries.
 const (
 	maxLost   = 256
 	triedLost = 3
@@ -41,7 +41,7 @@ const (
 // exchangeTimeout is the timeout of connecting to a node, and of each step of an exchange of states.
 const exchangeTimeout = 2 * time.Second
 
-// search has addresses at which other nodes may be. Gossip.mu guards it.
+// search holds addresses at which other nodes may be. Gossip.mu guards it.
 type search struct {
 	knownAs map[netip.AddrPort]time.Time // since when a member answers there, which tells another address of itself
 	lost    []netip.AddrPort             // members that went without a good-bye, the latest last
@@ -59,7 +59,7 @@ func (s *search) remember(m *entry) {
 	}
 }
 
-// addressesOf returns the addresses that a peer's text means now.
+// addressesOf returns the addresses to which peer currently resolves.
 func addressesOf(peer string) ([]netip.AddrPort, error) {
 	host, port, err := SplitAddress(peer, defaultGossip)
 	if err != nil {
@@ -99,7 +99,7 @@ func (g *Gossip) enter() error {
 	}
 }
 
-// neverReached returns the error of an address of --join that waiting does not make right.
+// neverReached returns the error for a --join address that retrying cannot fix.
 func (g *Gossip) neverReached() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -124,8 +124,8 @@ func (g *Gossip) unreached() string {
 	return strings.Join(out, ", ")
 }
 
-// keepTogether searches for missing nodes until ctx ends: for the nodes of --join at the present addresses of their names, for lost members, and
-// for nodes that see another cluster.
+// keepTogether searches for missing nodes until ctx ends: for the nodes of --join at the current addresses of their names, for lost members, and for
+// nodes that see another cluster.
 func (g *Gossip) keepTogether(ctx context.Context) {
 	timer := time.NewTicker(lookEvery)
 	defer timer.Stop()
@@ -144,7 +144,7 @@ func (g *Gossip) keepTogether(ctx context.Context) {
 	}
 }
 
-// look joins all nodes that this one should be connected to and is not. It returns whether one of --join is a member.
+// look joins all nodes that this one should be connected to and is not. It returns whether any node of --join is a member.
 func (g *Gossip) look() bool {
 	var wg sync.WaitGroup
 	var reached atomic.Bool
@@ -209,8 +209,8 @@ func (g *Gossip) isMember(at netip.AddrPort) bool {
 	return time.Since(g.search.knownAs[at]) < knownAsFor
 }
 
-// join makes the node at the address a member, unless it is one. After a network cut, each side thinks that the other is dead. It accepts the other
-// again only after hearing it deny that, in the second exchange.
+// join makes the node at the address a member, unless it already is. After a network partition, each side thinks that the other is dead. It accepts the
+// other again only after hearing it deny that, in the second exchange.
 func (g *Gossip) join(at netip.AddrPort) error {
 	for range 2 {
 		if g.isMember(at) {

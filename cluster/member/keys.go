@@ -9,10 +9,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// keysEvery is how often the keys of gossip are looked at.
+// keysEvery is how often the keys of gossip are checked for changes.
 const keysEvery = 5 * time.Second
 
-// followKeys updates ring with the keys that now returns, until ctx ends. All nodes accept a new key before any node sends with it.
+// followKeys updates ring with the keys that the function now returns, until ctx ends. All nodes accept a new key before any node sends with it.
 func (g *Gossip) followKeys(ctx context.Context, ring *memberlist.Keyring, now func() [][]byte, have [][]byte) {
 	tick := time.NewTicker(keysEvery)
 	defer tick.Stop()

@@ -1,4 +1,4 @@
-// Package member knows which workers are alive. It does not know queries.
+// Package member tracks which workers are alive. It knows nothing about queries.
 //
 // Read Worker and Members first.
 package member
@@ -8,14 +8,14 @@ type Worker struct {
 	Name    string // unique in the cluster
 	Address string // host:port of its RPC service; "" is this process
 	Slots   int    // tasks it runs at once
-	// Draining: the worker finishes its tasks and accepts no new ones.
+	// Draining means that the worker finishes its tasks and accepts no new ones.
 	Draining bool
 	Version  string
 }
 
 // Members is the list of workers as it changes.
 type Members interface {
-	// Workers returns the workers that are alive, by name.
+	// Workers returns the workers that are alive, sorted by name.
 	Workers() []Worker
 	// Changed returns a channel that is closed when the list next changes.
 	Changed() <-chan struct{}

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// proveEvery is how often a member that has not answered is asked again.
+// proveEvery is the interval at which a member that has not responded is challenged again.
 const proveEvery = time.Second
 
-// proveMembers asks each new member for an answer, which needs the key, until ctx ends. Encryption alone lets in who has recorded a message: sent
-// again after its node has left, it names that node as a new one.
+// proveMembers challenges each new member to send a response, which requires the key, until ctx ends. Encryption alone does not stop replay attacks: a
+// recorded message that is resent after its node has left would announce that node as a new member.
 func (g *Gossip) proveMembers(ctx context.Context) {
 	again := time.NewTicker(proveEvery)
 	defer again.Stop()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// report is what queries have last found wrong with a worker.
+// report is the latest problem that queries have found with a worker.
 type report struct {
 	trouble    string
 	at, logged time.Time
@@ -17,7 +17,7 @@ const (
 	reportLogged = time.Minute
 )
 
-// Report records and logs what a query has found wrong with a worker. With "" it records that the worker answers again.
+// Report records and logs a problem that a query has found with a worker. An empty trouble records that the worker responds again.
 func (g *Gossip) Report(worker, trouble string) {
 	now := g.now()
 	g.mu.Lock()

@@ -34,8 +34,8 @@ func (g *Gossip) view() uint64 {
 // AckPayload implements memberlist.PingDelegate. The response to a ping has a checksum of this node's view of the cluster.
 func (g *Gossip) AckPayload() []byte { return binary.BigEndian.AppendUint64(nil, g.view()) }
 
-// NotifyPingComplete implements memberlist.PingDelegate. If the other node sees another cluster, it has just started at the address of a killed
-// node, or has missed a message. The two then exchange their states.
+// NotifyPingComplete implements memberlist.PingDelegate. If the other node has a different view of the cluster, it has just started at the address of a
+// killed node, or has missed a message. The two then exchange their states.
 func (g *Gossip) NotifyPingComplete(other *memberlist.Node, _ time.Duration, payload []byte) {
 	if len(payload) != 8 || binary.BigEndian.Uint64(payload) == g.view() {
 		return
@@ -61,8 +61,8 @@ func (g *Gossip) LocalState(bool) []byte {
 	return b
 }
 
-// Nodes warn if their clocks differ by clockTold. If they differ by clockRefused, a node does not start: Kerberos refuses tickets from this
-// difference on, and S3 refuses requests from 15 minutes on.
+// Nodes warn if their clocks differ by clockTold. If they differ by clockRefused, a node does not start: Kerberos rejects tickets at this clock skew,
+// and S3 rejects requests at 15 minutes.
 const (
 	clockTold    = 5 * time.Second
 	clockRefused = 5 * time.Minute
@@ -95,8 +95,8 @@ func clockText(other string, off time.Duration) string {
 	return fmt.Sprintf("the clock of this machine is %s ahead of that of node %q", off, other)
 }
 
-// fits refuses this node if the cluster that it has joined cannot have it. Nodes of any version may join, or a cluster could not be upgraded
-// node by node.
+// fits returns an error if this node cannot be a member of the cluster that it has joined. Nodes of any version may join, because rolling upgrades would
+// otherwise be impossible.
 func (g *Gossip) fits() error {
 	g.mu.Lock()
 	var clocks error
@@ -127,7 +127,7 @@ func (g *Gossip) fits() error {
 	return nil
 }
 
-// reachable returns an error if m's RPC address is for m's machine only, and this is another one.
+// reachable returns an error if m's RPC address is reachable only from m's machine and this node runs on a different machine.
 func (g *Gossip) reachable(m *entry) error {
 	if g.loopback || onLoopback(m.RPC) != nil || m.at.Addr() == g.at.Addr() {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// noWorkersTold is how long a coordinator is without workers before its log says so.
+// noWorkersTold is how long a coordinator must be without workers before it logs that fact.
 const noWorkersTold = 5 * time.Second
 
 // WhyNone returns the reason why there is no worker, and what to do.
@@ -39,8 +39,8 @@ func (g *Gossip) WhyNone() string {
 	return cmp.Or(strings.Join(why, "; "), "none has joined") + "; start one with: winnow serve --role worker --join " + g.at.String()
 }
 
-// EarlierCoordinator returns the name of a coordinator whose protocol is older than this node's, or "". A member counts before it has proved that it
-// has the key, so that the answer is right as soon as this node has joined.
+// EarlierCoordinator returns the name of a coordinator whose protocol is older than this node's, or "". A member counts before it has proved that it has
+// the key, so that the result is right as soon as this node has joined.
 func (g *Gossip) EarlierCoordinator() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -52,7 +52,7 @@ func (g *Gossip) EarlierCoordinator() string {
 	return ""
 }
 
-// tellWorkers logs that a coordinator has no workers, and that it has some again.
+// tellWorkers logs that a coordinator has no workers, and that it has workers again.
 func (g *Gossip) tellWorkers() {
 	if g.self.Role == RoleWorker {
 		return

@@ -13,14 +13,14 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// Definition has the parts of a table's definition that decide which rows an engine reads.
+// Definition holds the parts of a table's definition that decide which rows an engine reads.
 type Definition struct {
 	Columns  []string          // name and type, separated by a space
 	Location string            // "" if the engine does not report it
 	Format   map[string]string // all other properties, under the engine's names
 }
 
-// firstMissing returns the first of a that is not in b; both are sorted.
+// firstMissing returns the first element of a that is not in b; both are sorted.
 func firstMissing(a, b []string) string {
 	for _, name := range a {
 		if _, ok := slices.BinarySearch(b, name); !ok {

@@ -29,7 +29,7 @@ func Hive(e remote.Engine) *Engine {
 	return &Engine{Engine: e, Target: deparse.Hive, Tables: tables}
 }
 
-// hiveTables returns what Hive and Spark have in common.
+// hiveTables returns the metadata statements and parsers that Hive and Spark share.
 func hiveTables() Tables {
 	return Tables{
 		Name:       hiveName,

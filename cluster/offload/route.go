@@ -24,7 +24,7 @@ const (
 	Auto    = "auto"    // offload queries that read a lot
 )
 
-// Route says where a query runs.
+// Route describes where a query runs.
 type Route struct {
 	Engine *Engine // nil if winnow runs the query
 	SQL    string  // the text that is sent to Engine
@@ -38,7 +38,7 @@ type Query struct {
 	Source  catalog.Source
 	// Replaced lists the canonical folders in which replaced files are still in place; it may be nil.
 	Replaced func() ([]string, error)
-	// Foreign says why winnow cannot read one of the query's tables. It is nil if winnow can read them all.
+	// Foreign is the reason why winnow cannot read one of the query's tables. It is nil if winnow can read them all.
 	Foreign error
 	// Sample inspects files of a table in some of its folders. It may be nil.
 	Sample func(t *catalog.Table, folders []string) (inspect.Unportable, error)
@@ -149,7 +149,7 @@ func (q *Query) wantsOffload() (why string, is bool, err error) {
 	return fmt.Sprintf("it reads %d bytes, more than the %d of winnow.engine.auto.bytes", n, q.MaxLocalBytes), true, err
 }
 
-// reason returns the message of err without its kind.
+// reason returns the message of err without its error code.
 func reason(err error) string {
 	var d *diag.Error
 	if errors.As(err, &d) {

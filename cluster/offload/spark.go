@@ -81,7 +81,8 @@ func (d *Definition) column(name, t string) {
 // storageName matches the name of a property and the separator before it.
 var storageName = lazyregexp.New(`, [A-Za-z][A-Za-z0-9.]*=`)
 
-// readStorage reads [field.delim=,, serialization.format=,], in which nothing is quoted: a value ends before what looks like the next name.
+// readStorage reads [field.delim=,, serialization.format=,], in which nothing is quoted: a value ends before text that looks like the next property
+// name.
 func (d *Definition) readStorage(list string) {
 	list = ", " + strings.TrimSuffix(strings.TrimPrefix(list, "["), "]")
 	for name := range sparkDefaults {

@@ -16,10 +16,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sameFor is how long the outcome of comparing a table with winnow's is cached. A table that changes in winnow is compared again at once.
+// sameFor is how long the outcome of comparing a table with winnow's is cached. A table that changes in winnow is compared again immediately.
 const sameFor = 10 * time.Minute
 
-// Tables has the statements and parsers with which winnow gets the metadata of an engine's tables.
+// Tables holds the statements and parsers with which winnow gets the metadata of an engine's tables.
 type Tables struct {
 	Name func(t *catalog.Table) string // quoted, for use in queries
 	// From returns the FROM item for a table with these partitions. If it is nil, Name is used.
@@ -41,7 +41,7 @@ type Tables struct {
 	Partitions func(t *catalog.Table) string
 	// Values extracts the partition values from a row of that query. It is nil if the row consists of the values.
 	Values func(row []string) []string
-	// Sync returns the hint that tells a user how to register all partitions in the engine.
+	// Sync returns the hint that shows a user how to register all partitions in the engine.
 	Sync func(t *catalog.Table) string
 }
 
@@ -87,7 +87,7 @@ func (e *Engines) table(ctx context.Context, x *Engine, q *Query, t *catalog.Tab
 	return usable{x.Tables.Name(t), misread}, err
 }
 
-// definesFormat reports whether x has the last word on which rows the files of t contain, because winnow cannot read them or only imitates x.
+// definesFormat reports whether x is authoritative about which rows the files of t contain, because winnow cannot read them or only imitates x.
 func (x *Engine) definesFormat(t *catalog.Table) bool {
 	return t.Foreign || x.Tables.DataSources && t.SparkProvider() != ""
 }

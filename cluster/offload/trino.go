@@ -41,7 +41,8 @@ func Trino(e remote.Engine) *Engine {
 	}}
 }
 
-// trinoOtherFormats are what Trino shows for classes in a metastore that export.Table does not write for it. PrestoSQL 350 shows nothing.
+// trinoOtherFormats are the format names that Trino shows for classes in a metastore that export.Table does not write for it. PrestoSQL 350 shows
+// nothing.
 var trinoOtherFormats = []string{"", "REGEX", "OPENX_JSON"}
 
 func shownByTrino(t *catalog.Table) {
@@ -119,7 +120,7 @@ func readTrino(text string) (*Definition, error) {
 	return d, nil
 }
 
-// group returns the parts of the first list in parentheses, which commas separate, and what follows the list.
+// group returns the comma-separated elements of the first parenthesized list, and the tokens that follow the list.
 func group(w []parse.Token) (parts [][]parse.Token, rest []parse.Token) {
 	depth, from := 0, 0
 	for i, x := range w {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// AvoidedFiles returns the counters of files that were skipped or came from a cache, as far as they are not zero.
+// AvoidedFiles formats the non-zero counters of files that were skipped or came from a cache.
 func AvoidedFiles(st *winnowpb.Stats) string {
 	out := ""
 	for _, u := range history.AvoidedOf(st).ByReason() {

@@ -1,6 +1,6 @@
-// Package profile describes the plan and the metrics of a statement: as text for EXPLAIN and the history, and as a web page that draws the plan as
-// the web UI does. The page is one file that loads nothing else.
-// cluster/server/web/page/build.sh makes the folder built together with winnow's page.
+// Package profile describes the plan and the metrics of a statement: as text for EXPLAIN and the history, and as a web page that draws the plan as the
+// web UI does. The page is one file that loads nothing else. cluster/server/web/page/build.sh generates the folder named built when it builds the web
+// UI.
 package profile
 
 import (
@@ -41,7 +41,7 @@ const page = `<!doctype html>
 </html>
 `
 
-// HTML returns the file. Texts of p are data in it, never markup.
+// HTML returns the profile as an HTML file. Strings from p are embedded as data, never as markup.
 func (p Profile) HTML() (string, error) {
 	data, err := json.Marshal(p) // it writes <, > and & as escapes
 	if err != nil {
@@ -50,7 +50,7 @@ func (p Profile) HTML() (string, error) {
 	return fmt.Sprintf(page, hash(script), hash(style), style, data, script), nil
 }
 
-// hash names a text in a content security policy.
+// hash returns the hash by which a content security policy allows text.
 func hash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])

@@ -1,5 +1,5 @@
 // Package requests tracks the open requests of a coordinator's clients, in all protocols, so that the node can drain and no client holds a
-// statement for ever. A request lasts until its client has the end of the answer, which can be long after the statement has computed it. The
+// statement for ever. A request lasts until its client has the whole response, which can be long after the statement has computed it. The
 // package knows neither protocols nor statements.
 //
 // Read Gate first, then Request.
@@ -22,18 +22,18 @@ const (
 )
 
 var (
-	// ErrDraining refuses a statement that arrives during a drain.
+	// ErrDraining is the error for a statement that arrives during a drain.
 	ErrDraining = diag.Errorf(diag.Unavailable, "the server is shutting down and accepts no new statements").
 			WithHint("nothing has run; send the statement again, to another coordinator or after the restart")
 	// ErrAbandoned is in the chain of the error of a statement whose client has paused for too long.
 	ErrAbandoned = errors.New("the server has aborted the statement")
 )
 
-// Gate has the open requests of one coordinator. Its methods may be called from several goroutines.
+// Gate tracks the open requests of one coordinator. Its methods may be called from several goroutines.
 type Gate struct {
-	// ClientTimeout is how long a statement waits for a client that is silent or takes no rows. It is set before the first request.
+	// ClientTimeout is how long a statement waits for a client that is silent or fetches no rows. It is set before the first request.
 	ClientTimeout time.Duration
-	// SilenceTimeout replaces it for a client that answers no pings, unless it is 0.
+	// SilenceTimeout, unless it is 0, replaces ClientTimeout for a client that does not respond to pings.
 	SilenceTimeout time.Duration
 
 	mu       sync.Mutex
@@ -72,7 +72,7 @@ func (r *Request) Admit() error {
 	return nil
 }
 
-// End notes that the client has its answer or is gone. Further calls do nothing.
+// End notes that the client has received its response or is gone. Further calls do nothing.
 func (r *Request) End() {
 	g := r.gate
 	g.mu.Lock()
@@ -103,7 +103,7 @@ func (r *Request) AwaitClient() (stop func() bool) {
 	return time.AfterFunc(r.gate.ClientTimeout, func() { r.Abandon(r.gate.Abandoned()) }).Stop
 }
 
-// Abandoned returns the error of a statement whose client has taken no rows for the client timeout.
+// Abandoned returns the error of a statement whose client has fetched no rows for the client timeout.
 func (g *Gate) Abandoned() error {
 	return diag.Errorf(diag.Timeout, "%w, because its client fetched no rows for %s", ErrAbandoned, g.ClientTimeout).
 		WithHint("run it again and fetch its rows without such a pause, or raise the server's --client-timeout")
@@ -123,8 +123,8 @@ func (g *Gate) Draining() bool {
 	return g.draining
 }
 
-// Wait returns true when no request is open, and false if ctx ends before. It returns no sooner than linger after the end of the last request that
-// was opened before the drain: clients come back at once for warnings, to close a statement, or for a response that they have lost.
+// Wait returns true when no request is open, and false if ctx ends first. It returns no sooner than linger after the end of the last request that was
+// opened before the drain: clients come back immediately for warnings, to close a statement, or for a response that they have lost.
 func (g *Gate) Wait(ctx context.Context, linger time.Duration) bool {
 	for {
 		g.mu.Lock()

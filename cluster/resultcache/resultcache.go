@@ -1,4 +1,4 @@
-// Package resultcache keeps the results of queries. A result is used again if a later query has the same plan and reads the same versions of
+// Package resultcache caches the results of queries. A result is used again if a later query has the same plan and reads the same versions of
 // the same files.
 //
 // Read Cache first.
@@ -34,12 +34,12 @@ const (
 	DefaultSize = 64 << 20
 	// largestResult is the size of the largest result that is cached, in bytes.
 	largestResult = 8 << 20
-	// gatheredPart: results that are still being read may take one gatheredPart-th of the cache's size.
+	// Results that are still being read may take up 1/gatheredPart of the cache's size.
 	gatheredPart = 4
-	// A result of at most one smallPart-th of the cache's size is always copied, so that unread results of others do not keep it out.
+	// A result of at most 1/smallPart of the cache's size is always copied, so that other clients' unread results cannot keep it out of the cache.
 	smallPart = 1024
-	// The bytes of memory that a result takes beside its encoded rows: its entry with the places in the map and the list, each batch, and
-	// each byte of its encoded counts of bad data, if it has any.
+	// The memory overhead of a result, in bytes, beyond its encoded rows: for its entry (including the map and list slots), for each batch, and for each
+	// byte of its encoded counts of bad data, if any.
 	resultOverhead = 320
 	batchOverhead  = 96
 	statsOverhead  = 512
@@ -49,7 +49,7 @@ const (
 // Digest identifies a plan, or a list of files.
 type Digest [sha256.Size]byte
 
-// Result is the result of a plan over some files. Its rows are kept encoded, because an array takes several hundred bytes even for one value.
+// Result is the result of a plan over some files. Its rows are stored encoded, because an array takes several hundred bytes even for one value.
 type Result struct {
 	plan, files Digest
 	batches     []*winnowpb.Batch
@@ -153,7 +153,7 @@ type Writer struct {
 	Closed  bool // nothing more is copied: the result is too large, was not read to its end, or is in the cache
 }
 
-// NewWriter returns a writer of one result to the cache. set has the stores of its files.
+// NewWriter returns a writer of one result to the cache. set contains the stores of its files.
 func NewWriter(into *Cache, set *connectors.Set) *Writer { return &Writer{into: into, set: set} }
 
 // Add copies a batch of the result.
@@ -241,9 +241,8 @@ func Repeatable(n *winnowpb.Node) bool {
 	return same
 }
 
-// PlanDigest returns a digest of everything but the files that the rows of a plan depend on: expressions, formats, folders, the user, the time zone
-// and the settings. The current time counts only by its period. Other uses of the time are constants already, or
-// make the plan not cacheable.
+// PlanDigest returns a digest of everything but the files that the rows of a plan depend on: expressions, formats, folders, the user, the time zone and
+// the settings. The current time is included only as its period. Other uses of the time are constants already, or make the plan not cacheable.
 func PlanDigest(plan *winnowpb.Plan) (Digest, error) {
 	session := plan.Session
 	s, err := worker.Session(session)

@@ -18,8 +18,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Guesses has the inferred tables of one statement, and corrects them when the statement finds out more than their samples showed. The zero value
-// has none.
+// Guesses holds the inferred tables of one statement, and corrects them when the statement finds out more than their samples showed. The zero value is
+// empty.
 type Guesses struct {
 	list     []*guessed
 	rounds   int
@@ -28,7 +28,7 @@ type Guesses struct {
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 }
 
-// guessed is the table of a path with options.
+// guessed is the table inferred for a path and its options.
 type guessed struct {
 	path    string
 	options infer.Options
@@ -39,10 +39,10 @@ type guessed struct {
 	final    bool             // correcting it does not help, so values that do not fit are NULL and get a warning
 }
 
-// maxRounds is how often a statement begins again.
+// maxRounds is the maximum number of times that a statement is restarted.
 const maxRounds = 50
 
-// Table returns the table of the files at path. define turns it into one of the catalog.
+// Table returns the table of the files at path. define turns it into a catalog table.
 func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o infer.Options, define func(*Table) (*catalog.Table, error)) (*catalog.Table, error) {
 	at := slices.IndexFunc(g.list, func(t *guessed) bool { return t.path == path && reflect.DeepEqual(t.options, o) })
 	if at < 0 {
@@ -66,7 +66,8 @@ func (g *Guesses) Table(ctx context.Context, set *connectors.Set, path string, o
 	return bound, nil
 }
 
-// watchingUnseen returns t with a definition that only strings fit where the sample has no value. Any other value then corrects the type.
+// watchingUnseen returns t with a definition in which a column without sampled values accepts only strings. Any other value then triggers a correction
+// of the type.
 func (t *Table) watchingUnseen() *Table {
 	paths, _ := t.Unseen()
 	if len(paths) == 0 {
@@ -78,25 +79,26 @@ func (t *Table) watchingUnseen() *Table {
 	return &table
 }
 
-// Any reports whether the statement may have to begin again.
+// Any reports whether the statement may have to be restarted.
 func (g *Guesses) Any() bool {
 	return slices.ContainsFunc(g.list, func(t *guessed) bool { return t.bound != nil && t.bound.Guessed })
 }
 
-// Compared notes that the statement compares text with a value of a type that cannot hold it. If the files have that text, the type is wrong.
+// Compared notes that the statement compares text with a value of a type that cannot hold it. If the files contain that text, the type is wrong.
 func (g *Guesses) Compared(text string) { g.doubts = append(g.doubts, valueNeedle(text)) }
 
-// Passed notes that a subquery takes a name from an enclosing query. If its own files have that name, it means theirs.
+// Passed notes that a subquery resolves a name in an enclosing query. If the subquery's own files contain that name, it should refer to their column
+// instead.
 func (g *Guesses) Passed(name string) { g.doubts = append(g.doubts, nameNeedle(name)) }
 
-// Starred notes that the statement may ask for columns that it does not name.
+// Starred notes that the statement may select columns that it does not name.
 func (g *Guesses) Starred() { g.starred = true }
 
-// errCorrected says that a table has changed since the statement was bound.
+// errCorrected signals that a table has changed since the statement was bound.
 var errCorrected = errors.New("an inferred table has changed")
 
-// Check is called when the statement is bound. It returns an error for Correct if the files have what Compared and Passed have noted, and that
-// changes a table, or if the plan computes with a column that a few words have made a string.
+// Check is called once the statement is bound. It returns an error for Correct if the files contain a value or name noted by Compared or Passed that
+// changes a table, or if the plan computes with a column that is a string only because of a few stray words.
 func (g *Guesses) Check(ctx context.Context, plan logical.Node) error {
 	if len(g.list) > 0 && g.convert(plan) {
 		return errCorrected
@@ -130,8 +132,8 @@ func (g *Guesses) convert(plan logical.Node) (changed bool) {
 	return changed
 }
 
-// Correct is called with the error of the statement. It returns nil if it has changed a table, so that the statement should begin again, and
-// otherwise the error for the user.
+// Correct is called with the error of the statement. It returns nil if it has changed a table, so that the statement should be restarted, and otherwise
+// the error for the user.
 func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	var d *diag.Error
 	g.rounds++
@@ -166,8 +168,8 @@ func (g *Guesses) Correct(ctx context.Context, failed error) error {
 	return failed
 }
 
-// undo takes back the last widening, after which the statement no longer fits the types, as x.field does not fit a string. The values that
-// caused it are then NULL, with a warning. It returns false if there was none.
+// undo reverts the last type widening if the statement no longer type-checks after it, for example x.field on a string. The values that caused the
+// widening are then NULL, with a warning. It returns false if there was no widening.
 func (g *Guesses) undo() (undone bool) {
 	for _, t := range g.list {
 		if t.narrower != nil {
@@ -201,7 +203,7 @@ func joinHints(a, b string) string {
 	return a + "; " + b
 }
 
-// widen adds the records of a misfit to the samples of the tables that have its file.
+// widen adds the records that did not fit to the samples of the tables that contain their file.
 func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	m, met, changed := failed.Misfit, []*guessed{}, false
 	for _, t := range g.list {
@@ -232,7 +234,7 @@ func (g *Guesses) widen(ctx context.Context, failed *diag.Error) error {
 	return nil
 }
 
-// search looks for a needle in the files of all tables, once, and adds what it finds to their samples. all reports that no file was left out.
+// search looks for a needle in the files of all tables, once, and adds the matches to their samples. all reports that no file was left out.
 func (g *Guesses) search(ctx context.Context, n needle, limit int64) (changed, all bool, err error) {
 	if g.searched[n.text] {
 		return false, true, nil

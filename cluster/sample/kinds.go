@@ -21,8 +21,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// This file sorts files into kinds, each of which can be one table. Files with like names are a group; a few of each group are looked at, and groups
-// that look alike are a kind.
+// This file classifies files into kinds, each of which can be one table. Files with similar names form a group. A few files of each group are inspected,
+// and groups that look alike form a kind.
 
 const (
 	mostDivided = 256      // files of a group that is divided by the look of each
@@ -30,14 +30,14 @@ const (
 	atOnce      = 8        // files
 )
 
-// Classes of files that are no text; those of texts come from infer.Guess.Kind.
+// Classes of non-text files. The classes of text files come from infer.Guess.Kind.
 const (
 	noData       = "no data"
 	workbookFile = "workbook"
 	parquetFiles = "Parquet"
 )
 
-// look is what the start of a file shows.
+// look describes the format of a file, as judged from its first bytes.
 type look struct {
 	class   string // "": nothing, because the file cannot be read
 	what    string
@@ -68,7 +68,7 @@ func (k *kind) size() (n int64) {
 	return n
 }
 
-// sorter sorts the files of one folder.
+// sorter classifies the files of one folder into kinds.
 type sorter struct {
 	store    connectors.Store
 	options  infer.Options
@@ -77,7 +77,7 @@ type sorter struct {
 	families bool // files whose columns have mostly different names are different kinds
 }
 
-// kinds returns the kinds of files, the largest first, and the files that are no data. If all are such, they are one kind.
+// kinds returns the kinds of files, the largest first, and the files that are not data. If no file is data, all of them form one kind.
 func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []*kind, others []connectors.Object, err error) {
 	data := slices.DeleteFunc(slices.Clone(files), namedAsNoData)
 	groups := groupsOf(data, namePattern)
@@ -148,7 +148,7 @@ func (s *sorter) divide(group []connectors.Object, looks map[string]look) []*kin
 	return s.kindsOf(groupsOf(group, unrotated), looks, whole.look)
 }
 
-// kindsOf returns a kind for each group. One that shows nothing looks like usual.
+// kindsOf returns a kind for each group. A group that shows no format gets the look usual.
 func (s *sorter) kindsOf(groups [][]connectors.Object, looks map[string]look, usual look) (kinds []*kind) {
 	for _, g := range groups {
 		k := s.kindOf(g, looks)
@@ -202,8 +202,8 @@ func (s *sorter) alike(a, b look) bool {
 	return true
 }
 
-// merge unites the kinds that look alike, drops those that are no data, and sorts the others by size. Files that show no format join a kind with their
-// extension, if that names a format. Those that cannot be read join the largest kind, whose queries will report them.
+// merge combines the kinds that look alike, drops kinds that are not data, and sorts the rest by size. Files that show no format join a kind with the
+// same extension, if the extension names a format. Unreadable files join the largest kind, whose queries will report them.
 func (s *sorter) merge(found []*kind) (kinds []*kind) {
 	bySize := func(a, b *kind) int { return cmp.Compare(b.size(), a.size()) }
 	sortby.StableFunc(found, bySize)
@@ -275,7 +275,7 @@ func (s *sorter) lookAtAll(ctx context.Context, files []connectors.Object, byPat
 	return err
 }
 
-// lookAt returns the look of a file. That of a file that cannot be read is empty: it stays in a table, whose queries report the error.
+// lookAt returns the look of a file. An unreadable file has an empty look: it stays in a table, whose queries report the error.
 func (s *sorter) lookAt(ctx context.Context, o connectors.Object) look {
 	if namedAsWorkbook(o) || strings.EqualFold(path.Ext(o.Path), ".xls") {
 		return look{class: workbookFile, what: "a workbook"}
@@ -316,7 +316,8 @@ func lookOf(g *infer.Guess, class string) look {
 // OtherKinds precedes, in the warning about an inferred table, the files that it does not read.
 const OtherKinds = "files of other kinds are left out: "
 
-// largestKind returns the kind with the most data among the files at location, and a location that has only them. The notes tell what is left out.
+// largestKind returns the kind with the most data among the files at location, and a location that matches only its files. The notes list the files that
+// are left out.
 func largestKind(ctx context.Context, store connectors.Store, location string, files []connectors.Object, o infer.Options) (
 	at string, chosen []connectors.Object, notes []string, err error) {
 	kinds, others, err := (&sorter{store: store, options: o, most: 32, few: 6}).kinds(ctx, files)
@@ -356,7 +357,7 @@ func largestKind(ctx context.Context, store connectors.Store, location string, f
 	return at, first.files, append(notes, fmt.Sprintf("only '%s' is read, and "+OtherKinds+"%s", at, strings.Join(left, ", "))), nil
 }
 
-// maxNamed is the most files or kinds that a message names.
+// maxNamed is the maximum number of files or kinds that a message names.
 const maxNamed = 5
 
 func someNames(files []connectors.Object) string {

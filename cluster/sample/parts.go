@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// extent says how much of a file is sampled, in bytes of its text.
+// extent specifies how much of a file is sampled, in bytes of its text.
 type extent struct {
 	start int64 // its first bytes
 	later int64 // each of the parts from its middle and its end; 0: there are none
@@ -56,7 +56,7 @@ func sampleFile(ctx context.Context, store connectors.Store, o connectors.Object
 	return s, nil
 }
 
-// isBinary reports whether the start of a file has NUL bytes that no text has. A log can have a few runs of them, where it was truncated.
+// isBinary reports whether the start of a file has NUL bytes that text would not contain. A log can have a few runs of them, where it was truncated.
 func isBinary(start []byte) bool {
 	const runs = 8
 	last := bytes.LastIndexByte(start, 0)
@@ -78,7 +78,7 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 	}
 }
 
-// wholeLines returns text without the rest of a line at its start, and without a line that is cut, unless the file ends there.
+// wholeLines returns text without the partial line at its start and, unless the file ends there, without the partial line at its end.
 func wholeLines(text []byte, ends bool) []byte {
 	_, n := textfile.AnyLine{}.Next(text, true)
 	if text = text[n:]; ends {

@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// This file finds what the names of files have in common.
+// This file finds common patterns in file names.
 
-// rotation is what logrotate and its like append to a name: access.log.1, syslog.2, access.log-20240501.
+// rotation matches the suffix that logrotate and similar tools append to a name: access.log.1, syslog.2, access.log-20240501.
 var rotation = lazyregexp.New(`(\.\d{1,3}|(\.[A-Za-z]+)[-._]\d[\d_.-]*)$`)
 
 // unrotated returns a path without the suffixes of compression and rotation.
@@ -26,7 +26,7 @@ func unrotated(p string) string {
 	return dir + rotation().ReplaceAllString(name, "$2")
 }
 
-// extension returns the extension that tells the format of a file, in lower case, or "".
+// extension returns the extension that indicates the format of a file, in lower case, or "".
 func extension(p string) string {
 	if ext := path.Ext(unrotated(p)); !strings.ContainsAny(ext, digits) {
 		return strings.ToLower(ext)
@@ -49,7 +49,7 @@ func namePattern(p string) string {
 	return strings.Join(parts, "/")
 }
 
-// masked returns a name with one star for each run of numbers and identifiers, and what separates them.
+// masked returns a name with one star for each run of numbers and identifiers, including their separators.
 func masked(name string) string {
 	var out []byte
 	star := func() {
@@ -100,7 +100,7 @@ func newLocator(ctx context.Context, store connectors.Store, location string, fi
 	return l, err
 }
 
-// of returns the most general location that has the given files and no others, or "" if there is none.
+// of returns the most general location that matches the given files and no others, or "" if there is none.
 func (l *locator) of(files []connectors.Object) string {
 	partitioned := slices.ContainsFunc(files, func(o connectors.Object) bool { return strings.Contains(path.Dir(o.Path[len(l.folder):]), "=") })
 	if len(files) == 1 && !partitioned {
@@ -147,7 +147,7 @@ func suffixStar(name string) string {
 	return ""
 }
 
-// commonFolder returns the deepest folder that has all files and is no partition, with a slash at its end.
+// commonFolder returns the deepest folder that contains all files and is not a partition, with a trailing slash.
 func (l *locator) commonFolder(files []connectors.Object) string {
 	folder := l.folder
 	for {
@@ -170,7 +170,7 @@ func plain(name string) string {
 	}, name)
 }
 
-// oneOf returns a pattern that matches what the pattern of any file does.
+// oneOf returns a single pattern that is the union of the patterns of all files.
 func oneOf(files []connectors.Object, pattern func(path string) string) string {
 	list := make([]string, len(files))
 	for i, f := range files {

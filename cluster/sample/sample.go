@@ -30,13 +30,13 @@ const (
 	headBytes = 128  // of a file, which tell its format
 )
 
-// effort says how much is sampled: of one file alone, of each of several files, and of the newest of them.
+// effort specifies how much is sampled: of one file alone, of each of several files, and of the newest of them.
 type effort struct{ alone, each, newest extent }
 
 var (
 	// quick is for a query by path, which corrects a wrong guess.
 	quick = effort{extent{512 << 10, 64 << 10, 16 << 20}, extent{128 << 10, 32 << 10, 1 << 20}, extent{128 << 10, 64 << 10, 16 << 20}}
-	// thorough is for a table that stays as it is defined.
+	// thorough is for a table whose definition is not corrected later.
 	thorough = effort{extent{4 << 20, 512 << 10, 256 << 20}, extent{512 << 10, 128 << 10, 16 << 20}, extent{1 << 20, 512 << 10, 256 << 20}}
 )
 
@@ -170,7 +170,7 @@ func (t *Table) Summary(location string) string {
 	return strings.Join(append([]string{text}, notes...), "; ")
 }
 
-// withoutValues returns the names of some columns that have no value in the sample, unless that has all the text.
+// withoutValues returns the names of some columns that have no value in the sample, unless the sample covers the whole text.
 func (t *Table) withoutValues() (names []string) {
 	if len(t.below) <= len(t.samples) && !slices.ContainsFunc(t.samples, func(s infer.Sample) bool { return !s.Whole }) || t.samples == nil {
 		return nil
@@ -187,7 +187,7 @@ func (t *Table) withoutValues() (names []string) {
 	return names
 }
 
-// headOf returns the first bytes of the first file, which tell binary formats.
+// headOf returns the first bytes of the first file, which identify binary formats.
 func headOf(ctx context.Context, store connectors.Store, files []connectors.Object) ([]byte, error) {
 	if len(files) == 0 {
 		return nil, nil
@@ -271,7 +271,7 @@ func (t *Table) add(ctx context.Context, found []evidence) (changed bool, err er
 	return t.watchingUnseen().DDL("t", t.Location, false) != before, err
 }
 
-// lastFiles returns the files of the last folder below location, which has the newest if folders are named by time.
+// lastFiles returns the files of the last folder below location, which contains the newest files if folders are named by time.
 func lastFiles(ctx context.Context, store connectors.Store, location string) ([]connectors.Object, error) {
 	lister, ok := store.(connectors.DirLister)
 	folder, matches := connectors.Glob(location)
@@ -339,7 +339,7 @@ func spread(files []connectors.Object) []connectors.Object {
 	return out
 }
 
-// newestOf returns the file that was changed last; the last of several.
+// newestOf returns the file that was changed last. In a tie it returns the last such file.
 func newestOf(files []connectors.Object) connectors.Object {
 	return slices.MaxFunc(files, func(a, b connectors.Object) int {
 		return cmp.Or(a.ModTime.Compare(b.ModTime), cmp.Compare(a.Path, b.Path))

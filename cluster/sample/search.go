@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Limits of a search of the files, in bytes of their text. The near one is for names that are probably misspelt, and for texts.
+// Limits of a search of the files, in bytes of their text. The near limit is for names that are probably misspelt, and for string values.
 const (
 	nearSearch int64 = 256 << 20
 	farSearch  int64 = 2 << 30
@@ -33,14 +33,14 @@ const (
 	mostFiles     = 8         // files with such records, after which it ends
 )
 
-// evidence has records of a file that its sample lacked. Without records it stands for the header.
+// evidence holds records of a file that its sample lacked. Without records it represents the header.
 type evidence struct {
 	path    string
 	records []byte
 	misfit  bool // a scan could not read the records
 }
 
-// needle is what a search looks for.
+// needle is the target of a search.
 type needle struct {
 	text    string
 	isName  bool
@@ -48,7 +48,7 @@ type needle struct {
 	matches func(rec []byte) bool // nil: only headers are searched
 }
 
-// anyName matches each header with a name that is no column.
+// anyName matches each header with a name that is not a column.
 var anyName = needle{isName: true}
 
 // nameNeedle looks for the headers and keys that become a column or a field called name.
@@ -65,7 +65,7 @@ func nameNeedle(name string) needle {
 	return n
 }
 
-// valueNeedle looks for fields that are text.
+// valueNeedle looks for fields whose value equals text.
 func valueNeedle(text string) needle {
 	return needle{
 		text: "'" + text, literal: bytes.ToLower([]byte(text)),
@@ -182,7 +182,7 @@ func (s *searcher) file(ctx context.Context, store connectors.Store, o connector
 	return err
 }
 
-// header takes a file if its header has a wanted name that no other has shown.
+// header records a file as evidence if its header has a wanted name that no other file has shown.
 func (s *searcher) header(path string, unknown []string) {
 	if slices.ContainsFunc(unknown, func(name string) bool {
 		return !s.seen[name] && (s.text == "" || csvform.Name(name) == strings.ToLower(s.text))
@@ -194,7 +194,7 @@ func (s *searcher) header(path string, unknown []string) {
 	}
 }
 
-// appendMatches appends the records of a chunk that have the needle.
+// appendMatches appends the records of a chunk that contain the needle.
 func (s *searcher) appendMatches(dst, chunk []byte) []byte {
 	if !s.hasLiteral(chunk) {
 		return dst

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// Named is a table to be made of the files at a location.
+// Named is a table to be created from the files at a location.
 type Named struct{ Name, Location string }
 
 // Statement returns the statement that makes n a temporary table.
@@ -20,8 +20,8 @@ func (n Named) Statement() string {
 	return "create temporary table " + ast.QuoteName(n.Name) + " like file " + ast.Quote(n.Location)
 }
 
-// Tables returns a table for each kind of file at each path. Paths of single files in one folder count as one path. The notes tell which files
-// are left out, and which could not be told apart.
+// Tables returns a table for each kind of file at each path. Paths of single files in one folder count as one path. The notes report which files are
+// left out, and which could not be told apart.
 func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []Named, notes []string, err error) {
 	places, err := placesOf(ctx, set, paths)
 	if err != nil {
@@ -37,7 +37,7 @@ func Tables(ctx context.Context, set *connectors.Set, paths []string) (tables []
 	return distinct(tables), notes, nil
 }
 
-// Unsorted returns one table for each path, for files that cannot be looked at from here.
+// Unsorted returns one table for each path, for files that cannot be inspected from this process.
 func Unsorted(paths []string) (tables []Named) {
 	for _, p := range paths {
 		tables = append(tables, Named{TableName(p), p})
@@ -45,7 +45,7 @@ func Unsorted(paths []string) (tables []Named) {
 	return distinct(tables)
 }
 
-// distinct gives a number to each table whose name an earlier one has.
+// distinct appends a number to each table name that duplicates an earlier name.
 func distinct(tables []Named) []Named {
 	for i := range tables {
 		for n, base := 2, tables[i].Name; slices.ContainsFunc(tables[:i], func(t Named) bool { return t.Name == tables[i].Name }); n++ {
@@ -130,7 +130,7 @@ func (p *place) tables(ctx context.Context) (tables []Named, notes []string, err
 	return tables, notes, nil
 }
 
-// name returns a name for the table of k: that of its folder if it has one of its own, or else what the names of its files begin with.
+// name returns a name for the table of k: the name of its folder if it has its own folder, or else the common prefix of its file names.
 func (k *kind) name(l *locator) string {
 	folder := l.commonFolder(k.files)
 	if folder != l.folder && l.of(k.files)+"/" == folder {

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/connectors"
 )
 
-// thinned keeps some thousand files of a sorted listing of any length: files at even distances, the newest and the last.
+// thinned retains a few thousand files from a sorted listing of any length: evenly spaced files, the newest and the last.
 type thinned struct {
 	files        []connectors.Object
 	count        int  // of the files that were added
@@ -31,7 +31,7 @@ func (t *thinned) add(o connectors.Object) {
 	t.count, t.last = t.count+1, o
 }
 
-// all returns the kept files in order.
+// all returns the retained files in order.
 func (t *thinned) all() []connectors.Object {
 	if t.count == 0 {
 		return nil

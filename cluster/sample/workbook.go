@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// How files of spreadsheet programs begin.
+// Magic numbers at the start of spreadsheet files.
 const (
 	zipMagic = "PK\x03\x04"
 	xlsMagic = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
@@ -32,7 +32,7 @@ func namedAsWorkbook(o connectors.Object) bool {
 	return slices.Contains([]string{".xlsx", ".xlsm", ".xlsb", ".ods"}, strings.ToLower(path.Ext(o.Path)))
 }
 
-// isWorkbook reports whether a file that begins with head is a workbook. It returns an error for those that cannot be read.
+// isWorkbook reports whether a file that begins with head is a workbook. It returns an error for workbooks that cannot be read.
 func isWorkbook(ctx context.Context, store connectors.Store, o connectors.Object, head []byte) (bool, error) {
 	const hint = "save it as .xlsx or .csv without a password, in a spreadsheet program or with: soffice --convert-to xlsx FILE"
 	switch {
@@ -79,7 +79,7 @@ func (o *objectAt) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// workbookAmong returns the workbook that files consist of, or nil if they have none. head is the start of the first file.
+// workbookAmong returns the workbook that files consist of, or nil if there is no workbook among them. head is the start of the first file.
 func workbookAmong(ctx context.Context, store connectors.Store, files []connectors.Object, head []byte) (*connectors.Object, error) {
 	if len(files) == 0 {
 		return nil, nil

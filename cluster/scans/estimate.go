@@ -21,7 +21,7 @@ type Estimate struct {
 	Files      int    `json:"files"`
 	Bytes      int64  `json:"bytes"`              // as stored
 	Requests   int64  `json:"requests,omitempty"` // estimated number of requests that S3 charges; 0 for other stores
-	// SkippedFiles and SkippedBytes are what statistics and conditions on files exclude. Files and Bytes do not count it.
+	// SkippedFiles and SkippedBytes count the data that statistics and conditions on files exclude. Files and Bytes do not include it.
 	SkippedFiles int   `json:"skippedFiles,omitempty"`
 	SkippedBytes int64 `json:"skippedBytes,omitempty"`
 }
@@ -42,7 +42,7 @@ func (e Estimate) Lines() []string {
 	return []string{line}
 }
 
-// Estimates returns what each scan of p would read. It lists files and opens none. skip says which statistics of files may be used, and now is the
+// Estimates returns what each scan of p would read. It lists files and opens none. skip specifies which statistics of files may be used, and now is the
 // current time.
 func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skipping.Config, now time.Time) ([]Estimate, error) {
 	var out []Estimate
@@ -76,7 +76,7 @@ func (l *Lister) Estimates(ctx context.Context, p *planner.Planned, skip skippin
 	return out, nil
 }
 
-// skipped returns what the scan of src would skip of the files in f.
+// skipped returns how much of the files in f the scan of src would skip.
 func (l *Lister) skipped(
 	ctx context.Context, skip skipping.Config, now time.Time, stage *winnowpb.Stage, src *winnowpb.ScanSource, f *splits.Found,
 ) (skipping.Skipped, error) {

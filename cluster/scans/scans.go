@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Lister lists the files of the scans of one plan. The run of the plan reuses what was listed for planning.
+// Lister lists the files of the scans of one plan. The run of the plan reuses the listings made during planning.
 type Lister struct {
 	stores  *connectors.Set
 	config  func() splits.Config
@@ -24,7 +24,7 @@ type Lister struct {
 	footers map[string]*parquet.File // by path; nil: the file has none
 }
 
-// New returns a lister for a new plan. config says which files count and how they are cut into splits.
+// New returns a lister for a new plan. config specifies which files are visible and how they are cut into splits.
 func New(stores *connectors.Set, config func() splits.Config) *Lister {
 	return &Lister{stores: stores, config: config, found: map[uint32]*splits.Found{}, sizes: map[uint32]*scanSize{}, footers: map[string]*parquet.File{}}
 }

@@ -65,8 +65,8 @@ func (l *Lister) Size(ctx context.Context, scan *logical.Scan) (int64, bool) {
 	return 0, false
 }
 
-// Statistics implements optimize.Env.Statistics by the footer of the largest Parquet file. Its rows are scaled to the bytes of the scan. Its
-// values stand for the others only if it has most of those bytes.
+// Statistics implements optimize.Env.Statistics using the footer of the largest Parquet file. The file's row count is scaled to the size of the scan.
+// Its values represent the other files only if it holds most of the scan's bytes.
 func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.Statistics {
 	if !serde.IsParquet(scan.Table.Format.Reader()) {
 		return nil
@@ -95,7 +95,7 @@ func (l *Lister) Statistics(ctx context.Context, scan *logical.Scan) *optimize.S
 	}
 }
 
-// footer returns nil if the file cannot be read. The run reports that.
+// footer reads the footer of a Parquet file. It returns nil if the file cannot be read. The run reports that.
 func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File {
 	f, ok := l.footers[o.Path]
 	if ok {
@@ -112,7 +112,7 @@ func (l *Lister) footer(ctx context.Context, o connectors.Object) *parquet.File 
 	return f
 }
 
-// maxSized is the most partitions that are listed to plan by their sizes, because no file is read before the listing has ended.
+// maxSized is the maximum number of partitions that are listed to plan by their sizes, because no file is read before the listing has ended.
 const maxSized = 1024
 
 // PartitionSizes returns the bytes of each partition of a scan. The run uses the listing again.

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ReportFile is a scheduled query in a file. The file begins with lines "-- key: value"; the statement follows. The key schedule has a cron
-// expression or EVERY …, description is a text for readers, and the others are properties.
+// ReportFile is a scheduled query in a file. The file begins with lines "-- key: value"; the statement follows. The key schedule has a cron expression
+// or EVERY …, description is a string for readers, and the others are properties.
 type ReportFile struct {
 	Path     string
 	Name     string

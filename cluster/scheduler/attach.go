@@ -20,7 +20,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// The limit for all attachments of a mail. Many mail servers refuse more.
+// The size limit for all attachments of an email. Many mail servers reject larger messages.
 const (
 	maxAttachedBytes = 8_000_000
 	tooLarge         = "is too large: an email can have at most 8 MB of attachments"
@@ -63,8 +63,8 @@ func (r *report) attach(ctx context.Context, p *part, kind string) {
 	}
 }
 
-// mayShare reports whether the user of the run may read all that the document of p has: because of the privileges on its path, or because it has
-// nothing but the table.
+// mayShare reports whether the user of the run may read the whole document of p: because of the privileges on its path, or because it contains nothing
+// but the table.
 func (r *report) mayShare(ctx context.Context, p *part) bool {
 	if !p.sheet.SeesAll {
 		return false

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// The chart of a spreadsheet has its most recent historyRows rows, or those of about historyRuns runs if that is more.
+// The chart of a spreadsheet shows its most recent historyRows rows, or the rows of about historyRuns runs if that is more.
 const historyRows, historyRuns = 90, 14
 
 // draw adds the chart of p to its table, or the reason why there is none.

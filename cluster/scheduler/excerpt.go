@@ -20,11 +20,11 @@ import (
 const (
 	maxShown   = 50     // rows in the table of a notice
 	maxCharted = 20_000 // rows in its chart
-	// chartedBytes is the length to which strings are cut that only a chart shows.
+	// chartedBytes is the length to which strings are truncated if they appear only in a chart.
 	chartedBytes = 200
 )
 
-// excerpt keeps the first rows of a result as exact strings, and counts all.
+// excerpt keeps the first rows of a result as exact strings, and counts all rows.
 type excerpt struct {
 	fields []arrow.Field
 	keep   int // the most rows
@@ -80,7 +80,7 @@ func cellsOf(rec arrow.Record, i int, onlyCharted bool) []chart.Cell {
 
 func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
 
-// comparedDigits is how many digits of a double count as its value. Later ones depend on the order in which tasks have added numbers up.
+// comparedDigits is how many digits of a double are significant in comparisons. Further digits depend on the order in which tasks have added numbers up.
 const comparedDigits = 12
 
 func (x *excerpt) hash(rec arrow.Record) {

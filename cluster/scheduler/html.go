@@ -13,7 +13,7 @@ import (
 // unused methods in the binary (see docs/architecture.md).
 var htmlEscaper = strings.NewReplacer("\x00", "\uFFFD", `"`, "&#34;", "&", "&amp;", "'", "&#39;", "+", "&#43;", "<", "&lt;", ">", "&gt;")
 
-// Styles are inline, because many mail programs drop style sheets. Outlook does not pass the font on to tables, so they repeat it.
+// Styles are inline, because many email clients drop style sheets. Outlook does not pass the font on to tables, so they repeat it.
 const (
 	fontStyle    = "font-family:'Segoe UI',Helvetica,Arial,sans-serif;font-size:14px;color:#1f2328;"
 	headingStyle = "margin:0 0 12px;font-size:20px;font-weight:600"
@@ -28,7 +28,7 @@ const (
 // chartFile returns the name and the content ID of the chart of table i.
 func chartFile(i int) string { return fmt.Sprintf("chart%d.png", i+1) }
 
-// page is the HTML part of a mail. Every value that is written to it is escaped.
+// page is the HTML part of an email. Every value that is written to it is escaped.
 type page struct{ strings.Builder }
 
 // element adds an element with text, unless that is empty.
@@ -38,7 +38,7 @@ func (p *page) element(tag, style, text string) {
 	}
 }
 
-// html returns the HTML part of the mail.
+// html returns the HTML part of the email.
 func (n *Notice) html() string {
 	p := &page{}
 	fmt.Fprintf(p, "<!DOCTYPE html>\n"+`<html><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"></head>`+"\n"+

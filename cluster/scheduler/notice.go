@@ -51,13 +51,13 @@ func (n *Notice) tables() []*Table {
 	return append([]*Table{n.Table}, n.Others...)
 }
 
-// File is an attachment of a mail.
+// File is an attachment of an email.
 type File struct {
 	Name string
 	Data []byte
 }
 
-// Senders has the destinations of notices. Their secrets come from the environment, or from files that it names, and no message contains them.
+// Senders holds the destinations of notices. Their secrets come from the environment, or from files that it names, and no message contains them.
 type Senders struct {
 	SMTP     *url.URL // smtp://user@host:port?from=reports@example.org; smtps:// for TLS from the start
 	Password string
@@ -67,7 +67,8 @@ type Senders struct {
 	Guard *egress.Guard
 }
 
-// SendersFromEnv reads WINNOW_SMTP, WINNOW_SMTP_PASSWORD and WINNOW_WEBHOOK_SECRET; with _FILE at the end they name files.
+// SendersFromEnv reads WINNOW_SMTP, WINNOW_SMTP_PASSWORD and WINNOW_WEBHOOK_SECRET; with the suffix _FILE, each variable names a file that holds the
+// value.
 func SendersFromEnv(dial func(ctx context.Context, network, addr string) (net.Conn, error)) (*Senders, error) {
 	s := &Senders{Dial: dial}
 	server, err := secret("WINNOW_SMTP")
@@ -110,7 +111,7 @@ func secret(name string) (string, error) {
 	return strings.TrimRight(string(b), "\r\n"), nil
 }
 
-// CheckReceiver returns an error if a receiver is neither a mail address nor a URL.
+// CheckReceiver returns an error if a receiver is neither an email address nor a URL.
 func (s *Senders) CheckReceiver(to string) error {
 	if address, ok := webhook(to); ok {
 		u, err := url.Parse(address)
@@ -128,7 +129,7 @@ func (s *Senders) CheckReceiver(to string) error {
 	return nil
 }
 
-// webhook returns the URL of a receiver, and false if the receiver is a mail address.
+// webhook returns the URL of a receiver, and false if the receiver is an email address.
 func webhook(to string) (string, bool) {
 	return strings.TrimPrefix(to, "slack:"), schedule.ChannelOf(to) != schedule.Mail
 }
@@ -215,7 +216,7 @@ func (s *Senders) mail(ctx context.Context, to string, n *Notice, now time.Time)
 	return s.submit(ctx, server, m)
 }
 
-// write adds the plain text, the HTML with the charts, and the attachments to a mail.
+// write adds the plain text, the HTML with the charts, and the attachments to an email.
 func (n *Notice) write(m *mail.Msg) error {
 	m.SetBodyString(mail.TypeTextPlain, n.text())
 	m.AddAlternativeString(mail.TypeTextHTML, n.html())
@@ -239,7 +240,7 @@ func (n *Notice) write(m *mail.Msg) error {
 	return nil
 }
 
-// contentType does not depend on the tables of the operating system, which containers lack.
+// contentType returns the MIME type of f. It does not use the operating system's MIME tables, which containers lack.
 func (f *File) contentType() mail.ContentType {
 	switch strings.ToLower(path.Ext(f.Name)) {
 	case ".xlsx":
@@ -252,7 +253,7 @@ func (f *File) contentType() mail.ContentType {
 	return mail.TypeAppOctetStream
 }
 
-// text returns the plain-text part of the mail.
+// text returns the plain-text part of the email.
 func (n *Notice) text() string {
 	paragraphs := []string{n.Message, n.summary(), n.Reason}
 	for _, t := range n.tables() {

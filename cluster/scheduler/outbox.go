@@ -60,7 +60,8 @@ func (r *report) queue(s schedule.State) error {
 	return nil
 }
 
-// expand returns a property with the values of the run's variables. A text with a wrong variable, which an older release has accepted, stays as it is.
+// expand returns a property with the run's variables substituted. A string with an invalid variable, which an older release accepted, is returned
+// unchanged.
 func (r *report) expand(p settings.Setting[string]) string {
 	text, err := parse.Expand(p.Get(r.q.Props), r.e.Variables())
 	if err != nil {
@@ -70,7 +71,7 @@ func (r *report) expand(p settings.Setting[string]) string {
 	return text
 }
 
-// swapSent stores the digest of the rows that a scheduled query has sent last, and returns the one before. The query is read again, because it may
+// swapSent stores the digest of the rows that a scheduled query has sent last, and returns the previous digest. The query is read again, because it may
 // have been altered or dropped during the run.
 func swapSent(s schedule.State, name, digest string) (string, error) {
 	q, err := schedule.Find(s, name)
@@ -106,7 +107,7 @@ const (
 	maxAttempts = 10
 )
 
-// deliver sends the queued notifications. One that fails is retried with a growing delay. No run waits for it.
+// deliver sends the queued notifications. A failed notification is retried with a growing delay. No run waits for it.
 func (r *Runner) deliver(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var m *schedule.Message
@@ -162,7 +163,7 @@ func (r *Runner) deliver(ctx context.Context) error {
 	return nil
 }
 
-// recordAttempt keeps the state of a notice that has failed at least once among the warnings of its run.
+// recordAttempt records, in the warnings of its run, the delivery state of a notice that has failed at least once.
 func recordAttempt(s schedule.State, m *schedule.Message, failure error, last bool) error {
 	if failure == nil && m.Attempts == 1 {
 		return nil

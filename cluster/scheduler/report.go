@@ -19,8 +19,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// report collects what the notices of one run show. It is complete before the end of the run is committed, so that the notices are queued in the
-// same transaction. An attempt that is killed leaves nothing behind: the next one makes the report again from the saved rows.
+// report collects the content of the notices of one run. It is complete before the end of the run is committed, so that the notices are queued in the
+// same transaction. An attempt that is killed leaves nothing behind: the next attempt builds the report again from the saved rows.
 type report struct {
 	*Runner
 	q     *schedule.Query
@@ -60,7 +60,7 @@ func (r *report) newPart(saved string) *part {
 	return p
 }
 
-// addResult adds the rows of a query. saved has them too, if they are to be attached.
+// addResult adds the rows of a query. The file saved also contains them, if they are to be attached.
 func (r *report) addResult(ctx context.Context, res *coord.Result, saved string) error {
 	p := r.newPart(saved)
 	if err := p.read(ctx, res); err != nil {
@@ -72,7 +72,7 @@ func (r *report) addResult(ctx context.Context, res *coord.Result, saved string)
 	return nil
 }
 
-// addSheets adds the rows that the spreadsheets of an INSERT have got, if the receivers are told of successful runs.
+// addSheets adds the rows that the spreadsheets of an INSERT received, if the receivers are notified of successful runs.
 func (r *report) addSheets(ctx context.Context, sheets []commands.Sheet) error {
 	if len(sheets) == 0 || !r.q.Notifies(schedule.Success, schedule.Written) {
 		return nil
@@ -115,7 +115,8 @@ func (r *report) locate(ctx context.Context, p *part) {
 	}
 }
 
-// illustrate adds the charts and attachments. If one cannot be made, the mail says so: the rows have arrived, and the run has succeeded.
+// illustrate adds the charts and attachments. If one of them cannot be created, the email only mentions that, because the rows have arrived, and the run
+// has succeeded.
 func (r *report) illustrate(ctx context.Context) error {
 	if !slices.ContainsFunc(r.q.Receivers(), func(to string) bool { return schedule.ChannelOf(to) == schedule.Mail }) {
 		return nil
@@ -132,7 +133,7 @@ func (r *report) illustrate(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// note adds a sentence for the readers of the mail. The cause, if there is one, is for the owner of the report, and becomes a warning of the run.
+// note adds a sentence for the readers of the email. The cause, if there is one, is for the owner of the report, and becomes a warning of the run.
 func (r *report) note(p *part, text string, cause error) {
 	p.shown.Notes = append(p.shown.Notes, text)
 	if cause != nil {
@@ -153,7 +154,7 @@ func (r *report) digest() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// tables returns the rows as a kind of receiver gets them.
+// tables returns the rows in the form for the given channel.
 func (r *report) tables(to schedule.Channel) (all []*Table) {
 	for _, p := range r.parts {
 		t := new(*p.shown)

@@ -28,7 +28,7 @@ type Schedules interface {
 	// Schedules calls f with the stored scheduled queries. ChangeSchedules stores all changes that f makes, or none of them.
 	Schedules(ctx context.Context, f func(schedule.State) error) error
 	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
-	// Own gives this process a number. When a process has ended, other processes may take over the executions with its number.
+	// Own assigns this process an owner number. When a process has exited, other processes may take over the executions that carry its number.
 	Own(ctx context.Context) (owner uint64, release func(), err error)
 }
 
@@ -45,7 +45,7 @@ type Runner struct {
 // pollInterval is how often a Runner checks for runs that other processes have planned or abandoned.
 const pollInterval = 30 * time.Second
 
-// Serve runs scheduled queries until ctx ends, up to n at once.
+// Serve runs scheduled queries until ctx ends, up to n concurrently.
 func (r *Runner) Serve(ctx context.Context, n int) {
 	slots := make(chan struct{}, n)
 	if err := r.warnLeft(ctx); err != nil {
@@ -96,7 +96,7 @@ func (r *Runner) pause(ctx context.Context) time.Duration {
 	return max(wait, time.Millisecond)
 }
 
-// RunDue runs everything that is due now, one after the other, and returns how many runs succeeded and how many failed for good. The other runs will
+// RunDue runs everything that is due now, one after the other, and returns how many runs succeeded and how many failed permanently. The other runs will
 // be retried.
 func (r *Runner) RunDue(ctx context.Context) (done, failed int, err error) {
 	for ctx.Err() == nil {
@@ -132,7 +132,7 @@ func (r *Runner) warnLeft(ctx context.Context) error {
 	})
 }
 
-// one is run for Serve, and logs its error. A drain of the coordinator waits for it, and a draining coordinator claims nothing.
+// one calls run on behalf of Serve and logs its error. A drain of the coordinator waits for it, and a draining coordinator claims nothing.
 func (r *Runner) one(ctx context.Context, claimed func()) (ran bool) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -254,7 +254,7 @@ func (r *Runner) statement(ctx context.Context, shown *report) (committed bool, 
 	conn := connectFor(r.Coord, q, e.Settings)
 	defer conn.Close(context.WithoutCancel(ctx)) // there are no temporary tables to drop
 	if _, ok := property.MaxBadRows.Lookup(q.Props); ok {
-		// The rows of skipped files are not counted, so the share would depend on what earlier queries have left in the cache.
+		// The rows of skipped files are not counted, so the share would depend on the cache contents left by earlier queries.
 		conn.Session.Option(settings.Cache.Key, "false")
 	}
 	if err := r.guardFiles(ctx, conn, q, e, text); err != nil {
@@ -317,7 +317,7 @@ func (r *Runner) removeSaved(e *schedule.Execution) error {
 	return err
 }
 
-// skipped ends a run that has nothing to do, which is not a failure.
+// skipped is the error that ends a run that has nothing to do, which is not a failure.
 type skipped struct{ reason string }
 
 func (s *skipped) Error() string { return s.reason }

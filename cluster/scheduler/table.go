@@ -22,13 +22,13 @@ type Table struct {
 	File   *File    // an attachment
 }
 
-// Picture is a chart in a mail.
+// Picture is a chart in an email.
 type Picture struct {
 	PNG  []byte
 	Text string // its title and its note, for programs that show no images
 }
 
-// caption says where the rows went. It is "" for the result of a query.
+// caption describes where the rows went. It is "" for the result of a query.
 func (t *Table) caption() string {
 	if t.Target == "" {
 		return ""
@@ -36,7 +36,7 @@ func (t *Table) caption() string {
 	return counted(int64(len(t.Rows))+t.More, "new row") + " in " + t.Target
 }
 
-// more counts the rows that are not shown. It is "" if there are none.
+// more returns a line with the number of rows that are not shown, or "" if all are shown.
 func (t *Table) more() string {
 	if t.More == 0 {
 		return ""
@@ -52,7 +52,7 @@ func (t *Table) notes() []string {
 	return append(slices.Clip(t.Notes), "Attached: "+t.File.Name)
 }
 
-// Text formats the table for the plain-text part of a mail.
+// Text formats the table for the plain-text part of an email.
 func (t *Table) Text() string {
 	width := make([]int, len(t.Columns))
 	for _, row := range append([][]string{t.Columns}, t.Rows...) {

@@ -1,4 +1,4 @@
-// Package secret has the key that the nodes of a cluster share. It encrypts gossip, and the private key of the nodes' certificates is derived from
+// Package secret manages the key that the nodes of a cluster share. It encrypts gossip, and the private key of the nodes' certificates is derived from
 // it. So nobody without it can join, read messages or call a node.
 //
 // Read Key first.
@@ -36,7 +36,7 @@ type Key struct {
 	keys  []derived
 }
 
-// derived has the keys that are derived from one line.
+// derived holds the keys that are derived from one line.
 type derived struct {
 	gossip []byte // 32 bytes: AES-256
 	node   ed25519.PrivateKey
@@ -44,7 +44,7 @@ type derived struct {
 	until  time.Time // when a new cert is made
 }
 
-// length of a key in bytes.
+// length is the length of a key in bytes.
 const length = 32
 
 // New returns a new key as a line of a file.
@@ -125,7 +125,7 @@ func derive(line string) (d derived, err error) {
 	return d, err
 }
 
-// Gossip returns the keys of gossip, that to encrypt with first.
+// Gossip returns the gossip keys. The first key is the one used for encryption.
 func (k *Key) Gossip() [][]byte {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -137,7 +137,7 @@ func (k *Key) Gossip() [][]byte {
 	return out
 }
 
-// A node's certificate is made anew long before it ends. Clocks may differ by a day.
+// A node's certificate is renewed long before it expires. Clocks may differ by a day.
 const (
 	certLife  = 90 * 24 * time.Hour
 	certSkew  = 24 * time.Hour
@@ -161,7 +161,7 @@ func (k *Key) own() (*tls.Certificate, error) {
 	return cert, err
 }
 
-// certify makes a self-signed certificate for key.
+// certify creates a self-signed certificate for key.
 func certify(key ed25519.PrivateKey, from, to time.Time) (*tls.Certificate, error) {
 	t := &x509.Certificate{
 		SerialNumber: big.NewInt(from.UnixNano()), Subject: pkix.Name{CommonName: "winnow node"}, NotBefore: from, NotAfter: to,

@@ -22,13 +22,13 @@ const (
 	hivePort      = "10000" // Hive's default
 )
 
-// Listen has the addresses on which a node listens. A missing host or port is that of the default address, and port 0 is any free port.
+// Listen holds the addresses on which a node listens. A missing host or port is taken from the default address, and port 0 means any free port.
 type Listen struct {
 	Flight, HTTP, Gossip, RPC string
 	Hive                      string // for clients of HiveServer2; "" opens no such port, and the default host is that of Flight
 }
 
-// Advertise has the addresses at which others reach a node, if these differ from the ones on which it listens.
+// Advertise holds the addresses at which others reach a node, if these differ from the ones on which it listens.
 type Advertise struct {
 	Host                      string // for all ports that are not on loopback
 	Flight, HTTP, Gossip, RPC string
@@ -74,7 +74,7 @@ func (l *listeners) close() {
 	}
 }
 
-// listen opens all ports except that of gossip, which opens its own.
+// listen opens all ports except the gossip port, which gossip opens itself.
 func (c Config) listen() (l listeners, err error) {
 	defer func() {
 		if err != nil {
@@ -135,7 +135,7 @@ func listenAt(flag, text, def string) (netip.AddrPort, error) {
 	return netip.ParseAddrPort(net.JoinHostPort(ip.String(), port))
 }
 
-// endpoints are where others reach the ports of a node.
+// endpoints are the addresses at which others reach the ports of a node.
 type endpoints struct {
 	flight, http, hive string // as given to clients, perhaps with a host name
 	gossip, rpc        netip.AddrPort

@@ -41,7 +41,7 @@ func Loopback(engine instance.Config) Config {
 	return Config{Engine: engine, Role: member.RoleBoth, Listen: Listen{Flight: free, HTTP: free, Gossip: free, RPC: free}, DrainTimeout: time.Second}
 }
 
-// Check calls report for each value that a node does not start with. It contacts no other machine.
+// Check calls report for each value that would prevent a node from starting. It contacts no other machine.
 func (c Config) Check(report func(flag string, err error)) {
 	bad := func(flag string, err error) {
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 // drain timeout it is a tenth of that.
 const maxLinger = time.Second
 
-// Drain makes the node report not ready and refuse new statements. It waits until the clients of all protocols have their answers and scheduled
+// Drain makes the node report not ready and refuse new statements. It waits until the clients of all protocols have received their results and scheduled
 // queries have ended, and then for the worker. Statements that outlast Config.DrainTimeout are cancelled, and their clients get a moment to read why.
 func (n *Node) Drain() {
 	gate := n.engine.Coord.Requests
@@ -37,8 +37,8 @@ func (n *Node) Drain() {
 	n.flush(ctx)
 }
 
-// flush sends what the servers still have in their buffers, and closes their connections. It waits for maxLinger, and for Flight SQL, which can
-// have a whole batch there, also until ctx ends.
+// flush sends the data that is still in the servers' buffers, and closes their connections. It waits up to maxLinger. For Flight SQL, whose buffers can
+// hold a whole batch, it also waits until ctx ends.
 func (n *Node) flush(ctx context.Context) {
 	brief, cancel := context.WithTimeout(context.Background(), maxLinger)
 	defer cancel()

@@ -183,7 +183,7 @@ func (n *Node) serve(what string, run func() error) {
 	}
 }
 
-// Close leaves the cluster and stops the node at once. It logs what fails. Further calls do nothing.
+// Close leaves the cluster and stops the node immediately. It logs any errors. Further calls do nothing.
 func (n *Node) Close() { n.closing.Do(n.close) }
 
 func (n *Node) close() {

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// policy has the privileges of all users. It reloads its files when they have changed.
+// policy holds the privileges of all users. It reloads its files when they have changed.
 type policy struct {
 	users *auth.Users
 	rules string // the file, or ""
@@ -69,7 +69,7 @@ func (p *policy) read() error {
 	return nil
 }
 
-// current returns the policy as the files are now. Invalid rules leave the old ones in force.
+// current returns the policy as the files are now. Invalid rules leave the previous rules in effect.
 func (p *policy) current() *privileges.Policy {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -100,7 +100,7 @@ func (s Security) check(join []string, bad func(flag string, err error)) {
 }
 
 // guards returns the rules for the hosts that webhooks and locations may use; nil allows any host. Webhooks are restricted if the node has users or
-// exposed ports. Locations are restricted only if it has users, because otherwise anybody may name any place.
+// exposed ports. Locations are restricted only if it has users, because otherwise anybody may name any location.
 func (s Security) guards(exposed []string) (receivers, locations *egress.Guard, err error) {
 	if s.UsersFile == "" && len(exposed) == 0 {
 		return nil, nil, nil

@@ -77,7 +77,7 @@ func (n *Node) earlierCoordinator() func() string {
 	}
 }
 
-// startServices opens the engine, and starts what the node's role needs apart from HTTP.
+// startServices opens the engine, and starts the services that the node's role needs, apart from HTTP.
 func (n *Node) startServices() (err error) {
 	if err := n.startMonitoring(); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (n *Node) startServices() (err error) {
 	return nil
 }
 
-// scheduledAtOnce is the number of scheduled queries that a coordinator runs at once.
+// scheduledAtOnce is the number of scheduled queries that a coordinator runs concurrently.
 const scheduledAtOnce = 4
 
 // startScheduler runs the scheduled queries of e until stop is called. stop cancels the running ones, which another coordinator can take over.

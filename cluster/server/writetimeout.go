@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// withWriteTimeout closes the connection of a client that takes no byte of a response for timeout. Unlike http.Server.WriteTimeout it does not limit
-// the time of a whole response.
+// withWriteTimeout closes the connection of a client that reads no byte of a response for timeout. Unlike http.Server.WriteTimeout it does not limit the
+// time of a whole response.
 func withWriteTimeout(timeout time.Duration, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		timed := &timedWriter{ResponseWriter: w, control: http.NewResponseController(w), timeout: timeout}
@@ -15,7 +15,7 @@ func withWriteTimeout(timeout time.Duration, next http.Handler) http.Handler {
 	})
 }
 
-// timedWriter has a deadline during each write.
+// timedWriter sets a deadline for each write.
 type timedWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController

@@ -12,8 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Parse parses one statement in the dialect of the session. It returns sql with the values of its variables too. The statement is nil if sql is
-// blank.
+// Parse parses one statement in the dialect of the session. It also returns sql with its variables substituted. The statement is nil if sql is empty.
 func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	if s.refused != nil {
 		return sql, nil, s.refused
@@ -32,7 +31,8 @@ func (s *Session) Parse(sql string) (string, ast.Statement, error) {
 	return text, list[0], nil
 }
 
-// StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. database applies if that names none.
+// StoredParser returns a function that parses the text of a view or macro in the dialect that it was written in. database is the default if the text
+// names no database.
 func (s *Session) StoredParser(database string) func(dialect.Dialect, string) (ast.Statement, error) {
 	return func(d dialect.Dialect, sql string) (ast.Statement, error) {
 		d.Catalog, d.Database = s.cfg.Catalog, cmp.Or(d.Database, database)

@@ -16,8 +16,8 @@ func (s *Session) Secrets(sql string) redact.Known {
 	return k.WithSettings(s.settings).WithSettings(s.vars)
 }
 
-// RedactUnparsed returns what may be recorded of a text that does not parse, and of its error. A client that splits a script cuts a secret at a
-// semicolon, so in a session with a secret a text without spaces may be the rest of one.
+// RedactUnparsed returns the parts of an unparsable statement, and of its error, that are safe to record. A client that splits a script cuts a secret at
+// a semicolon, so in a session with a secret, a statement without spaces may be the remainder of that secret.
 func (s *Session) RedactUnparsed(sql string, err error) (string, error) {
 	shown := redact.Unparsed(sql)
 	if len(strings.Fields(sql)) == 1 && s.holdsSecret() {

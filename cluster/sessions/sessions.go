@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config has what a session takes from its server.
+// Config holds the settings that a session gets from its server.
 type Config struct {
 	User    string
 	Catalog string         // name of the attached catalog, as in hive.db.table; "": none
@@ -111,7 +111,7 @@ func (s *Session) BeginRun(r connectors.Run) {
 	s.run, s.inserts = r, 0
 }
 
-// MarkRun returns a function that takes back the later calls of NextRun, for a statement that is retried.
+// MarkRun returns a function that undoes the later calls of NextRun, for a statement that is retried.
 func (s *Session) MarkRun() (rewind func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

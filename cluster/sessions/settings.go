@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// checkSetting returns an error for an unknown setting of winnow, and for a wrong value. The names of rules are checked here, because the
+// checkSetting returns an error for an unknown setting of winnow, and for an invalid value. The names of rules are checked here, because the
 // declarations cannot know the optimiser.
 func checkSetting(key, value string) *diag.Error {
 	if err := settings.Check(key, value); err != nil || !settings.RulesOff.Names(key) {
@@ -81,8 +81,8 @@ func (s *Session) resetAll() {
 	s.changed(settings.TimeZone.Key)
 }
 
-// Option sets a setting to a value that RESET restores. If the value is wrong, every statement returns that error. If the setting has no
-// effect, the next statement has that warning.
+// Option sets a setting to a value that RESET restores. If the value is invalid, every statement returns that error. If the setting has no effect, the
+// next statement gets a warning.
 func (s *Session) Option(key, value string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,7 @@ func (s *Session) Option(key, value string) {
 	}
 }
 
-// Overlay sets values until undo is called. It sets none if one is wrong.
+// Overlay sets values until undo is called. It sets none of them if any is invalid.
 func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	keys := slices.Sorted(maps.Keys(values))
 	for _, key := range keys {
@@ -123,7 +123,7 @@ func (s *Session) Overlay(values map[string]string) (undo func(), err error) {
 	}, nil
 }
 
-// SetProperty does what SET SESSION does, without a statement. If the property or its value is wrong, every statement returns that error.
+// SetProperty does what SET SESSION does, without a statement. If the property or its value is invalid, every statement returns that error.
 func (s *Session) SetProperty(name, text string) {
 	p, err := settings.FindProperty(name)
 	value := ""
@@ -140,7 +140,7 @@ func (s *Session) SetProperty(name, text string) {
 	s.assign(p.Key, value)
 }
 
-// propertyValue checks a value of p and returns it as the session keeps it.
+// propertyValue checks a value of p and returns it as the session stores it.
 func propertyValue(p settings.Property, text string) (string, *diag.Error) {
 	value, err := p.Value(text)
 	if err != nil {

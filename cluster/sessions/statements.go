@@ -89,7 +89,7 @@ func (s *Session) resource(st *ast.Resource) (out Outcome, _ error) {
 	return out, nil
 }
 
-// transaction begins or ends the transaction of the session. Nothing can be rolled back, so a transaction only keeps writes out.
+// transaction begins or ends the transaction of the session. Nothing can be rolled back, so a transaction only causes writes to be rejected.
 func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,7 +107,7 @@ func (s *Session) transaction(st *ast.Transaction) (out Outcome, _ error) {
 	return out, nil
 }
 
-// CheckTransaction returns an error if st writes while a transaction is open, since ROLLBACK could not take that back.
+// CheckTransaction returns an error if st writes while a transaction is open, since ROLLBACK could not undo the write.
 func (s *Session) CheckTransaction(st ast.Statement) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 // kinds are the kinds of summaries.
 var kinds = [...]bounds.Need{bounds.Range, bounds.Values, bounds.Words}
 
-// column is an output column of a scan, or a field of one that is a struct.
+// column is an output column of a scan, or a field of a struct column.
 type column struct {
 	output int
 	fields []uint32 // the positions that lead to the field
@@ -54,7 +54,7 @@ func (c *column) ofFile() bool {
 	return true
 }
 
-// possible returns the summaries that c can have. Whole records are too varied for any but that of words.
+// possible returns the summaries that c can have. Whole records are too varied for any summary except the word summary.
 func (c *column) possible() bounds.Need {
 	switch c.source.Source {
 	case winnowpb.ScanColumn_DATA:
@@ -104,7 +104,7 @@ func (s *Scan) field(parent, k int) int {
 	return len(s.columns) - 1
 }
 
-// fieldAsColumn returns a column of s.columns if e is a field of one, and else e.
+// fieldAsColumn returns a column of s.columns if e is a field of a struct column, and otherwise e.
 func (s *Scan) fieldAsColumn(e expr.Expr) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || call.Name != "getfield" {

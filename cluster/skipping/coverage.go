@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Coverage says which rows of a split a filter is known to keep. If that is known, the constants of the filter do not matter for the split.
+// Coverage describes which rows of a split a filter is known to keep. If that is known, the constants of the filter do not matter for the split.
 type Coverage uint8
 
 // The kinds of coverage.
@@ -18,7 +18,7 @@ const (
 	AllValues          // it tests one column, and keeps exactly the rows in which that is not NULL; most logs have a few rows without a time
 )
 
-// Holds returns the coverage of each filter of the scan. After Store, it knows what the task has returned.
+// Holds returns the coverage of each filter of the scan. After Store, it takes the summaries that the task returned into account.
 func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,7 +40,7 @@ func (s *Scan) Holds(split *winnowpb.Split) ([]Coverage, error) {
 	return holds, nil
 }
 
-// byNulls returns the coverage of cond, which was tested before, by looking at the NULLs of its one column apart from the values.
+// byNulls returns the coverage of cond, which was tested before, by considering the NULLs of its single column separately from the other values.
 func (z *zones) byNulls(cond expr.Expr) Coverage {
 	var columns []*column
 	expr.Walk(cond, func(e expr.Expr) bool {

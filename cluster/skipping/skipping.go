@@ -24,14 +24,14 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config is what the scans of one query have in common.
+// Config holds the settings that the scans of one query share.
 type Config struct {
 	Cache   *diskcache.Cache // nil: only the listing decides, and tasks use no cache
 	Session *winnowpb.Session
 	QueryID string // differs from that of every other query, also of other processes
 	// Analyze makes scans read only the ranges that lack a summary of one of their columns, and build all summaries.
 	Analyze bool
-	// Hidden turns statistics off. They cover the rows and values that filters and masks hide, and the cost of a query would show what these are.
+	// Hidden turns statistics off. They cover the rows and values that filters and masks hide, and the cost of a query would show the hidden data.
 	Hidden bool
 }
 
@@ -98,7 +98,7 @@ func New(ctx context.Context, cfg Config, stage *winnowpb.Stage, src *winnowpb.S
 	return s, nil
 }
 
-// WhyNoStatistics says why the files of a scan can have no statistics; "" if they can.
+// WhyNoStatistics returns the reason why the files of a scan cannot have statistics, or "" if they can.
 func WhyNoStatistics(spec *winnowpb.Scan) string {
 	switch {
 	case serde.IsParquet(spec.Format):
@@ -128,7 +128,7 @@ func (s *Scan) addFilter(index int, cond expr.Expr, statistics bool) {
 	}
 }
 
-// Skipped counts the ranges that are not read. A file that is cut into ranges counts with its first one.
+// Skipped counts the ranges that are not read. A file that is cut into ranges is counted with its first range.
 type Skipped struct{ Files, Bytes int64 }
 
 func (k *Skipped) add(f *winnowpb.FileRange) {
@@ -137,8 +137,8 @@ func (k *Skipped) add(f *winnowpb.FileRange) {
 	}
 }
 
-// Apply returns the part of split that a task must read, with what the task needs to know about the caches; nil if no range is left. It does not
-// change split.
+// Apply returns the part of split that a task must read, together with the cache information that the task needs, or nil if no range is left. It does
+// not change split.
 func (s *Scan) Apply(split *winnowpb.Split) (*winnowpb.Split, Skipped, error) {
 	if s.cache == nil && len(s.filters) == 0 && !s.analyze {
 		return split, Skipped{}, nil
@@ -186,7 +186,7 @@ func (s *Scan) Decides() bool { return len(s.filters) > 0 || s.first != nil }
 // mostEstimateBytes bounds the Bloom filters that the estimates of one scan read.
 const mostEstimateBytes = 64 << 20
 
-// Estimate returns what Apply would skip of the splits, and stores nothing. To stay quick on a large table it stops reading Bloom filters at some
+// Estimate returns how much of the splits Apply would skip, and stores nothing. To stay quick on a large table it stops reading Bloom filters at some
 // point, so Apply may skip more.
 func (s *Scan) Estimate(ctx context.Context, splits []*winnowpb.Split) (skipped Skipped, err error) {
 	s.Foresee(splits)

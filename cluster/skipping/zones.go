@@ -11,7 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// zones is what is known about the ranges of one split. Entries are opened, and summaries read, only when a range that is not yet excluded needs them.
+// zones holds the known statistics of the ranges of one split. Entries are opened, and summaries read, only when a range that is not yet excluded needs
+// them.
 type zones struct {
 	s          *Scan
 	files      []*winnowpb.FileRange
@@ -88,7 +89,7 @@ func (z *zones) test(cond expr.Expr) (verdicts []bounds.Verdict, err error) {
 	return verdicts, err
 }
 
-// describe returns what is known about c; nil if that is nothing.
+// describe returns the known bounds of c, or nil if nothing is known.
 func (z *zones) describe(c *column) (*bounds.Column, error) {
 	switch {
 	case c.ofFile():
@@ -100,7 +101,7 @@ func (z *zones) describe(c *column) (*bounds.Column, error) {
 	return z.summarized(c), nil
 }
 
-// summarized returns what the statistics say about c.
+// summarized returns the bounds of c according to the statistics.
 func (z *zones) summarized(c *column) *bounds.Column {
 	return summary.Column(c.t, len(z.files), func(need bounds.Need, i int) []byte { return z.load(c, need, i) })
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// archived counts the archived objects of a partition that are not read. Unless the session says which these are, a table of Glue leaves them out as
-// Athena does, and others read all as Hadoop does.
+// archived counts the archived objects of a partition that are not read. Unless the session specifies which objects to skip, a Glue table skips them as
+// Athena does, and other tables read all objects as Hadoop does.
 type archived struct {
 	table *catalog.Table // may be nil
 	count int
@@ -38,7 +38,7 @@ func (a *archived) leavesOut(o connectors.Object) bool {
 	return true
 }
 
-// tell warns of the objects that were left out.
+// tell warns about the objects that were skipped.
 func (a *archived) tell(warn func(string)) {
 	if a.count > 0 {
 		warn(fmt.Sprintf("%d archived objects were skipped; the first is %s", a.count, a.first))

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// manyFiles is the number of files from which on a partition is passed on in parts, so that its first tasks need not wait for its last files.
+// manyFiles is the number of files at which a partition starts to be delivered in parts, so that its first tasks need not wait for its last files.
 const manyFiles = 1024
 
 // part is the next data files of a partition. The first part has all of them, or at least manyFiles.
@@ -29,7 +29,7 @@ type part struct {
 // eachPart is called with the parts of a listing in order.
 type eachPart func(part) error
 
-// partitionsAhead is how many partitions are listed before their turn, if they are not all under way.
+// partitionsAhead is how many partitions are listed in advance, if they are not all being listed already.
 const partitionsAhead = 128
 
 // lister lists the partitions of one scan.

@@ -34,11 +34,12 @@ func (l *Listing) Warnings() []string {
 	return slices.Sorted(slices.Values(l.warnings))
 }
 
-// settledAge is the age from which on the modification time of a file identifies its version. A younger file can be written again within the same
-// tick of the clock.
+// settledAge is the age after which the modification time of a file identifies its version. A younger file can be written again within the same tick of
+// the clock.
 const settledAge = 2 * time.Second
 
-// settled reports whether o, if it was listed at that time or later, is another version to the next listing once it is written again.
+// settled reports whether o, if listed at the given time or later, is certain to appear as a different version in the next listing after it is
+// rewritten.
 func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	if o.ETag == "" && o.ModTime.Unix() <= 0 || o.ModTime.Add(settledAge).After(at) {
 		return false
@@ -51,8 +52,8 @@ func settled(set *connectors.Set, o connectors.Object, at time.Time) bool {
 	return !ok || s.Settled(o, at)
 }
 
-// Settled reports whether every file, if it was listed at that time or later, is another version to the next listing once it is written
-// again.
+// Settled reports whether every file, if listed at the given time or later, is certain to appear as a different version in the next listing after it is
+// rewritten.
 func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	for _, s := range l.Splits {
 		for _, f := range s.Files {
@@ -64,7 +65,7 @@ func (l *Listing) Settled(set *connectors.Set, at time.Time) bool {
 	return true
 }
 
-// Collect is Of, but returns all splits at the end.
+// Collect is like List, but returns all splits together at the end.
 func Collect(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config) (*Listing, error) {
 	l := &Listing{}
 	out := make(chan *winnowpb.Split, 64)
@@ -79,7 +80,7 @@ func Collect(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource,
 	return l, g.Wait()
 }
 
-// Found has the files of a listing. They are cut into splits when more is known about the plan.
+// Found holds the files of a listing. They are cut into splits when more is known about the plan.
 type Found struct {
 	set      *connectors.Set
 	objects  map[string][]connectors.Object // by location

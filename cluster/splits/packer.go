@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// tailFactor: a split may be this much larger than the target if that avoids a tiny rest.
+	// tailFactor is how much larger than the target a split may be, if that avoids a tiny remainder.
 	tailFactor = 1.25
-	// familyPart: a family that has this part of the target always ends its split.
+	// A family whose size reaches 1/familyPart of the target always ends its split.
 	familyPart = 32
-	// packBytes is the size from which on a range or a partition does not share its pack with its neighbours.
+	// packBytes is the size at or above which a range or a partition does not share its pack with its neighbours.
 	packBytes = 4 << 20
 )
 
 // packer fills splits. It chooses the places to cut by names, and not by the bytes that the query has listed before. Two queries that begin at
-// different partitions, or that see a file more or less, therefore soon cut at the same places.
+// different partitions, or that see one file more or fewer, therefore soon cut at the same places.
 //
 // The best place is the end of a family: of the hours of a day, or the days of a month. The next best is the start of a partition, and the last is
-// the start of a file. Among places of one sort, the one with the least hash wins.
+// the start of a file. Among places of the same type, the one with the lowest hash wins.
 type packer struct {
 	set  *connectors.Set
 	src  *winnowpb.ScanSource
@@ -51,8 +51,8 @@ type place struct {
 	hash      uint64
 }
 
-// family returns what the name or the location of a partition has in common with its closest neighbours: all but the last one or two digits, or
-// the folder above if it does not end with a digit.
+// family returns the prefix that the name or location of a partition shares with its closest neighbours: all but the last one or two digits, or the
+// folder above if it does not end with a digit.
 func family(name string) string {
 	name = strings.TrimSuffix(name, "/")
 	digits := len(name) - len(strings.TrimRight(name, "0123456789"))
@@ -140,7 +140,7 @@ func (p *packer) mark(partition bool, name string) {
 
 func (p *packer) mostBytes() int64 { return int64(min(float64(p.cfg.TargetBytes)*tailFactor, 1<<62)) }
 
-// trim makes splits until the files that are left would fit into one.
+// trim emits splits until the files that are left would fit into one.
 func (p *packer) trim() error {
 	for len(p.places) > 0 && (p.bytes > p.mostBytes() || len(p.files) > p.cfg.MaxFiles) {
 		if err := p.cut(p.best()); err != nil {

@@ -26,13 +26,13 @@ type Config struct {
 	MaxFiles    int   // in a split
 	Listings    int   // LIST calls under way at once
 	Following   bool  // the listing is for TAIL, which holds empty files open and reads a file with two names once
-	// Visible decides which files are read; nil: those that count for a catalog without writes.
+	// Visible decides which files are read. If it is nil, the files that are visible to a catalog without writes are read.
 	Visible *visibility.Filter
 	// Begun is a time before the listing. Only files that were settled by then belong to a pack; none does if it is zero.
 	Begun time.Time
 }
 
-// DefaultConfig is the configuration of a coordinator that has no other one.
+// DefaultConfig is the configuration of a coordinator that is given no other configuration.
 var DefaultConfig = Config{TargetBytes: settings.SplitBytes.Get(nil), MaxFiles: 512, Listings: 16}
 
 // List lists src and sends splits to out as they are found, in the order of partitions and paths. It closes out when all are sent or ctx ends. It
@@ -44,7 +44,7 @@ func List(ctx context.Context, set *connectors.Set, src *winnowpb.ScanSource, sc
 	}, func(s *winnowpb.Split) error { return send(ctx, out, s) })
 }
 
-// pack cuts the files that listed finds into splits and passes them to emit.
+// pack cuts the files that the function listed finds into splits and passes them to emit.
 func pack(set *connectors.Set, src *winnowpb.ScanSource, scan *winnowpb.Scan, cfg Config, warn func(string), listed func(eachPart) error, emit func(*winnowpb.Split) error) error {
 	sent := int64(0)
 	p := &packer{set: set, src: src, scan: scan, cfg: cfg, emit: func(s *winnowpb.Split) error {
@@ -79,7 +79,7 @@ func StoredBytes(splits ...*winnowpb.Split) (n int64) {
 	return n
 }
 
-// errEnough ends the listing of a sample that has its bytes.
+// errEnough ends the listing of a sample that has reached its size.
 var errEnough = errors.New("the sample is full")
 
 // Missing returns a NOT_FOUND error if nothing is at location: no object and, on stores with real

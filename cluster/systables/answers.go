@@ -11,14 +11,14 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// This file has the queries, in Athena's dialect, that answer Trino's forms of SHOW and DESCRIBE.
+// This file contains the queries, in Athena's dialect, that implement Trino's forms of SHOW and DESCRIBE.
 
-// ShowCatalogs answers SHOW CATALOGS.
+// ShowCatalogs returns the query that implements SHOW CATALOGS.
 func ShowCatalogs(st *ast.Show) string {
 	return `select table_cat as "Catalog" from system.jdbc.catalogs` + whereLike("table_cat", st)
 }
 
-// ShowSession answers SHOW SESSION.
+// ShowSession returns the query that implements SHOW SESSION.
 func ShowSession(st *ast.Show) string {
 	return `select name as "Name", coalesce(value, '') as "Value", coalesce(default_value, '') as "Default", type as "Type", effect as "Description" ` +
 		"from sys.settings" + whereLike("name", st) + " order by name"
@@ -36,13 +36,13 @@ func whereLike(column string, st *ast.Show) string {
 	return where
 }
 
-// ShowColumns answers SHOW COLUMNS and DESCRIBE for Trino's clients.
+// ShowColumns returns the query that implements SHOW COLUMNS and DESCRIBE for Trino's clients.
 func ShowColumns(database, table string) string {
 	return `select column_name as "Column", data_type as "Type", extra_info as "Extra", comment as "Comment" from information_schema.columns ` +
 		"where table_schema = " + ast.StandardText(database) + " and table_name = " + ast.StandardText(table) + " order by ordinal_position"
 }
 
-// DescribeOutput answers DESCRIBE OUTPUT for a statement with these columns.
+// DescribeOutput returns the query that implements DESCRIBE OUTPUT for a statement with these columns.
 func DescribeOutput(columns []arrow.Field) string {
 	rows := make([]string, len(columns))
 	for i, f := range columns {
@@ -55,7 +55,7 @@ func DescribeOutput(columns []arrow.Field) string {
 	return queryOf(`"Column Name", "Catalog", "Schema", "Table", "Type", "Type Size", "Aliased"`, "('', '', '', '', '', 0, false)", rows)
 }
 
-// DescribeInput answers DESCRIBE INPUT for a statement with parameters of these types; nil is one that is not known.
+// DescribeInput returns the query that implements DESCRIBE INPUT for a statement with parameters of these types. A nil type is unknown.
 func DescribeInput(params []arrow.DataType) string {
 	rows := make([]string, len(params))
 	for i, t := range params {
@@ -68,7 +68,7 @@ func DescribeInput(params []arrow.DataType) string {
 	return queryOf(`"Position", "Type"`, "(0, '')", rows)
 }
 
-// queryOf is a query that gives rows; like is a row of their types, for when there are none.
+// queryOf returns a query that produces rows. like is a row of the same types, which is used if there are no rows.
 func queryOf(columns, like string, rows []string) string {
 	if len(rows) == 0 {
 		return "select * from (values " + like + ") t (" + columns + ") where false"
@@ -76,8 +76,8 @@ func queryOf(columns, like string, rows []string) string {
 	return "select * from (values " + strings.Join(rows, ", ") + ") t (" + columns + ")"
 }
 
-// ShowStats answers SHOW STATS with the statistics of t: a row for each column and one for the table. Text files have none, so that only the list of
-// partitions tells something; Trino leaves out the lowest and highest text.
+// ShowStats returns the query that implements SHOW STATS for t: a row for each column and one for the table. Text files have no statistics, so only the
+// list of partitions provides any. Trino omits the minimum and maximum of strings.
 func ShowStats(t *catalog.Table) string {
 	const none = "select %d as place, %s as column_name, cast(null as double) as data_size, cast(null as double) as distinct_values_count, " +
 		"cast(null as double) as nulls_fraction, cast(null as double) as row_count, cast(null as varchar) as low_value, cast(null as varchar) as high_value"

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// columnSet has the names of the columns that a statement can read of a table. nil stands for all columns.
+// columnSet holds the names of the columns of a table that a statement can read. nil means all columns.
 type columnSet map[string]bool
 
 func (c columnSet) has(name string) bool { return c == nil || c[name] }
@@ -24,8 +24,9 @@ func (c columnSet) parts() (parts history.Parts) {
 	return parts
 }
 
-// columnsRead returns the columns that st can read of db.table. The rows of a system table are made while the statement is bound, before the
-// optimiser knows that. So it is read from the syntax, and only for the plain form: one SELECT from this table alone that names its columns.
+// columnsRead returns the columns that st can read of db.table. The rows of a system table are produced while the statement is bound, before the
+// optimiser knows which columns are needed. So the columns are derived from the syntax, and only for the plain form: one SELECT from this table alone
+// that names its columns.
 func columnsRead(st ast.Statement, db, table string) columnSet {
 	q, ok := st.(*ast.Query)
 	if !ok || len(q.With) > 0 {

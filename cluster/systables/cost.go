@@ -23,13 +23,13 @@ type inputTable struct {
 	Estimate    estimate `json:"estimate"`
 }
 
-// Cost is the answer to EXPLAIN (TYPE IO, FORMAT JSON), with which Superset asks how many bytes of each table a query would read.
+// Cost is the result of EXPLAIN (TYPE IO, FORMAT JSON), with which Superset asks how many bytes of each table a query would read.
 type Cost struct {
 	Tables   []inputTable `json:"inputTableColumnInfos"`
 	Estimate estimate     `json:"estimate"`
 }
 
-// Add adds the bytes that are read of a table, whose name has its database.
+// Add adds the bytes that are read from a table, whose name is qualified with its database.
 func (c *Cost) Add(table string, bytes int64) {
 	t := inputTable{Constraints: []any{}, Estimate: estimate{bytes, bytes}}
 	t.Table.Catalog = CatalogName

@@ -134,7 +134,7 @@ func (r Reader) memoryUsed(ctx context.Context, nodes []member.Node) []any {
 	return out
 }
 
-// memoryTimeout is how long nodes have to report how much memory they use. One that hangs must not hold up the list of nodes.
+// memoryTimeout is how long nodes have to report how much memory they use. A node that hangs must not hold up the list of nodes.
 const memoryTimeout = time.Second
 
 // breakersTable returns a row for each external service that this process has called.

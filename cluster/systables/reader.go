@@ -26,13 +26,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Host is what a Reader needs of the statement that it serves.
+// Host gives a Reader access to the statement that it serves.
 type Host interface {
 	// Env returns the environment in which the names of the statement are resolved.
 	Env(ctx context.Context) (*ddl.Env, error)
 	// Snapshot returns the catalog as the statement sees it.
 	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
-	// Privileges returns those of the user in that snapshot; nil without authentication.
+	// Privileges returns the user's privileges in that snapshot; nil without authentication.
 	Privileges(ctx context.Context) (*privileges.Set, error)
 	// Inspect returns t with everything that is needed to read its files.
 	Inspect(t *catalog.Table) inspect.Table
@@ -42,7 +42,7 @@ type Host interface {
 	Warn(text string)
 }
 
-// Reader makes the rows of system tables, SHOW and DESCRIBE for one statement.
+// Reader produces the rows of system tables, SHOW and DESCRIBE for one statement.
 type Reader struct {
 	Host      Host
 	Statement ast.Statement // that is being run; nil: it is not known
@@ -58,7 +58,7 @@ type Reader struct {
 	Memory    *op.Budget       // of the queries in this process; nil: no limit
 }
 
-// Table returns the rows of a table that winnow makes itself; nil if there is no such table. env is the environment of the calling binder.
+// Table returns the rows of a system table, or nil if there is no such table. env is the environment of the calling binder.
 func (r Reader) Table(ctx context.Context, env *bind.Env, db, table string) (*logical.Values, error) {
 	snap, who := env.Snapshot, env.Rights
 	if err := checkVisible(who, snap, db, table); err != nil {
@@ -118,7 +118,7 @@ func checkVisible(r *privileges.Set, snap *catalog.Snapshot, database, table str
 	return nil
 }
 
-// builtinDatabases have the tables that winnow makes itself. They are in no catalog.
+// builtinDatabases contain the system tables. They are in no catalog.
 var builtinDatabases = []string{InformationSchema, Sys, trinoRuntime, "system.jdbc", "system.metadata"}
 
 // CheckDatabase returns an error unless the catalog or winnow itself has a database of this name.

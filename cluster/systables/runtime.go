@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// trinoRuntime is the database of Trino's catalog system about what runs. Its tables are those of sys with Trino's names; what winnow does
-// not count is NULL.
+// trinoRuntime is the database about running queries in Trino's catalog "system". Its tables are the tables of sys under Trino's names. Values that
+// winnow does not measure are NULL.
 const trinoRuntime = "system.runtime"
 
 // liveRuntime returns the rows of a table of trinoRuntime; nil if there is no such table.

@@ -31,7 +31,7 @@ var (
 	}
 )
 
-// MaxExecutions is the most executions of a query in the table; these are the newest.
+// MaxExecutions is the maximum number of executions of a query that the table shows. It shows the newest.
 const MaxExecutions = 1000
 
 // Schedules returns the rows of the tables of information_schema about scheduled queries.

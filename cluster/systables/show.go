@@ -98,8 +98,8 @@ func (r Reader) showStats(ctx context.Context, st *ast.Show) (string, error) {
 	return ShowStats(logical.TableOf(n, "")), nil // nothing is known of a query but its columns
 }
 
-// describePrepared returns the query for DESCRIBE INPUT or OUTPUT. It returns "" if there is no such prepared statement but a table
-// called input or output, of which Hive describes a column by the same words.
+// describePrepared returns the query for DESCRIBE INPUT or OUTPUT. It returns "" if there is no such prepared statement but a table called input or
+// output, because Hive uses the same syntax to describe a column of that table.
 func (r Reader) describePrepared(ctx context.Context, st *ast.Describe) (string, error) {
 	text, named, err := r.Session.Executed(&ast.Execute{Name: st.Name.Parts[0]})
 	if err != nil {

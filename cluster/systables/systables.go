@@ -1,4 +1,4 @@
-// Package systables has the tables that winnow makes itself, and runs SHOW and DESCRIBE. The tables are those of information_schema, Hive's sys and
+// Package systables implements the system tables, and runs SHOW and DESCRIBE. The tables are those of information_schema, Hive's sys and
 // Trino's catalog system, and those such as "t$files". Their rows come from a snapshot of the catalog or from the state of the server.
 //
 // Read Reader first, then Rows.
@@ -19,11 +19,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// InformationSchema is the name of SQL's database about databases.
+// InformationSchema is the name of the standard SQL metadata database.
 const InformationSchema = "information_schema"
 
-// Rows returns the rows of a table of information_schema, sys or Trino's catalog system; nil if there is no such table. trino: columns have
-// the type names of Trino, as its clients expect. sees reports whether the user may see all of a table; its properties are shown to them only.
+// Rows returns the rows of a table of information_schema, sys or Trino's catalog system; nil if there is no such table. If trino is set, columns have
+// the type names of Trino, as its clients expect. sees reports whether the user may see all of a table; its properties are shown only in that case.
 func Rows(snap *catalog.Snapshot, database, table string, trino bool, sees func(*catalog.Table) bool) (*logical.Values, error) {
 	switch database {
 	case InformationSchema, Sys, trinoJDBC, trinoMetadata:

@@ -97,7 +97,7 @@ func texts(names string) *logical.Values {
 	return v
 }
 
-// jdbcType has the description of a type in java.sql.Types and the metadata of JDBC.
+// jdbcType describes a type in java.sql.Types and the metadata of JDBC.
 type jdbcType struct {
 	t       arrow.DataType
 	code    int32

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// TrinoError is how Trino tells of a kind of error. Clients choose their exception by Type.
+// TrinoError is Trino's representation of an error code. Clients choose their exception by Type.
 type TrinoError struct {
 	Name string
 	Code int
@@ -37,7 +37,7 @@ var unknownNames = map[string]TrinoError{
 	`no function "`: {"FUNCTION_NOT_FOUND", 6, "USER_ERROR"},
 }
 
-// TrinoErrorOf returns Trino's error for one of kind k with this message.
+// TrinoErrorOf returns Trino's error for a winnow error with code k and this message.
 func TrinoErrorOf(k diag.Kind, message string) TrinoError {
 	for text, e := range unknownNames {
 		if k == diag.Unknown && strings.Contains(message, text) {

@@ -56,7 +56,7 @@ func (t typedRows) add(cells ...any) {
 	t.rows.Rows = append(t.rows.Rows, row)
 }
 
-// typedColumn makes the literals of one column. A literal takes some hundred bytes, so equal values share one.
+// typedColumn creates the literals of one column. A literal takes a few hundred bytes, so equal values share one.
 type typedColumn struct {
 	null   expr.Expr
 	made   map[any]expr.Expr

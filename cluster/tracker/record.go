@@ -16,7 +16,7 @@ const (
 	longestError = 4 << 10
 )
 
-// record writes s, which has ended with err, to the history.
+// record writes s, which returned err, to the history.
 func (t *Tracker) record(s *Statement, err error) {
 	if s.Quiet {
 		return
@@ -36,7 +36,7 @@ func (t *Tracker) record(s *Statement, err error) {
 	})
 }
 
-// identify returns what is known of s when it begins.
+// identify returns the information about s that is available when it begins.
 func (s *Statement) identify() *history.Statement {
 	return &history.Statement{ID: s.ID, User: s.User, Client: s.Client, SQL: cut(s.SQL(), longestSQL), State: history.Running, Started: s.Started, Trace: s.trace}
 }

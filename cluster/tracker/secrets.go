@@ -13,7 +13,7 @@ import (
 // SQL returns the statement without its secrets.
 func (s *Statement) SQL() string { return redact.SQL(cut(s.sql, redact.Longest)) }
 
-// Secrets returns the secrets that s has to do with: its own, those that its session has set, and those of the tables that its running plan reads.
+// Secrets returns the secrets that are relevant to s: its own, those that its session has set, and those of the tables that its running plan reads.
 func (s *Statement) Secrets() redact.Known {
 	if p := s.currentPlan(); p != nil {
 		return s.SecretsWith(p.Planned)

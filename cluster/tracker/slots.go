@@ -15,7 +15,7 @@ func (s *Statement) Admitted() bool {
 	return s.admitted
 }
 
-// Arrive notes that s will ask for a slot. It reports whether its user has more such statements than there are slots.
+// Arrive notes that s will request a slot. It reports whether its user has more such statements than there are slots.
 func (s *Statement) Arrive() (surplus bool) {
 	t := s.tracker
 	t.mu.Lock()
@@ -50,8 +50,8 @@ func (s *Statement) ReleaseSlot() {
 	s.leave()
 }
 
-// Pause passes the slot of s on because its client takes no rows or its files have no new ones, and reports whether s is without a slot now. A paused plan still holds rows in
-// memory and on disk, so s keeps its slot if too many statements of its user are paused.
+// Pause gives up the slot of s because its client is not fetching rows or its files have no new rows, and reports whether s is without a slot now. A
+// paused plan still holds rows in memory and on disk, so s keeps its slot if too many statements of its user are paused.
 func (s *Statement) Pause() bool {
 	t := s.tracker
 	t.mu.Lock()

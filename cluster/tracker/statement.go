@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/progress"
 )
 
-// Origin says where a statement comes from.
+// Origin describes where a statement comes from.
 type Origin struct {
 	ID      string // "": the tracker chooses one
 	Session *sessions.Session
@@ -62,7 +62,7 @@ type Plan struct {
 	Progress func() dispatch.Progress
 	// Engine returns the name of the other engine that computes the rows, and its ID of the query; "" if there is none.
 	Engine func() (name, id string)
-	// Preliminary: its rows are needed to make another plan of the statement.
+	// Preliminary means that the plan's rows are needed to build another plan of the statement.
 	Preliminary bool
 
 	ramp ramp // guarded by Tracker.mu
@@ -92,7 +92,8 @@ func (s *Statement) Audit() error {
 	return s.tracker.opts.Audit.Begin(s)
 }
 
-// End releases what s holds, and writes it to the audit log and the history. err is the error of the statement, or nil. Only the first call counts.
+// End releases the resources of s, and writes it to the audit log and the history. err is the error of the statement, or nil. Only the first call
+// counts.
 func (s *Statement) End(err error) { s.ended.Do(func() { s.end(err) }) }
 
 func (s *Statement) end(err error) {
@@ -151,17 +152,17 @@ func (s *Statement) currentPlan() *Plan {
 	return s.plan
 }
 
-// Progress is how far a statement is: its plan, if one has started, and its other work.
+// Progress describes the progress of a statement: its plan, if one has started, and its other work.
 type Progress struct {
 	dispatch.Progress
 	progress.Counts
 	// Fraction is the part of the statement that is done, as all clients show it. It never falls, and is at most MaxFraction.
 	Fraction float64
-	// Provisional: there is more input of unknown size, so Fraction says nothing about the time left.
+	// Provisional means that there is more input of unknown size, so Fraction says nothing about the time left.
 	Provisional bool
 }
 
-// Progress returns how far s is.
+// Progress returns the progress of s.
 func (s *Statement) Progress() Progress {
 	out := Progress{Counts: s.counters.Counts()}
 	if p := s.currentPlan(); p != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// LimitTime cancels s when it has run as long as the settings of its session or the default of the server allow. ctx is that of Begin.
+// LimitTime cancels s when it has run as long as the settings of its session or the default of the server allow. ctx is the context that Begin returned.
 func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	// Trino's clients expect a timeout for these two, and 0 is a limit there.
 	for _, setting := range []settings.Setting[time.Duration]{settings.MaxRunTime, settings.MaxExecutionTime} {
@@ -31,7 +31,8 @@ func (s *Statement) LimitTime(ctx context.Context, values map[string]string) {
 	}
 }
 
-// LimitTimeByQuota cancels s when it has run as long as the quota of its user allows, who has the privileges r. ctx is that of Begin.
+// LimitTimeByQuota cancels s when it has run for as long as its user's quota allows. r holds the user's privileges, and ctx is the context that Begin
+// returned.
 func (s *Statement) LimitTimeByQuota(ctx context.Context, r *privileges.Set) {
 	if limit := s.tracker.opts.Quota.Of(r).RunTime; limit > 0 {
 		s.cancelAfter(ctx, limit, diag.Errorf(diag.Limit, "the statement ran longer than the %s allowed by the quota max_run_time of %s", limit, s.User).

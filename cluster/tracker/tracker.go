@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Options has the limits of a tracker, and says where it records statements.
+// Options holds the limits of a tracker, and specifies where it records statements.
 type Options struct {
 	Running int                      // the most statements that read or write rows at the same time; 0: 64
 	Queued  int                      // the most statements that wait for a slot; 0: 1000
@@ -38,7 +38,7 @@ type Audit interface {
 	End(s *Statement, rows int64, err error)
 }
 
-// Tracker knows the statements of one coordinator. Its methods may be called from several goroutines.
+// Tracker tracks the statements of one coordinator. Its methods may be called from several goroutines.
 type Tracker struct {
 	opts    Options
 	machine *sys.Machine
@@ -91,7 +91,7 @@ func (t *Tracker) Running() []*Statement {
 	return out
 }
 
-// Kill cancels the statement with this ID. message is for its client, and may be empty. The error is of kind UNKNOWN if there is no such statement.
+// Kill cancels the statement with this ID. message is for its client, and may be empty. The error code is UNKNOWN if there is no such statement.
 func (t *Tracker) Kill(id, message string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -18,7 +18,7 @@ type View struct {
 // View returns the view of the user with the privileges r; nil sees everything.
 func (t *Tracker) View(r *privileges.Set) View { return View{t, r} }
 
-// Sees reports whether the view has the statements of a user.
+// Sees reports whether the view includes the statements of a user.
 func (v View) Sees(user string) bool {
 	return v.rights == nil || v.rights.Admin() || strings.EqualFold(user, v.rights.User())
 }
@@ -45,7 +45,7 @@ func (v View) Running() []*history.Statement {
 	return out
 }
 
-// All describes the running statements and those in the history, the latest first. Their large fields other than parts may be empty.
+// All describes the running statements and those in the history, the latest first. Large fields that are not in parts may be empty.
 func (v View) All(parts history.Parts) ([]*history.Statement, error) {
 	past, err := v.tracker.opts.History.All(parts)
 	if err != nil {
@@ -60,7 +60,7 @@ func (v View) All(parts history.Parts) ([]*history.Statement, error) {
 	return out, nil
 }
 
-// Find describes a statement that is running or has ended. The error is of kind NOT_FOUND if the view has none with this ID.
+// Find describes a statement that is running or has ended. The error code is NOT_FOUND if the view has no statement with this ID.
 func (v View) Find(id string) (*history.Statement, error) {
 	running := v.Running()
 	if i := slices.IndexFunc(running, func(q *history.Statement) bool { return q.ID == id }); i >= 0 {
@@ -76,7 +76,7 @@ func (v View) Find(id string) (*history.Statement, error) {
 	return nil, diag.Errorf(diag.NotFound, "no query %q is running or in the history", id)
 }
 
-// visible returns what the user may know of q. With hidden statistics it has no metrics, no plan and no error.
+// visible returns the part of q that the user may see. With hidden statistics it has no metrics, no plan and no error.
 func (v View) visible(q *history.Statement) *history.Statement {
 	if !q.Closed || v.rights == nil || v.rights.Admin() {
 		return q

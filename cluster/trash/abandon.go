@@ -35,7 +35,7 @@ func (t *Trash) Finish(ctx context.Context, w *catalog.Write, folders []string) 
 	return errors.Join(errs...)
 }
 
-// Abandon implements catalog.Keeper. The markers go last, since they hide the files from other warehouses.
+// Abandon implements catalog.Keeper. The markers are removed last, since they hide the files from other warehouses.
 func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string, owned func(string) bool) error {
 	data := slices.DeleteFunc(slices.Clone(folders), Transient)
 	for _, folder := range data {
@@ -58,7 +58,7 @@ func (t *Trash) Abandon(ctx context.Context, w *catalog.Write, folders []string,
 }
 
 // removeEmptyBelow removes the folders without files below a folder of the warehouse. A write that is killed just before it moves the first file of a
-// partition leaves one.
+// partition leaves such a folder.
 func (t *Trash) removeEmptyBelow(ctx context.Context, folder string) error {
 	store, err := t.Set.Store(folder)
 	lister, lists := store.(connectors.DirLister)

@@ -70,7 +70,7 @@ func (t *Trash) discardFiles(ctx context.Context, visible *visibility.Filter, d 
 	return nil
 }
 
-// moveByCopy is Mover.MoveAll for a store that has none. A killed process may have made some of the copies.
+// moveByCopy emulates Mover.MoveAll for a store that cannot move files. A killed process may already have made some of the copies.
 func (t *Trash) moveByCopy(ctx context.Context, moves []connectors.Rename) (int, error) {
 	for i, m := range moves {
 		if err := t.Set.Remove(ctx, m.To); err != nil { // it also shows that the store lets the original be deleted

@@ -24,7 +24,7 @@ const Folder = ".trash"
 
 const timeFormat = "20060102T150405" // in the names of entries
 
-// Trash has the discarded files of a warehouse. Only Vacuum deletes them.
+// Trash holds the discarded files of a warehouse. Only Vacuum deletes them.
 type Trash struct {
 	Set       *connectors.Set
 	Warehouse string // folder of managed tables
@@ -46,7 +46,7 @@ func (t *Trash) InWarehouse(location string) bool { return connectors.Below(loca
 // root returns the warehouse's folder of discarded files.
 func (t *Trash) root() string { return strings.TrimSuffix(t.Warehouse, "/") + "/" + Folder }
 
-// EntryPath returns the path of d in the trash, relative to the folder that has the trash.
+// EntryPath returns the path of d in the trash, relative to the folder that contains the trash.
 func EntryPath(d *catalog.Discarded) string {
 	return fmt.Sprintf("/%s/%s-%d-%s", Folder, d.When.UTC().Format(timeFormat), d.Number, datatype.EscapePartition(d.Name))
 }
@@ -109,7 +109,8 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	return nil
 }
 
-// Movable implements catalog.Keeper. Both copies may have made a table in the same folder since they parted; the other one's files show that.
+// Movable implements catalog.Keeper. A warehouse and its copy may both have created a table in the same folder since they diverged, which the other
+// warehouse's files reveal.
 func (t *Trash) Movable(ctx context.Context, table *catalog.Table) (bool, error) {
 	if shared, err := t.shared(ctx, table); shared || err != nil {
 		return false, err
@@ -139,7 +140,7 @@ func (t *Trash) shared(ctx context.Context, table *catalog.Table) (bool, error) 
 	return shared.Overlaps(new(catalog.Resolver).Folder(table.Location)), err
 }
 
-// keepers returns the owners because of which a folder must be neither moved nor deleted.
+// keepers returns the owners that prevent a folder from being moved or deleted.
 func (t *Trash) keepers(ctx context.Context, folder string, depth catalog.Depth) ([]catalog.Owner, error) {
 	owners, err := t.Source.Owners(ctx, catalog.Question{Locations: []string{folder}, Depth: depth})
 	var r catalog.Resolver

@@ -86,7 +86,7 @@ func (t *Trash) List(ctx context.Context) ([]Entry, error) {
 	return free, nil
 }
 
-// used reports whether a table reads files in any of folders, or the warehouse lies there.
+// used reports whether a table reads files in any of folders, or the warehouse is stored there.
 func (t *Trash) used(ctx context.Context, folders []string) (bool, error) {
 	for _, folder := range folders {
 		hidden := strings.Contains(folder, "/"+Folder+"/") // tables above do not read it, and no other catalog knows it
@@ -142,7 +142,7 @@ func (t *Trash) measure(ctx context.Context, e *Entry, p string) error {
 	return nil
 }
 
-// stayed adds the replaced files of d to e that could not be moved and have not changed.
+// stayed adds to e the replaced files of d that could not be moved and have not changed.
 func (t *Trash) stayed(ctx context.Context, e *Entry, d *catalog.Discarded) error {
 	visible, err := t.visible(ctx)
 	if err != nil {

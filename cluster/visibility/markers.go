@@ -18,17 +18,19 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Markers are empty hidden files, so a listing has all that they say.
+// Markers are empty hidden files, so a listing conveys all their information.
 const (
-	// pendingSuffix follows the name of a write in connectors.WritingFolder from before its first file until its commit.
+	// pendingSuffix is appended to the name of a write to form its marker in connectors.WritingFolder. The marker exists from before the write's first
+	// file until its commit.
 	pendingSuffix = ".pending"
-	// doneSuffix follows the name of such a marker in a second one, where the writer may not delete.
+	// doneSuffix is appended to the name of a pending marker to form a second marker that cancels it, for stores in which the writer may not delete.
 	doneSuffix = ".done"
-	// tombstonePrefix, a write and the key of files in the same folder say that the write has replaced them.
+	// tombstonePrefix begins the name of a tombstone. The rest of the name is a write and the key of files in the same folder, and records that the
+	// write has replaced those files.
 	tombstonePrefix = ".winnow-replaced-"
 )
 
-// Root returns the folder with the markers of writes to folder: that of t if folder is below it. t may be nil.
+// Root returns the folder with the markers of writes to folder: the folder of t if folder is below it. t may be nil.
 func Root(t *catalog.Table, folder string) string {
 	if t != nil && t.Location != "" && connectors.Below(catalog.Canonical(folder), catalog.Canonical(t.Location)) {
 		return strings.TrimSuffix(t.Location, "/")
@@ -89,7 +91,7 @@ func Tombstones(write string, f catalog.Folder) []string {
 	return slices.Compact(paths)
 }
 
-// Wrote reports whether the file or tombstone at p is one of a write.
+// Wrote reports whether the file or tombstone at p belongs to write.
 func Wrote(write, p string) bool {
 	return catalog.WriteOf(p) == write || strings.HasPrefix(path.Base(p), tombstonePrefix+write+"-")
 }
@@ -109,7 +111,7 @@ func keyOf(f catalog.File) string {
 	return fmt.Sprintf("%x", sum[:12])
 }
 
-// marksAtOnce is the number of markers that are created at a time.
+// marksAtOnce is the number of markers that are created concurrently.
 const marksAtOnce = 16
 
 // Mark creates markers.
@@ -149,7 +151,7 @@ func Checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (st
 	return sum, err
 }
 
-// Same reports whether o is the replaced file was, which has the same path. Another program may have put a new file there.
+// Same reports whether o is the same file as the replaced file (was) at the same path. Another program may have put a new file there.
 func (f *Filter) Same(ctx context.Context, set *connectors.Set, was catalog.File, o connectors.Object) (bool, error) {
 	switch {
 	case unique(o.Path):
@@ -163,7 +165,7 @@ func (f *Filter) Same(ctx context.Context, set *connectors.Set, was catalog.File
 	return sum == was.Sum, err
 }
 
-// checksumBytes of both ends of a file are in its checksum.
+// checksumBytes is the number of bytes at each end of a file that its checksum covers.
 const checksumBytes = 32 << 10
 
 func checksum(ctx context.Context, set *connectors.Set, o connectors.Object) (string, error) {

@@ -18,12 +18,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Filter lists the files that count for one statement. Its methods may be called from several goroutines.
+// Filter lists the files that are visible to one statement. Its methods may be called from several goroutines.
 type Filter struct {
 	Snapshot *catalog.Snapshot // nil: no write is known
 	// Listed is called with each file that is not hidden while the listing runs; it may be nil.
 	Listed func(connectors.Object)
-	// Backup keeps hidden files, and makes files that the catalog should know and does not an error everywhere.
+	// Backup includes hidden files. It also makes it an error, in any location, to find a file that the catalog should know about but does not.
 	Backup bool
 
 	mu      sync.Mutex
@@ -46,7 +46,7 @@ func (f *Filter) Table(name string) *catalog.Table {
 	return nil
 }
 
-// List returns the files that count at location and below it. t is the table that reads them; nil: there is none.
+// List returns the visible files at and below location. t is the table that reads them, or nil if there is none.
 func (f *Filter) List(ctx context.Context, set *connectors.Set, t *catalog.Table, location string, warn func(string)) (all []connectors.Object, err error) {
 	err = f.Stream(ctx, set, t, location, warn, func(files []connectors.Object) error {
 		all = append(all, files...)
@@ -87,7 +87,7 @@ func (f *Filter) Stream(
 	return l.pass(ctx, each)
 }
 
-// listError returns the error of a listing. One with a kind names its path already, and its text must go on beginning with the kind.
+// listError returns the error of a listing. An error with a code already names its path, and its message must still begin with the code.
 func listError(location string, err error) error {
 	if _, ok := errors.AsType[*diag.Error](err); ok {
 		return err
@@ -118,7 +118,7 @@ func (l *listing) add(o connectors.Object) {
 	}
 }
 
-// pass calls each with those of the files found so far that count.
+// pass calls each with the visible files among those found so far.
 func (l *listing) pass(ctx context.Context, each func([]connectors.Object) error) error {
 	files, err := l.filter(ctx, l.found, l.tombstones)
 	if err != nil {
@@ -197,7 +197,7 @@ func (l *listing) filter(ctx context.Context, files, tombstones []connectors.Obj
 	return out, nil
 }
 
-// counts reports whether the files and tombstones of a write count. p is one of them.
+// counts reports whether the files and tombstones of a write are in effect. p is the path of one of them.
 func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
 	if write == "" {
 		return true, nil
@@ -222,7 +222,7 @@ func (l *listing) counts(ctx context.Context, write, p string) (bool, error) {
 	return counts, nil
 }
 
-// other is counts for a write that the catalog has no record of. unknown: it has the catalog's tag.
+// other is like counts for a write that the catalog has no record of. unknown means that the write carries this catalog's tag nonetheless.
 func (l *listing) other(ctx context.Context, write, p string, unknown bool) (bool, error) {
 	what := l.folder
 	if l.table != nil {
@@ -248,7 +248,7 @@ func (l *listing) other(ctx context.Context, write, p string, unknown bool) (boo
 	return true, nil
 }
 
-// tell gives the first warning of a kind.
+// tell emits a warning, unless one of the same kind has been emitted already.
 func (l *listing) tell(kind, text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -261,7 +261,7 @@ func (l *listing) tell(kind, text string) {
 	}
 }
 
-// isPending reports whether a write has its marker in the folder or in that of the table. The latter is listed once for the statement.
+// isPending reports whether a write has its marker in the folder or in the table's folder. The latter is listed once for the statement.
 func (l *listing) isPending(ctx context.Context, write string) (bool, error) {
 	root := Root(l.table, l.folder)
 	if here := pendingAmong(l.markers)[write]; here || root == l.folder {

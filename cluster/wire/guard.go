@@ -26,8 +26,8 @@ func Pings() grpc.ServerOption {
 	return grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true})
 }
 
-// Watching makes the server of a node send pings to nodes that are silent, and close their streams if they do not respond. That frees what a
-// worker keeps for a coordinator that is cut off.
+// Watching makes the server of a node send pings to nodes that are silent, and close their streams if they do not respond. That frees the resources that
+// a worker holds for a coordinator that is cut off.
 func Watching() grpc.ServerOption {
 	return grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 20 * time.Second})
 }

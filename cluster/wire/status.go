@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Status returns err as a gRPC status with the code of its kind; nil for nil. The diag.Error is a detail of the status, from which
-// FromStatus restores it.
+// Status returns err as a gRPC status whose code corresponds to its error code, or nil if err is nil. The diag.Error is a detail of the status, from
+// which FromStatus restores it.
 func Status(err error) error {
 	if err == nil {
 		return nil

@@ -41,7 +41,8 @@ type peer struct {
 	used time.Time // when Conn last returned it
 }
 
-// forgetAfter is how long a broken connection is kept without use. Nodes that come and go at new addresses would leave many.
+// forgetAfter is how long a broken connection is kept without use. Nodes that come and go at new addresses would otherwise leave many connections
+// behind.
 const forgetAfter = 10 * time.Minute
 
 // Known returns an error unless a node of the cluster is at address.
@@ -54,7 +55,7 @@ func NewPeers(machine *sys.Machine, known Known) *Peers {
 	return p
 }
 
-// Inside returns a listener that gets this process's own calls to address, its own: they need neither the network nor encryption. It is called
+// Inside returns a listener that receives this process's calls to its own address, which need neither the network nor encryption. It must be called
 // before the first Conn.
 func (p *Peers) Inside(address string) net.Listener {
 	p.own, p.inside = address, bufconn.Listen(insideBuffer)
@@ -71,7 +72,7 @@ func (p *Peers) dial(ctx context.Context, address string) (net.Conn, error) {
 	return p.machine.Dial(ctx, "tcp", address)
 }
 
-// A connection to a lost node is retried every second. Gossip reports when the node is back, and then it gets tasks at once.
+// A connection to a lost node is retried every second. Gossip reports when the node is back, and then it gets tasks immediately.
 var reconnect = grpc.ConnectParams{
 	Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.2, MaxDelay: time.Second},
 	MinConnectTimeout: 5 * time.Second,

@@ -10,8 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Protocol is the version of the messages between nodes. Nodes of neighbouring versions work together, so that a cluster can be upgraded node by
-// node. CONTRIBUTING.md says when it rises, and what must stay the same.
+// Protocol is the version of the messages between nodes. Nodes of neighbouring versions work together, so that a cluster can be upgraded node by node.
+// CONTRIBUTING.md says when to increase it, and what must stay the same.
 const Protocol = 11
 
 // firstMixing is the first version that works with its neighbours.

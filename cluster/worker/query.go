@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// query has all that a worker keeps of one query. It lives as long as the coordinator's stream.
+// query holds all the state that a worker has for one query. It lives as long as the coordinator's stream.
 type query struct {
 	server  *Server
 	opening *winnowpb.Opening
@@ -80,7 +80,7 @@ func (s *Server) open(stream winnowpb.WorkerService_WorkServer, o *winnowpb.Open
 	return q, nil
 }
 
-// close stops the tasks, and frees what they have left.
+// close stops the tasks, and frees their remaining resources.
 func (q *query) close() {
 	q.cancel()
 	q.remove()
@@ -103,7 +103,7 @@ func (h holder) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 	return err
 }
 
-// logFailure logs the first failure of the query that is this worker's.
+// logFailure logs the first failure of the query that this worker has caused.
 func (q *query) logFailure(err error) {
 	q.logged.Do(func() {
 		q.server.Log.Warn("a task has failed on this node, and may run on another one", "query", q.opening.Task.QueryId, "why", Trouble(err))
@@ -119,7 +119,7 @@ func Trouble(err error) string {
 	return "a task has failed there: " + wire.Fault(err).Message
 }
 
-// handle carries out a message of the coordinator. It does not wait for tasks.
+// handle processes a message from the coordinator. It does not wait for tasks.
 func (q *query) handle(req *winnowpb.WorkRequest) error {
 	if q.tooNew == nil && q.opening.Protocol > Protocol {
 		q.tooNew = unknownPart(req)
@@ -189,8 +189,8 @@ func (q *query) start(a *winnowpb.Assignment) error {
 	return nil
 }
 
-// isOwn reports whether err may be a failure of this worker, and not of the task. A newer coordinator may plan what this version refuses, such as
-// a new function.
+// isOwn reports whether err may be a failure of this worker, and not of the task. A newer coordinator may plan something that this version rejects, such
+// as a new function.
 func (q *query) isOwn(err error) bool {
 	switch diag.KindOf(err) {
 	case diag.Unknown, diag.Type, diag.Unsupported, diag.Config, diag.Protocol:
@@ -199,7 +199,7 @@ func (q *query) isOwn(err error) bool {
 	return op.IsSpillError(err)
 }
 
-// run runs a task. It keeps the output, or sends it and leaves the last batches in reply.
+// run runs a task. It stores the output, or sends it and leaves the last batches in reply.
 func (q *query) run(ctx context.Context, task *winnowpb.Task, a *winnowpb.Assignment, inputs *exchange.Inputs, counters *op.Counters, reply *winnowpb.WorkReply) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -1,5 +1,5 @@
 // Package worker runs tasks: in the same process for the coordinator, and as a gRPC service for coordinators on other nodes. It uses neither
-// planner nor catalog: the coordinator's messages have all that a task needs.
+// planner nor catalog: the coordinator's messages contain everything that a task needs.
 //
 // Read Run first.
 package worker
@@ -101,7 +101,7 @@ func emitParts(ctx context.Context, env *op.Env, partition int, rec arrow.Record
 	return err
 }
 
-// Session returns the wire form's inverse; an unknown time zone is a CONFIG error.
+// Session converts a session from its wire form. An unknown time zone is a CONFIG error.
 func Session(s *winnowpb.Session) (*funcs.Session, error) {
 	zone, err := timezone.Load(s.TimeZone)
 	if err != nil {
@@ -112,15 +112,15 @@ func Session(s *winnowpb.Session) (*funcs.Session, error) {
 	}, nil
 }
 
-// SessionProto returns s in the form of a plan.
+// SessionProto returns s in the wire form that a plan carries.
 func SessionProto(s *funcs.Session) *winnowpb.Session {
 	return &winnowpb.Session{
 		NowUnixNanos: s.Now.UnixNano(), TimeZone: s.Zone.String(), User: s.User, Database: s.Database, Settings: s.Settings,
 	}
 }
 
-// NewEnv returns the environment in which task runs here. base has the parts that all tasks of a process share; inputs and shared belong to the
-// task's query.
+// NewEnv returns the environment in which task runs here. base holds the parts that all tasks of a process share; inputs and shared belong to the task's
+// query.
 func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inputs, shared *op.Shared, budget *op.Budget, counters *op.Counters) (*op.Env, error) {
 	session, err := Session(task.Session)
 	if err != nil {
@@ -155,7 +155,7 @@ func NewEnv(ctx context.Context, base op.Env, task *winnowpb.Task, inputs op.Inp
 	return &env, nil
 }
 
-// NewTask returns the task of an attempt. common has the fields that all tasks of the query share.
+// NewTask returns the task of an attempt. common holds the fields that all tasks of the query share.
 func NewTask(common *winnowpb.Task, stage *winnowpb.Stage, a *winnowpb.Assignment) *winnowpb.Task {
 	return &winnowpb.Task{
 		QueryId: common.QueryId, Session: common.Session, MemoryBytes: common.MemoryBytes, BatchRows: common.BatchRows,

@@ -19,7 +19,7 @@ import (
 // Server is the gRPC service that runs tasks of coordinators elsewhere.
 type Server struct {
 	winnowpb.UnimplementedWorkerServiceServer
-	// Log gets the failures that are this worker's. It is set before the server is used.
+	// Log receives the failures that this worker has caused. It is set before the server is used.
 	Log     *slog.Logger
 	base    op.Env
 	name    string
@@ -32,7 +32,7 @@ type Server struct {
 	queries  sync.WaitGroup
 }
 
-// NewServer returns the service of the node called name. With 0 slots it runs no tasks, and only tells about the node.
+// NewServer returns the service of the node called name. With 0 slots it runs no tasks, and only reports information about the node.
 func NewServer(base op.Env, name, version string, slots int, peers *Peers) *Server {
 	return &Server{Log: slog.New(slog.DiscardHandler), base: base, name: name, version: version, slots: slots, peers: peers, draining: make(chan struct{})}
 }

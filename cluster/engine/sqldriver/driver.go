@@ -1,7 +1,7 @@
 // Package sqldriver registers winnow with database/sql under the name "winnow". It is part of the public API.
 //
 //	db, err := sql.Open("winnow", "")                                    // an engine in this process, with a temporary warehouse
-//	db, err := sql.Open("winnow", "/data/warehouse?memory=1GiB")         // the same with a warehouse that stays
+//	db, err := sql.Open("winnow", "/data/warehouse?memory=1GiB")         // the same with a persistent warehouse
 //	db, err := sql.Open("winnow", "grpc+tls://ann:secret@db1:32010/web") // a server, in its database web
 //
 // The page docs/go.md describes the parameters and the Go types of values. NewConnector takes any engine.DB.

@@ -131,7 +131,7 @@ func value(a arrow.Array, i int, zone *time.Location) driver.Value {
 	return string(datatype.AppendCastText(nil, a, i, zone))
 }
 
-// localTime returns the time at which the clock of zone shows what t shows. A time that this clock skips keeps its digits, with the earlier offset.
+// localTime returns the instant in zone that has the same wall-clock time as t. A time that zone skips keeps its digits, with the earlier offset.
 func localTime(t time.Time, zone *time.Location) time.Time {
 	in := func(zone *time.Location) time.Time {
 		return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), zone)
@@ -175,7 +175,7 @@ func (r *rows) ColumnTypeScanType(i int) reflect.Type {
 	return reflect.TypeFor[string]()
 }
 
-// ColumnTypePrecisionScale returns the digits of a decimal column.
+// ColumnTypePrecisionScale returns the precision and scale of a decimal column.
 func (r *rows) ColumnTypePrecisionScale(i int) (precision, scale int64, ok bool) {
 	if t, ok := r.result.Schema().Field(i).Type.(*arrow.Decimal128Type); ok {
 		return int64(t.Precision), int64(t.Scale), true

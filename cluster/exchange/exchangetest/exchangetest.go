@@ -1,4 +1,4 @@
-// Package exchangetest has batches and a machine for the tests of stored task outputs.
+// Package exchangetest provides batches and a machine for the tests of stored task outputs.
 //
 // Read Record first.
 package exchangetest

@@ -77,7 +77,7 @@ func Write(t testing.TB, dir string, f txtar.File) {
 	}
 }
 
-// Rows runs a statement and returns its rows, a line each with " | " between the values, and its figures.
+// Rows runs a statement and returns its rows, a line each with " | " between the values, and its metrics.
 func Rows(conn *coord.Conn, sql string) (string, coord.Summary, error) {
 	res, err := conn.Query(context.Background(), strings.TrimSpace(sql))
 	if err != nil {
@@ -119,7 +119,7 @@ func ReadRows(res *coord.Result) (string, error) {
 	}
 }
 
-// SortedRows returns the rows of a statement in the order of their text. An error ends the test.
+// SortedRows returns the rows of a statement in the order of their text. An error fails the test.
 func SortedRows(t testing.TB, conn *coord.Conn, sql string) string {
 	t.Helper()
 	rows, _, err := Rows(conn, sql)

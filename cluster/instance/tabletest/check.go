@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Answer is what a reader has made of the files of a table.
+// Answer is the result that a reader has produced from the files of a table.
 type Answer struct {
 	Names, Types []string
 	Rows         [][]*string // in the order of the files and their lines; nil is NULL
@@ -22,7 +22,7 @@ type Tally struct {
 	Typed   int // not read as strings
 }
 
-// Difference is a way in which an answer is wrong.
+// Difference describes how an Answer is wrong.
 type Difference struct {
 	What   string // "rows", "columns" or "value"
 	Detail string
@@ -30,8 +30,8 @@ type Difference struct {
 
 func (d *Difference) String() string { return d.What + ": " + d.Detail }
 
-// Check returns the first difference between t and a, or nil. Each value must come back as the text that was written or as the value that it was
-// written from. Where a file can be read in two ways, the other one passes if a warning tells of it.
+// Check returns the first difference between t and a, or nil. Each value must come back as the text that was written or as the value that it was written
+// from. Where a file can be read in two ways, the other reading is accepted if a warning mentions it.
 func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 	d := t.compare(a, tally)
 	if f := t.files[0]; d != nil && len(t.files) == 1 && f.json == "" {
@@ -49,7 +49,7 @@ func (t *Table) Check(a *Answer, tally *Tally) *Difference {
 	return d
 }
 
-// warns reports whether the warnings express a doubt that has the words.
+// warns reports whether a warning about an ambiguity contains words.
 func (a *Answer) warns(words string) bool {
 	_, doubts, _ := strings.Cut(a.Warnings, "unsure")
 	return strings.Contains(doubts, words)
@@ -86,8 +86,8 @@ func (f *file) looksDivided() bool {
 	})
 }
 
-// beginsWithOddWord reports whether the first row of f has an odd word and no typed value. Nothing tells it from a header, or from a row of units
-// below one.
+// beginsWithOddWord reports whether the first row of f has an odd word and no typed value. Such a row is indistinguishable from a header, or from a row
+// of units below a header.
 func (f *file) beginsWithOddWord() bool {
 	first := f.fields(f.rows[0])
 	return slices.ContainsFunc(first, func(v value) bool { return v.odd }) && !slices.ContainsFunc(first, func(v value) bool { return v.sort > text })
@@ -256,7 +256,7 @@ func (f *file) hasOtherReading(column int, v value, got string, a *Answer) bool 
 	return false
 }
 
-// hasOneGroup reports whether a number is like 1.234 or 12,345, whose mark can be a decimal one or stand before thousands.
+// hasOneGroup reports whether a number is like 1.234 or 12,345, whose separator can be either a decimal mark or a thousands separator.
 func hasOneGroup(s string) bool {
 	s = strings.TrimPrefix(s, "-")
 	at := strings.IndexAny(s, ".,")

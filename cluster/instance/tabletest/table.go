@@ -81,7 +81,7 @@ func New(r *rand.Rand, large bool) *Table {
 	return t
 }
 
-// isEmpty reports whether a row has only blanks. Readers leave such rows out, as spreadsheets write them below and between the data.
+// isEmpty reports whether a row has only blank values. Readers leave such rows out, as spreadsheets write them below and between the data.
 func isEmpty(row []value) bool {
 	return !slices.ContainsFunc(row, func(v value) bool { return strings.TrimSpace(v.text) != "" })
 }
@@ -118,7 +118,7 @@ func (t *Table) addRarity(r *rand.Rand) {
 	}
 }
 
-// Shrink returns a table that is as small and as plain as it can make t while fails holds.
+// Shrink returns the smallest and simplest variant of t that it can find for which fails returns true.
 func (t *Table) Shrink(fails func(*Table) bool) *Table {
 	try := func(change func(*Table)) bool {
 		c := &Table{t.headers, t.typed, slices.Clone(t.files)}

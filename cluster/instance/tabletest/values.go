@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// sort is what a value is.
+// sort is the kind of a value.
 type sort uint8
 
 const (
@@ -23,7 +23,7 @@ const (
 	nested // an array or an object of JSON
 )
 
-// value is what a field is written from.
+// value is the source value from which a field is written.
 type value struct {
 	sort    sort
 	text    string // as written; of a number, in the notation of JSON; of NULL, the word for it
@@ -154,7 +154,7 @@ func dayLayout(r *rand.Rand) string {
 		"01-02-2006", "06-01-02", "06/01/02", "2 Jan 2006", "02-Jan-2006", "02-Jan-06", "Jan 2, 2006", "January 2, 2006", "Mon, 02 Jan 2006", "2006-1-2")
 }
 
-// moments returns times in a layout, which have no part that it leaves out.
+// moments returns a source of times in a layout. The times have no component that the layout omits.
 func moments(r *rand.Rand, layout string) source {
 	from, years, days := pick(r, 2024, 2024, 1995, 1930), pick(r, 1, 5, 70), pick(r, 31, 31, 31, 12)
 	zones := pick(r, []int{0}, []int{7200}, []int{-28800, 0, 3600, 19800})
@@ -209,7 +209,7 @@ func missingWord(r *rand.Rand) string {
 	return pick(r, "NA", "n/a", "N/A", "NULL", "null", "None", "-", "#N/A", `\N`)
 }
 
-// word returns a word whose letters Windows-1252 has.
+// word returns a word whose letters all exist in Windows-1252.
 func word(r *rand.Rand) string {
 	return pick(r, "alpha", "Berlin", "red", "open", "Ann", "lee", "Zürich", "café", "señor", "Straße", "O'Neil", "New York", "may", "Q3", "€uro", "west", "Oslo")
 }
@@ -245,7 +245,7 @@ func texts(r *rand.Rand) source {
 	}
 }
 
-// oddValue returns a value that may not fit the type that the rest of a column has. usual is one of the rest.
+// oddValue returns a value that may not fit the type that the rest of a column has. usual is one of the other values.
 func oddValue(r *rand.Rand, usual value, json bool) value {
 	v := value{sort: text, text: pick(r, "pending", "007", "12 kg", "<5", "2023-02-30", "1.2.3", "yes", "1_000", `say "no"`, "two\nlines", "a,b;c|d", "naïve")}
 	switch {

@@ -14,7 +14,7 @@ import (
 	"unicode/utf16"
 )
 
-// form says how a file is written.
+// form describes how a file is written.
 type form struct {
 	json             string // "lines" or "array"; "": delimited text
 	absent           bool   // JSON has no key for NULL
@@ -65,7 +65,7 @@ func newForm(r *rand.Rand, json bool, width int) form {
 	return f
 }
 
-// plainerForms returns changes that each take one peculiarity from a form.
+// plainerForms returns changes that each remove one peculiarity from a form.
 func plainerForms() []func(*form) {
 	return []func(*form){
 		func(f *form) { f.gzip = false },
@@ -80,7 +80,7 @@ func plainerForms() []func(*form) {
 	}
 }
 
-// fit returns v without what f cannot hold.
+// fit returns v without the parts that f cannot represent.
 func (f *form) fit(v value) value {
 	if f.encoding == "Windows-1252" {
 		v.text = strings.Map(func(c rune) rune {
@@ -153,7 +153,7 @@ func (f *file) object(headers []string, row []value) string {
 	return "{" + strings.Join(pairs, ",") + "}"
 }
 
-// headerRow returns the headers as a row of texts.
+// headerRow returns the headers as a row of strings.
 func headerRow(headers []string) []value {
 	row := make([]value, len(headers))
 	for i, h := range headers {

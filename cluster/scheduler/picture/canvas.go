@@ -75,7 +75,7 @@ func (c *canvas) measure(s string) float64 { return ruler(c.small, 0).Measure(s)
 
 func (c *canvas) cut(s string, width float64) string { return ruler(c.small, 0).Cut(s, width) }
 
-// text writes s from x on, with the middle of its letters at y.
+// text draws s starting at x, vertically centred on y.
 func (c *canvas) text(face font.Face, s string, x, y float64, colour string) {
 	if c.image == nil {
 		return
@@ -95,8 +95,8 @@ func (c *canvas) fill(b box, colour string) {
 	draw.Draw(c.image, r, image.NewUniform(rgb(colour)), image.Point{}, draw.Src)
 }
 
-// stroke draws lines through points within an area, and dots of a radius on them. A line of one point is always a visible dot. All are
-// rasterized at once, because each pass costs as much as the area is large.
+// stroke draws lines through points within an area, and dots of a radius on them. A line of one point is always a visible dot. All are rasterized in one
+// pass, because the cost of a pass is proportional to the area.
 func (c *canvas) stroke(area box, lines [][]point, radius float64, colour string) {
 	if c.image == nil {
 		return

@@ -1,4 +1,4 @@
-// Package picture draws the description of a chart as a PNG image, for mails. What is drawn is decided in proto/chart.
+// Package picture draws the description of a chart as a PNG image, for emails. The content of the chart is decided in proto/chart.
 //
 // Read PNG first.
 package picture
@@ -43,7 +43,7 @@ type picture struct {
 	chart *chart.Chart
 }
 
-// draw returns the height of the picture. Its parts take the place of their top, and return that of their bottom.
+// draw draws the picture and returns its height. The methods that draw its parts take the y of their top edge, and return the y of their bottom edge.
 func (p *picture) draw() float64 {
 	p.text(p.large, ruler(p.large, 0).Cut(p.chart.Title, Width-2*margin), margin, margin+8, ink)
 	y := float64(margin + 26)
@@ -167,7 +167,7 @@ func (p *picture) lines(pl plot) {
 	}
 }
 
-// reduced returns a line with fewer points. Of those within the line's own width, it keeps the first, the highest, the lowest and the last.
+// reduced returns a line with fewer points. Of the points within the line's own width, it keeps the first, the highest, the lowest and the last.
 func reduced(line []point) (kept []point) {
 	for from, to := 0, 0; from < len(line); from = to {
 		low, high := from, from

@@ -15,7 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// FormatsOf returns the formats in the notifications of q: its own, and else those of the spreadsheet that gets the rows. target may be nil.
+// FormatsOf returns the formats in the notifications of q: its own formats, or else the formats of the spreadsheet that gets the rows. target may be
+// nil.
 func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Format {
 	formats := map[string]numformat.Format{}
 	if target != nil {
@@ -25,8 +26,8 @@ func FormatsOf(q *schedule.Query, target *catalog.Table) map[string]numformat.Fo
 	return formats
 }
 
-// ChartOf returns what the properties of q say about the chart of rows with these fields. ok is false if chart.columns names none of the
-// fields: it is about another target of the statement.
+// ChartOf returns the chart settings that the properties of q specify for rows with these fields. ok is false if chart.columns names none of the fields:
+// it then refers to another target of the statement.
 func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numformat.Format) (columns []chart.Column, o chart.Options, ok bool) {
 	for _, f := range fields {
 		format, named := formats[strings.ToLower(f.Name)]
@@ -44,7 +45,7 @@ func ChartOf(q *schedule.Query, fields []arrow.Field, formats map[string]numform
 	return columns, o, o.Columns != nil || len(names) == 0
 }
 
-// fieldOf returns the field with a name in any case, or nil.
+// fieldOf returns the field with the given name, ignoring case, or nil.
 func fieldOf(fields []arrow.Field, name string) *arrow.Field {
 	if i := slices.IndexFunc(fields, func(f arrow.Field) bool { return strings.EqualFold(f.Name, name) }); i >= 0 {
 		return &fields[i]

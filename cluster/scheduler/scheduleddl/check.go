@@ -57,8 +57,8 @@ func (r Runner) check(ctx context.Context, q *schedule.Query, text ast.Definitio
 	return ineffective(q, b, plan, run, now), nil
 }
 
-// Effective returns the properties of q without those that CREATE would refuse because they cannot take effect. An earlier release has accepted them.
-// If the statement of q cannot be bound now, nothing is known about them, and all are returned.
+// Effective returns the properties of q without those that CREATE would refuse because they cannot take effect. An earlier release may have accepted
+// such properties. If the statement of q cannot be bound now, nothing is known about them, and all are returned.
 func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]string {
 	r.CheckReceiver = nil // the receivers do not depend on this process
 	props := maps.Clone(q.Props)
@@ -70,8 +70,8 @@ func (r Runner) Effective(ctx context.Context, q *schedule.Query) map[string]str
 	return props
 }
 
-// checkAltered checks q, which st has made of old. It refuses the properties that st sets or deprives of their effect. It only warns of those that
-// had none before, so that a query which an earlier release has accepted can still be altered.
+// checkAltered checks q, the result of applying st to old. It rejects ineffective properties that st sets or makes ineffective. It only warns about
+// properties that were already ineffective, so that a query that an earlier release accepted can still be altered.
 func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *ast.AlterSchedule, now time.Time) error {
 	found, err := r.check(ctx, q, st.Definition, st.Span(), now)
 	if err != nil || len(found) == 0 {
@@ -91,8 +91,8 @@ func (r Runner) checkAltered(ctx context.Context, old, q *schedule.Query, st *as
 	return nil
 }
 
-// checkDefinition binds the statement of q in a session like that of a run. written says that the client's session has written the statement.
-// What it finds out is stored in b.
+// checkDefinition binds the statement of q in a session like that of a run. written means that the statement was written in the client's session. The
+// findings are stored in b.
 func (r Runner) checkDefinition(ctx context.Context, session *sessions.Session, env *bind.Env, q *schedule.Query, run schedule.Run, written bool, b *bound) error {
 	sql, err := parse.Expand(q.Statement, run)
 	if err == nil {

@@ -22,10 +22,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// bound is the statement of a scheduled query, with what the binder has found out about it.
+// bound is the statement of a scheduled query, with the results of binding it.
 type bound struct {
 	st ast.Statement
-	// plans are those of a query or an INSERT; nil for other statements, and for those that cannot be bound without running.
+	// plans are the plans of a query or an INSERT. It is nil for other statements, and for statements that cannot be bound without running.
 	plans []logical.Node
 	// results are the columns of the rows that a notification can show: those of a query, or of each spreadsheet of an INSERT.
 	results [][]arrow.Field
@@ -66,7 +66,7 @@ func ineffective(q *schedule.Query, b *bound, when *schedule.Schedule, run sched
 	return e.found
 }
 
-// refuse records those of the properties that the query sets. An empty hint says to remove the property.
+// refuse records each of the given properties that the query sets. If hint is empty, the hint is to remove the property.
 func (e *effects) refuse(why, hint string, properties ...settings.Declared) {
 	for _, d := range settings.ListOf(properties...) {
 		if !e.q.Sets(d) {

@@ -32,7 +32,7 @@ type Store interface {
 	ChangeSchedules(ctx context.Context, f func(schedule.State) error) error
 }
 
-// Host is what a Runner needs of the statement that it runs.
+// Host gives a Runner access to the statement that it runs.
 type Host interface {
 	// Snapshot returns the catalog as the statement sees it.
 	Snapshot(ctx context.Context) (*catalog.Snapshot, error)
@@ -98,8 +98,8 @@ func (r Runner) Run(ctx context.Context, st ast.Statement) error {
 			old = new(*q)
 			return r.alter(state, q, st, now)
 		}
-		// The names in the changed query are looked up first: nobody can load the catalog while its schedules change. One that is
-		// only disabled needs no table any more.
+		// The names in the changed query are looked up first: nobody can load the catalog while its schedules change. A query that is only being
+		// disabled does not need its tables to exist.
 		if st.Action == ast.ScheduleDisable || st.Action == ast.ScheduleExecute {
 			break
 		}

@@ -17,7 +17,7 @@ type passwordHash struct {
 	salt, sum      []byte
 }
 
-// cost has the parameters of new hashes, which take about 30 ms on one core.
+// cost holds the parameters of new hashes, which take about 30 ms on one core.
 var cost = passwordHash{memory: 19 << 10, passes: 2, threads: 1}
 
 func (h passwordHash) of(password string) []byte {
@@ -49,7 +49,7 @@ func readHash(text string) (h passwordHash, err error) {
 	return h, err
 }
 
-// matches reports whether hash is that of password. It takes as long for the empty hash of an unknown user.
+// matches reports whether password matches hash. It takes just as long for the empty hash of an unknown user.
 func matches(hash, password string) bool {
 	h, err := readHash(hash)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 var publicPaths = []string{"/healthz", "/readyz"}
 
 // Handler passes authenticated requests to next. It accepts Basic authentication, for which browsers show a dialog, a bearer token, or a client
-// certificate. next finds the user name as that of Basic authentication. Headers with which clients of Trino name another user are removed. If u is
-// nil, there is no authentication.
+// certificate. next receives the user name as the request's Basic authentication user. Headers with which clients of Trino name another user are
+// removed. If u is nil, there is no authentication.
 func Handler(u *Users, next http.Handler) http.Handler {
 	if u == nil {
 		return next
@@ -48,7 +48,7 @@ func Handler(u *Users, next http.Handler) http.Handler {
 	})
 }
 
-// Reason returns the message for a client whose authentication has failed. For ErrRefused it is refused.
+// Reason returns the message for a client whose authentication has failed. For ErrRefused it returns the argument refused.
 func Reason(err error, refused string) string {
 	var d *diag.Error
 	if errors.Is(err, ErrRefused) || !errors.As(err, &d) {

@@ -85,8 +85,8 @@ func (i *Issuer) named(id string) (out []jose.JSONWebKey, read time.Time) {
 	return out, i.read
 }
 
-// refresh reads the keys if they may have changed, or with missed if one was not among them. Keys that cannot be read leave the old ones in
-// force. The caller holds i.refreshing.
+// refresh reloads the keys if they may have changed or, if missed is set, because a requested key was not among them. If the keys cannot be read, the
+// old keys remain in effect. The caller holds i.refreshing.
 func (i *Issuer) refresh(missed bool) {
 	now := time.Now()
 	var set []jose.JSONWebKey

@@ -42,7 +42,7 @@ type IssuerConfig struct {
 // clockSkew is the accepted difference between the clocks of the issuer and this machine.
 const clockSkew = 30 * time.Second
 
-// algorithms are the asymmetric ones. With a shared key, every other server that has it could forge tokens.
+// algorithms are the accepted signature algorithms, all asymmetric. With a shared key, every other server that has the key could forge tokens.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
@@ -97,7 +97,7 @@ func (i *Issuer) mismatch(format string, args ...any) error {
 	return err
 }
 
-// claim returns the claim with this name. Dots lead into nested ones, such as realm_access.roles, unless a claim has them in its name.
+// claim returns the claim with this name. Dots select nested claims, such as realm_access.roles, unless a claim's own name contains them.
 func claim(all map[string]any, name string) any {
 	if v, ok := all[name]; ok {
 		return v

@@ -98,9 +98,9 @@ func fill(pattern, user, dn string, escape func(string) string) string {
 	return strings.NewReplacer("{user}", escape(user), "{dn}", escape(dn)).Replace(pattern)
 }
 
-// check checks a user's password. sum is that of both. The error is ErrRefused, or UNAVAILABLE if LDAP fails.
+// check checks a user's password. sum is the keyed hash of the name and password. The error is ErrRefused, or UNAVAILABLE if LDAP fails.
 func (d *LDAP) check(name, password string, sum [32]byte) (identity, error) {
-	// A bind without a password is anonymous, and succeeds. Other spellings of a name would be other users here, and the same one there.
+	// A bind without a password is anonymous, and succeeds. Other spellings of a name would be different users in winnow but the same user in LDAP.
 	if password == "" || !isName(name) || !norm.NFKC.IsNormalString(name) {
 		return identity{}, ErrRefused
 	}
@@ -221,7 +221,7 @@ func (d *LDAP) connect() (*ldap.Conn, error) {
 	return nil, errors.Join(errs...)
 }
 
-// dial connects to a server. One at ldap:// has to encrypt by StartTLS, unless it may get passwords unencrypted.
+// dial connects to a server. An ldap:// server must support StartTLS, unless sending it unencrypted passwords is allowed.
 func (d *LDAP) dial(server string, conf *tls.Config) (*ldap.Conn, error) {
 	at, err := url.Parse(server)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// certificate is a pair of files that is read again when one has changed.
+// certificate is a pair of files that is read again when either file has changed.
 type certificate struct {
 	cert, key string
 
@@ -20,8 +20,8 @@ type certificate struct {
 }
 
 // ServerTLS returns the configuration of a server with the certificate and key of two PEM files. If the files change, later connections get the new
-// ones, unless certificate and key do not fit each other. Clients can log in by a certificate that an authority in the file clientCA has signed; ""
-// means none.
+// ones, unless certificate and key do not match. Clients can authenticate with a certificate that an authority in the file clientCA has signed; "" means
+// none.
 func ServerTLS(cert, key, clientCA string) (*tls.Config, error) {
 	c := &certificate{cert: cert, key: key}
 	if err := c.load(); err != nil {

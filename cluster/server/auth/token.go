@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// sessionLife is how long a signature of Sign proves a login by password. ldapSessionLife is the same for LDAP passwords, whose changes the server
-// cannot see.
+// sessionLife is how long a signature from Sign stays valid as evidence of password authentication. ldapSessionLife is the same for LDAP passwords,
+// whose changes the server cannot see.
 const (
 	sessionLife     = 30 * 24 * time.Hour
 	ldapSessionLife = 24 * time.Hour
@@ -26,8 +26,8 @@ func (u *Users) Sign(name, text string) string {
 	return sign(u.signingKey(name), name, text)
 }
 
-// signingKey returns the secret that signs for a user, or "" if there is none. LDAP users have that of the first user, which all coordinators with
-// this file know. The caller holds u.mu.
+// signingKey returns the secret that signs for a user, or "" if there is none. LDAP users share the secret of the first user, which all coordinators
+// with this file know. The caller holds u.mu.
 func (u *Users) signingKey(name string) string {
 	if hash := u.hashes[name]; hash != "" || u.LDAP == nil {
 		return hash
@@ -41,7 +41,7 @@ func sign(hash, name, text string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// Signed reports whether proof is the signature of text, and a session that began at the given time has not expired.
+// Signed reports whether the argument proof is the signature of text, and a session that began at the given time has not expired.
 func (u *Users) Signed(name, text, proof string, at time.Time) bool {
 	life := sessionLife
 	u.mu.Lock()
@@ -67,7 +67,8 @@ const (
 	accessDomain = "access:"
 )
 
-// NewToken returns a token of a user of the file at path. It replaces the password until end, or until the password changes.
+// NewToken returns an access token for a user in the users file at path. The token can be used instead of the password until end, or until the password
+// changes.
 func NewToken(path, name string, end time.Time) (string, error) {
 	name = strings.ToLower(name)
 	names, hashes, _, err := parse(path)
@@ -107,7 +108,8 @@ type identity struct {
 	at        time.Time
 }
 
-// tokenIdentity returns the user of an access token or of a JWT. The error is ErrRefused if token is neither, or says why it is no longer valid.
+// tokenIdentity returns the user of an access token or of a JWT. The error is ErrRefused if token is neither, or explains why the token is no longer
+// valid.
 func (u *Users) tokenIdentity(token string) (identity, error) {
 	switch {
 	case strings.HasPrefix(token, accessPrefix):

@@ -30,16 +30,16 @@ import (
 // Users are the users of a file, which is read again when it has changed. A line is NAME:HASH. The first user is an administrator.
 type Users struct {
 	path string
-	// failureDelay is how long every failed login takes. It slows down guessing, and the time does not reveal the reason.
+	// failureDelay is how long every failed authentication takes. It slows down guessing, and the time does not reveal the reason.
 	failureDelay time.Duration
-	// Issuer, if set before the first login, is an identity provider whose tokens are accepted too.
+	// Issuer, if set before the first authentication, is an identity provider whose tokens are accepted too.
 	Issuer *Issuer
-	// LDAP, if set before the first login, checks the passwords of users who are not in the file.
+	// LDAP, if set before the first authentication, checks the passwords of users who are not in the file.
 	LDAP *LDAP
-	// OnAttempt, if set before the first login, is called for each authentication attempt. For a successful one it is called only once while the file is
-	// unchanged. The user of an invalid token is "".
+	// OnAttempt, if set before the first authentication, is called for each authentication attempt. For a successful one it is called only once while
+	// the file is unchanged. The user of an invalid token is "".
 	OnAttempt func(user string, valid bool)
-	// StoreGroups, if set before the first login, stores the groups of a user as an identity provider or LDAP has reported them.
+	// StoreGroups, if set before the first authentication, stores the groups of a user as an identity provider or LDAP has reported them.
 	StoreGroups func(ctx context.Context, user string, groups []string, at time.Time) error
 	Log         *slog.Logger  // for errors that an administrator has to see; required with StoreGroups
 	hashing     chan struct{} // holds a token for each password that is hashed now
@@ -135,7 +135,7 @@ func isName(name string) bool {
 	return name != "" && utf8.RuneCountInString(name) <= 128
 }
 
-// Admins returns the users who are administrators by the file: the first one.
+// Admins returns the users whom the file makes administrators, which is only its first user.
 func (u *Users) Admins() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -151,7 +151,7 @@ func (u *Users) Replaced() map[string]time.Time {
 	return u.replaced
 }
 
-// ErrRefused is the error of a failed login. It does not reveal whether the user exists.
+// ErrRefused is the error of a failed authentication. It does not reveal whether the user exists.
 var ErrRefused = diag.Errorf(diag.Auth, "wrong user or password")
 
 // Login is the result of a successful authentication.
@@ -161,8 +161,8 @@ type Login struct {
 	Password bool
 }
 
-// Check checks a name and password, as Basic authentication has them. A token of the user can replace the password. The error, which is delayed, is
-// ErrRefused, or says what is wrong with a token, or that LDAP is unavailable.
+// Check checks a name and password from Basic authentication. One of the user's tokens is accepted in place of the password. An error is returned after
+// a delay. It is ErrRefused, or explains what is wrong with a token, or reports that LDAP is unavailable.
 func (u *Users) Check(name, password string) (Login, error) {
 	began := time.Now()
 	name = strings.ToLower(name)
@@ -203,7 +203,7 @@ func (u *Users) Check(name, password string) (Login, error) {
 	return Login{User: name, Password: true}, nil
 }
 
-// Token checks a bearer token: one from NewToken, or a JWT of the issuer. The error is that of Check.
+// Token checks a bearer token: one from NewToken, or a JWT of the issuer. It returns the same errors as Check.
 func (u *Users) Token(text string) (Login, error) {
 	began := time.Now()
 	of, err := u.tokenIdentity(text)
@@ -252,7 +252,8 @@ func (u *Users) accept(who identity, credential string) Login {
 	return Login{User: who.name}
 }
 
-// storeGroups stores the groups of a user who logs in. If it returns false, the user keeps the previous groups, and the next call has to try again.
+// storeGroups stores the groups of a user who is authenticating. If it returns false, the user keeps the previous groups, and the next call has to try
+// again.
 func (u *Users) storeGroups(who identity) bool {
 	if !who.hasGroups || u.StoreGroups == nil {
 		return true
@@ -266,10 +267,10 @@ func (u *Users) storeGroups(who identity) bool {
 	return err == nil
 }
 
-// storeGroupsTimeout bounds how long a login waits until the user's groups are stored.
+// storeGroupsTimeout bounds how long authentication waits until the user's groups are stored.
 const storeGroupsTimeout = 5 * time.Second
 
-// refuse reports a failed login, and returns err once failureDelay has passed since began.
+// refuse reports a failed authentication, and returns err once failureDelay has passed since began.
 func (u *Users) refuse(name string, began time.Time, err error) error {
 	u.report(name, false)
 	time.Sleep(u.failureDelay - time.Since(began))

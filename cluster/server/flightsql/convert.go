@@ -17,7 +17,7 @@ func clientSchema(s *arrow.Schema, raw bool) *arrow.Schema {
 	return metadata.Schema(s)
 }
 
-// clientRecord converts rec to schema, one of clientSchema's. The caller releases it.
+// clientRecord converts rec to schema, which clientSchema returned. The caller releases it.
 func clientRecord(rec arrow.Record, schema *arrow.Schema, raw bool) arrow.Record {
 	if raw {
 		return datatype.RelabelRecord(rec, schema)
@@ -41,8 +41,8 @@ func splitRecord(rec arrow.Record) []arrow.Record {
 	return append(splitRecord(first), splitRecord(second)...)
 }
 
-// paramType returns the Arrow type that clients see for a parameter. JDBC lets a caller bind only values of that type, so whole numbers have the
-// widest one. It also stores milliseconds in a timestamp of any unit, so timestamps have that unit.
+// paramType returns the Arrow type that clients see for a parameter. JDBC lets a caller bind only values of that type, so whole numbers have the widest
+// integer type. It also stores milliseconds in a timestamp of any unit, so timestamps have that unit.
 func paramType(t arrow.DataType) arrow.DataType {
 	switch {
 	case t == nil:

@@ -101,7 +101,7 @@ func sendProto(stream flight.FlightService_DoActionServer, m proto.Message) erro
 	return stream.Send(&flight.Result{Body: b})
 }
 
-// PollFlightInfo responds at once: statements with an effect have ended by then, and queries begin when their rows are fetched.
+// PollFlightInfo responds immediately: statements with an effect have ended by then, and queries begin when their rows are fetched.
 func (f *extensions) PollFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.PollInfo, error) {
 	info, err := f.GetFlightInfo(ctx, desc)
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/winnowdb/winnow/proto/flightpb"
 )
 
-// ingestBytes is how many bytes of rows are written by one statement. More are first put into a temporary table.
+// ingestBytes is how many bytes of rows are written by one statement. Larger uploads are first put into a temporary table.
 const ingestBytes = 64 << 20
 
 type (
@@ -170,7 +170,7 @@ func (w *ingestion) insert(ctx context.Context, rows string, params arrow.Record
 	return w.run(ctx, "insert into "+w.table+" ("+strings.Join(w.columns, ", ")+") select "+rows, params)
 }
 
-// run runs sql, with all rows of params at once.
+// run runs sql, with all rows of params in one execution.
 func (w *ingestion) run(ctx context.Context, sql string, params arrow.Record) (int64, error) {
 	out, err := &outcome{}, error(nil)
 	if params == nil {

@@ -43,7 +43,7 @@ func sendRows(b *array.RecordBuilder) (*arrow.Schema, <-chan flight.StreamChunk,
 	return b.Schema(), out, nil
 }
 
-// GetFlightInfoCatalogs announces the catalogs.
+// GetFlightInfoCatalogs returns the FlightInfo for the list of catalogs.
 func (s *server) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.Catalogs)
 }
@@ -55,7 +55,7 @@ func (s *server) DoGetCatalogs(context.Context) (*arrow.Schema, <-chan flight.St
 	return sendRows(b)
 }
 
-// GetFlightInfoSchemas announces the databases.
+// GetFlightInfoSchemas returns the FlightInfo for the list of databases.
 func (s *server) GetFlightInfoSchemas(_ context.Context, _ flightsql.GetDBSchemas, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.DBSchemas)
 }
@@ -75,7 +75,7 @@ func (s *server) DoGetDBSchemas(ctx context.Context, cmd flightsql.GetDBSchemas)
 	return sendRows(b)
 }
 
-// GetFlightInfoTables announces the tables.
+// GetFlightInfoTables returns the FlightInfo for the list of tables.
 func (s *server) GetFlightInfoTables(_ context.Context, cmd flightsql.GetTables, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	if cmd.GetIncludeSchema() {
 		return describe(desc, schema_ref.TablesWithIncludedSchema)
@@ -143,7 +143,7 @@ func tableSchema(t *catalog.Table) *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
-// GetFlightInfoTableTypes announces the kinds of tables.
+// GetFlightInfoTableTypes returns the FlightInfo for the list of table types.
 func (s *server) GetFlightInfoTableTypes(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.TableTypes)
 }
@@ -158,42 +158,42 @@ func (s *server) DoGetTableTypes(context.Context) (*arrow.Schema, <-chan flight.
 
 // Text tables have no keys: these lists are empty.
 
-// GetFlightInfoPrimaryKeys announces no keys.
+// GetFlightInfoPrimaryKeys returns the FlightInfo for an empty list of keys.
 func (s *server) GetFlightInfoPrimaryKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.PrimaryKeys)
 }
 
-// DoGetPrimaryKeys lists no keys.
+// DoGetPrimaryKeys returns an empty list of keys.
 func (s *server) DoGetPrimaryKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.PrimaryKeys))
 }
 
-// GetFlightInfoImportedKeys announces no keys.
+// GetFlightInfoImportedKeys returns the FlightInfo for an empty list of keys.
 func (s *server) GetFlightInfoImportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.ImportedKeys)
 }
 
-// DoGetImportedKeys lists no keys.
+// DoGetImportedKeys returns an empty list of keys.
 func (s *server) DoGetImportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ImportedKeys))
 }
 
-// GetFlightInfoExportedKeys announces no keys.
+// GetFlightInfoExportedKeys returns the FlightInfo for an empty list of keys.
 func (s *server) GetFlightInfoExportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.ExportedKeys)
 }
 
-// DoGetExportedKeys lists no keys.
+// DoGetExportedKeys returns an empty list of keys.
 func (s *server) DoGetExportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.ExportedKeys))
 }
 
-// GetFlightInfoCrossReference announces no keys.
+// GetFlightInfoCrossReference returns the FlightInfo for an empty list of keys.
 func (s *server) GetFlightInfoCrossReference(_ context.Context, _ flightsql.CrossTableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.CrossReference)
 }
 
-// DoGetCrossReference lists no keys.
+// DoGetCrossReference returns an empty list of keys.
 func (s *server) DoGetCrossReference(context.Context, flightsql.CrossTableRef) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	return sendRows(array.NewRecordBuilder(memory.DefaultAllocator, schema_ref.CrossReference))
 }

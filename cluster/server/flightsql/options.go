@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Session options: those below, and the settings of SET by their names.
+// The session options are the names below, plus the name of every setting that SET accepts.
 const (
 	optionCatalog = "catalog"
 	optionSchema  = "schema"

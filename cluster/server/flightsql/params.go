@@ -21,7 +21,7 @@ import (
 // maxParams is how many parameters a statement may have.
 const maxParams = 10_000
 
-// readParams reads all rows of want parameters in the types of exec/datatype; nil if there are none.
+// readParams reads all rows of parameters, each with want values, and converts them to the types of exec/datatype. It returns nil if there are none.
 func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
 	var all []arrow.Record
 	for {
@@ -49,7 +49,7 @@ func readParams(r flight.MessageReader, want int) (arrow.Record, error) {
 	return vec.ConcatRecords(memory.DefaultAllocator, all), nil
 }
 
-// nextRows reads the next batch that a client sends, in the types of exec/datatype; io.EOF ends.
+// nextRows reads the next batch that a client sends, in the types of exec/datatype. It returns io.EOF after the last batch.
 func nextRows(r flight.MessageReader) (rec arrow.Record, err error) {
 	defer func() {
 		if p := recover(); p != nil { // Arrow's reader panics on what the length check cannot see

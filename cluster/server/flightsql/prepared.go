@@ -90,7 +90,7 @@ func (ss *session) statement(ctx context.Context, h []byte) (*prepared, error) {
 	return ss.prepare(ctx, st, params)
 }
 
-// CreatePreparedStatement plans sql for its schema.
+// CreatePreparedStatement prepares a statement and plans it to determine its schema.
 func (s *server) CreatePreparedStatement(ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest) (res flightsql.ActionCreatePreparedStatementResult, err error) {
 	st := statement{ID: handle(), SQL: req.GetQuery()}
 	p, err := s.session(ctx).prepare(ctx, st, nil)

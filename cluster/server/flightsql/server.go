@@ -34,7 +34,8 @@ func (s *Server) Serve(l net.Listener) error { return s.Server.Serve(heardListen
 func NewServer(c *coord.Coordinator, version string, users *auth.Users, more ...grpc.ServerOption) *Server {
 	s := &server{coord: c, users: users, silence: cmp.Or(c.Requests.SilenceTimeout, c.Requests.ClientTimeout), sessions: map[string]*session{}}
 	s.registerInfo(version)
-	// The calls of a client that answers no ping end after the timeout; see afterSilence. Its connection stays, so that it can learn why.
+	// The calls of a client that responds to no ping are cancelled after the timeout; see afterSilence. Its connection stays open, so that it can learn
+	// why.
 	pings := keepalive.ServerParameters{Time: pingEvery(s.silence), Timeout: s.silence + requests.KeepError}
 	g := grpc.NewServer(append(append(wire.Guard(), more...), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream), grpc.StatsHandler(s),
 		grpc.MaxRecvMsgSize(maxClientMessage), grpc.MaxSendMsgSize(wire.MaxMessage),

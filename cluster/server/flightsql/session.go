@@ -42,8 +42,8 @@ type session struct {
 	connections int            // the number of connections that use it
 }
 
-// newSession begins the session of t. Headers with the names of settings are options of the connection: JDBC and ADBC send options that their
-// drivers do not know like that.
+// newSession begins the session of t. Headers with the names of settings are options of the connection: JDBC and ADBC drivers send options that they do
+// not recognise as headers.
 func (s *server) newSession(t token, md metadata.MD) *session {
 	t.id = cmp.Or(t.id, handle())
 	ss := &session{id: t.id, conn: s.coord.Connect(t.user), token: t, prepared: map[string]*prepared{}}
@@ -57,7 +57,7 @@ func (s *server) newSession(t token, md metadata.MD) *session {
 	return ss
 }
 
-// current returns the token for the present state of the session.
+// current returns the token for the current state of the session.
 func (ss *session) current() token {
 	state := ss.conn.Session.State()
 	ss.mu.Lock()
@@ -69,7 +69,7 @@ func (ss *session) current() token {
 	return ss.token
 }
 
-// resume returns the session of t. It begins it anew if this server does not have it, or has only an earlier state than t.
+// resume returns the session of t. It recreates the session if this server does not have it, or has only an earlier state than t.
 func (s *server) resume(t token, md metadata.MD) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,7 +209,7 @@ func (s *server) begin(ctx context.Context) (*call, error) {
 	return c, nil
 }
 
-// headers returns the token that the client must send from now on. A client that has sent none gets its own, with the options that were set on its
+// headers returns the token that the client must send from now on. A client that has sent none gets a new token, with the options that were set on its
 // connection, because a proxy can share a connection among clients.
 func (c *call) headers() metadata.MD {
 	if c.headersSent {
@@ -235,10 +235,10 @@ func (c *call) headers() metadata.MD {
 func (s *server) session(ctx context.Context) *session { return ctx.Value(callKey{}).(*call).session }
 
 // admit returns an error if the call of ctx may not run statements. A draining server still serves other calls: the client of a write that has been
-// committed fetches its ticket and its warnings, and must not take a refusal for the failure of the write.
+// committed fetches its ticket and its warnings, and must not mistake a refusal for the failure of the write.
 func admit(ctx context.Context) error { return ctx.Value(callKey{}).(*call).request.Admit() }
 
-// handle runs the handler of c as a request, with a context that has c.
+// handle runs the handler of c as a request, with a context that carries c.
 func (s *server) handle(parent context.Context, c *call, handler func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(context.WithValue(parent, callKey{}, c))
 	defer cancel(nil)
@@ -287,7 +287,7 @@ type sessionStream struct {
 	call *call
 }
 
-// Context returns the context that has the call.
+// Context returns the context that carries the call.
 func (t *sessionStream) Context() context.Context { return t.ctx }
 
 // SendMsg sends m.

@@ -17,14 +17,14 @@ func pingEvery(timeout time.Duration) time.Duration {
 	return min(max(timeout/4, time.Second), 10*time.Second)
 }
 
-// silentError returns the error of a statement whose client has answered no ping for timeout.
+// silentError returns the error of a statement whose client has not responded to pings for timeout.
 func silentError(timeout time.Duration) error {
 	return diag.Errorf(diag.Timeout, "%w, because its client was silent for %s: the client was suspended, or its network failed", requests.ErrAbandoned, timeout).
 		WithHint("run it again; the server's --client-timeout sets this limit")
 }
 
-// heardListener accepts connections that know when their client was last heard. gRPC's own answer to a missed ping is to close the connection,
-// which would leave a client that was only paused without the reason.
+// heardListener accepts connections that record when their client last sent data. gRPC's own reaction to a missed ping is to close the connection, so a
+// client that was only paused would never learn the reason.
 type heardListener struct{ net.Listener }
 
 // Accept implements net.Listener.
@@ -50,7 +50,7 @@ func (c *heardConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// LocalAddr implements net.Conn. The address is all that gRPC shows a call of its connection.
+// LocalAddr implements net.Conn. The address refers back to c, because it is the only part of a connection that gRPC exposes to a call.
 func (c *heardConn) LocalAddr() net.Addr { return heardAddr{c.Conn.LocalAddr(), c} }
 
 type heardAddr struct {
@@ -58,7 +58,7 @@ type heardAddr struct {
 	conn *heardConn
 }
 
-// afterSilence calls f if the client of a call sends nothing for limit, not even the answer to a ping, before ctx ends.
+// afterSilence calls f if the client of a call sends nothing for limit, not even the response to a ping, before ctx ends.
 func afterSilence(ctx context.Context, limit time.Duration, f func()) {
 	p, _ := peer.FromContext(ctx)
 	c := p.LocalAddr.(heardAddr).conn

@@ -116,7 +116,7 @@ const (
 	ingestTransactions flightsql.SqlInfo = 11
 )
 
-// limits are the greatest numbers and lengths that clients request. winnow has none that a tool could reach.
+// limits are the maximum counts and lengths that clients request. winnow has no limit that a tool could reach.
 var limits = []flightsql.SqlInfo{
 	flightsql.SqlInfoMaxBinaryLiteralLen, flightsql.SqlInfoMaxCharLiteralLen, flightsql.SqlInfoMaxColumnNameLen, flightsql.SqlInfoMaxColumnsInGroupBy,
 	flightsql.SqlInfoMaxColumnsInIndex, flightsql.SqlInfoMaxColumnsInOrderBy, flightsql.SqlInfoMaxColumnsInSelect, flightsql.SqlInfoMaxColumnsInTable,

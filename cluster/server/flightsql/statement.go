@@ -34,7 +34,7 @@ func (s *server) GetFlightInfoStatement(ctx context.Context, q flightsql.Stateme
 	return s.execute(ctx, desc, q.GetQuery(), p, nil)
 }
 
-// execute handles GetFlightInfo for sql, which p describes. It has rows of parameters, or nil.
+// execute handles GetFlightInfo for sql, which p describes. The rows of parameters may be nil.
 func (s *server) execute(ctx context.Context, desc *flight.FlightDescriptor, sql string, p coord.Prepared, params arrow.Record) (*flight.FlightInfo, error) {
 	ss := s.session(ctx)
 	t := ticket{Session: ss.current().text()}
@@ -105,7 +105,7 @@ func (s *server) DoGetStatement(ctx context.Context, q flightsql.StatementQueryT
 	return send(ctx, rows, raw, done)
 }
 
-// storedRows returns encoded rows as a result. nil is a statement without rows.
+// storedRows returns encoded rows as a result. nil represents a statement without rows.
 func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamChunk, error) {
 	out := make(chan flight.StreamChunk, 1)
 	defer close(out)
@@ -122,8 +122,8 @@ func storedRows(encoded []byte, raw bool) (*arrow.Schema, <-chan flight.StreamCh
 	return schema, out, nil
 }
 
-// sessionOf returns the session that a ticket belongs to: the caller's, another one that is open here, or one made from the token for the time that
-// the rows take.
+// sessionOf returns the session that a ticket belongs to: the caller's session, another session that is open on this server, or a session recreated from
+// the token for as long as the rows are being read.
 func (s *server) sessionOf(ctx context.Context, text string) (ss *session, done func()) {
 	ss, done = s.session(ctx), func() {}
 	t, ok, _ := readToken(s.users, text)
@@ -170,7 +170,7 @@ func (a *queryRows) run(ctx context.Context) (err error) {
 	return err
 }
 
-// read returns the next batch; io.EOF ends.
+// read returns the next batch, or io.EOF after the last batch.
 func (a *queryRows) read(ctx context.Context) (arrow.Record, error) {
 	for {
 		rec, err := a.res.Next(ctx)
@@ -312,7 +312,7 @@ func (ss *session) execBatch(ctx context.Context, sql string, params arrow.Recor
 	return true, out.take(ctx, &queryRows{ss: ss, res: res})
 }
 
-// take reads a to its end.
+// take reads all rows of a into o.
 func (o *outcome) take(ctx context.Context, a *queryRows) error {
 	for {
 		rec, err := a.read(ctx)
@@ -343,7 +343,7 @@ func (ss *session) update(ctx context.Context, sql string, params arrow.Record) 
 	return done.changed, nil
 }
 
-// statusError returns err for clients, which show only its text. The text has the place in sql and the hint.
+// statusError converts err for clients, which show only its message. The message therefore includes the position in sql and the hint.
 func statusError(err error, sql string) error {
 	st := status.Convert(wire.Status(err)).Proto()
 	var d *diag.Error

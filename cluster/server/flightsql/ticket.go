@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ticket has everything that is needed to return rows. Any connection can redeem it, at any coordinator and any number of times. It is either a
+// ticket contains everything that is needed to return rows. Any connection can redeem it, at any coordinator and any number of times. It is either a
 // query, or the result of a statement that has already changed something.
 type ticket struct {
 	Session string `json:"s"`           // the token of the session that it belongs to
@@ -27,7 +27,7 @@ type ticket struct {
 	Rows    []byte `json:"r,omitempty"` // see encodeRecord
 }
 
-// bytes returns t as clients carry it.
+// bytes returns t in the encoded form that clients hold.
 func (t ticket) bytes() ([]byte, error) {
 	b, err := json.Marshal(t)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// token identifies a client. It has the state of the client's session, so that another or a restarted coordinator can continue the session.
+// token identifies a client. It carries the state of the client's session, so that another or a restarted coordinator can continue the session.
 type token struct {
 	user, id       string
 	users          *auth.Users // they sign it; nil without authentication
@@ -31,7 +31,7 @@ type token struct {
 	sessions.State             // as of then
 }
 
-// key returns the key of t's session. It has the user, so that nobody can use the session of another.
+// key returns the key of t's session. The key includes the user, so that nobody can use another user's session.
 func (t token) key() string { return t.user + ":" + t.id }
 
 const (
@@ -57,8 +57,8 @@ func (t token) text() string {
 	return text
 }
 
-// readToken is the inverse of text. ok is false for a token that this server has not signed, and for one that is no longer valid. proven: the token
-// proves a login by itself.
+// readToken is the inverse of text. ok is false for a token that this server has not signed, and for one that is no longer valid. verified reports that
+// the token alone authenticates the user.
 func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	text, proof, _ := strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)
@@ -171,8 +171,8 @@ func (s *server) identify(ctx context.Context, md metadata.MD) (callerInfo, erro
 	return w, nil
 }
 
-// loginStatus returns the gRPC status of a failed login; refused is the message for a wrong one. A login that could not be checked is UNAVAILABLE,
-// so that clients keep their password and try again.
+// loginStatus returns the gRPC status for a failed authentication. refused is the message for wrong credentials. If the credentials could not be
+// checked, the status is UNAVAILABLE, so that clients keep their password and try again.
 func loginStatus(err error, refused string) error {
 	if diag.KindOf(err) == diag.Unavailable {
 		return wire.Status(err)

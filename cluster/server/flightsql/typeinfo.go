@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/exec/stdarrow"
 )
 
-// GetFlightInfoXdbcTypeInfo announces the types.
+// GetFlightInfoXdbcTypeInfo returns the FlightInfo for the list of types.
 func (s *server) GetFlightInfoXdbcTypeInfo(_ context.Context, _ flightsql.GetXdbcTypeInfo, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
 	return describe(desc, schema_ref.XdbcTypeInfo)
 }

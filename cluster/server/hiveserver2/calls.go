@@ -41,7 +41,7 @@ var calls = map[string]call{
 	"GetCrossReference":    method((*client).getCrossReference),
 }
 
-// method makes a call of f, whose request is the argument 1.
+// method adapts f to a call. The request is Thrift argument 1.
 func method[Q any, R interface {
 	*Q
 	thrift.TStruct

@@ -84,7 +84,7 @@ func refuse(w io.Writer, first byte, why string) {
 	}
 }
 
-// framing is how messages follow each other on a connection.
+// framing describes how messages are delimited on a connection.
 type framing struct {
 	read  func(*bufio.Reader) ([]byte, error)
 	write func(io.Writer, []byte) error

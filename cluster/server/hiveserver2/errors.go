@@ -68,7 +68,7 @@ func errorStatus(err error, sql string) *hiveserver2pb.TStatus {
 	return &hiveserver2pb.TStatus{StatusCode: status, SqlState: &c.state, ErrorCode: &c.number, ErrorMessage: &text}
 }
 
-// stateOf is the state of an operation that has ended with err.
+// stateOf returns the state of an operation that returned err.
 func stateOf(err error) hiveserver2pb.TOperationState {
 	switch diag.KindOf(err) {
 	case diag.Cancelled:

@@ -19,7 +19,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// The catalog's name is empty, as Hive's is: clients would write another in front of tables.
+// The catalog's name is empty, as in Hive, because clients would prefix table names with any other name.
 
 // list starts a metadata operation whose rows fill adds. columns are the names of the columns. A column is a string, unless its name ends with #
 // (int), % (smallint) or ? (boolean).
@@ -71,7 +71,7 @@ func (c *client) getCatalogs(_ context.Context, req *hiveserver2pb.TSessionReq) 
 	return c.list(req.SessionHandle, hiveserver2pb.TOperationType_GET_CATALOGS, "TABLE_CAT", noRows)
 }
 
-// matches reports whether name matches a JDBC pattern, or one of impyla, which writes .* or * for %.
+// matches reports whether name matches a JDBC pattern, or an impyla pattern, which writes .* or * for %.
 func matches(pattern *string, name string) bool {
 	if pattern == nil {
 		return true
@@ -157,7 +157,7 @@ func jdbcType(t arrow.DataType) int32 {
 	return jdbcOther
 }
 
-// sizes are COLUMN_SIZE, DECIMAL_DIGITS and NUM_PREC_RADIX of a type; nil where it has none.
+// sizes returns COLUMN_SIZE, DECIMAL_DIGITS and NUM_PREC_RADIX of a type; nil where it has none.
 func sizes(t arrow.DataType) (size, scale, radix any) {
 	if n, behind, ok := metadata.Digits(t); ok {
 		size = int32(n)

@@ -67,7 +67,7 @@ type operation struct {
 	warned  []string       // all warnings so far
 }
 
-// begin registers an operation of ss that calls run in the background. A draining server refuses it.
+// begin registers an operation of ss that calls the function run in the background. A draining server rejects it.
 func (s *Server) begin(ss *session, kind hiveserver2pb.TOperationType, sql string, hasRows bool, run func(*operation) error) (*operation, error) {
 	now := s.cfg.Now()
 	o := &operation{id: handle(), kind: kind, sql: sql, session: ss, hasRows: hasRows, started: now, lastRequest: now, ready: make(chan struct{})}
@@ -127,7 +127,7 @@ func (o *operation) query(timeout time.Duration) error {
 	return nil
 }
 
-// warn adds the warnings that it has not added before to the log. The caller holds o.mu.
+// warn appends to the operation's log the warnings that are not in it yet. The caller holds o.mu.
 func (o *operation) warn(sum coord.Summary) {
 	for _, text := range render.Warnings(sum.Stats) {
 		if !slices.Contains(o.warned, text) {
@@ -161,7 +161,7 @@ func (o *operation) cause(err error) error {
 	return err
 }
 
-// wait waits for the statement's first rows or end; it ends it if ctx does.
+// wait waits until the statement has produced its first rows or has ended. It cancels the statement if ctx ends first.
 func (o *operation) wait(ctx context.Context) {
 	select {
 	case <-o.ready:
@@ -199,7 +199,7 @@ func (o *operation) close(why error) {
 	o.rows, o.last = nil, true
 }
 
-// fetchLog returns the lines that it has not returned yet. Warnings about the data of a long result come after its last row.
+// fetchLog returns the log lines that it has not returned yet. Warnings about the data of a long result come after its last row.
 func (o *operation) fetchLog() []string {
 	if !o.isReady() {
 		return nil

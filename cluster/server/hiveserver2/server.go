@@ -25,7 +25,7 @@ const (
 	sweepEvery   = 30 * time.Second // how often the server looks for clients that are gone, at the least
 )
 
-// Config is what a Server needs.
+// Config configures a Server.
 type Config struct {
 	Coordinator *coord.Coordinator
 	Version     string
@@ -159,7 +159,7 @@ func (h *connListener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener; stop ends it.
+// Close implements net.Listener. It does nothing, because stop shuts the listener down.
 func (h *connListener) Close() error { return nil }
 
 // Addr implements net.Listener.

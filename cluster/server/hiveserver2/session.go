@@ -21,7 +21,7 @@ type client struct {
 	sessions map[*session]bool // that end with the connection; nil over HTTP
 }
 
-// session is what one client has set, and its statements.
+// session holds the settings and the statements of one client.
 type session struct {
 	id      string // its handle
 	user    string
@@ -34,7 +34,7 @@ type session struct {
 	operations map[string]*operation // by their handles
 }
 
-// handle makes a name that cannot be guessed. The first half is what clients show.
+// handle returns an identifier that cannot be guessed. Clients display its first half.
 func handle() *hiveserver2pb.THandleIdentifier {
 	b := make([]byte, 32)
 	rand.Read(b) // never fails
@@ -97,8 +97,8 @@ func (c *client) open(ctx context.Context, req *hiveserver2pb.TOpenSessionReq, v
 	return ss, id, nil
 }
 
-// Prefixes of the keys in a session's configuration. JDBC sends what follows ? and # in its URL with them, Python's clients send plain
-// names of settings.
+// Prefixes of the keys in a session's configuration. JDBC uses them for the parts of its URL after ? and #, while Python's clients send plain names of
+// settings.
 const (
 	useDatabase  = "use:database"
 	hiveconfKey  = "set:hiveconf:"
@@ -134,7 +134,7 @@ func (ss *session) configure(ctx context.Context, given map[string]string) error
 	return nil
 }
 
-// session returns the session of a handle, which must be the caller's. Hue uses one by several connections.
+// session returns the session of a handle, which must be the caller's. Hue shares one session among several connections.
 func (c *client) session(h *hiveserver2pb.TSessionHandle) (*session, error) {
 	c.server.mu.Lock()
 	ss := c.server.sessions[keyOf(h.GetSessionId())]
@@ -236,7 +236,7 @@ func (s *Server) sweepOnce() {
 			}
 			o.request.End()
 			expired := unused > gate.ClientTimeout+idleSession
-			// The outcome of a write stays, so that nobody runs it twice. So do the few rows of an ended query while its client is connected.
+			// The outcome of a write is retained, so that nobody runs it twice. So are the few rows of a finished query while its client is connected.
 			stays := o.isReady() && (o.schema == nil || len(o.schema.Fields()) == 0) || !ss.viaHTTP && o.complete.Load()
 			if o.abandoned == nil && (!stays || expired) {
 				o.abandoned = gate.Abandoned()

@@ -44,7 +44,7 @@ func (o *operation) handle() *hiveserver2pb.TOperationHandle {
 	return &hiveserver2pb.TOperationHandle{OperationId: o.id, OperationType: o.kind, HasResultSet: o.hasRows}
 }
 
-// operation returns the operation of a handle, which must be the caller's, for the time until done.
+// operation returns the operation of a handle, which must be the caller's. The operation is in use until done is called.
 func (c *client) operation(h *hiveserver2pb.TOperationHandle) (o *operation, done func(), err error) {
 	key := keyOf(h.GetOperationId())
 	c.server.mu.Lock()

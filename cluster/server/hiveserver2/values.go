@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/hiveserver2pb"
 )
 
-// typeOf is the protocol's number of t for a client of a version. Older ones know fewer types, and get text.
+// typeOf returns the protocol's type ID of t for a client with the given protocol version. Older clients support fewer types, and get strings instead.
 func typeOf(t arrow.DataType, version hiveserver2pb.TProtocolVersion) hiveserver2pb.TTypeId {
 	switch t.(type) {
 	case *datatype.Varchar:
@@ -75,7 +75,7 @@ func typeOf(t arrow.DataType, version hiveserver2pb.TProtocolVersion) hiveserver
 	return hiveserver2pb.TTypeId_STRING_TYPE
 }
 
-// qualifiers are the sizes of a type.
+// qualifiers returns the size parameters of a type.
 func qualifiers(t arrow.DataType) *hiveserver2pb.TTypeQualifiers {
 	sizes := map[string]int{}
 	switch t := t.(type) {
@@ -108,7 +108,7 @@ func schemaOf(s *arrow.Schema, version hiveserver2pb.TProtocolVersion) *hiveserv
 	return out
 }
 
-// columns are the rows of page in the protocol's form. zone is that in which points in time are shown.
+// columns converts the rows of page to the protocol's columnar form. Instants are shown in zone.
 func columns(s *arrow.Schema, page []arrow.Record, zone *time.Location) []*hiveserver2pb.TColumn {
 	out := make([]*hiveserver2pb.TColumn, len(s.Fields()))
 	for i, f := range s.Fields() {
@@ -146,7 +146,7 @@ func column(t arrow.DataType, parts []arrow.Array, zone *time.Location) *hiveser
 	return &hiveserver2pb.TColumn{StringVal: &hiveserver2pb.TStringColumn{Values: stringsOf(parts, zone), Nulls: nulls}}
 }
 
-// widened is a float as the double with the same digits: Hive sends 0.1 so, not 0.10000000149011612.
+// widened returns a float as the double with the same decimal digits, as Hive does: it sends 0.1, not 0.10000000149011612.
 func widened(a *array.Float32, i int) float64 {
 	var digits [32]byte
 	v, err := strconv.ParseFloat(string(strconv.AppendFloat(digits[:0], float64(a.Value(i)), 'g', -1, 32)), 64)
@@ -156,7 +156,7 @@ func widened(a *array.Float32, i int) float64 {
 	return v
 }
 
-// values returns the values of all parts. That of a NULL is arbitrary.
+// values returns the values of all parts. The value for a NULL is arbitrary.
 func values[A arrow.Array, V any](parts []arrow.Array, value func(A, int) V) []V {
 	out := make([]V, 0, length(parts))
 	for _, part := range parts {
@@ -175,7 +175,7 @@ func length(parts []arrow.Array) (n int) {
 	return n
 }
 
-// nullsOf has a bit for each value that is NULL, the first in the lowest bit.
+// nullsOf returns a bitmap with a set bit for each NULL value, starting at the lowest bit.
 func nullsOf(parts []arrow.Array) []byte {
 	out, at := make([]byte, (length(parts)+7)/8), 0
 	for _, part := range parts {

@@ -11,7 +11,7 @@ import (
 // connKey is the key of a request's TCP connection in its context.
 type connKey struct{}
 
-// ConnContext is the http.Server.ConnContext that Query needs to break a response of HTTP/1.0.
+// ConnContext is the http.Server.ConnContext that Query needs to abort an HTTP/1.0 response.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	if secure, ok := c.(*tls.Conn); ok {
 		c = secure.NetConn()
@@ -39,8 +39,9 @@ func (r *response) send(b []byte) bool {
 	return err == nil && r.flush() == nil
 }
 
-// endInChunk sends last, and closes the connection between the data of a chunk and the line end after it. Only there all clients notice: Python's
-// urllib takes an end between two chunks for the regular one when it reads lines, and wget an end within the data.
+// endInChunk sends last, and closes the connection between the data of a chunk and the line break after it. That is the only position at which all
+// clients notice the truncation: Python's urllib, when it reads lines, treats a close between two chunks as a normal end, and wget does the same for a
+// close within the data.
 func (r *response) endInChunk(last []byte, patience time.Duration) {
 	end := len(last) - 1
 	if !r.send(last[:end]) {
@@ -53,8 +54,8 @@ func (r *response) endInChunk(last []byte, patience time.Duration) {
 	}
 }
 
-// reset resets the connection of a request, because in HTTP/1.0 a closed connection is the regular end of a response. A reset discards what is not
-// yet sent, so it waits for that, at most for patience.
+// reset resets the connection of a request, because in HTTP/1.0 a closed connection is the regular end of a response. A reset discards unsent data, so
+// the function first waits up to patience for that data to be sent.
 func reset(ctx context.Context, patience time.Duration) {
 	conn, ok := ctx.Value(connKey{}).(*net.TCPConn)
 	if !ok {

@@ -1,5 +1,5 @@
 // Package httpapi is the HTTP API for curl and scripts: POST /v1/query, GET /v1/queries and GET /v1/nodes. The caller authenticates requests, and
-// passes the user as that of Basic authentication.
+// passes the user as the request's Basic authentication user.
 //
 // Read Query first.
 package httpapi
@@ -38,9 +38,9 @@ import (
 // maxBody is the size limit of a request's body, in bytes.
 const maxBody = 1 << 20
 
-// Query returns the handler of POST /v1/query. The body has SQL statements. The result is CSV or, if Accept says so, JSON lines or an Arrow stream.
-// An error within the first maxBuffered bytes has an HTTP status and a line of JSON. After a later error that line follows the rows, and the response
-// is broken off, so that nobody takes half a result for a complete one.
+// Query returns the handler of POST /v1/query. The body has SQL statements. The result is CSV or, if Accept says so, JSON lines or an Arrow stream. An
+// error within the first maxBuffered bytes has an HTTP status and a line of JSON. After a later error that line follows the rows, and the response is
+// aborted, so that nobody mistakes a partial result for a complete one.
 func Query(c *coord.Coordinator) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
@@ -84,8 +84,8 @@ type request struct {
 
 // serve runs the statements and sends their results.
 func (q *request) serve(ctx context.Context, r *http.Request) error {
-	// After a late error wget asks for the rest. It would join the results of two runs, with the error between them, and exit with 0. The status is
-	// not 416, which it takes for a complete file.
+	// After a late error wget asks for the rest. It would join the results of two runs, with the error between them, and exit with 0. The status is not
+	// 416, which wget interprets as a complete file.
 	if part := r.Header.Get("Range"); part != "" && !strings.HasPrefix(part, "bytes=0-") {
 		return diag.Errorf(diag.BadValue, "an interrupted result cannot be resumed").
 			WithHint("its last line contains the error, if there was one; send the statement again without the Range header")
@@ -155,7 +155,7 @@ func (q *request) run(ctx context.Context, sql string, write func(*arrow.Schema,
 	if err != nil {
 		return err
 	}
-	// A cancelled statement ends at once, also while a write to the client blocks.
+	// A cancelled statement ends immediately, even while a write to the client blocks.
 	var mu sync.Mutex // guards res and closed
 	closed := false
 	closeResult := func() error {

@@ -30,7 +30,7 @@ func (r *response) Write(b []byte) (int, error) {
 	return r.ResponseWriter.Write(b)
 }
 
-// start sends what was held back.
+// start sends the buffered bytes.
 func (r *response) start() error {
 	if r.started {
 		return nil

@@ -1,4 +1,4 @@
-// Package metadata has what the servers share to describe tables, columns and types to JDBC and ODBC clients.
+// Package metadata contains the code that the servers share to describe tables, columns and types to JDBC and ODBC clients.
 //
 // Read Types first, then AddRow.
 package metadata

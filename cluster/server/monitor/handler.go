@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// Handler serves the metrics, including the present values of n, in the format that the client accepts. The parameter name[] selects metrics.
+// Handler serves the metrics, including the current values of n, in the format that the client accepts. The parameter name[] selects metrics.
 //
 // It does what promhttp.HandlerFor does. That package would add its instrumentation of HTTP servers and clients to the binary.
 func (m *Metrics) Handler(n Node) http.Handler {

@@ -1,4 +1,4 @@
-// Package monitor exports metrics for Prometheus, and traces over OTLP. Both are made when a statement has ended, from the coordinator's record of
+// Package monitor exports metrics for Prometheus, and traces over OTLP. Both are produced when a statement has ended, from the coordinator's record of
 // it, so they do not slow statements down.
 //
 // Read Metrics first.
@@ -35,7 +35,7 @@ type Metrics struct {
 	avoidedBytes *prometheus.CounterVec
 }
 
-// Node has the sources of the metrics that are read only when they are requested.
+// Node holds the sources of the metrics that are read only when they are requested.
 type Node struct {
 	Coordinator *coord.Coordinator // nil on a worker
 	Members     member.Members
@@ -203,7 +203,7 @@ func (n Node) collectReports(out chan<- prometheus.Metric) {
 	}
 }
 
-// wanted returns how many workers, of the same size as the present ones, could run all tasks at once.
+// wanted returns how many workers, of the same size as the current workers, could run all tasks concurrently.
 func (n Node) wanted(tasks int) int {
 	each, all := 0, n.Members.Workers()
 	for _, w := range all {

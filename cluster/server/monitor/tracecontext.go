@@ -12,7 +12,7 @@ const (
 	flagRandom  = 2
 )
 
-// spanContext identifies a span. A span ID of zero stands for the missing parent of a root span.
+// spanContext identifies a span. A span ID of zero represents the missing parent of a root span.
 type spanContext struct {
 	trace  [16]byte
 	span   [8]byte

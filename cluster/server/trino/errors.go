@@ -22,7 +22,7 @@ type location struct {
 	Column int `json:"columnNumber"`
 }
 
-// queryErrorOf describes err, whose place is in sql.
+// queryErrorOf converts err, whose position refers to sql, to a queryError.
 func queryErrorOf(sql string, err error) *queryError {
 	e := systables.TrinoErrorOf(diag.KindOf(err), err.Error())
 	f := queryError{Message: err.Error(), Code: e.Code, Name: e.Name, Type: e.Type}

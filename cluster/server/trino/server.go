@@ -136,7 +136,7 @@ type query struct {
 	lastResponse atomic.Pointer[response] // nil once the client is gone
 }
 
-// page is a piece of the rows, or the end.
+// page is a batch of result rows, or the end of the result.
 type page struct {
 	columns []column
 	rows    []byte // JSON lists with commas between
@@ -261,7 +261,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) cancel(w http.ResponseWriter, r *http.Request) {
 	if q := s.find(r); q != nil {
-		// It stays known until sweep: another thread of the client may be about to request rows, and learns that it was cancelled.
+		// The query stays registered until sweep runs: another thread of the client may be about to request rows, and learns that it was cancelled.
 		q.end(diag.Errorf(diag.Cancelled, "the client cancelled the statement"))
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -45,7 +45,7 @@ const (
 	transactionProperty = "winnow:transaction"
 )
 
-// noTransaction is the transaction ID of a client that knows transactions and is in none.
+// noTransaction is the transaction ID of a client that supports transactions but has none open.
 const noTransaction = "NONE"
 
 // sessionOf reads the headers of a request; ok is false where no user is named.
@@ -95,7 +95,7 @@ func unescaped(name string) string {
 	return name
 }
 
-// keyOf returns the key of the setting that a property of the header stands for; "" if it stands for none.
+// keyOf returns the key of the setting that a property of the header corresponds to, or "" if there is none.
 func keyOf(name string) string {
 	if key, ok := strings.CutPrefix(name, keyPrefix); ok {
 		return strings.ToLower(unescaped(key))
@@ -106,7 +106,7 @@ func keyOf(name string) string {
 	return ""
 }
 
-// connect opens a connection with the state of the session. base has the settings without the properties, which RESET restores.
+// connect opens a connection with the state of the session. base holds the settings without the properties, which RESET restores.
 func (s *session) connect(ctx context.Context, c *coord.Coordinator) (n *coord.Conn, base map[string]string) {
 	n = c.Connect(s.user)
 	n.SetClient(s.source)
@@ -162,7 +162,7 @@ func (s *session) database(ctx context.Context, n *coord.Conn) string {
 	return s.schema
 }
 
-// change is what a statement has done to the state of a connection.
+// change describes how a statement has changed the state of a connection.
 type change struct {
 	statement     ast.Statement
 	base          map[string]string // see connect

@@ -51,7 +51,7 @@ func start(ctx context.Context, conn *coord.Conn, id, sql string) (a submitted, 
 	return a, res, err
 }
 
-// checkStateless returns an error for a statement that makes something which would end with the request, since no header can carry it.
+// checkStateless returns an error for a statement that creates state that would be lost when the request ends, since no header can carry it.
 func checkStateless(st ast.Statement) error {
 	what, hint := "", ""
 	switch st := st.(type) {
@@ -91,7 +91,7 @@ func describedTable(st ast.Statement) *ast.QName {
 	return nil
 }
 
-// columnsOf replaces described, which has Hive's description of a table, by Trino's.
+// columnsOf replaces described, which contains Hive's description of a table, with Trino's.
 func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, table ast.QName) (*coord.Result, error) {
 	for _, text := range described.Summary().Stats.GetWarnings() {
 		conn.Session.Warn(text)
@@ -107,10 +107,10 @@ func columnsOf(ctx context.Context, conn *coord.Conn, described *coord.Result, t
 	return conn.Run(ctx, sql, list[0])
 }
 
-// showColumnNames has Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.
+// showColumnNames holds Trino's names for the column of SHOW TABLES and similar statements. Superset looks for them.
 var showColumnNames = map[ast.ShowKind]string{ast.ShowFunctions: "Function", ast.ShowDatabases: "Schema", ast.ShowTables: "Table"}
 
-// updateType returns what the protocol calls a statement without rows: its first words.
+// updateType returns the protocol's name for a statement without rows, which is its first words.
 func (a submitted) updateType() string {
 	switch st := a.statement.(type) {
 	case nil:

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// stats says in each response how far the statement is.
+// stats reports the progress of the statement in each response.
 type stats struct {
 	State              string  `json:"state"`
 	Queued             bool    `json:"queued"`

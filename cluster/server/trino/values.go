@@ -39,7 +39,7 @@ type namedType struct {
 	Signature signature `json:"typeSignature"`
 }
 
-// style says which types a client can read. A client without PARAMETRIC_DATETIME knows no precision of times, and gets milliseconds.
+// style describes which types a client can read. A client without PARAMETRIC_DATETIME does not support time precision, and gets milliseconds.
 type style struct {
 	parametric bool
 	zone       *time.Location
@@ -145,7 +145,7 @@ func (s style) AppendScalar(dst []byte, a arrow.Array, i int) []byte {
 	return datatype.AppendJSONString(dst, string(text))
 }
 
-// withDigits returns a time with three decimal places, or with six or nine if it has more and the client can read them. A zone behind it stays.
+// withDigits returns a time with three decimal places, or with six or nine if it has more and the client can read them. A trailing zone is preserved.
 func (s style) withDigits(text string) string {
 	end := strings.IndexByte(text, ':') + len(":04:05")
 	rest := strings.TrimPrefix(text[end:], ".")

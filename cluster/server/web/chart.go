@@ -22,19 +22,20 @@ import (
 // maxChartCells limits the values of a result that a chart is made from.
 const maxChartCells = 600_000
 
-// A chart that nobody has asked for takes room from the grid, so results with more columns or longer texts than these get none.
+// Limits for automatic charts. A chart that the user did not request takes room from the grid, so results with more columns or longer strings than these
+// get none.
 const (
 	maxUnaskedColumns = 6
 	maxUnaskedText    = 80
 )
 
-// The pixels that a character of a label takes at most on average, and those between two labels.
+// The maximum average width of a character in a label, and the gap between two labels, in pixels.
 const (
 	characterWidth = 7
 	labelGap       = 16
 )
 
-// chartRequest says which chart of a result is wanted.
+// chartRequest specifies which chart of a result is wanted.
 type chartRequest struct {
 	X, Y, Series string // columns; "": package chart chooses
 	Kind         chart.Kind
@@ -43,7 +44,7 @@ type chartRequest struct {
 	Buckets      *logview.Buckets // nil: the result is not a histogram of logs
 }
 
-// drawing is a chart with all its texts, so that the browser only draws.
+// drawing is a chart with all its labels formatted, so that the browser only draws.
 type drawing struct {
 	Chart  *chart.Chart `json:"chart,omitempty"`
 	Reason string       `json:"reason,omitempty"` // why there is no chart
@@ -53,7 +54,7 @@ type drawing struct {
 	Panels []panelTexts `json:"panels"`
 }
 
-// panelTexts are the texts of a panel of a chart.
+// panelTexts are the labels of a panel of a chart.
 type panelTexts struct {
 	Heading string     `json:"heading"`
 	Legend  bool       `json:"legend"`
@@ -185,7 +186,7 @@ func fill(b *logview.Buckets, rows [][]chart.Cell) (_ [][]chart.Cell, untimed in
 	return rows, untimed
 }
 
-// chartCells returns the first rows of r, up to limit, and the length of their longest text.
+// chartCells returns the first rows of r, up to limit, and the length of their longest string.
 func (r *result) chartCells(ctx context.Context, limit int) (rows [][]chart.Cell, longest int, err error) {
 	errEnough := errors.New("enough rows")
 	err = r.each(ctx, func(_ int64, rec arrow.Record) error {

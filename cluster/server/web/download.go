@@ -24,8 +24,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// save sends a result as a file in its present order, with only the rows that match the search. The name of the file decides the format. If the rows
-// are only a part of the result, the name of the saved file and a warning say so.
+// save sends a result as a file in its current order, with only the rows that match the search. The name of the file decides the format. If the rows are
+// only a part of the result, the name of the saved file and a warning say so.
 func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	u := s.find(w, r)
 	if u == nil {
@@ -115,7 +115,7 @@ func (r *result) sorted(ctx context.Context, v selection) iter.Seq2[arrow.Record
 	}
 }
 
-// workbook writes rows as a spreadsheet, by the handler that appends to them.
+// workbook writes rows as a spreadsheet, using the storage handler that appends to spreadsheets.
 func workbook(ctx context.Context, w io.Writer, m *sys.Machine, r *result, rows iter.Seq2[arrow.Record, error]) error {
 	fields := make([]arrow.Field, len(r.columns))
 	for i, f := range r.schema.Fields() {
@@ -172,7 +172,7 @@ type reader struct {
 	err    error
 }
 
-// Retain implements array.RecordReader; its maker frees the reader.
+// Retain implements array.RecordReader. It does nothing, because the reader's creator frees it.
 func (r *reader) Retain() {}
 
 // Release implements array.RecordReader.

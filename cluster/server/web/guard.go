@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Guard refuses cross-site requests, because every site that is open in a browser can reach the browser's own machine and network. Such a request
-// has a foreign origin or, after DNS rebinding, a foreign host. The accepted hosts are IP addresses, localhost, the machine's name, and names.
+// Guard refuses cross-site requests, because every site that is open in a browser can reach the browser's own machine and network. Such a request has a
+// foreign origin or, after DNS rebinding, a foreign host. The accepted hosts are IP addresses, localhost, the machine's name, and the entries of names.
 func Guard(names []string, next http.Handler) http.Handler {
 	if host, err := os.Hostname(); err == nil {
 		names = append(slices.Clone(names), host)

@@ -7,10 +7,10 @@ import (
 	"github.com/winnowdb/winnow/cluster/server/web/logview"
 )
 
-// smallTable is the size in bytes up to which the view Logs begins with all records of a table.
+// smallTable is the size in bytes up to which the Logs view initially shows all records of a table.
 const smallTable = 256 << 20
 
-// planLogs returns the queries of a search in the view Logs.
+// planLogs returns the queries of a search in the Logs view.
 func (s *Server) planLogs(w http.ResponseWriter, r *http.Request) {
 	var in struct {
 		logview.Search
@@ -31,7 +31,7 @@ func (s *Server) linesAround(w http.ResponseWriter, r *http.Request) {
 	s.withPlanner(w, r, &in, func(p logview.Planner) (any, error) { return p.Around(r.Context(), in) })
 }
 
-// withPlanner decodes the request into in, and responds with what f returns. The planner has a new connection, as have the queries that it writes.
+// withPlanner decodes the request into in, and responds with the result of f. The planner uses a new connection, as do the queries that it writes.
 func (s *Server) withPlanner(w http.ResponseWriter, r *http.Request, in any, f func(logview.Planner) (any, error)) {
 	if !read(w, r, in) {
 		return

@@ -15,14 +15,14 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// selection says which rows of a result are needed, and in which order.
+// selection specifies which rows of a result are needed, and in which order.
 type selection struct {
 	find string // rows with this text in a value, in any case; "" is all
 	by   int    // column to sort by; -1 keeps the original order
 	desc bool
 }
 
-// order has the numbers of the rows of a selection.
+// order holds the row numbers of a selection.
 type order struct {
 	selection
 	of   int64 // the number of rows of the result when it was made
@@ -35,7 +35,7 @@ const (
 	maxKeyBytes  = 256 << 20
 )
 
-// order returns the row numbers for v, or nil if it has all rows in their original order.
+// order returns the row numbers for v, or nil if v selects all rows in their original order.
 func (r *result) order(ctx context.Context, v selection) (*order, error) {
 	if v.find == "" && v.by < 0 {
 		return nil, nil

@@ -21,7 +21,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// result has the rows of a result in a spill file, as batches of an Arrow stream with their positions. They can be read in any order while more are
+// result stores the rows of a result in a spill file, as batches of an Arrow stream with their positions. They can be read in any order while more are
 // added.
 type result struct {
 	schema  *arrow.Schema

@@ -59,7 +59,7 @@ func (s *Server) rows(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, part)
 }
 
-// part has some rows of a result.
+// part holds some rows of a result.
 type part struct {
 	Total   int64    `json:"total"`   // rows that match the search
 	Numbers []uint32 `json:"numbers"` // of each row in the whole result, from 0
@@ -106,7 +106,7 @@ func (s *Server) part(r *http.Request, rows *result) (*part, error) {
 	return p, err
 }
 
-// columnList reads "1,2,3"; "" is all n.
+// columnList parses a list such as "1,2,3". An empty string means all n columns.
 func columnList(text string, n int) ([]int, error) {
 	var out []int
 	if text == "" {

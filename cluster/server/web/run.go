@@ -22,7 +22,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Limits for results on disk. A result that reaches maxResultBytes ends there. If all results together exceed the other two, trim deletes some.
+// Limits for results on disk. A result that reaches maxResultBytes is truncated there. If all results together exceed the other two limits, trim deletes
+// some.
 const (
 	maxResultBytes = 1 << 30
 	maxTotalBytes  = 4 << 30
@@ -99,7 +100,7 @@ type badValues struct {
 	Count  int64  `json:"count"`
 }
 
-// startWait is how long a response waits for a statement to end. Most statements end before, so the web UI shows their rows at once.
+// startWait is how long a response waits for a statement to end. Most statements end sooner, so the web UI shows their rows immediately.
 const startWait = 300 * time.Millisecond
 
 func (s *Server) startRun(w http.ResponseWriter, r *http.Request) {
@@ -345,8 +346,8 @@ func (u *run) status(now time.Time) status {
 	return st
 }
 
-// errorInfo returns the error of the run. If variables were substituted, the error has no place, because the place would be in another text than the
-// one in the editor.
+// errorInfo returns the error of the run. If variables were substituted, the error has no position, because the position would refer to different text
+// than the editor shows.
 func (u *run) errorInfo() *errorInfo {
 	if text, err := u.session.conn.Session.Substitute(u.sql); err != nil || text != u.sql {
 		return errorInfoOf(u.err, "")

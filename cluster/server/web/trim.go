@@ -40,8 +40,8 @@ func (s *Server) trim() {
 	}
 }
 
-// surplus returns the runs whose results exceed the limits. Each is the least recently used one of the user who has the most, so that one user
-// does not push out the results of the others.
+// surplus returns the runs whose results exceed the limits. Each is the least recently used result of the user who has the most, so that one user does
+// not push out the results of the others.
 func surplus(results []stored) (runs []*run) {
 	sortby.Func(results, func(a, b stored) int { return a.used.Compare(b.used) })
 	limitTo := func(limit int64, size func(stored) int64) {

@@ -37,7 +37,7 @@ const (
 	sampleRows    = 10
 )
 
-// table has rows as the web UI gets them: every value as its text or null.
+// table holds rows in the form that the web UI receives: every value as its text or null.
 type table struct {
 	Columns []column    `json:"columns"`
 	Rows    [][]*string `json:"rows"`
@@ -127,7 +127,7 @@ func queryTable(ctx context.Context, conn *coord.Conn, sql string) (t *table, er
 	}
 }
 
-// state returns the data for the frame of the web UI: the user, and how many statements run, reports have failed and services do not respond.
+// state returns the data for the frame of the web UI: the user, and the numbers of running statements, failed reports and unresponsive services.
 func (s *Server) state(ctx context.Context, conn *coord.Conn, user string) (any, error) {
 	out := struct {
 		User    string `json:"user"`

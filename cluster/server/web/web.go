@@ -34,7 +34,7 @@ import (
 //go:embed built
 var built embed.FS
 
-// Config has the parts and options of a Server.
+// Config holds the components and options of a Server.
 type Config struct {
 	Coordinator   *coord.Coordinator
 	Machine       *sys.Machine // spill files keep the results
@@ -55,13 +55,13 @@ type Server struct {
 	runs     map[string]*run
 }
 
-// asset is a static file of the web UI. Its address has its tag, so that browsers can cache it forever and still get a new version.
+// asset is a static file of the web UI. Its URL includes its tag, so that browsers can cache it forever and still get a new version.
 type asset struct {
 	kind, tag  string
 	compressed []byte
 }
 
-// New returns a server. Close it.
+// New returns a server. The caller must close it.
 func New(cfg Config) (*Server, error) {
 	s := &Server{cfg: cfg, assets: map[string]*asset{}, sessions: map[string]*session{}, runs: map[string]*run{}}
 	for name, kind := range map[string]string{"app.js": "text/javascript; charset=utf-8", "app.css": "text/css; charset=utf-8",
@@ -265,7 +265,7 @@ type session struct {
 // clientName is the client of the web UI's statements in the history.
 const clientName = "page"
 
-// idleTimeout is how long an unused session or result is kept.
+// idleTimeout is how long an unused session or result is retained.
 const idleTimeout = time.Hour
 
 // user returns the name of the user who has sent r.
@@ -277,7 +277,7 @@ func (s *Server) user(r *http.Request) string {
 	return s.cfg.User
 }
 
-// session returns the session with this ID. If the server does not have it, it begins it with state, which the browser has stored.
+// session returns the session with this ID. If the server does not have it, it creates the session from state, which the browser has stored.
 func (s *Server) session(user, id string, state sessions.State) *session {
 	id = user + "\x00" + id // so that nobody can use another user's session
 	s.mu.Lock()

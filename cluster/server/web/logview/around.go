@@ -53,7 +53,8 @@ func (p Planner) Around(ctx context.Context, at Place) (Lines, error) {
 		lines, at.Offset, at.Lines+1, at.Lines)}, err
 }
 
-// currentPath returns the file that has a record at its offset: its own, or else one whose name begins as that does, such as app.log.1 for app.log.
+// currentPath returns the file that now contains a record at its offset: the record's original file, or else a file whose name starts the same way, such
+// as app.log.1 for app.log.
 func (p Planner) currentPath(ctx context.Context, src *source, at Place) (string, error) {
 	folder, name := path.Split(at.Path)
 	stem := name[:strings.IndexAny(name+".", ".-_")]

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large one. Without a name it
-// takes the first table that has a time column, or else the first of all.
+// Latest returns a search that shows the latest records of a table, however old they are, without reading all of a large table. Without a name it takes
+// the first table that has a time column, or else the first table.
 func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	src, err := p.sourceOrFirst(ctx, name)
 	if err != nil || src.table == nil {
@@ -40,7 +40,7 @@ func (p Planner) Latest(ctx context.Context, name string) (Search, error) {
 	return p.lastHours(ctx, src, s)
 }
 
-// hasFewRecords stands in for the size of a table that privileges hide. It counts the records that the user sees, and gives up early.
+// hasFewRecords is used instead of the size of a table when privileges hide that size. It counts the records that the user sees, and gives up early.
 func (p Planner) hasFewRecords(ctx context.Context, src *source) (bool, error) {
 	const recordBytes, patience = 256, 3 * time.Second
 	most := p.Small / recordBytes
@@ -108,7 +108,7 @@ func (p Planner) aggregate(ctx context.Context, src *source, aggregate string, f
 	return row[0], nil
 }
 
-// lastHours replaces the filters of s by the day before the last record that passes them, or by the hour if a day is too much to read.
+// lastHours replaces the filters of s with a time range of one day before the last matching record, or of one hour if a day is too much to read.
 func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, error) {
 	text, err := p.aggregate(ctx, src, "max("+src.time+")", s.Filters)
 	if err != nil || text == nil {
@@ -131,7 +131,7 @@ func (p Planner) lastHours(ctx context.Context, src *source, s Search) (Search, 
 	return Search{Table: s.Table, From: from.Format(time.DateTime), To: to.Format(time.DateTime)}, err
 }
 
-// newestFile returns the filter for the file with records that was written last; none if the table or its user has no access to files.
+// newestFile returns the filter for the file with records that was written last. It returns no filter if the table or its user has no access to files.
 func (p Planner) newestFile(ctx context.Context, src *source) ([]Filter, error) {
 	sizes, err := p.Conn.Browser().PartitionSizes(ctx, src.table.Database, src.table.Name, 0)
 	if err != nil || src.place == nil || len(sizes) == 0 {

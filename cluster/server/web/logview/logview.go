@@ -1,5 +1,5 @@
-// Package logview writes the queries of the web UI's view Logs: the records of a search, their histogram, their kinds of messages, the top values
-// of each column, and the lines around a record. The browser runs and shows them. Package logsearch says what the time and the text of a record
+// Package logview writes the queries of the web UI's Logs view: the records of a search, their histogram, their kinds of messages, the top values
+// of each column, and the lines around a record. The browser runs and shows them. Package logsearch defines what the time and the text of a record
 // are. All statements go through the connection of the user, so privileges apply.
 //
 // Read Search first, then Planner.Plan.
@@ -24,7 +24,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Search is the state of the view, as the address has it.
+// Search is the state of the view, as stored in the URL.
 type Search struct {
 	Table   string   `json:"table"`           // such as app or sales.app; * and sales.* are all tables of a database
 	Range   string   `json:"range,omitempty"` // "all", or a time before now such as 24h; "": from From to To
@@ -37,7 +37,7 @@ type Search struct {
 	Order   string   `json:"order,omitempty"` // "oldest": those records come first
 }
 
-// Filter selects the records that have a value in a column, or the others.
+// Filter selects the records that have a given value in a column or, if negated, all other records.
 type Filter struct {
 	Column   string  `json:"column"`
 	Value    *string `json:"value"` // as results show it; nil: NULL
@@ -55,7 +55,7 @@ type Planner struct {
 	Small int64
 }
 
-// maxTables is how many tables are searched at once. Opening one takes a few statements.
+// maxTables is how many tables are searched together. Opening one takes a few statements.
 const maxTables = 200
 
 // qualifier returns the name of a database; "" for the default one, which queries need not name.
@@ -74,7 +74,7 @@ func nameOf(database, table string) string {
 	return database + "." + table
 }
 
-// tables returns the tables that the user sees and that match, those of the default database first.
+// tables returns the tables that the user sees and that match, with the tables of the default database first.
 func (p Planner) tables(ctx context.Context, match func(*catalog.Table) bool) (list []*catalog.Table, err error) {
 	snap, err := p.Conn.Snapshot(ctx)
 	if err == nil {
@@ -155,7 +155,7 @@ func (p Planner) source(ctx context.Context, name string) (*source, error) {
 	return unionSource(logs, notes), nil
 }
 
-// row returns the first row of a query as texts, with nil for NULL; all are nil if it has no rows.
+// row returns the first row of a query as strings, with nil for NULL; all are nil if it has no rows.
 func (p Planner) row(ctx context.Context, sql string) (row []*string, err error) {
 	res, err := p.Conn.Query(ctx, sql)
 	if err != nil {

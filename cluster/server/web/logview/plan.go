@@ -18,7 +18,7 @@ const (
 	maxTopValues = 10
 )
 
-// Plan has the queries of a search.
+// Plan holds the queries of a search.
 type Plan struct {
 	From     string   `json:"from"` // the time range, with the times of the first and the last record in place of missing bounds
 	To       string   `json:"to"`
@@ -115,8 +115,9 @@ func (s *source) records(selected string, oldestFirst bool) string {
 	return fmt.Sprintf("select %s\n%s\n%slimit %d", strings.Join(append(items, s.place...), ", "), selected, order, maxRecords)
 }
 
-// closeRange returns the range of match with the times of the first and the last record for its missing bounds; zero times if there is no record.
-// If that is cheap, all records count and not only the selected ones, so that the histogram also shows when there were none of these.
+// closeRange returns the time range of match, with missing bounds filled in from the times of the first and last records. It returns zero times if there
+// is no record. If it is cheap to do so, it considers all records and not only the selected ones, so that the histogram also shows periods without
+// matches.
 func (p Planner) closeRange(ctx context.Context, src *source, match logsearch.Search, selected string) (from, to time.Time, err error) {
 	all, err := src.selection(logsearch.Search{Since: match.Since, Until: match.Until}, nil)
 	if err != nil {
@@ -178,7 +179,7 @@ func (plan *Plan) setHistogram(src *source, split, selected string, from, to tim
 	return nil
 }
 
-// setKinds writes the query for the kinds of messages. To tell which are new, it also counts them in a range of the same length just before.
+// setKinds writes the query for the kinds of messages. To determine which are new, it also counts them in a range of the same length just before.
 func (plan *Plan) setKinds(src *source, s Search, match logsearch.Search) error {
 	for _, f := range slices.Concat(src.fields, src.hidden) {
 		if f.isText() && f.Name != file {

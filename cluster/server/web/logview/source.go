@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// source is what a search reads: one table, or the records of several.
+// source is the input of a search: one table, or the records of several.
 type source struct {
 	table  *catalog.Table // nil for several
 	logs   []*logsearch.Table
@@ -81,7 +81,7 @@ func placeOf(text string) []string {
 	return []string{"`$path`", "`$offset`", checksum(text) + " as `$checksum`"}
 }
 
-// checksum returns the expression that tells a record from the one that has its place after a rotation.
+// checksum returns the expression that distinguishes a record from a different record at the same position after a rotation.
 func checksum(text string) string { return "crc32(to_utf8(" + text + "))" }
 
 // addFields adds columns, and for a struct each of its fields.
@@ -105,7 +105,7 @@ func (s *source) unusedName(name string) string {
 	return name
 }
 
-// unionSource has the columns of union.
+// unionSource returns a source with the columns of the union query.
 func unionSource(logs []*logsearch.Table, notes []string) *source {
 	s := &source{logs: logs, notes: notes, place: placeOf("text"), order: []string{"instant", "source", "changed", "`$path`", "`$offset`"}, fields: []Field{
 		newField("time", "time", datatype.Timestamp), newField("source", "source", datatype.String), newField("text", "text", datatype.String),
@@ -157,7 +157,7 @@ func (s *source) field(name string) (Field, error) {
 	return Field{}, diag.Errorf(diag.Unknown, "no column %q", name)
 }
 
-// usual returns the name of the field that has the first of some names, alone or as the last part of its own; "" if there is none.
+// usual returns the name of the field that matches the first of names, either in full or by its last component. It returns "" if there is none.
 func (s *source) usual(names ...string) string {
 	for _, name := range names {
 		for _, f := range s.fields {
@@ -222,7 +222,7 @@ func (s *source) condition(filter Filter) (string, error) {
 	return f.sql + " = " + s.literal(*filter.Value, f), nil
 }
 
-// comparable reports whether the text of a value leads back to the value.
+// comparable reports whether the text of a value can be converted back to that value.
 func (f Field) comparable() bool {
 	return f.isText() || datatype.IsNumeric(f.typ) || slices.Contains([]string{"boolean", "date", "ipaddress", "uuid"}, f.Type) || strings.HasPrefix(f.Type, "timestamp")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Times in this package are what the wall clock of the session shows, kept as times in UTC.
+// Times in this package are wall-clock times of the session, represented as times in UTC.
 
 // parseTime reads a date with an optional time of day, and drops the fraction of a second. "" is the zero time.
 func parseTime(text string) (time.Time, error) {
@@ -56,7 +56,7 @@ type Buckets struct {
 	Count int64 `json:"count"`
 }
 
-// maxBuckets leaves a few pixels for each bar on a phone.
+// maxBuckets is the maximum number of buckets. It leaves a few pixels for each bar on a phone.
 const maxBuckets = 120
 
 // bucketOrigin is where time_bucket begins to count: Monday, 2000-01-03.
