@@ -29,8 +29,8 @@ type Queue struct {
 	limit int
 	free  int              // free slots
 	room  int              // how many more statements may wait
-	users map[string]*user // who run or wait
-	turns []*user          // who wait, in the order in which they have had a slot or arrived
+	users map[string]*user // users with running or waiting statements
+	turns []*user          // waiting users, in the order in which they last had a slot or arrived
 }
 
 // user holds the running and waiting statements of one user.

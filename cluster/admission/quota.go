@@ -12,8 +12,8 @@ import (
 // Quota limits what one user may run. 0 is no limit. Administrators have no quota. For scheduled queries and the web UI's own queries only RunTime
 // applies.
 type Quota struct {
-	Queries int           // that run or wait at once
-	Bytes   int64         // that queries read in a day of UTC, as they are stored
+	Queries int           // queries that may run or wait concurrently
+	Bytes   int64         // stored bytes that queries may read per UTC day
 	RunTime time.Duration // of one statement
 }
 

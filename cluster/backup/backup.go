@@ -66,7 +66,7 @@ func create(ctx context.Context, set *connectors.Set, m *sys.Machine, warehouse,
 	}
 	if kept, err := live.Kept(ctx, snap); err != nil {
 		return nil, err
-	} else if !kept { // the listing may lack files; those that go from now on are missed when they are copied
+	} else if !kept { // the listing may lack files; files that disappear from now on are noticed when they are copied
 		return nil, diag.Errorf(diag.Changed, "the warehouse was changed while its files were listed").WithHint("run the backup as a user with write permission on the warehouse")
 	}
 	if err := begin(dest); err != nil {

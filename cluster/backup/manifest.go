@@ -31,8 +31,8 @@ const format = 1
 // Summary describes a backup.
 type Summary struct {
 	Warehouse string    // the folder of the original
-	Taken     time.Time // the moment whose state it has
-	Tables    int       // with views
+	Taken     time.Time // the time of the snapshot
+	Tables    int       // including views
 	Files     int       // without the catalog
 	Bytes     int64     // of those files
 	Moved     []Moved   `json:",omitempty"`

@@ -198,7 +198,7 @@ func (p *plan) bring(ctx context.Context, name, location, to string) (string, er
 	}
 	rel, _ := p.inside(to)
 	p.addFolder(path.Dir(rel), path.Dir(to))
-	if len(files) == 1 && files[0].Path == from { // the location is a file, whose name tells how it is compressed
+	if len(files) == 1 && files[0].Path == from { // the location is a file, whose name indicates its compression
 		p.addFolder(rel, "")
 		p.addFile(files[0], rel+"/"+path.Base(from))
 		files = nil

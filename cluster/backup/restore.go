@@ -181,7 +181,7 @@ func (r *restore) fetch(ctx context.Context) error {
 		if f.Path == r.Catalog.Path {
 			f.Mode |= 0o600
 		}
-		if f.Mode == 0 { // it lay in S3, and is now as open as the catalog
+		if f.Mode == 0 { // it was stored in S3, and now gets the permissions of the catalog
 			f.Mode = r.Catalog.Mode
 		}
 		return errors.Join(os.Chmod(file, f.Mode), os.Chtimes(file, time.Time{}, f.Modified))

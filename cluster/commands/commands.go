@@ -50,7 +50,7 @@ type Statement struct {
 	Scheduled *Scheduled           // nil unless the statement is a run of a scheduled query
 
 	Rows    int64 // written so far
-	Handed  bool  // a handler has got rows, which no error takes back
+	Handed  bool  // a handler has received rows, which an error cannot undo
 	Changed bool  // a change has taken effect, or may have although it reported an error
 
 	env   *ddl.Env // set by Run
@@ -60,7 +60,7 @@ type Statement struct {
 
 // Outcome is the result of a command.
 type Outcome struct {
-	Rows   int64  // the count that clients are told
+	Rows   int64  // the row count that is reported to clients
 	Text   string // what the command has found or done; may be empty
 	Column string // name of the only column, which has a row for each of Lines; "": there are no rows
 	Lines  []string

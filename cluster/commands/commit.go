@@ -179,7 +179,7 @@ func (t *transaction) place(ctx context.Context) error {
 	return nil
 }
 
-// placeFolder makes the new folder of an export appear with all its files at once. If the folder has appeared meanwhile, the files are moved
+// placeFolder makes the new folder of an export appear atomically with all its files. If the folder has appeared meanwhile, the files are moved
 // one by one.
 func (t *transaction) placeFolder(ctx context.Context, f freshFolder) error {
 	store, err := t.s.Set.Store(f.To)

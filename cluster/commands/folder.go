@@ -72,7 +72,7 @@ func (t *transaction) chooseFolder(ctx context.Context, table *catalog.Table, fi
 		// The default folder may be that of a table which had this name, or will have it.
 		table.Location = catalog.Numbered(named, n)
 		n++
-	} else if table.Kind == catalog.External && !filled { // it is meant to read the files that are there, unless a managed table has them
+	} else if table.Kind == catalog.External && !filled { // it is meant to read the existing files, unless a managed table owns them
 		owners, err := s.Source.Owners(ctx, catalog.At(named))
 		if err != nil {
 			return err

@@ -128,7 +128,7 @@ func (s *Statement) counting(ctx context.Context, location string) (map[string]b
 // loadedAs finds a file of a table by its name before LOAD or INSERT added a number to it.
 func (s *Statement) loadedAs(ctx context.Context, p string) ([]connectors.Object, error) {
 	p, err := connectors.Absolute(p)
-	if err != nil || parent(p) == "" { // no table lies at the root
+	if err != nil || parent(p) == "" { // no table is stored at the root
 		return nil, err
 	}
 	files, err := s.objectsIn(ctx, nil, parent(p), false)

@@ -122,7 +122,7 @@ func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add cata
 				others++
 			}
 		}
-		return make([]bool, keys.NumRows()), nil // one level tells enough
+		return make([]bool, keys.NumRows()), nil // one level is enough to decide
 	})
 	if err == nil && others > 0 { // a folder that cannot be listed was not read before either
 		s.Warn(fmt.Sprintf("%s now reads only its registered partitions and ignores its other folders (%d): msck repair table %s registers them",

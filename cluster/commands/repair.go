@@ -72,7 +72,7 @@ func (s *Statement) repair(ctx context.Context, st *ast.Msck) (Outcome, error) {
 	if st.Repair && st.Drop && len(gone) > 0 {
 		drop := catalog.DropPartitions{Database: t.Database, Name: t.Name}
 		for _, p := range gone {
-			if p.Location != t.PartitionLocation(p.Values) { // it may lie where the listing has not looked
+			if p.Location != t.PartitionLocation(p.Values) { // it may be stored outside the listed folders
 				if err := splits.Missing(ctx, s.Set, t.FullName(), p.Location); err == nil {
 					continue
 				} else if diag.KindOf(err) != diag.NotFound {

@@ -22,7 +22,7 @@ const SavedHandler = "saved"
 
 // Scheduled describes a run of a scheduled query to its statement.
 type Scheduled struct {
-	Saved string // file that keeps rows for a spreadsheet until they have arrived there; further spreadsheets add .1, .2 and so on
+	Saved string // file that stores rows for a spreadsheet until they are delivered; further spreadsheets add .1, .2 and so on
 	// Check is called before the rows take effect. An error fails the run.
 	Check func() error
 	// Delivered is called when spreadsheets have their rows, before Commit. An error fails the attempt.

@@ -85,7 +85,7 @@ func (s *Statement) insert(ctx context.Context, tx *transaction, b *bind.Target,
 	}
 	s.warnOrder(b)
 	t := target{table: b.Table, seen: b.Table, static: b.Static, dynamic: b.Dynamic, overwrite: b.Target.Overwrite || existing == overwriteExisting, existing: existing}
-	if r := s.env.Bind.Rights; existing == refuseExisting && r != nil && !r.SeesAll(b.Table) { // the error would tell which partitions exist
+	if r := s.env.Bind.Rights; existing == refuseExisting && r != nil && !r.SeesAll(b.Table) { // the error would reveal which partitions exist
 		return diag.Errorf(diag.Denied, "cannot insert while %s is ERROR, because %s may not see all of %s", settings.ExistingPartitions.Key, r.User(), b.Table.FullName()).
 			WithHint("set it to APPEND")
 	}

@@ -26,7 +26,7 @@ import (
 type Config struct {
 	execution.Cluster // where and how plans run
 	tracker.Options   // how many statements run, and where they are recorded
-	access.Rules      // who may do what
+	access.Rules      // authorization rules
 
 	Source    catalog.Warehouse // without discovery; New adds it
 	Catalog   string            // name of the catalog that Source has besides winnow's own, as in hive.db.table; "": none

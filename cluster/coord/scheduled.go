@@ -15,7 +15,7 @@ import (
 
 // Scheduled describes a run of a scheduled query to its statement.
 type Scheduled struct {
-	Saved string // file that keeps rows for a spreadsheet until they have arrived there
+	Saved string // file that stores rows for a spreadsheet until they are delivered
 	Keep  bool   // the rows of a SELECT go to that file too
 	// Check is called before the rows take effect. An error fails the run.
 	Check func(Summary) error

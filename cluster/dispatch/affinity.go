@@ -15,7 +15,7 @@ const (
 	// cached are short, so their owner often finishes before another worker could have parsed their files. The delay also gives the tasks of a listing
 	// time to arrive.
 	patience = 25 * time.Millisecond
-	// An idle worker examines the waiting tasks of at most victims workers, and only the last ranked tasks of each.
+	// An idle worker examines the waiting tasks of at most victims workers, and at most ranked tasks from the end of each worker's list.
 	victims = 16
 	ranked  = 16
 )

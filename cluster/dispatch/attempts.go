@@ -89,7 +89,7 @@ func (q *Query) runHere(ctx context.Context, a *attempt) {
 // result is the outcome of an attempt.
 type result struct {
 	out       *exchange.Output // what has reached this process
-	kept      int64            // the size of the output if its worker has kept it
+	kept      int64            // the size of the output if it is stored on its worker
 	stats     *winnowpb.Stats
 	err       error
 	elsewhere bool // err is the worker's fault

@@ -58,7 +58,7 @@ func (q *Query) Fetch(ctx context.Context, req *winnowpb.FetchRequest, send func
 	}
 	l.end(diag.Errorf(diag.Lost, "worker %s: %s", l.taker.Name, messageOf(err)))
 	<-l.ended
-	if err = q.store.Fetch(ctx, req, exchange.Skip(sent, send)); diag.KindOf(err) == diag.Lost { // they have not been handed over
+	if err = q.store.Fetch(ctx, req, exchange.Skip(sent, send)); diag.KindOf(err) == diag.Lost { // they have not been copied to this process
 		return diag.Errorf(diag.Lost, "the task outputs on worker %s were lost: %s", l.taker.Name, messageOf(context.Cause(l.ctx)))
 	}
 	return err

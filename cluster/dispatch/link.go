@@ -25,13 +25,13 @@ import (
 type link struct {
 	q     *Query
 	taker *taker
-	store string // the name under which the worker serves the outputs that it keeps
+	store string // the name under which the worker serves the outputs that it stores
 	ctx   context.Context
 	end   context.CancelCauseFunc
 	ended chan struct{} // closed when the queue knows that the link has ended
 
 	// These are guarded by the queue's mutex.
-	holds      []*taskState // whose outputs the worker keeps
+	holds      []*taskState // tasks whose outputs the worker stores
 	sentStages map[*stageState]bool
 	sentInputs map[uint32]*winnowpb.Input
 

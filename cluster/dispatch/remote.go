@@ -52,9 +52,9 @@ func (r *Remote) storeName(queryID string) string {
 // health is the state of a worker that all queries share.
 type health struct {
 	name, address string
-	attempts      atomic.Int64 // that it runs or queues for them
-	signs         atomic.Int64 // of life: the messages that have come from it
-	silent        atomic.Bool  // it has stopped to answer, and gets no tasks until it does again
+	attempts      atomic.Int64 // attempts that the worker runs or queues for all queries
+	signs         atomic.Int64 // signs of life: the number of messages received from it
+	silent        atomic.Bool  // it has stopped responding, and gets no tasks until it responds again
 	probing       atomic.Bool
 }
 

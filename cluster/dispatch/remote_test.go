@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// earlier is a node of a version that does not tell its memory.
+// earlier is a node of a version that does not report its memory use.
 type earlier struct {
 	winnowpb.UnimplementedWorkerServiceServer
 }
@@ -23,7 +23,7 @@ func (earlier) Info(context.Context, *winnowpb.InfoRequest) (*winnowpb.InfoReply
 	return &winnowpb.InfoReply{Name: "old", Slots: 2}, nil
 }
 
-// TestMemoryUsed: nodes tell how much queries hold there, those without slots too; earlier versions and lost nodes tell nothing.
+// TestMemoryUsed: nodes report the memory that queries hold, even without slots; earlier versions and lost nodes report nothing.
 func TestMemoryUsed(t *testing.T) {
 	m := sys.Host(t.TempDir())
 	peers := worker.NewPeers(m, func(context.Context, string) error { return nil })

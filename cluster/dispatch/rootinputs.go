@@ -17,7 +17,7 @@ import (
 // in this process, so the client never gets rows of an output that is lost later.
 type rootInputs struct {
 	store   *exchange.Store
-	drained func() // called when a stage that was full is so no more
+	drained func() // called when a stage is no longer full
 
 	reading sync.Mutex // held while an output that only the root reads is changed; before mu
 	mu      sync.Mutex

@@ -34,7 +34,7 @@ type simulation struct {
 	killed                 int           // workers that die when half of the splits are done
 
 	tasks   atomic.Int64 // attempts that have ended
-	outputs atomic.Int64 // that the last task of the shuffle was told to read
+	outputs atomic.Int64 // outputs that the last task of the shuffle was assigned to read
 	atPeak  func()       // is called when the first task of the shuffle starts, unless it is nil
 	peaked  atomic.Bool
 }
@@ -169,7 +169,7 @@ func TestSimulatedCluster(t *testing.T) {
 }
 
 // BenchmarkDispatch reports what the coordinator needs for each task of a query, apart from listing and the network. docs/tuning.md has its
-// figures. Run it with -benchtime 1x.
+// measurements. Run it with -benchtime 1x.
 func BenchmarkDispatch(b *testing.B) {
 	for _, s := range []*simulation{{workers: 10}, {workers: 1000}, {workers: 1000, killed: 10}} {
 		s.slots, s.splits = 8, 1000*s.workers

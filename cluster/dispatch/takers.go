@@ -21,7 +21,7 @@ type taker struct {
 	draining    bool // as gossip says
 	gone        bool
 	excluded    bool          // a failure of its own has shown that it cannot run the tasks of this query
-	pause       time.Duration // its last rest; 0 if a task has succeeded since
+	pause       time.Duration // its last backoff; 0 if a task has succeeded since
 	restsUntil  time.Time
 	usable      bool // it gets tasks
 

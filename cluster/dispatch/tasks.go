@@ -109,7 +109,7 @@ type taskState struct {
 
 // place describes where the output of a task is.
 type place struct {
-	link  *link // of the worker that keeps it; nil: it is in this process
+	link  *link // link to the worker that stores it; nil: it is in this process
 	bytes int64 // 0: it is empty, and is nowhere
 	id    uint32
 }

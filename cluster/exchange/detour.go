@@ -31,7 +31,7 @@ func (s *Service) fetch(ctx context.Context, h, coordinator *winnowpb.Holder, pa
 		return s.read(ctx, h.Address, req, false, send)
 	}
 	var received int64
-	silent := false // a connection that fails at once needs no detour
+	silent := false // a connection that fails immediately needs no detour
 	why := s.detourOf(h.Address)
 	if why == "" {
 		err := s.read(ctx, h.Address, req, true, func(batches []*winnowpb.Batch) error {

@@ -20,7 +20,7 @@ type Store struct {
 	machine *sys.Machine
 	budget  *op.Budget
 	held    atomic.Int64 // bytes in memory
-	onDisk  atomic.Bool  // nothing more is kept in memory
+	onDisk  atomic.Bool  // no more batches are stored in memory
 
 	mu        sync.RWMutex // also guards the batches of published outputs
 	published map[uint32]*Output

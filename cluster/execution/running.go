@@ -53,7 +53,7 @@ func (r *runningRows) run(ctx context.Context) {
 	if r.s.remote != nil { // The bytes that another engine has read count towards the quota. Exceeding it refuses only the next query.
 		r.s.Tracked.CountRead(r.s.remote.Count(r.query.Load().Progress()).Stats.BytesRead)
 	}
-	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends at once
+	if !r.s.continues && !isMisfit(err) { // after a misfit the statement runs again, or ends immediately
 		r.s.Tracked.ReleaseSlot()
 		if outcome(err) != nil && r.s.Tracked.Expired() { // its client may never fetch the error
 			r.s.Tracked.End(err)

@@ -203,7 +203,7 @@ func (t *tail) nextRound(ctx context.Context) error {
 	n, err := t.Bind(ctx)
 	if d, ok := errors.AsType[*diag.Error](err); ok && !mayPass(err) {
 		kind := d.Kind
-		if t.s.hidden && kind == diag.Unknown { // what a user may not read is not there
+		if t.s.hidden && kind == diag.Unknown { // a table that the user may not read appears not to exist
 			kind = diag.Denied
 		}
 		return diag.Errorf(kind, "a table or your privileges have changed, so the query cannot be followed any longer: %s", d.Msg)

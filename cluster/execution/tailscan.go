@@ -95,7 +95,7 @@ func (m *tailMetrics) copy() *winnowpb.Stats {
 type lastRows struct {
 	most    int64
 	batches []arrow.Record // in the order of the rows
-	part    int            // the first of them belong to the present part
+	part    int            // the number of leading batches that belong to the current part
 	rows    int64
 }
 

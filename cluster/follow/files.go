@@ -24,8 +24,8 @@ type file struct {
 	dir     *winnowpb.PartitionDir
 	inode   uint64 // 0: the store has none
 	family  string // the path that it had before it was rotated, judged by its name
-	rotated bool   // it is a compressed file, or has the rotated name of a file that is or was there; nothing replaces its content
-	number  int    // of rotations, as far as its name tells
+	rotated bool   // it is a compressed file, or has the rotated name of a file that exists or existed; nothing replaces its content
+	number  int    // number of rotations, according to its name
 	outside bool   // it is not in the table: it was rotated out of it, moved or deleted
 }
 

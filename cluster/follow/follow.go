@@ -53,7 +53,7 @@ type known struct {
 	stream  *stream
 	since   time.Time // when the version was first seen
 	seen    time.Time
-	waiting bool // it has an incomplete record, or is not read yet, and time will tell whether that is all
+	waiting bool // it has an incomplete record or is not read yet, and more data may still arrive
 }
 
 // family is the result of familyOf.
@@ -70,7 +70,7 @@ const (
 	rotatedQuiet  = 5 * time.Second
 	lineQuiet     = time.Minute
 	holdQuiet     = time.Minute
-	remembered    = 5 * time.Minute // how long what has left the listings is known
+	remembered    = 5 * time.Minute // how long a file is remembered after it has left the listings
 )
 
 // New returns a follower for which all files are new. It calls warn with non-fatal problems.

@@ -147,7 +147,7 @@ func (t *Task) most(input int64) int64 {
 func (t *Task) Put(holds []skipping.Coverage, batches []Batch, stats *winnowpb.Stats) {
 	blocks, err := toBlocks(batches, replayed(t.split, stats))
 	if err != nil {
-		return // the query does not need it, for example if a warning quotes a text that is not UTF-8
+		return // the query does not need it, for example if a warning quotes a string that is not UTF-8
 	}
 	bytes := int64(0)
 	for _, block := range blocks {

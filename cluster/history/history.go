@@ -40,7 +40,7 @@ type Statement struct {
 	Started    time.Time        `json:"started"`
 	Wall       time.Duration    `json:"wall"` // nanoseconds, like CPU
 	CPU        time.Duration    `json:"cpu,omitempty"`
-	Rows       int64            `json:"rows,omitempty"` // of the answer
+	Rows       int64            `json:"rows,omitempty"` // rows of the result
 	RowsRead   int64            `json:"rows_read,omitempty"`
 	Bytes      int64            `json:"bytes,omitempty"`   // as stored
 	ReadBy     map[string]int64 `json:"read_by,omitempty"` // Bytes by the scheme of the store: file, s3, hdfs
@@ -54,15 +54,15 @@ type Statement struct {
 	Peak       int64            `json:"peak,omitempty"`     // the most bytes of memory that its operators held at once in one process
 	BadRows    int64            `json:"bad_rows,omitempty"`
 	BadValues  int64            `json:"bad_values,omitempty"`
-	BadTexts   int64            `json:"bad_texts,omitempty"` // that are not UTF-8
+	BadTexts   int64            `json:"bad_texts,omitempty"` // strings that are not UTF-8
 	Warnings   []string         `json:"warnings,omitempty"`
 	Kind       diag.Kind        `json:"kind,omitempty"` // of Error
 	Error      string           `json:"error,omitempty"`
 	Plan       string           `json:"plan,omitempty"` // with what each operator did
 	Tasks      []Task           `json:"tasks,omitempty"`
-	Closed     bool             `json:"closed,omitempty"`    // its user may not see the figures, plan and error
+	Closed     bool             `json:"closed,omitempty"`    // its user may not see the metrics, plan and error
 	Engine     string           `json:"engine,omitempty"`    // the other engine that has run it; "": winnow
-	EngineID   string           `json:"engine_id,omitempty"` // its name of the query
+	EngineID   string           `json:"engine_id,omitempty"` // that engine's ID of the query
 	Trace      string           `json:"trace,omitempty"`     // the client's own: a traceparent of W3C Trace Context
 	Avoided
 	progress.Counts
@@ -88,7 +88,7 @@ const (
 	maxFileBytes = 4 << 20
 	maxKept      = 200 // statements of a log without a folder
 	flushAfter   = time.Second
-	maxUntold    = 256 // their plans stay in memory until then
+	maxUntold    = 256 // statements that may wait to be described; their plans stay in memory until then
 	pattern      = "statements-*.jsonl"
 )
 

@@ -20,7 +20,7 @@ import (
 
 // Unportable describes data in a table's files that winnow can read, but that Hive's classes in other engines silently turn into NULL.
 type Unportable struct {
-	File    string   // what is so of a whole file, as a sentence; "": nothing
+	File    string   // a sentence that describes a problem of a whole file; "": none
 	Columns []string // with dates or timestamps in other forms than 2024-05-06 and 2024-05-06 07:08:09
 }
 

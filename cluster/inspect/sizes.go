@@ -204,7 +204,7 @@ type folderWalk struct {
 	t      *catalog.Table
 	within []catalog.Value
 	limit  int     // folders of each level that are listed, but of the last one
-	latest bool    // the last ones are, else some that stand for all
+	latest bool    // list the last folders; otherwise a representative sample
 	scale  float64 // how many partitions each listed one represents
 	next   *SizeEstimate
 }

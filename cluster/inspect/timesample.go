@@ -19,7 +19,7 @@ import (
 // TimeSample summarises the values of a table's declared time column in the first rows of some files.
 type TimeSample struct {
 	Example  string            // for a column that needs one, if all rows have one form and agree with their folders
-	Strays   []*winnowpb.Stray // the rows that lie farthest outside their folders
+	Strays   []*winnowpb.Stray // the rows that fall farthest outside the time ranges of their folders
 	Timeless string            // the name of a partition, if no sampled one has a time
 }
 

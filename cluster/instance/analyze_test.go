@@ -37,7 +37,7 @@ func TestExplainAnalyze(t *testing.T) {
 	}
 }
 
-// TestExplainFormatted: the plan as JSON; and dfs -ls, which tells when files were written.
+// TestExplainFormatted: the plan as JSON; and dfs -ls, which shows when files were written.
 func TestExplainFormatted(t *testing.T) {
 	dir := t.TempDir()
 	conn := enginetest.Connect(t, dir)

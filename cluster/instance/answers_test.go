@@ -69,7 +69,7 @@ func (a asking) run(sql string) (string, coord.Summary) {
 	return strings.ReplaceAll(strings.TrimSpace(rows), "\n", " / "), sum
 }
 
-// want asks sql and wants rows, from an answer that was kept or not.
+// want runs sql and checks its rows, and whether the result was cached.
 func (a asking) want(sql, rows string, kept bool) {
 	a.Helper()
 	got, sum := a.run(sql)
@@ -78,7 +78,7 @@ func (a asking) want(sql, rows string, kept bool) {
 	}
 }
 
-// TestAnswersAreKept: a question that was asked is answered with the same rows, warnings and damage while its files are the same.
+// TestAnswersAreKept: a repeated query returns the same rows, warnings and damage while its files are the same.
 func TestAnswersAreKept(t *testing.T) {
 	a := newAsking(t)
 	const sql = "select day, sum(n), count(*) from t group by day order by day"
@@ -100,7 +100,7 @@ func TestAnswersAreKept(t *testing.T) {
 	a.want(sql, "1 | 3 | 2 / 2 | 3 | 2", false)
 }
 
-// TestAnswersAreFresh: whatever may change an answer makes it another question.
+// TestAnswersAreFresh: anything that may change a result makes it a different query for the cache.
 func TestAnswersAreFresh(t *testing.T) {
 	a := newAsking(t)
 	const sql = "select count(*), max(s), max(day) from t"
@@ -220,7 +220,7 @@ func TestAnswersNotKept(t *testing.T) {
 	}
 }
 
-// TestAnswersOfOthers: an answer serves every connection of one user, and no other's; temporary tables are not mixed up.
+// TestAnswersOfOthers: a cached result serves every connection of one user, and no other user; temporary tables are not mixed up.
 func TestAnswersOfOthers(t *testing.T) {
 	dir := t.TempDir()
 	f := enginetest.Config(dir)

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
-// daysAndHours makes the table t with the days 1 to 12 and NULL, of three hours each. rows tells how many rows the files of a partition have, after
+// daysAndHours makes the table t with the days 1 to 12 and NULL, of three hours each. rows specifies how many rows the files of a partition have, after
 // their header; -1 is a file without bytes.
 func daysAndHours(t *testing.T, rows func(day, hour int) []int) *coord.Conn {
 	dir := t.TempDir()

@@ -16,7 +16,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// final are questions about the damaged table g, and the whole table t, to which no row is an answer before all of g was read.
+// final are queries of the damaged table g and the intact table t that can return no row before all of g has been read.
 const final = `select count(*) from g
 select count(*), sum(n) from g where n < 0
 select n % 3, count(*) from g group by n % 3 grouping sets ((n % 3), ())
@@ -40,7 +40,7 @@ select count(*) from t where n not in (select n from g)
 select max(n) from g having max(n) is null
 explain analyze select count(*) from g`
 
-// TestDamagedFileGivesNoRow: a question that needs all rows of a damaged file is answered by the error alone, whatever the number of
+// TestDamagedFileGivesNoRow: a query that needs all rows of a damaged file returns only the error, whatever the number of
 // tasks and the memory.
 func TestDamagedFileGivesNoRow(t *testing.T) {
 	dir := t.TempDir()

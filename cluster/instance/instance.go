@@ -97,7 +97,7 @@ type Cluster struct {
 	History         *history.Log
 	Ended           func(*history.Statement) // called after each statement
 
-	Rights func() *privileges.Policy // nil: nobody logs in
+	Rights func() *privileges.Policy // nil: there is no authentication
 	Paths  []string                  // that statements may name; nil: any
 	Audit  tracker.Audit             // nil: none
 	Quota  admission.Quota

@@ -62,7 +62,7 @@ func (c Config) hiveMetastore(login *kerberos.Login) (metastore.HiveConfig, erro
 			WithHint("without it Hive uses an embedded metastore: start a standalone one with hive --service metastore")
 	}
 	if strings.EqualFold(prop("use.SSL"), "true") {
-		cfg.TLS = &tls.Config{} // Java's store of certificates is none that Go reads
+		cfg.TLS = &tls.Config{} // Go cannot read Java's certificate store
 	}
 	switch mode := strings.ToUpper(prop("client.auth.mode")); {
 	case mode == "PLAIN":

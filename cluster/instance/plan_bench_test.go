@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/cluster/instance/enginetest"
 )
 
-// BenchmarkExplain100k explains a question of one day over a table of 100,000 registered partitions, with a
+// BenchmarkExplain100k explains a query of one day over a table of 100,000 registered partitions, with a
 // warm catalog.
 func BenchmarkExplain100k(b *testing.B) {
 	ctx, dir := context.Background(), b.TempDir()

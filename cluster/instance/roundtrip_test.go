@@ -104,7 +104,7 @@ func (m valueMaker) query(columns, depth int) string {
 	return strings.Join(rows, " union all ")
 }
 
-// exactRows returns the rows of a table or subquery in a form that tells NULL from every text.
+// exactRows returns the rows of a table or subquery in a form that distinguishes NULL from every string.
 func exactRows(t *testing.T, conn *coord.Conn, from string, columns int) string {
 	t.Helper()
 	cells := make([]string, columns)

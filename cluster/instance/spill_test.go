@@ -27,7 +27,7 @@ var spilling = []struct{ name, sql string }{
 	{"rollup", "select g, k, count(*) from a group by g, k with rollup"},
 }
 
-// TestSpill compares the answers of a query without and with enough memory.
+// TestSpill compares the results of a query without and with enough memory.
 func TestSpill(t *testing.T) {
 	dir := t.TempDir()
 	const rows = 40_000

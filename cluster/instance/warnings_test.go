@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// TestWriteThroughView: a user who reads through a view learns nothing about its files, but is told about the rows that they write.
+// TestWriteThroughView: a user who reads through a view learns nothing about its files, but gets warnings about the rows that they write.
 func TestWriteThroughView(t *testing.T) {
 	policy := &privileges.Policy{Admins: []string{"root"}}
 	e := enginetest.Open(t, enginetest.Config(t.TempDir()), instance.Cluster{Rights: func() *privileges.Policy { return policy }})

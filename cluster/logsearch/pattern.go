@@ -82,7 +82,7 @@ func (p Pattern) condition(t *Table) (string, error) {
 	if p.Invert {
 		return "not " + match, nil
 	}
-	if whole := p.wholeWords(); whole != "" && t.Records { // word filters answer search
+	if whole := p.wholeWords(); whole != "" && t.Records { // the function search can use word filters
 		match = "search(" + t.Text + ", " + t.Quote(whole) + ") and " + match
 	}
 	return match, nil

@@ -1,5 +1,5 @@
 // Package logsearch writes the SQL with which logs are searched: for a pattern in the text of records, within a range of time, in several
-// tables at once, and for the records around a match. winnow grep, winnow tail and the web UI use it. It learns about tables only through the
+// tables together, and for the records around a match. winnow grep, winnow tail and the web UI use it. It learns about tables only through the
 // statements of a client, so privileges apply as to any query.
 //
 // Read Open first, then Search.
@@ -45,7 +45,7 @@ type Table struct {
 
 	dialect dialect.Dialect
 	scanned string                                  // Time before its zone is considered
-	assumed string                                  // the zone that its times are taken to be in, if nothing tells whether they have offsets
+	assumed string                                  // the zone that its times are assumed to be in, if nothing shows whether they have offsets
 	details map[string]string                       // see readDetails
 	coarse  func(op string, bound time.Time) string // a condition that prunes partitions where one on Time does not; nil: none is needed
 }

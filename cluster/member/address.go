@@ -88,7 +88,7 @@ func Reachable(peers []string) (netip.Addr, error) {
 	for _, p := range peers {
 		found, err := addressesOf(p)
 		if err != nil {
-			continue // a name may come to resolve later; Join tells of it if it does not
+			continue // a name may resolve later; Join reports it if it does not
 		}
 		for _, a := range found {
 			c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(a))

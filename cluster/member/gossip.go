@@ -31,7 +31,7 @@ const (
 type GossipConfig struct {
 	Name      string         // unique; a second node of the same name is refused
 	Bind      netip.AddrPort // where gossip listens; port 0 picks a free one
-	Advertise netip.AddrPort // where others reach it; what is zero is that of Bind
+	Advertise netip.AddrPort // where others reach it; zero parts are taken from Bind
 	Join      []string       // gossip addresses of other nodes; names are looked up each time they are needed
 	Role      string
 	RPC       string // IP:port at which others reach this node's RPC service
@@ -58,7 +58,7 @@ type Node struct {
 	RPC      string `json:"a"`
 	Flight   string `json:"f,omitempty"`
 	Slots    int    `json:"s"`
-	Memory   int64  `json:"m,omitempty"` // bytes that queries may hold there; 0: not told
+	Memory   int64  `json:"m,omitempty"` // bytes that queries may hold there; 0: not reported
 	Version  string `json:"v"`
 	Protocol int    `json:"p"`
 	Draining bool   `json:"d,omitempty"` // it takes no more tasks, or none yet
@@ -96,7 +96,7 @@ type Gossip struct {
 	lastSeen   time.Time
 
 	secret   bool          // gossip is encrypted: a member counts once it has proved that it has the key
-	unproved chan struct{} // tells of one that has not
+	unproved chan struct{} // signals that a member has not proved it yet
 
 	noneSince time.Time // since when there is no worker; of keepTogether, like toldNone
 	toldNone  bool
@@ -106,7 +106,7 @@ type Gossip struct {
 type entry struct {
 	Node
 	at     netip.AddrPort
-	sum    uint64 // of all that gossip has of it
+	sum    uint64 // checksum of all that gossip knows about it
 	proved bool   // see prove.go
 }
 
@@ -165,11 +165,11 @@ func Join(cfg GossipConfig) (*Gossip, error) {
 	}
 	c.Transport = g.transport
 	if g.list, err = memberlist.Create(c); err != nil {
-		opened.Shutdown() // the error of the start is the one to tell
+		opened.Shutdown() // the error of the start is the one to report
 		return nil, diag.Errorf(diag.Config, "gossip on %s: %w", cfg.Bind, err)
 	}
 	if err := g.enter(); err != nil {
-		g.Leave() // the error of the join is the one to tell
+		g.Leave() // the error of the join is the one to report
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
@@ -362,7 +362,7 @@ func (g *Gossip) NotifyUpdate(n *memberlist.Node) {
 	if !proved {
 		select {
 		case g.unproved <- struct{}{}:
-		default: // it is told already
+		default: // it has been signalled already
 		}
 	}
 }

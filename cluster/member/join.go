@@ -43,14 +43,14 @@ const exchangeTimeout = 2 * time.Second
 
 // search holds addresses at which other nodes may be. Gossip.mu guards it.
 type search struct {
-	knownAs map[netip.AddrPort]time.Time // since when a member answers there, which tells another address of itself
-	lost    []netip.AddrPort             // members that went without a good-bye, the latest last
+	knownAs map[netip.AddrPort]time.Time // since when a member that announces a different address has responded there
+	lost    []netip.AddrPort             // members that disappeared without leaving, the latest last
 	failed  map[string]error             // why no node was reached at an address of --join
 }
 
 // remember stores the address of a lost member. A member that left on purpose will not be back there.
 func (s *search) remember(m *entry) {
-	clear(s.knownAs) // the node that answered there may have been m
+	clear(s.knownAs) // the node that responded there may have been m
 	if m.Draining {
 		return
 	}

@@ -50,7 +50,7 @@ func ready(g *Gossip) (names []string) {
 	return names
 }
 
-// TestBackTogether: b knows a, c knows b. a is killed and back at its address, where nobody told it of the others; b is
+// TestBackTogether: b knows a, c knows b. a is killed and back at its address, where nobody informed it of the others; b is
 // back at another one. All see all.
 func TestBackTogether(t *testing.T) {
 	a := start(t, config("a", 2))

@@ -7,7 +7,7 @@ package member
 type Worker struct {
 	Name    string // unique in the cluster
 	Address string // host:port of its RPC service; "" is this process
-	Slots   int    // tasks it runs at once
+	Slots   int    // tasks it runs concurrently
 	// Draining means that the worker finishes its tasks and accepts no new ones.
 	Draining bool
 	Version  string

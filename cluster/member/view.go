@@ -42,7 +42,7 @@ func (g *Gossip) NotifyPingComplete(other *memberlist.Node, _ time.Duration, pay
 	}
 	select {
 	case g.differs <- addressOf(other):
-	default: // another one is asked already
+	default: // an exchange with another node is pending already
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Fake is an engine with fixed answers, by how the statement begins.
+// Fake is an engine with fixed results, chosen by how the statement begins.
 type Fake struct {
 	Answers    map[string]FakeAnswer
 	Statements []string
@@ -160,7 +160,7 @@ func TestTypes(t *testing.T) {
 	}
 }
 
-// TestCut: rows before an error are not the whole answer, even if the error is that of a connection that has ended.
+// TestCut: rows before an error are not the whole result, even if the error is that of a connection that has ended.
 func TestCut(t *testing.T) {
 	for _, end := range []error{fmt.Errorf("connection: %w", io.EOF), io.ErrUnexpectedEOF} {
 		if _, err := read(datatype.Int, FakeAnswer{Types: []string{"integer"}, Rows: [][]string{{"1"}}, End: end}); !errors.Is(err, end) {
@@ -224,7 +224,7 @@ func (p *parts) Partitions(_ context.Context, t *catalog.Table, _ catalog.Pruner
 	return b.NewRecord(), len(p.years), nil
 }
 
-// TestCompare: a table of an engine is the same, or the first difference is told.
+// TestCompare: a table of an engine is the same, or the first difference is reported.
 func TestCompare(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"", "", ""},
@@ -236,7 +236,7 @@ func TestCompare(t *testing.T) {
 		{"TEXTFILE", "CSV", "format is 'CSV', and 'TEXTFILE' in winnow"},
 		{"0009", "002c", "textfile_field_separator is ',', and '\\t' in winnow"},
 		{"   format", "   skip_header_line_count = 1,\n   format", "skip_header_line_count is '1', and '0' in winnow"},
-		{"   external_location = 'file:/data/orders',\n", "", ""}, // a managed table: its files tell
+		{"   external_location = 'file:/data/orders',\n", "", ""}, // a managed table: its files show the location
 		{"   external_location = 'file:/data/orders',\n", " ", "it reads file:/data/copy/a, but winnow reads file:///data/orders"},
 		{"CREATE TABLE", "CREATE VIEW", "cannot parse trino's definition of shop.orders"},
 	} {

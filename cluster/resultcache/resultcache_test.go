@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// TestAnswersBound: answers take no more than their memory, and the one unused for longest goes first.
+// TestAnswersBound: results stay within the memory limit, and the least recently used one is evicted first.
 func TestAnswersBound(t *testing.T) {
 	one := func(plan, files byte, size int64) *Result {
 		return &Result{plan: Digest{plan}, files: Digest{files}, size: size}
@@ -27,7 +27,7 @@ func TestAnswersBound(t *testing.T) {
 		t.Error("no answer to plan 1")
 	}
 	k.put(one(3, 1, 40))  // 2 goes
-	k.put(one(3, 2, 50))  // in the place of the answer over other files
+	k.put(one(3, 2, 50))  // replaces the result over other files
 	k.put(one(4, 1, 101)) // too large for itself
 	for plan, want := range map[byte]bool{1: true, 2: false, 3: true, 4: false} {
 		if k.Has(Digest{plan}) != want {

@@ -23,7 +23,7 @@ import (
 type Guesses struct {
 	list     []*guessed
 	rounds   int
-	searched map[string]bool // names and texts
+	searched map[string]bool // names and strings that were searched for
 	starred  bool            // the statement has a * in the place of columns
 	doubts   []needle        // what would change the meaning of the statement if the files had it
 }

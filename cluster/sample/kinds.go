@@ -52,7 +52,7 @@ func (l look) vague() bool { return l.class == "" || l.class == infer.LinesKind 
 type kind struct {
 	look
 	files []connectors.Object
-	mixed string // tells of a file that differs from the others, though its name is like theirs
+	mixed string // describes a file that differs from the others although its name is similar
 }
 
 // size estimates the bytes of text in the files.
@@ -100,7 +100,7 @@ func (s *sorter) kinds(ctx context.Context, files []connectors.Object) (kinds []
 	}
 	kept := pathsOf(kinds)
 	return kinds, slices.DeleteFunc(slices.Clone(files), func(o connectors.Object) bool {
-		return kept[o.Path] || len(kinds) == 1 && namedAsWorkbook(kinds[0].files[0]) && strings.HasPrefix(path.Base(o.Path), "~$") // says who has it open
+		return kept[o.Path] || len(kinds) == 1 && namedAsWorkbook(kinds[0].files[0]) && strings.HasPrefix(path.Base(o.Path), "~$") // a lock file that records who has the workbook open
 	}), nil
 }
 

@@ -72,7 +72,7 @@ func streamedParts(text io.Reader, size int64) [][]byte {
 		if err != nil { // the end, or damage that the scan reports
 			return [][]byte{wholeLines(middle, false), wholeLines(append(last, buf[:read]...), false)}
 		}
-		if last = append(last[:0], buf...); n&(n-1) == 0 { // at each power of two, so that the one before lies near the middle
+		if last = append(last[:0], buf...); n&(n-1) == 0 { // at each power of two, so that the previous one is near the middle
 			middle, next = next, bytes.Clone(buf)
 		}
 	}

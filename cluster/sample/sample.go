@@ -27,7 +27,7 @@ const (
 	maxListed = 2000 // files
 	maxOpened = 5    // files
 	maxNotes  = 4    // in a summary
-	headBytes = 128  // of a file, which tell its format
+	headBytes = 128  // leading bytes of a file, which identify its format
 )
 
 // effort specifies how much is sampled: of one file alone, of each of several files, and of the newest of them.

@@ -65,7 +65,7 @@ func nameNeedle(name string) needle {
 	return n
 }
 
-// valueNeedle looks for fields whose value equals text.
+// valueNeedle looks for fields that contain text as a whole word.
 func valueNeedle(text string) needle {
 	return needle{
 		text: "'" + text, literal: bytes.ToLower([]byte(text)),

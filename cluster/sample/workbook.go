@@ -46,7 +46,7 @@ func isWorkbook(ctx context.Context, store connectors.Store, o connectors.Object
 		return true, nil
 	}
 	z, err := zip.NewReader(&objectAt{ctx, store, o}, o.Size)
-	if errors.Is(err, zip.ErrFormat) { // the reader of texts says what is wrong with it
+	if errors.Is(err, zip.ErrFormat) { // the text reader reports what is wrong with it
 		return false, nil
 	} else if err != nil {
 		return false, fmt.Errorf("read %s: %w", o.Path, err)
@@ -89,7 +89,7 @@ func workbookAmong(ctx context.Context, store connectors.Store, files []connecto
 	if err != nil || !is && len(files) == 1 {
 		return nil, err
 	}
-	owner := func(o connectors.Object) bool { return o != first && strings.HasPrefix(path.Base(o.Path), "~$") } // says who has a workbook open
+	owner := func(o connectors.Object) bool { return o != first && strings.HasPrefix(path.Base(o.Path), "~$") } // a lock file that records who has a workbook open
 	files = slices.DeleteFunc(slices.Clone(files), owner)
 	book := slices.IndexFunc(files, func(o connectors.Object) bool { return is || namedAsWorkbook(o) })
 	switch {

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// TestUnusual: a count is far only where it lies far outside what its weekday and hour have had.
+// TestUnusual: a count is unusual only if it is far outside the earlier counts for its weekday and hour.
 func TestUnusual(t *testing.T) {
 	for _, c := range []struct {
 		count  float64
@@ -19,7 +19,7 @@ func TestUnusual(t *testing.T) {
 		{400, []float64{98, 103, 110, 95}, true},
 		{0, []float64{98, 103, 110, 95, 0}, true}, // one odd week changes nothing
 		{40, []float64{10, 100, 200, 300}, false}, // they vary
-		{1, []float64{100, 100, 100}, false},      // too few to tell
+		{1, []float64{100, 100, 100}, false},      // too few to decide
 	} {
 		if _, far := unusual(c.count, c.others); far != c.far {
 			t.Errorf("%v after %v: far %t", c.count, c.others, far)

@@ -15,10 +15,10 @@ type Table struct {
 	Rows    [][]string
 	More    int64 // rows that are not shown
 
-	Target string   `json:",omitempty"` // the spreadsheet table that has got the rows
+	Target string   `json:",omitempty"` // the spreadsheet table that received the rows
 	Link   string   `json:",omitempty"` // its URL, if it is online
 	Chart  *Picture `json:",omitempty"`
-	Notes  []string `json:",omitempty"` // what is missing from the mail, and why
+	Notes  []string `json:",omitempty"` // what is missing from the email, and why
 	File   *File    // an attachment
 }
 

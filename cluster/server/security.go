@@ -33,7 +33,7 @@ type Security struct {
 	ClusterKeyFile  string // the secret that the nodes of a cluster share
 	AuditLog        string
 
-	UserMaxRunning int           // queries that each user may run at once; 0 means no limit
+	UserMaxRunning int           // queries that each user may run concurrently; 0 means no limit
 	UserMaxBytes   string        // bytes that each user may read a day, such as "1TiB"; "" means no limit
 	UserMaxRunTime time.Duration // how long each statement of a user may take; 0 means no limit
 }

@@ -24,7 +24,7 @@ import (
 type Config struct {
 	TargetBytes int64 // of a split
 	MaxFiles    int   // in a split
-	Listings    int   // LIST calls under way at once
+	Listings    int   // concurrent LIST calls
 	Following   bool  // the listing is for TAIL, which holds empty files open and reads a file with two names once
 	// Visible decides which files are read. If it is nil, the files that are visible to a catalog without writes are read.
 	Visible *visibility.Filter

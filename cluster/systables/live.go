@@ -52,7 +52,7 @@ func (r Reader) queriesTable(who *privileges.Set) (*logical.Values, error) {
 		"files_reused", int64(0), "bytes_reused", int64(0), "listed", int64(0), "partitions_sent", int64(0), "progress", 0.0).only(read)
 	for _, q := range all {
 		fraction := q.Fraction
-		if q.State == history.Finished { // also if its figures are hidden, or an earlier version has recorded it
+		if q.State == history.Finished { // also if its metrics are hidden, or an earlier version has recorded it
 			fraction = 1
 		}
 		t.add(q.ID, q.User, q.Client, q.State, q.SQL, r.local(q.Started), q.Wall.Seconds(), q.CPU.Seconds(),

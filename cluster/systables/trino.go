@@ -83,7 +83,7 @@ func virtualTrino(snap *catalog.Snapshot, database, table string) (*logical.Valu
 	return nil, nil
 }
 
-// texts returns a table without rows. names are its columns, strings, or integers if the name ends with #.
+// texts returns a table without rows. names lists its columns, which are strings, or integers if the name ends with #.
 func texts(names string) *logical.Values {
 	v := &logical.Values{}
 	for name := range strings.FieldsSeq(names) {

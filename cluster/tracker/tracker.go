@@ -24,7 +24,7 @@ type Options struct {
 	Queued  int                      // the most statements that wait for a slot; 0: 1000
 	RunTime time.Duration            // how long a statement may take unless its session sets another limit; 0: no limit
 	Quota   admission.Quota          // of each authenticated user, unless a statement has set another
-	History *history.Log             // nil: it is kept in memory only
+	History *history.Log             // nil: the history is stored in memory only
 	Ended   func(*history.Statement) // called soon after each statement has ended; may be nil
 	Audit   Audit                    // nil: there is no audit log
 }

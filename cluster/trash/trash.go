@@ -86,7 +86,7 @@ func (t *Trash) discardTable(ctx context.Context, d *catalog.Discarded) error {
 	}
 	keepers, err := t.keepers(ctx, from, catalog.Attached)
 	if d.Stays = err != nil || slices.ContainsFunc(keepers, func(o catalog.Owner) bool { return !o.Is(d.Table) }); d.Stays {
-		return nil // without an answer the folder stays too; vacuum asks again, and reports the error
+		return nil // if the check fails, the folder stays too; vacuum checks again, and reports the error
 	}
 	to := t.pathOf(d, from)
 	if !t.InWarehouse(from) {

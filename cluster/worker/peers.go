@@ -23,7 +23,7 @@ import (
 
 // Peers are the connections to other nodes, one per address, made when first used.
 type Peers struct {
-	TLS *tls.Config // of connections that are made from now on; nil: in clear
+	TLS *tls.Config // for connections that are made from now on; nil: unencrypted
 	// Exchange serves the outputs of tasks on this node, and fetches those on the others.
 	Exchange *exchange.Service
 

@@ -54,7 +54,7 @@ func TestRandomFilesByPath(t *testing.T) {
 	}
 }
 
-// TestRandomFilesControl: the check of TestRandomFilesByPath notices each kind of damage to a right answer.
+// TestRandomFilesControl: the check of TestRandomFilesByPath notices each kind of damage to a correct result.
 func TestRandomFilesControl(t *testing.T) {
 	p := newPathReader(t)
 	for seed := range 5 {
@@ -93,7 +93,7 @@ func newPathReader(t *testing.T) *pathReader {
 	return &pathReader{t, enginetest.ConnectTo(t, enginetest.Open(t, flags, instance.Cluster{})), t.TempDir()}
 }
 
-// check returns how the answer differs from the table, and its warnings.
+// check returns how the result differs from the table, and its warnings.
 func (p *pathReader) check(table *tabletest.Table, tally *tabletest.Tally) (*tabletest.Difference, string) {
 	a, err := p.read(table)
 	if err != nil {

@@ -178,13 +178,13 @@ func (t *Table) compareColumn(a *Answer, column, at int, tally *Tally) *Differen
 func (f *file) keeps(v value, typ string, got *string) bool {
 	written := f.written(v)
 	switch {
-	case got == nil && typ == "string": // delimited text does not tell NULL from an empty text
+	case got == nil && typ == "string": // delimited text does not distinguish NULL from an empty string
 		return v.sort == null && written == "" || f.json == "" && (written == "" || written == `\N`)
 	case got == nil:
 		return v.sort == null || slices.Contains([]string{"", "na", "n/a", "null", "none", "-", "#n/a", `\n`}, strings.ToLower(strings.TrimSpace(written)))
 	case typ == "string" && f.json != "":
 		return v.sort != null && *got == written
-	case typ == "string": // as with the lines of a file, the kind of a line end within a value does not count
+	case typ == "string": // as with the lines of a file, the kind of line break within a value does not matter
 		return *got == written || *got == strings.ReplaceAll(written, "\r\n", "\n")
 	}
 	switch v.sort {

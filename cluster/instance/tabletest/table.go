@@ -58,7 +58,7 @@ func New(r *rand.Rand, large bool) *Table {
 		for i := range f.columns {
 			f.columns[i] = i
 		}
-		if reordered { // only a header can tell the order
+		if reordered { // only a header can show the order
 			f.header = true
 			f.columns = slices.DeleteFunc(f.columns, func(i int) bool { return i > 1 && oneIn(r, 4) })
 			r.Shuffle(len(f.columns), func(i, j int) { f.columns[i], f.columns[j] = f.columns[j], f.columns[i] })

@@ -20,10 +20,10 @@ type form struct {
 	absent           bool   // JSON has no key for NULL
 	sep, end         string
 	quoteAll         bool
-	backslash        bool // within quotes, it stands before a quote and before itself
+	backslash        bool // within quotes, a backslash escapes quotes and backslashes
 	header, trailing bool
 	title            string
-	unfinished       bool   // the last line has no end
+	unfinished       bool   // the last line has no line break
 	point, thousands string // in numbers
 	encoding         string
 	extension        string
@@ -59,7 +59,7 @@ func newForm(r *rand.Rand, json bool, width int) form {
 			f.sep = ","
 		}
 	}
-	if f.sep == "," && f.point == "," { // nothing would tell its 1.234 from that of most other files
+	if f.sep == "," && f.point == "," { // its 1.234 would be indistinguishable from 1.234 in most other files
 		f.thousands = " "
 	}
 	return f
@@ -145,7 +145,7 @@ func (f *file) object(headers []string, row []value) string {
 		case v.sort == null:
 			v.text = "null"
 		case v.sort == text || v.sort == moment:
-			b, _ := json.Marshal(s) // a string always can be
+			b, _ := json.Marshal(s) // a string can always be marshalled
 			v.text = string(b)
 		}
 		pairs = append(pairs, `"`+headers[i]+`":`+v.text)

@@ -69,7 +69,7 @@ func (i *Issuer) user(token string) (identity, error) {
 		return identity{}, ErrRefused
 	}
 	err = registered.ValidateWithLeeway(jwt.Expected{Issuer: i.Name, Time: time.Now()}, clockSkew)
-	party, _ := all["azp"].(string) // the program that the user has logged in to: Keycloak does not list it as an audience
+	party, _ := all["azp"].(string) // the application through which the user authenticated: Keycloak does not list it as an audience
 	name, _ := claim(all, i.Claim).(string)
 	name = strings.ToLower(name)
 	switch {

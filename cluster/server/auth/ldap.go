@@ -39,7 +39,7 @@ type LDAP struct {
 	Log *slog.Logger
 
 	mu     sync.Mutex
-	cached map[[32]byte]cachedBind // by the sum of the login
+	cached map[[32]byte]cachedBind // by the keyed hash of the credentials
 }
 
 // cachedBind is the cached result of a bind.
@@ -49,7 +49,7 @@ type cachedBind struct {
 }
 
 const (
-	ldapCacheTTL    = time.Minute     // most clients log in with each call, and LDAP servers lock users after a few wrong passwords
+	ldapCacheTTL    = time.Minute     // most clients authenticate with each call, and LDAP servers lock users after a few wrong passwords
 	ldapDialTimeout = 3 * time.Second // for a connection
 	ldapTimeout     = 5 * time.Second // for a response
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// fakeLDAP answers binds and searches as an LDAP server without TLS does. Like a real one it accepts a bind without a password.
+// fakeLDAP responds to binds and searches as an LDAP server without TLS does. Like a real one it accepts a bind without a password.
 type fakeLDAP struct {
 	net.Listener
 	passwords map[string]string   // by distinguished name
@@ -70,7 +70,7 @@ func (f *fakeLDAP) serve(conn net.Conn) {
 				body.AppendChild(part)
 			}
 			out.AppendChild(body)
-			conn.Write(out.Bytes()) // the client tells if it gets nothing
+			conn.Write(out.Bytes()) // the client reports it if it gets nothing
 		}
 		switch op.Tag {
 		case ldap.ApplicationBindRequest:
@@ -187,7 +187,7 @@ func TestLDAPCheck(t *testing.T) {
 	for what, change := range map[string]func(*LDAPConfig){
 		"":                                 func(*LDAPConfig) {},
 		"--ldap-url":                       func(d *LDAPConfig) { d.Servers = []string{"dc1.corp.example"} },
-		"to find users":              func(d *LDAPConfig) { d.Base = "" },
+		"to find users":                    func(d *LDAPConfig) { d.Base = "" },
 		"not a distinguished name":         func(d *LDAPConfig) { d.UserDN = "{user}" },
 		"--ldap-user-filter":               func(d *LDAPConfig) { d.UserFilter = "uid={user}" },
 		"--ldap-group-filter":              func(d *LDAPConfig) { d.GroupFilter = "(member={dn}" },

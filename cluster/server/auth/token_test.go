@@ -205,7 +205,7 @@ func TestIssuer(t *testing.T) {
 	}
 }
 
-// TestIssuerOnNetwork: keys come from an address, new ones when a token names them, and the old ones stay while nobody answers.
+// TestIssuerOnNetwork: keys come from an address, new ones when a token names them, and the old ones stay while nobody responds.
 func TestIssuerOnNetwork(t *testing.T) {
 	one, two := newProvider(t, "one"), newProvider(t, "two")
 	answer, asked := one.jwks(), 0
@@ -247,7 +247,7 @@ func TestIssuerOnNetwork(t *testing.T) {
 	}
 }
 
-// TestDiscovery: the issuer's document tells where its keys are, if it is the issuer's own and its address is safe.
+// TestDiscovery: the issuer's document specifies where its keys are, if it is the issuer's own and its address is safe.
 func TestDiscovery(t *testing.T) {
 	p := newProvider(t, "one")
 	var document map[string]any

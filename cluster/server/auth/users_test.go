@@ -61,7 +61,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestRefusalTakesItsTime: whatever is wrong with a login, the answer comes after the same time.
+// TestRefusalTakesItsTime: whatever is wrong with the credentials, the response comes after the same time.
 func TestRefusalTakesItsTime(t *testing.T) {
 	u := open(t, file(t))
 	u.failureDelay = 50 * time.Millisecond

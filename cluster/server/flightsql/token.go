@@ -27,7 +27,7 @@ type token struct {
 	user, id       string
 	users          *auth.Users // they sign it; nil without authentication
 	Changes        int         `json:"n,omitempty"` // how often the state has changed
-	Login          int64       `json:"l,omitempty"` // when the user has logged in, in seconds of Unix time
+	Login          int64       `json:"l,omitempty"` // when the user authenticated, in seconds of Unix time
 	sessions.State             // as of then
 }
 
@@ -57,8 +57,8 @@ func (t token) text() string {
 	return text
 }
 
-// readToken is the inverse of text. ok is false for a token that this server has not signed, and for one that is no longer valid. verified reports that
-// the token alone authenticates the user.
+// readToken is the inverse of text. ok is false for a malformed token. verified reports that the token alone authenticates the user: it has a valid,
+// unexpired signature, or there is no authentication.
 func readToken(users *auth.Users, text string) (t token, ok, verified bool) {
 	text, proof, _ := strings.Cut(text, ".")
 	b, err := base64.RawURLEncoding.DecodeString(text)

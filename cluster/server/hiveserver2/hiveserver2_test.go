@@ -84,7 +84,7 @@ func serve(t *testing.T, users *auth.Users, certificates ...tls.Certificate) *wo
 	return w
 }
 
-// caller is a client: it sends a message and returns the answer.
+// caller is a client: it sends a message and returns the response.
 type caller func(t *testing.T, message []byte) []byte
 
 // sasl logs in as a user by SASL PLAIN.
@@ -440,7 +440,7 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// TestTLS: with a certificate the port takes TLS only, and tells who comes without it.
+// TestTLS: with a certificate the port accepts TLS only, and explains that to clients that connect without it.
 func TestTLS(t *testing.T) {
 	like := httptest.NewTLSServer(nil)
 	defer like.Close()
@@ -485,7 +485,7 @@ func TestIdle(t *testing.T) {
 	}
 }
 
-// TestBadInput: what is no call of the protocol ends a connection at once, or is answered with the reason.
+// TestBadInput: input that is not a valid call closes the connection immediately, or gets a response with the reason.
 func TestBadInput(t *testing.T) {
 	w := serve(t, nil)
 	frame := func(n uint32, text string) string { return string(binary.BigEndian.AppendUint32(nil, n)) + text }
@@ -543,7 +543,7 @@ func TestHalfMessage(t *testing.T) {
 	conn.Close()
 }
 
-// FuzzMessage: no bytes upset the reading of frames, of messages without frames, or of calls.
+// FuzzMessage: no input causes a panic in the reading of frames, of messages without frames, or of calls.
 func FuzzMessage(f *testing.F) {
 	f.Add([]byte("\x00\x00\x00\x03abc"))
 	f.Add([]byte("\x80\x01\x00\x01\x00\x00\x00\x0bOpenSession\x00\x00\x00\x01\x0c\x00\x01\x08\x00\x01\x00\x00\x00\x09\x00\x00"))
@@ -560,7 +560,7 @@ func FuzzMessage(f *testing.F) {
 			return
 		}
 		s := &Server{sessions: map[string]*session{}, cfg: Config{Now: time.Now}}
-		(&client{server: s, user: "me"}).handleMessage(context.Background(), b) // any answer is right, a panic is not
+		(&client{server: s, user: "me"}).handleMessage(context.Background(), b) // any response is acceptable, a panic is not
 	})
 }
 

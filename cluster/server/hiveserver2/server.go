@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	maxMessage   = 16 << 20         // bytes that a client may send at once
+	maxMessage   = 16 << 20         // bytes that a client may send in one message
 	loginTimeout = 20 * time.Second // for a new connection to authenticate
 	idleSession  = 4 * time.Hour    // after which a session or operation without a call ends
 	sweepEvery   = 30 * time.Second // how often the server looks for clients that are gone, at the least

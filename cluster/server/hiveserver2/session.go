@@ -227,7 +227,7 @@ func (s *Server) sweepOnce() {
 		var gone []*operation
 		for key, o := range ss.operations {
 			idle = idle && o.isReady()
-			if o.calls > 0 || !ss.viaHTTP && !o.isReady() { // a connection shows that the client of a running statement is there
+			if o.calls > 0 || !ss.viaHTTP && !o.isReady() { // an open connection shows that the client of a running statement is still alive
 				o.lastRequest = now
 			}
 			unused := now.Sub(o.lastRequest)

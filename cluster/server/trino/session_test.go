@@ -60,8 +60,8 @@ func (c *client) follow(h http.Header) {
 	}
 }
 
-// TestSessions: each case is one client. A step is a statement and its answer after " => "; an answer that ends with … has only its beginning. A
-// statement without an answer has to succeed without a warning.
+// TestSessions: each case is one client. A step is a statement and its result after " => "; a result that ends with … has only its beginning. A
+// statement without a result has to succeed without a warning.
 func TestSessions(t *testing.T) {
 	url := serve(t)
 	for _, tt := range []struct {

@@ -129,7 +129,7 @@ func TestTools(t *testing.T) {
 	}
 }
 
-// TestTimeout: a statement ends by the time that its client sets it, and the client is told so.
+// TestTimeout: a statement is cancelled at the time limit that its client sets, and the client gets that error.
 func TestTimeout(t *testing.T) {
 	url := serve(t)
 	const slow = "select count(*) from unnest(sequence(1, 100000)) a (x) cross join unnest(sequence(1, 100000)) b (y) where x * y % 7 = 8"
@@ -144,7 +144,7 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-// TestKill: a client ends its query by the ID that it was told, and learns what a prepared statement gives and takes.
+// TestKill: a client cancels its query by the ID that it received, and gets the columns and parameters of a prepared statement.
 func TestKill(t *testing.T) {
 	url := serve(t)
 	long, _, _ := call(t, "POST", url+statement, "select count(*) from unnest(sequence(1, 100000)) a (x) cross join unnest(sequence(1, 100000)) b (y) where x * y % 7 = 8", nil)

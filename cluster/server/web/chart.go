@@ -201,7 +201,7 @@ func (r *result) chartCells(ctx context.Context, limit int) (rows [][]chart.Cell
 					row[j].Null = true
 				case string:
 					row[j].Text = v
-				default: // the length keeps most long texts with the same beginning apart
+				default: // the length distinguishes most long strings with the same prefix
 					row[j].Text = fmt.Sprint(v.([]any)...)
 				}
 				longest = max(longest, len(row[j].Text))

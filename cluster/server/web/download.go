@@ -64,7 +64,7 @@ func (s *Server) save(w http.ResponseWriter, r *http.Request) {
 	case err != nil && !out.begun:
 		writeError(w, err)
 	case err != nil:
-		panic(http.ErrAbortHandler) // so that the browser does not take the part for the whole
+		panic(http.ErrAbortHandler) // so that the browser does not mistake a partial file for a complete one
 	}
 }
 

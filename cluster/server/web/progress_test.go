@@ -11,7 +11,7 @@ import (
 
 // TestProgressInsideFile: the bar moves while one file is read, but not for a run that waits for its turn or for a user with a row filter.
 func TestProgressInsideFile(t *testing.T) {
-	t.Parallel() // the server waits some time before it answers that a run goes on
+	t.Parallel() // the server waits some time before it responds that a run is still going
 	rules, err := privileges.ParseRules([]byte(`{"tables": [{"user": "clerk", "table": "t", "filter": "s > 'a'"}]}`))
 	if err != nil {
 		t.Fatal(err)

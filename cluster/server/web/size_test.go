@@ -174,7 +174,7 @@ func TestSizesOfBuckets(t *testing.T) {
 	for _, test := range []struct {
 		path         string
 		mostRequests int64
-		want         string // in the answer
+		want         string // in the response
 	}{
 		{"size?table=hourly", 2 * 16, `{"bytes":87600,"sampled":true,`},
 		{"size?table=hourly&folder=day=007", 3, `{"bytes":240,"sampled":false,`},

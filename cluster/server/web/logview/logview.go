@@ -30,7 +30,7 @@ type Search struct {
 	Range   string   `json:"range,omitempty"` // "all", or a time before now such as 24h; "": from From to To
 	From    string   `json:"from,omitempty"`  // on the wall clock of the session; "": no bound
 	To      string   `json:"to,omitempty"`    // the first time that is outside
-	Text    string   `json:"text,omitempty"`  // that records contain, in any case
+	Text    string   `json:"text,omitempty"`  // text that records must contain, ignoring case
 	Filters []Filter `json:"filters,omitempty"`
 	Split   string   `json:"split,omitempty"` // the column whose values are the series of the histogram; "": a usual one; "-": none
 	Kinds   string   `json:"kinds,omitempty"` // the column with the messages; "": a usual one
