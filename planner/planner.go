@@ -16,26 +16,26 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config has the values that planning depends on besides the statement.
+// Config holds the values that planning depends on besides the statement.
 type Config struct {
 	Source         catalog.Source
 	Size           func(ctx context.Context, s *logical.Scan) (int64, bool)        // optimize.Env.Size
 	Statistics     func(ctx context.Context, s *logical.Scan) *optimize.Statistics // optimize.Env.Statistics
 	Sizes          func(ctx context.Context, s *logical.Scan) ([]int64, bool)      // optimize.Env.Sizes
-	Slots          int                                                             // tasks at once
+	Slots          int                                                             // number of concurrent tasks
 	Partitions     int                                                             // readers of a hash exchange
-	Workers        int                                                             // that run the plan
+	Workers        int                                                             // number of workers that run the plan
 	BroadcastBytes int64
 	RulesOff       []string
 	Row            func(ctx context.Context, n logical.Node) ([]expr.Expr, bool, error) // optimize.Env.Row
 	EachRule       func(optimize.Step)                                                  // for EXPLAIN RULES; may be nil
 }
 
-// Planned is a plan at its last two stations.
+// Planned holds a plan in its last two forms: the optimized logical plan and the stages that workers run.
 type Planned struct {
 	Logical logical.Node
 	Plan    *winnowpb.Plan
-	// Before has the plans that Config.Row has run to make this one, and Read what they have counted. The caller of Plan sets them.
+	// Before holds the plans that Config.Row ran while this plan was built, and Read holds their counters. The caller of Plan sets both.
 	Before []logical.Node
 	Read   *winnowpb.Stats
 }

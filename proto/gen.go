@@ -1,5 +1,5 @@
-// Package proto has the sources of the generated code below it: the physical plan, the worker service, and messages of Arrow Flight, HiveServer2 and
-// the Hive metastore. Generated code is committed; `go generate ./proto` makes it again.
+// Package proto holds the sources of the generated code below it: the physical plan, the worker service, and messages of Arrow Flight, HiveServer2 and
+// the Hive metastore. Generated code is committed; `go generate ./proto` regenerates it.
 package proto
 
 //go:generate protoc --go_out=winnowpb --go_opt=paths=source_relative --go-grpc_out=winnowpb --go-grpc_opt=paths=source_relative plan.proto worker.proto cache.proto

@@ -64,7 +64,7 @@ type SetOwner struct {
 	Name Ident
 }
 
-// AddColumn is ADD COLUMN [IF NOT EXISTS] name type. Unlike AddColumns it promises not to show the values of a dropped column.
+// AddColumn is ADD COLUMN [IF NOT EXISTS] name type. Unlike AddColumns, it guarantees that the values of a dropped column do not reappear.
 type AddColumn struct {
 	Pos
 	IfNotExists bool
@@ -90,7 +90,7 @@ type ChangeColumn struct {
 	Cascade bool
 }
 
-// RenameColumn is RENAME COLUMN [IF EXISTS] old TO new. Unlike ChangeColumn it promises that the column keeps its values.
+// RenameColumn is RENAME COLUMN [IF EXISTS] old TO new. Unlike ChangeColumn it guarantees that the column keeps its values.
 type RenameColumn struct {
 	Pos
 	IfExists bool
@@ -177,7 +177,7 @@ type Compact struct {
 	Kind string
 }
 
-// ClusterTable is [NOT] CLUSTERED BY …, NOT SORTED, [NOT] SKEWED BY …, INTO n BUCKETS. These only change notes in the catalog.
+// ClusterTable is [NOT] CLUSTERED BY …, NOT SORTED, [NOT] SKEWED BY …, INTO n BUCKETS. These only change descriptive metadata in the catalog.
 type ClusterTable struct {
 	Pos
 	Clustered *Clustered // nil with NOT CLUSTERED
@@ -185,13 +185,13 @@ type ClusterTable struct {
 	Not       string // clustered, sorted, skewed, "stored as directories" or ""
 }
 
-// UpdateStatistics is UPDATE STATISTICS …, which sets figures that only Hive's planner reads.
+// UpdateStatistics is UPDATE STATISTICS …, which sets statistics that only Hive's planner reads.
 type UpdateStatistics struct {
 	Pos
 	Text string // from STATISTICS on
 }
 
-// AddConstraint is ADD CONSTRAINT …, or DROP CONSTRAINT name. The constraint is kept as text and not enforced.
+// AddConstraint is ADD CONSTRAINT …, or DROP CONSTRAINT name. The constraint is stored as text and not enforced.
 type AddConstraint struct {
 	Pos
 	Drop bool

@@ -1,4 +1,4 @@
-// Package ast has the syntax tree of a HiveQL statement. planner/parse builds it, and planner/bind and planner/ddl read it. Nothing in it is
+// Package ast defines the syntax tree of a HiveQL statement. planner/parse builds it, and planner/bind and planner/ddl read it. Nothing in it is
 // resolved: names, types and `select *` are as written. Every node has its span in the text of the statement.
 //
 // All nodes are plain structs with exported fields. The interfaces are sealed, so a type switch can list every kind. Parentheses are not stored:
@@ -57,8 +57,8 @@ func (Pos) node() {}
 type Ident struct {
 	Pos
 	Name   string // lower case, without quotes
-	Quoted bool   // written in backquotes: never a keyword, and perhaps a regex column
-	Typed  string // as written, if that is not Name: of names in quotes, and of all where the dialect shows names so
+	Quoted bool   // written in backticks: never a keyword, and possibly a regex column
+	Typed  string // the original spelling if it differs from Name; set for quoted names, and for all names if the dialect displays them as typed
 }
 
 // Given reports whether a name was written.
@@ -113,10 +113,10 @@ type StructField struct {
 	Comment string
 }
 
-// Property is one key of TBLPROPERTIES, SERDEPROPERTIES or a like list.
+// Property is one key of TBLPROPERTIES, SERDEPROPERTIES or a similar list.
 type Property struct {
 	Pos
-	Key   string // case kept
+	Key   string // case is preserved
 	Value string // "" where only keys are written (UNSET)
 }
 

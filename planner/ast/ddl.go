@@ -18,7 +18,7 @@ type DropDatabase struct {
 	Cascade  bool
 }
 
-// AlterDatabase is ALTER DATABASE … SET; just one of Props, Location and Owner is given.
+// AlterDatabase is ALTER DATABASE … SET; exactly one of Props, Location and Owner is given.
 type AlterDatabase struct {
 	Pos
 	Name     Ident
@@ -94,7 +94,7 @@ type RowFormat struct {
 	Pos
 	SerDe string     // class; "" for DELIMITED
 	Props []Property // WITH SERDEPROPERTIES
-	// For DELIMITED, each nil if not written.
+	// These are the options of DELIMITED. Each is nil if it was omitted.
 	Fields, Escaped, Items, MapKeys, Lines, Null *string
 }
 
@@ -163,12 +163,12 @@ type DropView struct {
 	IfExists bool
 }
 
-// Msck is MSCK [REPAIR] TABLE, and ALTER TABLE … RECOVER PARTITIONS, which is a repair that adds.
+// Msck is MSCK [REPAIR] TABLE, and ALTER TABLE … RECOVER PARTITIONS, which is a repair that only adds partitions.
 type Msck struct {
 	Pos
 	Name      QName
 	Repair    bool // false: only report
-	Add, Drop bool // Repair adds unless told to drop only; SYNC is both
+	Add, Drop bool // Repair adds partitions unless only DROP is specified; SYNC sets both
 	Partition *PartSpec
 }
 
@@ -236,7 +236,7 @@ type CreateSchedule struct {
 	Definition Definition
 }
 
-// Definition is the statement of a scheduled query as written, with variables that have a value in each run.
+// Definition is the statement of a scheduled query as written, including variables that are substituted on each run.
 type Definition struct {
 	Pos
 	Text string

@@ -3,7 +3,7 @@ package ast
 // Insert is INSERT INTO|OVERWRITE with one query.
 type Insert struct {
 	Pos
-	With   []CTE // before INSERT; those of the query are in Query
+	With   []CTE // the CTEs before INSERT; the query's own CTEs are in Query
 	Target InsertTarget
 	Query  *Query
 }

@@ -52,7 +52,7 @@ func equal(a, b reflect.Value) bool {
 	return a.Interface() == b.Interface()
 }
 
-// equalStruct compares all fields except spans, the last one first. In a left-leaning chain, a difference at the end is then found at once.
+// equalStruct compares all fields except spans, the last one first. In a left-leaning chain, a difference at the end is then found immediately.
 func equalStruct(a, b reflect.Value) bool {
 	switch a.Type() {
 	case posType:

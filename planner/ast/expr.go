@@ -60,7 +60,7 @@ type Literal struct {
 	Pos
 	Kind LitKind
 	Text string
-	// Quoted is a string as it was written, if that is in double quotes, which other dialects read as a name.
+	// Quoted is the source text of a string in double quotes, which other dialects read as an identifier.
 	Quoted SourceText
 }
 
@@ -68,7 +68,7 @@ type Literal struct {
 type Interval struct {
 	Pos
 	Value Expr   // a string or number literal, or any expression in parentheses
-	Unit  string // year, quarter, month, week, day, hour, minute, second; "" if Value is a text with units, such as '1 day 2 hours'
+	Unit  string // year, quarter, month, week, day, hour, minute, second; "" if Value is a string with units, such as '1 day 2 hours'
 	To    string // month after year, second after day (and hour, minute); "" if not written
 }
 
@@ -84,13 +84,13 @@ type Star struct {
 	Pos
 	Table   []Ident      // the parts before .*, or empty
 	Exclude []Ident      // columns that are left out
-	Replace []SelectItem // expressions AS the columns in whose place they stand
-	Rename  []SelectItem // columns AS their other names
-	Each    bool         // COLUMNS: the item around it is there once for each column
+	Replace []SelectItem // replacement expressions, each aliased to the column that it replaces
+	Rename  []SelectItem // columns, each aliased to its new name
+	Each    bool         // COLUMNS: the enclosing item is repeated for each column
 	Match   Expr         // of COLUMNS: a regular expression over names, or a lambda; nil: all
 }
 
-// Param is a ? to be given a value by EXECUTE or by a client.
+// Param is a ? placeholder whose value is supplied by EXECUTE or by a client.
 type Param struct {
 	Pos
 	Index int // 0 for the first ? of the statement
@@ -162,7 +162,7 @@ type Subquery struct {
 	Query *Query
 }
 
-// Tuple is (a, b, …), two or more.
+// Tuple is (a, b, …), with two or more items.
 type Tuple struct {
 	Pos
 	Items []Expr
@@ -228,7 +228,7 @@ type Cast struct {
 	X      Expr
 	Type   *Type
 	Format Expr // nil if not written
-	Try    bool // bad value gives NULL even where Hive answers an error
+	Try    bool // an invalid value gives NULL even where Hive returns an error
 }
 
 // Extract is EXTRACT(unit FROM x).
@@ -250,7 +250,7 @@ type RoundTo struct {
 type Trim struct {
 	Pos
 	Side  string // both, leading, trailing
-	Chars Expr   // nil for blanks
+	Chars Expr   // nil for spaces
 	X     Expr
 }
 
@@ -273,7 +273,7 @@ type Call struct {
 	Star        bool // f(*)
 	Distinct    bool
 	OrderBy     []OrderItem // f(x ORDER BY y)
-	Nulls       NullsMode   // inside or behind the parentheses
+	Nulls       NullsMode   // inside or after the parentheses
 	WithinGroup []OrderItem
 	Filter      Expr    // FILTER (WHERE …), nil if not written
 	Over        *Window // nil if it is not a window function
@@ -309,7 +309,7 @@ type Window struct {
 	Frame       *Frame // nil if not written
 }
 
-// FrameUnit is how a frame counts.
+// FrameUnit is the unit in which the bounds of a window frame are measured.
 type FrameUnit string
 
 // The units of a Frame.
@@ -330,7 +330,7 @@ type Frame struct {
 // Exclusion is the EXCLUDE of a frame.
 type Exclusion string
 
-// The sorts of Exclusion. NO OTHERS is ExcludeNothing.
+// The kinds of Exclusion. NO OTHERS is ExcludeNothing.
 const (
 	ExcludeNothing    Exclusion = ""
 	ExcludeCurrentRow Exclusion = "current row"
@@ -338,10 +338,10 @@ const (
 	ExcludeTies       Exclusion = "ties"
 )
 
-// BoundKind is the sort of a frame's end.
+// BoundKind is the kind of a window frame bound.
 type BoundKind string
 
-// The sorts of Bound.
+// The kinds of Bound.
 const (
 	UnboundedPreceding BoundKind = "unbounded preceding"
 	Preceding          BoundKind = "preceding"

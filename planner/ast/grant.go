@@ -7,7 +7,7 @@ type Principal struct {
 	Name Ident
 }
 
-// Grant is GRANT rights ON object TO …, and REVOKE rights ON object FROM ….
+// Grant is GRANT privileges ON object TO …, or REVOKE privileges ON object FROM ….
 type Grant struct {
 	Pos
 	Revoke   bool
@@ -18,7 +18,7 @@ type Grant struct {
 	To       []Principal
 }
 
-// GrantedRight is one right of Grant.
+// GrantedRight is one privilege in a Grant.
 type GrantedRight struct {
 	Pos
 	Name    string  // upper case; ALL for all
@@ -104,7 +104,7 @@ func (p *printer) object(table *QName, database Ident) {
 	p.ident(database)
 }
 
-// rights writes statements about rights, and passes on all others.
+// rights writes statements about privileges and delegates all other statements.
 func (p *printer) rights(s Statement) {
 	switch s := s.(type) {
 	case *Grant:

@@ -63,7 +63,7 @@ func (l Layout) Clause(keyword string, items []string) string {
 	return keyword + " " + l.List(items)
 }
 
-// Properties is Clause for properties, which it sorts by key.
+// Properties is like Clause, but for a map of properties, which it sorts by key.
 func (l Layout) Properties(keyword string, props map[string]string) string {
 	var items []string
 	for _, key := range slices.Sorted(maps.Keys(props)) {

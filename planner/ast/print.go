@@ -65,7 +65,7 @@ func Quote(s string) string {
 	return b.String()
 }
 
-// QuoteName returns name as Print writes it: in backquotes if it needs them.
+// QuoteName returns name as Print writes it: in backticks if it needs them.
 func QuoteName(name string) string {
 	if bare(name) {
 		return name
@@ -76,13 +76,13 @@ func QuoteName(name string) string {
 // QuoteTable returns the name of a table with its database, as Print writes it.
 func QuoteTable(database, table string) string { return QuoteName(database) + "." + QuoteName(table) }
 
-// HiveName returns name in backquotes, which Hive and Spark read, so that it cannot become a keyword.
+// HiveName returns name in backticks, which Hive and Spark read, so that it cannot become a keyword.
 func HiveName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 // StandardText returns text as a literal of the SQL standard, which Trino and DuckDB read.
 func StandardText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// UnicodeText is StandardText with the control characters by their numbers, as Trino reads them: U&'\0009'.
+// UnicodeText is like StandardText, but escapes control characters by code point, in Trino's syntax: U&'\0009'.
 func UnicodeText(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }) {
 		return StandardText(text)
@@ -106,7 +106,7 @@ func StandardName(name string) string { return `"` + strings.ReplaceAll(name, `"
 
 type printer struct{ strings.Builder }
 
-// words writes s. The caller writes the blanks between the parts of a statement.
+// words writes s. The caller writes the spaces between the parts of a statement.
 func (p *printer) words(s ...string) {
 	for _, w := range s {
 		p.WriteString(w)
@@ -120,7 +120,7 @@ func (p *printer) when(ok bool, s string) {
 	}
 }
 
-// WriteString hides the method of the builder, which would be inlined in two hundred places.
+// WriteString shadows the method of the embedded builder, which would otherwise be inlined in two hundred places.
 //
 //go:noinline
 func (p *printer) WriteString(s string) { p.Builder.WriteString(s) }
@@ -145,7 +145,7 @@ func (p *printer) qname(q QName) {
 	}
 }
 
-// sep writes each of list by one, with commas between.
+// sep calls one to write each element of list, separated by commas.
 func sep[T any](p *printer, list []T, one func(T)) {
 	for i, v := range list {
 		p.when(i > 0, ", ")
@@ -161,7 +161,7 @@ func parens[T any](p *printer, list []T, one func(T)) {
 }
 
 func (p *printer) typ(t *Type) {
-	name, zone, zoned := strings.Cut(typeWords(t.Name), " with ") // digits stand before the words for a zone
+	name, zone, zoned := strings.Cut(typeWords(t.Name), " with ") // the precision precedes the time zone clause
 	p.WriteString(name)
 	switch {
 	case len(t.Params) > 0:
@@ -192,7 +192,7 @@ func (p *printer) typ(t *Type) {
 	p.when(zoned, " with "+zone)
 }
 
-// typeWords returns how a type's name is written.
+// typeWords returns the SQL spelling of a type name.
 func typeWords(name string) string {
 	switch name {
 	case "interval_year_month":
@@ -214,7 +214,7 @@ func (p *printer) optProps(word string, list []Property) {
 	}
 }
 
-// partition writes PARTITION (…) with a blank before it, or nothing.
+// partition writes PARTITION (…) with a leading space, or nothing if s is nil.
 func (p *printer) partition(s *PartSpec) {
 	if s == nil {
 		return

@@ -76,7 +76,7 @@ func (p *printer) bound(b Bound) {
 	p.WriteString(string(b.Kind))
 }
 
-// order writes word and the keys, or nothing.
+// order writes word and the keys, or nothing if list is empty.
 func (p *printer) order(word string, list []OrderItem) {
 	if len(list) > 0 {
 		p.WriteString(word)

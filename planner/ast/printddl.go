@@ -232,7 +232,7 @@ func (p *printer) skewed(s *Skewed) {
 	p.when(s.Directories, " stored as directories")
 }
 
-// rowFormat writes ROW FORMAT …, and after it properties that came without one.
+// rowFormat writes ROW FORMAT …, followed by any properties that were given without a ROW FORMAT clause.
 func (p *printer) rowFormat(f *RowFormat) {
 	if f == nil {
 		return

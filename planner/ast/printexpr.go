@@ -73,7 +73,7 @@ func prec(e Expr) int {
 	return precPrimary
 }
 
-// expr writes e, in parentheses if it binds looser than least.
+// expr writes e, in parentheses if it has a lower precedence than least.
 func (p *printer) expr(e Expr, least int) {
 	if e == nil {
 		return
@@ -125,7 +125,7 @@ func (p *printer) unary(e *Unary) {
 	}
 }
 
-// binary writes a chain of operators that leans to the left in a loop.
+// binary writes a left-deep chain of binary operators iteratively.
 func (p *printer) binary(e *Binary) {
 	var spine []*Binary
 	left := Expr(e)
@@ -145,7 +145,7 @@ func (p *printer) binary(e *Binary) {
 	}
 }
 
-// leftLeast returns the precedence that the left operand of op must have at least. Comparisons by size cannot be chained.
+// leftLeast returns the minimum precedence of the left operand of op. Ordering comparisons such as < cannot be chained.
 func leftLeast(op Op) int {
 	if n := opPrec(op); n != precSimilar {
 		return n
@@ -179,7 +179,7 @@ func (p *printer) query(q *Query) {
 	p.WriteByte(')')
 }
 
-// predicate writes comparisons with words, and passes on all others.
+// predicate writes predicates that are spelled with keywords, such as BETWEEN, and delegates all other expressions.
 func (p *printer) predicate(e Expr) {
 	switch e := e.(type) {
 	case *Between:
@@ -294,7 +294,7 @@ func (p *printer) primary(e Expr) {
 	}
 }
 
-// worded writes the calls with words between their arguments.
+// worded writes calls that have keywords between their arguments, such as CAST(x AS type).
 func (p *printer) worded(e Expr) {
 	switch e := e.(type) {
 	case *Cast:

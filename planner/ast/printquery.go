@@ -67,7 +67,7 @@ func (p *printer) operand(q QueryExpr, right bool) {
 	p.queryExpr(q)
 }
 
-// setOp writes a chain that leans to the left in a loop.
+// setOp writes a left-deep chain of set operations iteratively.
 func (p *printer) setOp(q *SetOp) {
 	spine := []*SetOp{q}
 	for {
@@ -113,7 +113,7 @@ func (p *printer) optExprs(word string, list []Expr) {
 
 func (p *printer) selectExpr(s *Select) {
 	first := s.Transform != nil && s.Transform.Verb != "transform" && s.From != nil
-	if first { // (map … could not be told from a call
+	if first { // (map … would be indistinguishable from a call
 		p.WriteString("from ")
 		p.table(s.From)
 		p.WriteByte(' ')
@@ -152,7 +152,7 @@ func (p *printer) selectExpr(s *Select) {
 	p.optExpr(" qualify ", s.Qualify)
 }
 
-// hasSource reports whether t is more than lateral views.
+// hasSource reports whether t contains a row source other than lateral views.
 func hasSource(t TableRef) bool {
 	for {
 		v, ok := t.(*LateralView)
@@ -214,7 +214,7 @@ func (p *printer) groupBy(g *GroupBy) {
 	}
 }
 
-// table writes a table reference; a chain that leans to the left in a loop.
+// table writes a table reference. It handles left-deep chains iteratively.
 func (p *printer) table(t TableRef) {
 	var spine []TableRef
 	for {
@@ -231,7 +231,7 @@ func (p *printer) table(t TableRef) {
 	}
 }
 
-// joined writes the part of t to the right of its left side.
+// joined writes the part of t that follows its left input.
 func (p *printer) joined(t TableRef) {
 	switch t := t.(type) {
 	case *LateralView:

@@ -77,7 +77,7 @@ func (p *printer) statement(s Statement) {
 	}
 }
 
-// session writes statements about the session, and passes on all others.
+// session writes statements about the session, and delegates all other statements.
 func (p *printer) session(s Statement) {
 	switch s := s.(type) {
 	case *Set:
@@ -139,7 +139,7 @@ func (p *printer) session(s Statement) {
 	}
 }
 
-// rawQuote puts s between quotes if it has a blank or a semicolon. Words of shell commands have no escapes.
+// rawQuote puts s between quotes if it contains a space or a semicolon. Words of shell commands have no escapes.
 func rawQuote(s string) string {
 	if s != "" && !strings.ContainsAny(s, " \t\r\n;'\"") {
 		return s

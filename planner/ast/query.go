@@ -14,7 +14,7 @@ type Query struct {
 	Offset       Expr // the same
 }
 
-// CTE is one name of WITH.
+// CTE is one common table expression of a WITH clause.
 type CTE struct {
 	Pos
 	Name      Ident
@@ -23,7 +23,7 @@ type CTE struct {
 	Recursive bool // its query may read it
 }
 
-// Select is SELECT … with its own clauses, without the order, which belongs to Query.
+// Select is SELECT … with its own clauses, excluding ORDER BY, which belongs to Query.
 type Select struct {
 	Pos
 	Distinct  bool
@@ -44,11 +44,12 @@ type SelectItem struct {
 	Expr    Expr
 	Alias   Ident   // AS x
 	Aliases []Ident // AS (x, y), for table functions
-	// Unit is set if the alias is a unit of time directly after a constant. In Athena's dialect, d + 1 month adds a month if d is a date, and else names a sum.
+	// Unit is set if the alias is a unit of time directly after a constant. In Athena's dialect, d + 1 month adds a month if d is a date, and is
+	// otherwise a sum with the alias month.
 	Unit SourceText
 }
 
-// OrderItem is one key of an order.
+// OrderItem is one sort key, as in ORDER BY.
 type OrderItem struct {
 	Pos
 	Expr  Expr
@@ -56,7 +57,7 @@ type OrderItem struct {
 	Nulls NullsOrder
 }
 
-// NullsOrder is the position of NULLs in an order.
+// NullsOrder is the position of NULLs in a sort order.
 type NullsOrder string
 
 // The forms of a NullsOrder.
@@ -87,7 +88,7 @@ type GroupBy struct {
 	Sets  [][]Expr // GroupSets only; an empty set is ()
 }
 
-// WindowDef is one name of the WINDOW clause.
+// WindowDef is one named window in the WINDOW clause.
 type WindowDef struct {
 	Pos
 	Name   Ident
@@ -154,13 +155,13 @@ const (
 	ReadXLSX    = "read_xlsx"
 )
 
-// ListsFiles reports whether a Table of this Name has a row for each file, not the rows in the files.
+// ListsFiles reports whether a Table of this Name returns one row per file instead of the rows in the files.
 func ListsFiles(name string) bool { return name == "files" || name == "read_text" }
 
 // IsStdin reports whether t is a path of standard input.
 func (t *Table) IsStdin() bool { return t.Path == "-" || t.Path == "/dev/stdin" }
 
-// StdinAt returns the path of standard input if name is stdin, else nil. It is for names that no table has.
+// StdinAt returns a Table that reads standard input if name is stdin, and nil otherwise. It is meant for names that match no table.
 func StdinAt(name QName) *Table {
 	if len(name.Parts) != 1 || name.Name() != "stdin" {
 		return nil
@@ -168,18 +169,18 @@ func StdinAt(name QName) *Table {
 	return &Table{Pos: name.Pos, Name: QName{Pos: name.Pos, Parts: []Ident{{Pos: name.Pos, Name: FilePath}}}, Path: "-"}
 }
 
-// FileOption is name => value in read_csv(…) and its like.
+// FileOption is name => value in read_csv(…) and similar functions.
 type FileOption struct {
 	Pos
 	Name   string
 	Kind   OptionKind
-	Values []string // the text, the items of the list, or the keys and values of the map in turn
+	Values []string // the string, the items of the list, or the alternating keys and values of the map
 }
 
 // OptionKind is the form of the value of a FileOption.
 type OptionKind string
 
-// The kinds of values of options. Numbers, true and false are texts.
+// The kinds of values of options. Numbers, true and false are strings.
 const (
 	OptionText OptionKind = ""
 	OptionList OptionKind = "array"
@@ -190,7 +191,7 @@ const (
 type Table struct {
 	Pos
 	Name    QName
-	Path    string // of files that are read without a table; Name then says how: file, files, read_text, read_csv and its like
+	Path    string // path of files that are read without a table; Name is then the reader: file, files, read_text, read_csv or similar
 	Options []FileOption
 	Sample  *Sample // nil if not written
 	Alias   Ident
@@ -220,7 +221,7 @@ type FuncTable struct {
 // comma. It sees the columns of Left. In a join with a condition it is the right side of a Join, and sees the left side.
 type Unnest struct {
 	Pos
-	Left       TableRef // nil when it stands alone
+	Left       TableRef // nil if nothing precedes it in FROM
 	Outer      bool     // LEFT JOIN UNNEST … ON TRUE: keep rows of Left without elements
 	Exprs      []Expr
 	Ordinality bool // one more column, last: the number of the element from 1
@@ -255,7 +256,7 @@ const (
 	AsofLeftJoin JoinKind = "asof left join"
 )
 
-// Join is left JOIN right. Long chains lean to the left: walk down Left in a loop.
+// Join is left JOIN right. Long chains are left-deep: walk down Left in a loop.
 type Join struct {
 	Pos
 	Kind        JoinKind
@@ -270,7 +271,7 @@ type Pivot struct {
 	Left       TableRef
 	Aggregates []SelectItem
 	By         []Expr
-	Values     []SelectItem // a Tuple where By are several; nil: all that there are
+	Values     []SelectItem // Tuples if By has several expressions; nil: all values that occur
 	GroupBy    []Expr       // nil: the columns that are named nowhere else
 	Alias      Ident
 	Columns    []Ident

@@ -6,7 +6,7 @@ func RewriteExpr(e Expr, f func(Expr) Expr) Expr {
 	if e == nil {
 		return nil
 	}
-	// The left operands of a long chain are taken in a loop.
+	// The left operands of a long chain are processed iteratively.
 	var spine []*Binary
 	for {
 		b, ok := e.(*Binary)

@@ -161,7 +161,7 @@ type Resource struct {
 	Paths []string
 }
 
-// Dfs is dfs -ls path and its like.
+// Dfs is dfs -ls path or a similar command.
 type Dfs struct {
 	Pos
 	Args []string

@@ -1,8 +1,8 @@
 package ast
 
-// Walk calls f for n and then for its parts, in the order of the text where that is simple. It visits statements, queries, table references,
-// windows and expressions. It also enters parts that are not nodes, such as a SelectItem. If f returns false, Walk does not visit the parts. n may
-// be nil. Left-leaning chains do not use the stack.
+// Walk calls f for n and then for its parts, in the order of the text where that is simple. It visits statements, queries, table references, windows and
+// expressions. It also enters parts that are not nodes, such as a SelectItem. If f returns false, Walk does not visit the parts. n may be nil.
+// Left-leaning chains are visited without recursion.
 func Walk(n Node, f func(Node) bool) {
 	var spine []Node
 	for n != nil {
@@ -22,7 +22,7 @@ func Walk(n Node, f func(Node) bool) {
 	}
 }
 
-// CountParams returns the number of values that st needs for its ? marks. Those in the statement of a PREPARE get theirs from EXECUTE.
+// CountParams returns the number of values that st needs for its ? marks. Marks inside a PREPARE get their values from EXECUTE.
 func CountParams(st Statement) int {
 	if _, ok := st.(*Prepare); ok || st == nil {
 		return 0

@@ -2,7 +2,7 @@ package ast
 
 import "strings"
 
-// Reserved reports whether word, in lower case, is a name only in backquotes.
+// Reserved reports whether word, in lower case, must be in backticks to be used as a name.
 func Reserved(word string) bool { return reserved[word] }
 
 // Callable reports whether word, in lower case, is both reserved and the name of a function.
@@ -46,7 +46,7 @@ func words(s string) map[string]bool {
 	return m
 }
 
-// bare reports whether name needs no backquotes.
+// bare reports whether name needs no backticks.
 func bare(name string) bool {
 	if name == "" || reserved[name] || shy[name] || '0' <= name[0] && name[0] <= '9' {
 		return false

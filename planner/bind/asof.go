@@ -67,7 +67,7 @@ func (b *binder) asof(left, right relation, j *ast.Join, c fromCtx) (relation, e
 	return rel, m.Err
 }
 
-// asofCalls has, for each operator, the comparisons of a left value with the two ends of an interval.
+// asofCalls maps each operator to the functions that compare a left value with the two ends of an interval.
 var asofCalls = map[ast.Op]struct{ begins, ends string }{
 	ast.OpEq: {begins: "="}, ast.OpGe: {">=", "<"}, ast.OpGt: {">", "<="}, ast.OpLe: {"<=", ">"}, ast.OpLt: {"<", ">="},
 }
@@ -144,7 +144,7 @@ func (b *binder) asofPairs(left, right relation, j *ast.Join, c fromCtx) ([]asof
 	return pairs, nil
 }
 
-// mirrored has the operators for a comparison with its sides exchanged.
+// mirrored maps each comparison operator to its equivalent with the operands swapped.
 var mirrored = map[ast.Op]ast.Op{ast.OpEq: ast.OpEq, ast.OpLt: ast.OpGt, ast.OpLe: ast.OpGe, ast.OpGt: ast.OpLt, ast.OpGe: ast.OpLe}
 
 // readsOnly reports whether e reads columns, and all of them are in cols.

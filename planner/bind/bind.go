@@ -25,11 +25,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Env has what the binder needs to know about the statement, the session and the catalog.
+// Env holds the information that the binder needs about the statement, the session and the catalog.
 type Env struct {
 	Snapshot *catalog.Snapshot
 	Session  *funcs.Session
-	// Params has the values of the ? marks, in order. nil: the value is not known yet and counts as NULL.
+	// Params holds the values of the ? marks, in order. A nil value is not known yet and is treated as NULL.
 	Params []expr.Expr
 	// WantParam is called with the type that an expression expects of a ? without a known value. It may be nil.
 	WantParam func(index int, t arrow.DataType)
@@ -40,10 +40,10 @@ type Env struct {
 	Virtual func(database, table string) (*logical.Values, error)
 	// File returns the table of the files at the path of t, or rows for files(…) and read_text(…). It may be nil.
 	File func(t *ast.Table) (*catalog.Table, *logical.Values, error)
-	// Place returns an error if the user with these rights may not read a file that in_file names. In a view they are the rights of its owner. It may
-	// be nil.
+	// Place returns an error if a user with the privileges r may not read a file named by in_file. Inside a view, r are the privileges of the view's
+	// owner. Place may be nil.
 	Place func(r *privileges.Set, path string) error
-	// Files returns an error if the user with these rights may not read t because another table has its files too. It may be nil.
+	// Files returns an error if a user with the privileges r may not read t because its files also belong to another table. It may be nil.
 	Files func(r *privileges.Set, t *catalog.Table) error
 	// Star is called for each * and each pattern of column names in a select list, with its span in the statement and its columns as HiveQL. It is
 	// not called for those in a view. It may be nil.
@@ -51,19 +51,19 @@ type Env struct {
 	// Rows runs a plan whose rows are needed to bind the rest: a step of WITH RECURSIVE, or the values of PIVOT. The rows are returned as
 	// one value, an array of structs. It may be nil.
 	Rows func(n logical.Node) (*expr.Literal, error)
-	// Shown: the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
+	// Shown is set if the rows are shown to the user, not stored in a table or view, so columns get the names that the dialect shows.
 	Shown bool
 	// Foreign is called for a table that only other engines can read, with the reason. If it is nil, the reason is the error.
 	Foreign func(refused error)
 	// Warn records a warning of the statement. It may be nil.
 	Warn func(text string)
-	// Outer is called, in a statement that reads paths, with each name without a table that a subquery takes from an enclosing query. It may be nil.
+	// Outer is called, in a statement that reads paths, with each unqualified name in a subquery that resolves to an enclosing query. It may be nil.
 	Outer func(name string)
-	// Expanded is called where * or a pattern stands for columns. It may be nil.
+	// Expanded is called when * or a pattern is expanded to columns. It may be nil.
 	Expanded func()
 	// Incomparable is called with each string that is compared with a value of a type that cannot hold it. It may be nil.
 	Incomparable func(text string)
-	// Rights are the rights of the user; nil: everybody may read everything. The Snapshot is then the Catalog of these rights.
+	// Rights holds the user's privileges; nil means unrestricted read access. If it is set, Snapshot is the Catalog of these privileges.
 	Rights *privileges.Set
 	// Closed is called when the plan reads data that the user may only see in part. It may be nil.
 	Closed func()
@@ -124,7 +124,7 @@ type binder struct {
 	closed int             // tables read so far that the user may not read as they are stored
 	// partial are the full names of the tables that were read through a filter or mask.
 	partial []string
-	// foreignText: a row filter, a mask or a view of another user is being bound.
+	// foreignText is set while a row filter, a mask or a view of another user is being bound.
 	foreignText   bool
 	compared      map[*ast.Literal]bool // the constants of the comparisons that are being bound
 	warned        map[string]bool       // the warnings so far
@@ -147,7 +147,7 @@ func (b *binder) field(qualifier, name string, t arrow.DataType) logical.Field {
 	return logical.Field{ID: b.id(), Qualifier: qualifier, Name: name, T: t}
 }
 
-// decorrelation returns what package decorrelate needs of the statement. further has the columns of the queries around the enclosing one.
+// decorrelation returns the statement's environment for package decorrelate. further holds the columns of the queries around the enclosing one.
 func (b *binder) decorrelation(further *scope) decorrelate.Env {
 	return decorrelate.Env{NewID: b.id, Session: b.env.Session, Warn: b.warn, Further: further.has}
 }
@@ -159,7 +159,7 @@ func (b *binder) warn(text string) {
 	}
 }
 
-// count counts a table or subquery.
+// count adds one table or subquery to the statement's total and checks the limit.
 func (b *binder) count(at diag.Span) error {
 	limit := settings.MaxPlanNodes.Get(b.env.Session.Settings)
 	if b.parts++; int64(b.parts) > limit {
@@ -177,6 +177,6 @@ type queryCtx struct {
 	feeds  bool      // the order of its rows matters, as for TRANSFORM: DISTRIBUTE BY and SORT BY order them
 	source *relation // the common source of a multi-insert, in place of FROM
 	groups *grouping // the grouping of the query whose HAVING contains this one
-	// oneStruct: the rows are inserted into a single column that is a struct, so a row in VALUES is its value.
+	// oneStruct is set if the rows are inserted into a single struct column. A row in VALUES is then the value of that column.
 	oneStruct bool
 }

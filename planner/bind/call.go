@@ -34,7 +34,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 			return p.expr(made)
 		}
 	}
-	if p.b.d.Functions != "" && name == "if" && (len(e.Args) == 2 || len(e.Args) == 3) { // errors in the branch that is not taken do not count
+	if p.b.d.Functions != "" && name == "if" && (len(e.Args) == 2 || len(e.Args) == 3) { // errors in the branch that is not taken are ignored
 		c := &ast.Case{Pos: e.Pos, Whens: []ast.When{{Pos: e.Pos, Cond: e.Args[0], Then: e.Args[1]}}}
 		if len(e.Args) == 3 {
 			c.Else = e.Args[2]
@@ -85,7 +85,7 @@ func (p *exprContext) call(e *ast.Call) (expr.Expr, error) {
 	}
 	call, err := expr.NewCall(name, args, e.Span())
 	if err == nil && name == "in_file" && p.b.env.Place != nil {
-		path := args[1].(*expr.Literal) // it takes no other
+		path := args[1].(*expr.Literal) // the function accepts only a literal
 		err = diag.Place(p.b.env.Place(p.b.env.Rights, datatype.Text(path.Value, 0)), e.Span())
 	}
 	if err != nil {
@@ -181,7 +181,7 @@ func (p *exprContext) notScalar(e *ast.Call) error {
 	return diag.Place(funcs.NoFunction("function", name, names), e.Name.Span())
 }
 
-// macro finds a macro, or nil.
+// macro returns the macro with the given name, or nil.
 func (p *exprContext) macro(name ast.QName) *catalog.Macro {
 	if db := p.b.env.Snapshot.Database(p.b.databaseOf(name)); db != nil {
 		return db.Macros[name.Name()]
@@ -189,7 +189,7 @@ func (p *exprContext) macro(name ast.QName) *catalog.Macro {
 	return nil
 }
 
-// maxMacros is the deepest nesting of macros that call macros.
+// maxMacros is the maximum nesting depth of macros that call macros.
 const maxMacros = 32
 
 // expand binds the body of macro m, with the arguments of e for its parameters.
@@ -287,7 +287,7 @@ func (p *exprContext) grouping(e *ast.Call) (expr.Expr, error) {
 	return p.groups.groupingOf(e)
 }
 
-// literalInt returns the value of a literal whole number.
+// literalInt returns the value of an integer literal.
 func literalInt(e ast.Expr) (int64, bool) {
 	l, ok := e.(*ast.Literal)
 	if !ok || l.Kind != ast.LitInt && l.Kind != ast.LitBigint {

@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// This file finds comparisons that are valid but cannot mean what they say. They keep Hive's meaning and get a warning.
+// This file finds comparisons that are valid but cannot be what the user intended. They keep Hive's meaning and get a warning.
 
-// comparedIn returns the values that e compares, or nil if it is no comparison.
+// comparedIn returns the values that e compares, or nil if it is not a comparison.
 func comparedIn(e ast.Expr) []ast.Expr {
 	var sides []ast.Expr
 	switch e := e.(type) {
@@ -54,7 +54,7 @@ func comparedIn(e ast.Expr) []ast.Expr {
 	return values
 }
 
-// checkComparison warns about the values of e if it is a comparison. The result must be called when e has been bound.
+// checkComparison warns about the values of e if it is a comparison. The caller must call done after e has been bound.
 func (p *exprContext) checkComparison(e ast.Expr) (done func()) {
 	values := comparedIn(e)
 	if values == nil || !p.b.ownText() {
@@ -98,7 +98,7 @@ func isBareDate(e ast.Expr) bool {
 // ownText reports whether the user has written the text that is being bound. Warnings must not quote views, row filters or masks.
 func (b *binder) ownText() bool { return len(b.views) == 0 && !b.foreignText }
 
-// keyFirst are the functions whose first argument is usually a constant name, which may well be that of a column.
+// keyFirst are the functions whose first argument is usually a constant name, which can legitimately match a column name.
 var keyFirst = []string{"map", "named_struct", "array", "struct", "json_object"}
 
 // warnQuotedName warns if e is, or is computed from, a string in double quotes that is the name of a column. It reports whether it has warned.

@@ -8,17 +8,17 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ctes has the names of a WITH clause and of the clauses around it.
+// ctes holds the CTEs of a WITH clause and of the enclosing WITH clauses.
 type ctes struct {
 	list  []*cte
 	outer *ctes
 	whole *ctes // for the query of a name: all names of its WITH clause, also later ones
 }
 
-// cte is a name of a WITH clause. Its query is bound at the first use, once for all uses.
+// cte is one common table expression. Its query is bound at the first use, once for all uses.
 type cte struct {
 	def  *ast.CTE
-	with *ctes // the names that its query can use: those before it
+	with *ctes // the CTEs that its query can use: the preceding ones
 	// outer has the columns of the enclosing queries, if the WITH is part of a subquery.
 	outer *scope
 	id    uint32
@@ -28,7 +28,7 @@ type cte struct {
 	withheld []string
 }
 
-// find returns the innermost CTE called name, or nil. Case does not count: names in the tree are in lower case.
+// find returns the innermost CTE called name, or nil. The lookup is case-insensitive: names in the tree are in lower case.
 func (w *ctes) find(name string) *cte {
 	for ; w != nil; w = w.outer {
 		for i := len(w.list) - 1; i >= 0; i-- {
@@ -120,8 +120,7 @@ func (b *binder) share(n logical.Node, id uint32) *logical.Shared {
 	return s
 }
 
-// maxExpanded is the most nodes of a plan, in which a shared subtree counts once per use. Each name of a WITH clause can double that
-// number.
+// maxExpanded is the maximum number of nodes in a plan, counting a shared subtree once per use. Each CTE can double that number.
 const maxExpanded = 100_000
 
 // finish replaces Shared nodes that are used once by their subtree.

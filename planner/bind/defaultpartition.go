@@ -7,15 +7,15 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// inherit records that the column with the ID to has the values of the column with the ID from.
+// inherit records that column to carries the values of column from. Both arguments are column IDs.
 func (b *binder) inherit(to, from uint32) {
 	if b.partitionKeys[from] {
 		b.partitionKeys[to] = true
 	}
 }
 
-// nullExtended forgets the partition columns among cols, the result of j, that j makes NULL in rows without a match: such a NULL is no partition.
-// The left side has width columns.
+// nullExtended stops treating columns of cols, the output of j, as partition columns if j sets them to NULL in unmatched rows, because such a NULL does
+// not denote a partition. The left side has width columns.
 func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
 	switch {
 	case j.Kind != ast.LeftJoin && j.Kind != ast.AsofLeftJoin && j.Kind != ast.RightJoin && j.Kind != ast.FullJoin:
@@ -31,7 +31,7 @@ func (b *binder) nullExtended(cols []column, width int, j *ast.Join) {
 	}
 }
 
-// defaultPartition rewrites a comparison of a partition column with '__HIVE_DEFAULT_PARTITION__', the name of the partition of NULL, as a test
+// defaultPartition rewrites a comparison of a partition column with '__HIVE_DEFAULT_PARTITION__', the name of the partition for NULL values, as a test
 // for NULL. It returns other expressions unchanged.
 func (p *exprContext) defaultPartition(e ast.Expr) ast.Expr {
 	switch e := e.(type) {

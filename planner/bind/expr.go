@@ -18,7 +18,7 @@ type exprContext struct {
 	clause string // for messages: "WHERE"
 	scope  *scope
 	with   *ctes
-	// aliases returns the expression of an alias, or nil. aliasFirst: an alias hides a column with its name.
+	// aliases returns the expression of an alias, or nil. If aliasFirst is set, an alias shadows a column of the same name.
 	aliases    func(name string) expr.Expr
 	aliasFirst func(name string) bool
 	groups     *grouping // nil: aggregates are not allowed
@@ -26,7 +26,7 @@ type exprContext struct {
 	windows    *windows  // nil: window calls are not allowed
 	// neighbour binds lag and lead without OVER. Hive allows that inside another window function, whose window they use. It may be nil.
 	neighbour func(*ast.Call) (expr.Expr, error)
-	// attach joins a subquery to the rows over which the expression is computed. nil: subqueries are not allowed.
+	// attach joins a subquery to the rows over which the expression is computed. If it is nil, subqueries are not allowed.
 	attach func(subqueryJoin)
 	values decorrelate.OuterValues // values of the rows to which attach joins, or nil
 	params map[string]expr.Expr    // arguments of the macro, within its body
@@ -221,13 +221,13 @@ func (p *exprContext) name(parts []ast.Ident) (expr.Expr, error) {
 	return nil, p.scope.missing(parts)
 }
 
-// plainCalls are functions that are called without parentheses too, unless a column has the name.
+// plainCalls are functions that can also be called without parentheses, unless a column has the same name.
 var plainCalls = []string{
 	"current_date", "current_timestamp", "localtimestamp", "current_time", "localtime",
 	"current_user", "current_catalog", "current_schema", "current_path",
 }
 
-// onlyConstants is the clause of expressions that cannot have columns.
+// onlyConstants is the clause name for expressions that cannot reference columns.
 const onlyConstants = "a constant expression"
 
 // fieldsOf returns an expression for a field of x. names is the path to it.
@@ -337,7 +337,8 @@ func (p *exprContext) tuples(l, r *ast.Tuple, not bool, at diag.Span) (expr.Expr
 	return eq, m.Err
 }
 
-// equality returns winnow's name of = for x. Some dialects have an own one for arrays, maps and structs, by which NULLs in them count.
+// equality returns the internal name of the = function for x. Some dialects use a separate function for arrays, maps and structs, in which nested NULLs
+// affect the result.
 func (b *binder) equality(x expr.Expr) string {
 	if datatype.IsNested(x.Type()) {
 		return b.own("=")
@@ -390,7 +391,7 @@ func (p *exprContext) caseExpr(e *ast.Case) (expr.Expr, error) {
 	return expr.NewCase(whens, els, e.Span())
 }
 
-// extracted has the functions for units of EXTRACT whose function has another name.
+// extracted maps EXTRACT units to functions, for the units whose function has a different name.
 var extracted = map[string]string{"week": "weekofyear", "dow": "dayofweek", "doy": "dayofyear", "epoch": "unix_timestamp"}
 
 func (p *exprContext) extract(e *ast.Extract) (expr.Expr, error) {

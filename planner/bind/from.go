@@ -68,7 +68,7 @@ func (b *binder) subqueryTable(t *ast.SubqueryTable, c fromCtx) (relation, error
 	return b.sampled(rel, t.Sample, c)
 }
 
-// unlike renames the columns of a subquery that have the name of an earlier column, as Hive does: _col and their position.
+// unlike renames subquery columns whose name duplicates that of an earlier column. As in Hive, the new name is _col followed by the position.
 func unlike(cols []column) {
 	seen := map[string]bool{}
 	for i := range cols {

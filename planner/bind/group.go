@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// grouping has the keys of a SELECT and the aggregates that it computes. Its expressions are first bound over the source rows, with a
-// column for each aggregate. rewrite then makes them read the groups.
+// grouping holds the keys of a SELECT and the aggregates that it computes. Its expressions are first bound over the source rows, with a column for each
+// aggregate. rewrite then makes them read the groups.
 type grouping struct {
 	s        *block
 	explicit bool // the SELECT has GROUP BY or HAVING

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// maxSets is the most grouping sets of a statement, and maxSetKeys the most keys: GROUPING__ID has 63 bits.
+// maxSets is the maximum number of grouping sets in a statement. maxSetKeys is the maximum number of keys, because GROUPING__ID has 63 bits.
 const (
 	maxSets    = 4096
 	maxSetKeys = 63

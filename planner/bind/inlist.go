@@ -54,8 +54,8 @@ func (p *exprContext) inList(e *ast.InList) (expr.Expr, error) {
 	return in, m.Err
 }
 
-// textForBigint returns a string of a list in which a bigint is looked up. A computed constant is folded, so that a long list stays one lookup.
-// A number beyond the range of bigint becomes a decimal, because as a double it would equal the largest bigints.
+// textForBigint prepares a string item of an IN list that is compared with a bigint. A computed constant is folded, so that a long list stays one
+// lookup. A number beyond the range of bigint becomes a decimal, because as a double it would equal the largest bigints.
 func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
 	item = expr.Fold(item, p.b.env.Session)
 	text, constant := item.(*expr.Literal)
@@ -70,7 +70,7 @@ func (p *exprContext) textForBigint(item expr.Expr) expr.Expr {
 	return item
 }
 
-// memberships returns conditions whose OR is x IN (list). equal is the name of = for x.
+// memberships returns conditions whose disjunction is equivalent to x IN (list). equal is the name of = for x.
 func (m *exprBuilder) memberships(equal string, x expr.Expr, list []expr.Expr) (any []expr.Expr) {
 	if equal != "=" {
 		for _, item := range list {

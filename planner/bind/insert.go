@@ -45,7 +45,7 @@ func Insert(env *Env, ins *ast.Insert) (*Target, error) {
 	return t, err
 }
 
-// MultiInsert binds FROM source INSERT … INSERT …. The plans share the source by a logical.Shared with the same ID.
+// MultiInsert binds FROM source INSERT … INSERT …. The plans share the source through a logical.Shared with the same ID.
 func MultiInsert(env *Env, ins *ast.MultiInsert) ([]*Target, error) {
 	b := newBinder(env)
 	with, err := b.declare(ins.With, nil)
@@ -145,7 +145,7 @@ func errPartOfPartition(t *catalog.Table, at diag.Span, why string) error {
 	return err.WithHint("write the rows that stay over the old ones: INSERT OVERWRITE TABLE %[1]s SELECT * FROM %[1]s WHERE …", t.FullName())
 }
 
-// reader returns source for another use: the same names with column IDs of its own.
+// reader returns source for another use: the same names with new column IDs.
 func (b *binder) reader(source relation, id uint32) relation {
 	s := b.share(source.node, id)
 	moved := map[uint32]uint32{}
@@ -189,7 +189,7 @@ func (b *binder) insert(t *ast.InsertTarget, q *ast.Query, c queryCtx) (*Target,
 	return out, err
 }
 
-// oneStruct reports whether the query of an INSERT gives a single column, and that is a struct.
+// oneStruct reports whether the query of an INSERT supplies a single column of struct type.
 func oneStruct(t *ast.InsertTarget, out *Target) bool {
 	columns := out.Table.Columns
 	if t.Columns != nil {
@@ -344,7 +344,7 @@ func (b *binder) partitionValue(c catalog.Column, e ast.Expr) (catalog.Value, er
 	if truth, ok := v.Value.(*array.Boolean); ok && text != "" {
 		text = strconv.FormatBool(truth.Value(0)) // as in Hive, 'no', 'off' and FALSE are the same partition
 	}
-	// As in Hive, the empty string has the folder of NULL.
+	// As in Hive, the empty string is stored in the partition folder for NULL.
 	return catalog.Value{Text: text, Null: text == ""}, nil
 }
 
@@ -383,7 +383,8 @@ func (b *binder) toColumns(t *ast.InsertTarget, out *Target, n logical.Node) (*l
 	return p, nil
 }
 
-// sourceOf returns, for each column in want, the index of its value in the query's rows, which have width columns; -1: it has none.
+// sourceOf returns, for each column in want, the index of its value in the query's rows, which have width columns; the index is -1 if the query supplies
+// no value.
 func sourceOf(t *ast.InsertTarget, table *catalog.Table, want []catalog.Column, width int) ([]int, error) {
 	from := make([]int, len(want))
 	if len(t.Columns) == 0 {

@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// monthUnits are units in months, timeUnits in seconds.
+// monthUnits gives the length of units in months, and timeUnits in seconds.
 var (
 	monthUnits = map[string]int64{"year": 12, "quarter": 3, "month": 1}
 	timeUnits  = map[string]int64{"week": 7 * 86400, "day": 86400, "hour": 3600, "minute": 60, "second": 1}
@@ -96,7 +96,7 @@ func computedInterval(x expr.Expr, e *ast.Interval) (expr.Expr, error) {
 	return out, m.Err
 }
 
-// shift binds x + e or x - e for an interval whose text has the units. Its months count first.
+// shift binds x + e or x - e for an interval whose string includes the units. The months are applied first.
 func (b *binder) shift(x expr.Expr, op ast.Op, e *ast.Interval, at diag.Span) (expr.Expr, error) {
 	parts, err := intervalParts(e)
 	for i := 0; i < len(parts) && err == nil; i++ {
@@ -105,11 +105,11 @@ func (b *binder) shift(x expr.Expr, op ast.Op, e *ast.Interval, at diag.Span) (e
 	return x, err
 }
 
-// intervalPart matches the first part of a text such as '2 days 3 hours' or '1 day 02:30:00'. The groups are the sign, the hours, minutes and
-// seconds of a clock, and a number and its unit.
+// intervalPart matches the first part of a string such as '2 days 3 hours' or '1 day 02:30:00'. The groups are the sign, the hours, minutes and seconds
+// of a clock, and a number and its unit.
 var intervalPart = lazyregexp.New(`^([+-]?)\s*(?:(\d+):(\d\d)(?::(\d\d(?:\.\d+)?))?|(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+))[\s,]*`)
 
-// shortUnits has the abbreviations of units, and partsOfSecond the number of each small unit in a second.
+// shortUnits holds the abbreviations of units, and partsOfSecond the number of each small unit in a second.
 var (
 	shortUnits = map[string]string{
 		"y": "year", "yr": "year", "mon": "month", "w": "week", "d": "day", "h": "hour", "hr": "hour", "m": "minute", "min": "minute",
@@ -118,7 +118,7 @@ var (
 	partsOfSecond = map[string]int64{"millisecond": 1e3, "microsecond": 1e6, "nanosecond": 1e9}
 )
 
-// intervalParts returns the value of an interval whose text has the units: its months if it has any, then the rest if there is one.
+// intervalParts returns the value of an interval whose string includes the units: first the months, if any, then the remainder, if any.
 func intervalParts(e *ast.Interval) ([]expr.Expr, error) {
 	text := e.Value.(*ast.Literal).Text
 	wrong := diag.At(e.Value.Span(), diag.Syntax, "%s is not an interval", ast.Quote(text)).
@@ -223,7 +223,8 @@ func intervalLiteral(total *big.Rat, months bool, at diag.Span) (expr.Expr, bool
 // compared with an interval, that constant becomes an interval of the unit, as in Hive: d + n * 1 month.
 func (p *exprContext) withUnit(e ast.Expr, unit string) ast.Expr {
 	counts := false
-	// meets notes the type of left, which is added to the rest of the item or compared with it. An error comes again when e is bound.
+	// meets records the type of left, which is added to the rest of the item or compared with it. Errors can be ignored here, because they recur when e
+	// is bound.
 	meets := func(left ast.Expr, added bool) {
 		if x, err := p.expr(left); err == nil {
 			t := x.Type()

@@ -175,7 +175,8 @@ func sameAlias(left, right relation, at diag.Span) error {
 	return nil
 }
 
-// using binds JOIN … USING. In * each of the columns comes once, first; table.column still finds both.
+// using binds JOIN … USING. In the expansion of *, each USING column appears once, before the other columns; table.column can still refer to either
+// side.
 func (b *binder) using(n *logical.Join, left, right relation, j *ast.Join, c fromCtx) (relation, error) {
 	lcols, rcols := slices.Clone(left.cols), slices.Clone(right.cols)
 	var merged []column

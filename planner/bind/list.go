@@ -59,7 +59,7 @@ func (s *block) list() error {
 	return nil
 }
 
-// nameOf returns the name of the next item: its alias, the name of its column or last field, or _c and its position.
+// nameOf returns the name of the next item: its alias, the name of its column or last field, or _c followed by its position.
 func (s *block) nameOf(it *ast.SelectItem) ast.Ident {
 	if it.Alias.Given() {
 		return it.Alias
@@ -110,7 +110,7 @@ func (s *block) bindItems() error {
 	return nil
 }
 
-// itemExpr returns the expression of it, bound at p.
+// itemExpr returns the expression of the select item it, bound in context p.
 func (s *block) itemExpr(it *item, p *exprContext) (expr.Expr, error) {
 	if it.raw != nil {
 		return it.raw, nil
@@ -121,7 +121,7 @@ func (s *block) itemExpr(it *item, p *exprContext) (expr.Expr, error) {
 	return p.expr(it.e)
 }
 
-// columnOf returns the source's column id, the zero value if there is none.
+// columnOf returns the source column with the given ID, or the zero value if there is none.
 func (s *block) columnOf(id uint32) column {
 	if i := slices.IndexFunc(s.scope.cols, func(c column) bool { return c.ID == id }); i >= 0 {
 		return s.scope.cols[i]

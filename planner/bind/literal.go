@@ -125,7 +125,7 @@ func decimalDigits(s string, exact bool) (digits string, scale int, ok bool) {
 	return digits, scale, strings.Trim(digits, "0123456789") == ""
 }
 
-// timeLiteral binds DATE '…' and similar literals. As in Hive, a wrong value is an error.
+// timeLiteral binds DATE '…' and similar literals. As in Hive, an invalid value is an error.
 func timeLiteral(e *ast.Literal, t arrow.DataType, s *funcs.Session) (expr.Expr, error) {
 	str, err := expr.NewLiteral(e.Text, datatype.String, e.Span())
 	if err != nil {

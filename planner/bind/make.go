@@ -15,11 +15,10 @@ import (
 // exprBuilder is an expr.Builder with further methods for the binder.
 type exprBuilder struct{ expr.Builder }
 
-// build returns a builder of expressions at a place of the statement.
+// build returns a builder of expressions for the given span of the statement.
 func build(at diag.Span) *exprBuilder { return &exprBuilder{expr.Builder{At: at}} }
 
-// unpadded returns x as a char of the greatest length if it is a text literal and y is a char. Hive compares the two without trailing
-// blanks.
+// unpadded returns x as a char of the greatest length if it is a string literal and y is a char. Hive compares the two without trailing spaces.
 func (m *exprBuilder) unpadded(x, y expr.Expr) expr.Expr {
 	_, char := y.Type().(*datatype.Char)
 	if l, ok := x.(*expr.Literal); ok && char && datatype.Equal(l.Type(), datatype.String) && !expr.IsNull(l) {
@@ -39,7 +38,7 @@ func readField(f logical.Field, at diag.Span) *expr.Column {
 	return e
 }
 
-// functionNames returns the names of the functions of the given kinds; without kinds, of all.
+// functionNames returns the names of the functions of the given kinds; with no kinds, it returns all names.
 func functionNames(kinds ...string) []string {
 	var names []string
 	for d := range funcs.Docs() {
@@ -74,7 +73,7 @@ func hasUnion(t arrow.DataType) bool {
 	return false
 }
 
-// mustOrder returns an error if e cannot be a sort key. what names the clause.
+// mustOrder returns an error if e cannot be a sort key. The parameter what is the name of the clause.
 func mustOrder(e expr.Expr, what string) error {
 	if hasUnion(e.Type()) {
 		return diag.At(e.Span(), diag.Type, "%s takes no %s", what, datatype.Name(e.Type()))

@@ -174,7 +174,7 @@ func (b *binder) limited(n logical.Node, q *ast.Query, c queryCtx) (logical.Node
 	return limit, nil
 }
 
-// rowCount returns the value of LIMIT or OFFSET: a whole number that is not negative.
+// rowCount returns the value of LIMIT or OFFSET: a non-negative integer.
 func (b *binder) rowCount(e ast.Expr, clause string) (int64, error) {
 	p := &exprContext{b: b, clause: clause, scope: &scope{}}
 	x, err := p.expr(e)

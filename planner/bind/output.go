@@ -58,7 +58,7 @@ func (s *block) outField(e expr.Expr, table, name string, used map[uint32]bool) 
 	return f
 }
 
-// keepFirst returns in with only its first n columns.
+// keepFirst projects the node in to its first n columns.
 func keepFirst(in logical.Node, n int) logical.Node {
 	p := &logical.Project{Input: in, Out: in.Fields()[:n:n]}
 	for _, f := range p.Out {
@@ -67,7 +67,7 @@ func keepFirst(in logical.Node, n int) logical.Node {
 	return p
 }
 
-// distinct returns in without duplicate rows.
+// distinct removes duplicate rows from the node in.
 func (b *binder) distinct(in logical.Node) logical.Node {
 	n := &logical.Aggregate{Input: in}
 	for _, f := range in.Fields() {
@@ -238,7 +238,7 @@ func broadcast(n logical.Node, tables []string) logical.Node {
 	return n
 }
 
-// addressesAsText returns in with its IP addresses as text: no table, file or client has the type.
+// addressesAsText converts the IP address columns of the node in to strings, because no table, file or client supports the type.
 func (b *binder) addressesAsText(in logical.Node) logical.Node {
 	fields := in.Fields()
 	if !slices.ContainsFunc(fields, func(f logical.Field) bool { return datatype.Equal(f.T, datatype.IPAddress) }) {

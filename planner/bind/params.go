@@ -46,7 +46,7 @@ func (e *Env) ParseStored(d dialect.Dialect, text string) (ast.Statement, error)
 // comparisons are the functions whose operands exactParams converts.
 var comparisons = []string{"=", "!=", "<>", "<", "<=", ">", ">=", "<=>", "in"}
 
-// Call is expr.Builder's, with exact comparisons of parameters.
+// Call is like expr.Builder.Call, but compares parameters exactly.
 func (m *exprBuilder) Call(name string, args ...expr.Expr) expr.Expr {
 	if m.Err == nil && slices.Contains(comparisons, name) {
 		args = exactParams(args)

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxPivoted is the most columns of a PIVOT without a list of values.
+// maxPivoted is the maximum number of columns of a PIVOT without a list of values.
 const maxPivoted = 1000
 
 // pivot binds PIVOT as a query that groups by the other columns, with a FILTER for each value.
@@ -61,7 +61,7 @@ func (b *binder) pivot(t *ast.Pivot, c fromCtx) (relation, error) {
 	return out, b.rename(out.cols, t.Columns, t.Span())
 }
 
-// unnamedIn returns the columns that t does not name.
+// unnamedIn returns the columns that t does not mention.
 func unnamedIn(t *ast.Pivot, cols []column) []ast.Expr {
 	s, named := &scope{cols: cols}, map[uint32]bool{}
 	note := func(n ast.Node) bool {
@@ -110,7 +110,7 @@ func equals(by []ast.Expr, v ast.Expr) (ast.Expr, error) {
 	return &ast.Logical{Pos: ast.Pos(v.Span()), Op: ast.OpAnd, Args: all}, nil
 }
 
-// filteredItem returns it with its aggregates restricted to the rows for which is holds.
+// filteredItem returns a copy of the select item whose aggregates see only the rows that satisfy the condition is.
 func (b *binder) filteredItem(it ast.SelectItem, is ast.Expr) (ast.SelectItem, error) {
 	found := false
 	it.Expr = ast.RewriteExpr(it.Expr, func(e ast.Expr) ast.Expr {
@@ -199,7 +199,7 @@ func (b *binder) pivotValues(t *ast.Pivot, c queryCtx) ([]ast.SelectItem, error)
 	return out, nil
 }
 
-// literalOf returns value i of a as a literal. Types without a literal of their own become text, which compares equal.
+// literalOf returns value i of a as a literal. Types without a literal of their own become strings that compare equal to the value.
 func literalOf(a arrow.Array, i int, at ast.Pos) ast.Expr {
 	if a.DataType().ID() == arrow.NULL || a.IsNull(i) {
 		return &ast.Literal{Pos: at, Kind: ast.LitNull}

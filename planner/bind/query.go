@@ -108,7 +108,7 @@ func (b *binder) values(v *ast.Values, c queryCtx) (logical.Node, error) {
 	return n, nil
 }
 
-// rowItems returns the values of (a, b) or ROW(a, b). ok is false for other expressions, which are their own only value.
+// rowItems returns the values of (a, b) or ROW(a, b). For other expressions ok is false, and the expression itself is the only item.
 func rowItems(e ast.Expr) (items []ast.Expr, ok bool) {
 	switch e := e.(type) {
 	case *ast.Tuple:
@@ -121,7 +121,7 @@ func rowItems(e ast.Expr) (items []ast.Expr, ok bool) {
 	return []ast.Expr{e}, false
 }
 
-// valuesRows returns the rows of v. In Trino's dialect ROW(a, b) is a row of two columns. oneStruct is that of queryCtx.
+// valuesRows returns the rows of v. In Trino's dialect ROW(a, b) is a row of two columns. For oneStruct, see queryCtx.
 func (b *binder) valuesRows(v *ast.Values, oneStruct bool) [][]ast.Expr {
 	if !b.d.TrinoForms {
 		return v.Rows
@@ -253,7 +253,7 @@ func (b *binder) setOp(e *ast.SetOp, c queryCtx) (logical.Node, error) {
 	return &logical.SetOp{Left: in[0], Right: in[1], Except: e.Op == ast.Except, All: e.All, Out: out}, nil
 }
 
-// alignByName gives each of in the columns of all of them, in the order of their first occurrence. A column that an input lacks is NULL.
+// alignByName gives every input the union of the columns of all inputs, in order of first occurrence. A column that an input lacks is NULL.
 func (b *binder) alignByName(in []logical.Node, at diag.Span) error {
 	var all []logical.Field
 	named := func(name string) func(logical.Field) bool {
@@ -317,7 +317,7 @@ func (b *binder) unify(in []logical.Node, e *ast.SetOp) ([]logical.Field, error)
 	return out, nil
 }
 
-// castTo returns n with its columns cast to types; n itself if they have them.
+// castTo returns n with its columns cast to types, or n itself if the types already match.
 func (b *binder) castTo(n logical.Node, types []arrow.DataType, at diag.Span) (logical.Node, error) {
 	p := &logical.Project{Input: n}
 	changed := false

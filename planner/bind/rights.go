@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// readable binds a table or view as the user may read it: without columns that are closed to them, and below a barrier the row filters and
-// masks of the rules. All that the user wrote binds above, so it meets no other row or value.
+// readable binds a table or view with the user's access restrictions applied: denied columns are omitted, and row filters and masks are placed below a
+// barrier. The user's own expressions are bound above the barrier, so they never see hidden rows or values.
 func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel relation, isScan bool, err error) {
 	r := b.env.Rights
 	g, err := r.Read(t)
@@ -65,7 +65,8 @@ func (b *binder) readable(t *catalog.Table, alias string, at diag.Span) (rel rel
 	return rel, false, nil
 }
 
-// writable extends a target that was bound to the columns that the user sees, and whose rows p returns, to the whole table. Hidden columns are NULL.
+// writable extends an insert target from the columns visible to the user to all columns of the table. p returns the rows to insert. Hidden columns are
+// NULL.
 func (b *binder) writable(out *Target, p *logical.Project) error {
 	seen, whole, at := out.Table, b.env.Rights.Original(out.Table), out.Target.Table.Span()
 	if out.Target.Overwrite && !whole.Temporary && slices.Contains(b.partial, whole.FullName()) {
@@ -85,13 +86,14 @@ func (b *binder) writable(out *Target, p *logical.Project) error {
 	return nil
 }
 
-// withheldColumn is a column that the user may not read. Its ID tells when its table was bound.
+// withheldColumn is a column that the user may not read. Its ID indicates when its table was bound.
 type withheldColumn struct {
 	name string
 	id   uint32
 }
 
-// passesWithheld reports whether name has found col in an enclosing query, though it may mean a column of the subquery that the user may not read.
+// passesWithheld reports whether name resolved to col in an enclosing query, although it may refer to a column of the subquery that the user may not
+// read.
 func (p *exprContext) passesWithheld(name []ast.Ident, col *expr.Column) bool {
 	last := len(name) - 1
 	inner := func(w withheldColumn) bool { return w.name == name[last].Name && w.id > col.ID } // the enclosing query is bound first
@@ -117,7 +119,7 @@ func (b *binder) close() {
 // behindLimits adds the filters and masks of g to rel.
 func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string, hidden func(logical.Field) bool) (relation, error) {
 	defer b.within(*b.env, privileges.Dialect, g.Table.Database, nil)()
-	// Conditions bind over the values that are stored.
+	// Conditions are bound against the stored, unmasked values.
 	s := &block{binder: b, sel: &ast.Select{}, order: &ast.Query{}, node: rel.node, scope: &scope{cols: rel.cols}}
 	for _, text := range g.Filters {
 		e, err := parse.ParseExprIn(privileges.Dialect, text)
@@ -138,7 +140,7 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 	for i := range depth {
 		s.scope = &scope{cols: cols}
 		if i == 0 {
-			s.scope = &scope{cols: rel.cols} // a mask may read columns that are closed
+			s.scope = &scope{cols: rel.cols} // a mask may read columns that are denied to the user
 		}
 		p := &exprContext{b: b, clause: "a mask", scope: s.scope, attach: func(a subqueryJoin) { s.node = a.join(s.node) }}
 		out := &logical.Project{Barrier: true}
@@ -166,8 +168,8 @@ func (b *binder) behindLimits(g *privileges.Reading, rel relation, alias string,
 	return relation{node: s.node, cols: cols}, nil
 }
 
-// within binds the statements that follow as another user's text: in their dialect and database, with all stored tables and functions that r may
-// read (nil: all), but without the session's temporary tables, settings and macros. The function that it returns ends this.
+// within binds the statements that follow as another user's text: in their dialect and database, with all stored tables and functions that r may read
+// (nil: all), but without the session's temporary tables, settings and macros. Calling leave restores the previous context.
 func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileges.Set) (leave func()) {
 	old, oldDialect, db, foreign := b.env, b.d, b.db, b.foreignText
 	whole := old.Rights.Whole()
@@ -184,8 +186,8 @@ func (b *binder) within(env Env, d dialect.Dialect, database string, r *privileg
 	return func() { b.env, b.d, b.db, b.foreignText = old, oldDialect, db, foreign }
 }
 
-// asOwner binds the following parts with the rights of the owner of view t, until leave is called. If the owner has never logged in, only
-// administrators can read the view, with their own rights. A view with SECURITY INVOKER keeps the rights of its reader.
+// asOwner switches to the privileges of the owner of view t until leave is called. If the owner has never authenticated, only administrators can read
+// the view, with their own privileges. A view with SECURITY INVOKER keeps the privileges of its reader.
 func (b *binder) asOwner(t *catalog.Table) (leave func(), err error) {
 	r := b.env.Rights
 	switch {

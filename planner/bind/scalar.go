@@ -55,9 +55,9 @@ func isOneRow(n logical.Node) bool {
 	return false
 }
 
-// aggregated joins a correlated aggregate, which has a row per value of its keys. It returns the columns of the values, and a column that
-// says whether there is a row; nil: there always is. If no row matches, the values are those of the aggregate over no rows, such as 0 for a
-// count.
+// aggregated joins a correlated aggregate, which has a row per value of its keys. It returns the columns of the values, and a column that indicates
+// whether a row exists; that column is nil if a row always exists. If no row matches, the values are those of the aggregate over no rows, such as 0 for
+// a count.
 func (p *exprContext) aggregated(sub decorrelate.Subquery, at diag.Span) (values []expr.Expr, passed expr.Expr, err error) {
 	right, m := sub.Node, build(at)
 	var found expr.Expr

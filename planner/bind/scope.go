@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// scope has the columns that names can refer to: those of the tables in FROM, then those of the enclosing query.
+// scope holds the columns that names can refer to: those of the tables in FROM, then those of the enclosing query.
 type scope struct {
 	cols  []column
 	outer *scope
@@ -20,11 +20,11 @@ type scope struct {
 type column struct {
 	logical.Field
 	db string // database of a table without alias, for db.table.column
-	// side: USING has merged the column with another one. It is found only as table.column, and is not part of *.
+	// side is set if USING has merged the column with another one. The column is then accessible only as table.column, and is not part of *.
 	side bool
 }
 
-// label returns the name of the column with its table.
+// label returns the column name qualified with its table.
 func (c column) label() string {
 	if c.Qualifier == "" {
 		return c.Name

@@ -115,7 +115,7 @@ func (s *block) source() error {
 	return s.where()
 }
 
-// sourcePlace returns the context of expressions over the source rows. Their subqueries are joined at once.
+// sourcePlace returns the context of expressions over the source rows. Their subqueries are joined immediately.
 func (s *block) sourcePlace(clause string) *exprContext {
 	p := &exprContext{b: s.binder, clause: clause, scope: s.scope, with: s.ctx.with}
 	p.joinTo(&s.node)
@@ -216,7 +216,7 @@ func (s *block) group(having, qualify []expr.Expr, order []orderKey) error {
 	return nil
 }
 
-// join joins the subqueries of the select list and later clauses: first those that do not read window calls.
+// join joins the subqueries of the select list and later clauses: unless all is set, only the subqueries that do not read window calls.
 func (s *block) join(all bool) {
 	late := map[uint32]bool{}
 	for _, c := range s.windows.calls {
@@ -240,7 +240,7 @@ func (s *block) filter(conds []expr.Expr) {
 	}
 }
 
-// hinted applies the hints of the SELECT. MAPJOIN and similar hints ask for a broadcast.
+// hinted applies the hints of the SELECT. MAPJOIN and similar hints request a broadcast join.
 func (s *block) hinted(n logical.Node) logical.Node {
 	tables := broadcastHints(s.sel.Hint)
 	if len(tables) == 0 {

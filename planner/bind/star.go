@@ -100,7 +100,7 @@ func (s *block) regexColumns(e *ast.Name) error {
 	return nil
 }
 
-// changed adds cols, the columns of e, without those in EXCLUDE and with the changes of REPLACE.
+// changed adds cols, the columns of e, after applying EXCLUDE and REPLACE.
 func (s *block) changed(e *ast.Star, cols []column) error {
 	known := make([]string, len(cols))
 	for i, c := range cols {
@@ -178,7 +178,7 @@ func columnsIn(e ast.Expr) *ast.Star {
 	return found
 }
 
-// forColumns adds the item it once for each column of each, the COLUMNS in it.
+// forColumns adds the select item once for every column matched by each, the COLUMNS(…) expression in that item.
 func (s *block) forColumns(it *ast.SelectItem, each *ast.Star) error {
 	s.noteStar()
 	cols := s.scope.visible(each.Table)

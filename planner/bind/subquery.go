@@ -200,7 +200,7 @@ func (p *exprContext) sub(q *ast.Query, at diag.Span) (decorrelate.Subquery, err
 	return decorrelate.Pull(p.b.decorrelation(p.scope.outer), n, p.values)
 }
 
-// exists binds the query of EXISTS. Its order has no effect, and neither has its limit unless that is 0.
+// exists binds the query of EXISTS. Its ORDER BY has no effect, and neither does its LIMIT unless the limit is 0.
 func (p *exprContext) exists(e *ast.Exists) (decorrelate.Subquery, error) {
 	q := *e.Query
 	q.OrderBy, q.SortBy, q.ClusterBy = nil, nil, nil
@@ -336,7 +336,7 @@ func (p *exprContext) threeValued(sub decorrelate.Subquery, cond expr.Expr, at d
 	if m.Err != nil {
 		return nil, m.Err
 	}
-	// The subquery is used twice, each time with column IDs of its own.
+	// The subquery is used twice, each time with separate column IDs.
 	id, fields := p.b.id(), sub.Node.Fields()
 	ask := func(cond expr.Expr) (expr.Expr, error) {
 		reader := p.b.share(sub.Node, id)
@@ -391,7 +391,7 @@ func (p *exprContext) joinTo(n *logical.Node) {
 	p.attach, p.values = func(a subqueryJoin) { *n = a.join(*n) }, p.b.valuesOf(n)
 }
 
-// renamed returns n with other fields for its columns.
+// renamed returns n with its output columns replaced by fields.
 func renamed(n logical.Node, fields []logical.Field) logical.Node {
 	p := &logical.Project{Input: n, Out: fields}
 	for _, f := range n.Fields() {

@@ -47,7 +47,7 @@ func (b *binder) table(t *ast.Table, c fromCtx) (relation, error) {
 	return rel, nil
 }
 
-// named binds the table, view or name of WITH that t refers to. isScan: the node is a Scan.
+// named binds the table, view or CTE that t refers to. isScan reports whether the resulting node is a Scan.
 func (b *binder) named(t *ast.Table, c fromCtx) (rel relation, isScan bool, err error) {
 	alias := t.Alias.Name
 	if t.Path != "" {
@@ -156,7 +156,7 @@ func keys[V any](m map[string]V) []string {
 	return out
 }
 
-// hiddenColumns are the virtual columns of all tables with files.
+// hiddenColumns are the virtual columns of all file-based tables.
 var hiddenColumns = [...]struct {
 	name   string
 	source logical.ColumnSource
@@ -201,7 +201,7 @@ func (b *binder) scan(t *catalog.Table, alias string, at diag.Span) relation {
 	return relation{node: n, cols: columnsOf(n, alias)}
 }
 
-// asSet returns t with the settings of the session that affect how files are read.
+// asSet returns t with the session settings that affect how files are read applied to it.
 func (b *binder) asSet(t *catalog.Table) *catalog.Table {
 	how, extended := settings.OnBadFile.Get(b.env.Session.Settings), settings.ExtendedBooleans.Get(b.env.Session.Settings)
 	if (how != "" || extended) && t.Handler == "" {
@@ -228,7 +228,7 @@ func (b *binder) asSet(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// strict reports whether a value that does not parse ends the query, by a property of the table or a setting.
+// strict reports whether an unparsable value fails the query, according to a table property or a setting.
 func (b *binder) strict(t *catalog.Table) bool {
 	return property.Strict.Get(t.Properties()) || settings.Strict.Get(b.env.Session.Settings)
 }
@@ -238,10 +238,10 @@ func (b *binder) recursive(t *catalog.Table) bool {
 	return property.Recursive.Get(t.Props) || b.d.Folders || settings.Recursive.Get(b.env.Session.Settings)
 }
 
-// Recursive reports whether the queries of a session read the folders below those of t.
+// Recursive reports whether the queries of a session read the subfolders of t's folders.
 func Recursive(env *Env, t *catalog.Table) bool { return newBinder(env).recursive(t) }
 
-// bucketColumns returns the CLUSTERED BY columns of t; none if it has no buckets.
+// bucketColumns returns the CLUSTERED BY columns of t, or none if t is not bucketed.
 func bucketColumns(t *catalog.Table, cols []column) []expr.Expr {
 	var on []expr.Expr
 	for _, name := range t.Bucketing.Columns {
@@ -264,7 +264,7 @@ func (b *binder) virtual(v *logical.Values, alias string) relation {
 	return relation{node: n, cols: columnsOf(n, alias)}
 }
 
-// maxViews is the deepest nesting of views that read views.
+// maxViews is the maximum nesting depth of views that read views.
 const maxViews = 32
 
 // view binds the text of view t in the database of the view, without the CTEs of this statement. The columns keep the names of the
@@ -318,8 +318,8 @@ func (b *binder) view(t *catalog.Table, alias string, at diag.Span) (relation, e
 	return relation{node: p, cols: columnsOf(p, alias)}, nil
 }
 
-// byName returns the fields with the names, in their order. A name that no field has is one that another engine has given to an expression: it
-// takes the next field that has no name of its own. If there is none, or there are no names, the fields stay as they are.
+// byName returns the fields that have the given names, in the order of names. A name that matches no field is assumed to be another engine's name for an
+// expression, and is matched to the next unnamed field. If there is no such field, or names is empty, fields is returned unchanged.
 func byName(fields []logical.Field, names []string) []logical.Field {
 	if len(names) == 0 {
 		return fields

@@ -12,9 +12,9 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// This file has what the binder adds to the casts and functions of times.
+// This file contains the binder's special handling of date and time casts and functions.
 
-// timestampLiteral binds TIMESTAMP '…'. In Trino's dialect the text gives the type its zone and its digits of a second.
+// timestampLiteral binds TIMESTAMP '…'. In Trino's dialect the string determines the type's time zone and fractional-second precision.
 func (b *binder) timestampLiteral(e *ast.Literal) (expr.Expr, error) {
 	t := datatype.Timestamp
 	if b.d.OwnZones {
@@ -35,7 +35,7 @@ func (b *binder) timeOfDayLiteral(e *ast.Literal) (expr.Expr, error) {
 	return timeLiteral(e, datatype.WithDigits(t, datatype.WrittenDigits(e.Text)), b.env.Session)
 }
 
-// beforeCast returns x in the form from which it is cast to t, the type that written names.
+// beforeCast returns x in the form from which it is cast to t, the type denoted by written.
 func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at diag.Span) (expr.Expr, error) {
 	local := datatype.Equal(t, datatype.TimestampLTZ)
 	var err error
@@ -50,8 +50,8 @@ func (b *binder) beforeCast(x expr.Expr, written *ast.Type, t arrow.DataType, at
 	return x, nil
 }
 
-// todayAt returns the timestamp of the current date and the time x. With zoned, it keeps the offset of x. The date is part of the plan, so that no
-// cache keeps the result for another day.
+// todayAt returns the timestamp of the current date and the time x. With zoned, it keeps the offset of x. The date is part of the plan, so that a cached
+// result is not reused on another day.
 func todayAt(x expr.Expr, zoned bool, at diag.Span) (expr.Expr, error) {
 	m := expr.Builder{At: at}
 	digits, _ := datatype.Digits(x.Type())
@@ -64,7 +64,7 @@ func todayAt(x expr.Expr, zoned bool, at diag.Span) (expr.Expr, error) {
 	return sum, m.Err
 }
 
-// timeParts are the functions for parts of dates and times, by winnow's names.
+// timeParts are the internal names of the functions that extract parts of dates and times.
 var timeParts = []string{
 	"year", "quarter", "month", "weekofyear", "day", "day_of_week", "dayofyear", "year_of_week", "hour", "minute", "second", "millisecond",
 }

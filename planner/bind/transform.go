@@ -86,8 +86,7 @@ func rowFormat(f *ast.RowFormat) (serde string, props map[string]string) {
 	return f.SerDe, props
 }
 
-// commandLine splits the text after USING into words. Quotes and backslashes keep blanks. Nothing else is special, because no shell runs
-// the command.
+// commandLine splits the text after USING into words. Quotes and backslashes protect spaces. Nothing else is special, because no shell runs the command.
 func commandLine(s string, at diag.Span) ([]string, error) {
 	var words []string
 	var word strings.Builder

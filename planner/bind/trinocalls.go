@@ -75,7 +75,7 @@ func trinoCall(e *ast.Call) ast.Expr {
 		return call("element_at", args[0], number("1"))
 	case name == "array_last" && len(args) == 1:
 		return call("element_at", args[0], &ast.Unary{Pos: e.Pos, Op: ast.OpNeg, X: number("1")})
-	case name == "coalesce" && len(args) > 1 && anyComputed(args[1:]): // what is not reached cannot fail
+	case name == "coalesce" && len(args) > 1 && anyComputed(args[1:]): // arguments that are not reached must not fail
 		c := &ast.Case{Pos: e.Pos, Else: args[len(args)-1]}
 		for _, a := range args[:len(args)-1] {
 			c.Whens = append(c.Whens, ast.When{Pos: e.Pos, Cond: &ast.Is{Pos: e.Pos, X: a, What: ast.IsNull, Not: true}, Then: a})
@@ -85,7 +85,7 @@ func trinoCall(e *ast.Call) ast.Expr {
 	return nil
 }
 
-// anyComputed reports whether one of list is more than a constant or a column.
+// anyComputed reports whether any expression in list is something other than a constant or a column.
 func anyComputed(list []ast.Expr) bool {
 	for _, e := range list {
 		switch e.(type) {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Type returns the Arrow type of t. Its error is a *diag.Error with the span of the wrong part.
+// Type returns the Arrow type of t. Its error is a *diag.Error with the span of the invalid part.
 func Type(t *ast.Type) (arrow.DataType, error) {
 	switch t.Name {
 	case "array":

@@ -14,8 +14,8 @@ type uniqueSource struct {
 	preserve bool
 }
 
-// uniqueJoin binds UNIQUEJOIN: a full join of all tables on their keys. A row stays if it has a part from every table, or from a table with
-// PRESERVE. A NULL key equals no other.
+// uniqueJoin binds UNIQUEJOIN: a full join of all tables on their keys. A joined row is retained if every table contributes to it, or if a table with
+// PRESERVE does. A NULL key matches nothing.
 func (b *binder) uniqueJoin(u *ast.UniqueJoin, c fromCtx) (relation, error) {
 	m := build(u.Span())
 	var all []uniqueSource
@@ -51,8 +51,8 @@ func (b *binder) uniqueJoin(u *ast.UniqueJoin, c fromCtx) (relation, error) {
 	return rel, nil
 }
 
-// uniqueSource binds one table. Rows of a table without PRESERVE need a partner, so those with a NULL key are removed at once. A joined row
-// whose keys are all NULL therefore comes from a table with PRESERVE.
+// uniqueSource binds one table. Rows of a table without PRESERVE need a match, so rows with a NULL key are removed immediately. A joined row whose keys
+// are all NULL therefore comes from a table with PRESERVE.
 func (b *binder) uniqueSource(s ast.UniqueSource, c fromCtx, m *exprBuilder) (uniqueSource, error) {
 	rel, err := b.from(s.Table, c)
 	if err != nil {
@@ -86,7 +86,7 @@ func (m *exprBuilder) stays(all []uniqueSource) expr.Expr {
 	return any
 }
 
-// each returns a call of the function for each of list.
+// each returns one call of the named function for each expression in list.
 func (m *exprBuilder) each(name string, list []expr.Expr) []expr.Expr {
 	out := make([]expr.Expr, len(list))
 	for i, e := range list {

@@ -52,7 +52,7 @@ type unnesting struct {
 	ref  *ast.Unnest
 	node logical.Node
 	out  []column
-	// whole: AS has a name for each argument, so an element that is a row stays one column.
+	// whole is set if AS has a name for each argument, so an element that is a row stays one column.
 	whole bool
 }
 
@@ -95,7 +95,7 @@ func (g *unnesting) elements(args []expr.Expr) error {
 	return g.zip(args)
 }
 
-// zip pairs the elements of arrays by position. Shorter arrays are filled up with NULL.
+// zip pairs the elements of arrays by position. Shorter arrays are padded with NULL.
 func (g *unnesting) zip(given []expr.Expr) error {
 	at := g.ref.Span()
 	var args []expr.Expr
@@ -141,7 +141,7 @@ func (g *unnesting) zip(given []expr.Expr) error {
 	return g.project(n, elements)
 }
 
-// project adds elements, and their number from 1, to the columns of n's input.
+// project adds elements, and their 1-based ordinal, to the columns of n's input.
 func (g *unnesting) project(n *logical.Generate, elements []expr.Expr) error {
 	at := g.ref.Span()
 	p := &logical.Project{Input: n}

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// windows has the window calls of a SELECT. Each has a column.
+// windows holds the window calls of a SELECT. Each call produces a column.
 type windows struct {
 	s     *block
 	calls []windowCall
@@ -310,13 +310,13 @@ func (p *exprContext) bound(b ast.Bound, unit logical.FrameUnit, order []logical
 		return out, diag.At(b.Span(), diag.Syntax, "RANGE with an offset needs one ORDER BY expression, not %d", len(order))
 	}
 	key := &order[0].Expr
-	if datatype.IsTimestampTZ((*key).Type()) { // only the points in time count
+	if datatype.IsTimestampTZ((*key).Type()) { // only the instants matter
 		if *key, err = expr.NewCast(*key, datatype.TimestampLTZ, b.Span()); err != nil {
 			return out, err
 		}
 	}
 	if t := (*key).Type(); datatype.IsNumeric(lit.Type()) && (datatype.IsTimestamp(t) || datatype.Equal(t, datatype.TimestampLTZ)) {
-		// Hive counts seconds between timestamps.
+		// Hive interprets a numeric offset between timestamps as seconds.
 		if out.Offset, err = p.interval(&ast.Interval{Pos: b.Pos, Value: b.Offset, Unit: "second"}); err != nil {
 			return out, err
 		}

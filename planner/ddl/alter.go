@@ -112,7 +112,7 @@ func (e *Env) Alter(st *ast.AlterTable) (change catalog.Change, ok bool, err err
 	return catalog.ReplaceTable{Old: t, New: next}, true, nil
 }
 
-// applies returns an error if the action of st is not for a table or view such as t.
+// applies returns an error if the action of st does not apply to t's kind of table or view.
 func applies(st *ast.AlterTable, t *catalog.Table) error {
 	forViews := st.View
 	switch st.Action.(type) {
@@ -133,7 +133,7 @@ func applies(st *ast.AlterTable, t *catalog.Table) error {
 	return nil
 }
 
-// redefine changes how the files of t are read. ok is false if a does something else.
+// redefine changes how the files of t are read. ok is false if a is a different kind of action.
 func (e *Env) redefine(t *catalog.Table, a ast.AlterAction) (ok bool, err error) {
 	switch a := a.(type) {
 	case *ast.SetProps:
@@ -171,7 +171,7 @@ func (e *Env) redefine(t *catalog.Table, a ast.AlterAction) (ok bool, err error)
 	return true, err
 }
 
-// clustered returns the bucketing of a table after CLUSTERED BY, SKEWED BY, or NOT and one of these.
+// clustered returns the bucketing of a table after CLUSTERED BY, SKEWED BY, or their NOT forms.
 func clustered(b catalog.Bucketing, a *ast.ClusterTable) catalog.Bucketing {
 	switch {
 	case a.Clustered != nil:

@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file has the forms of ALTER TABLE that change columns. Whether the files of the table can follow them is checked by package commands.
+// This file contains the forms of ALTER TABLE that change columns. Package commands checks whether the table's files are compatible with the change.
 
-// needless reports whether IF EXISTS or IF NOT EXISTS leaves a nothing to do to the columns of t.
+// needless reports whether IF EXISTS or IF NOT EXISTS makes the column action a a no-op for t.
 func needless(t *catalog.Table, a ast.AlterAction) bool {
 	switch a := a.(type) {
 	case *ast.AddColumn:
@@ -40,7 +40,7 @@ func dataColumn(t *catalog.Table, id ast.Ident) (int, error) {
 	return 0, noColumn(t, id)
 }
 
-// AnewHint says how t gets columns that its files cannot follow.
+// AnewHint returns a hint on how to make a column change that is incompatible with the existing files of t.
 func AnewHint(t *catalog.Table) string {
 	if t.Kind != catalog.Managed {
 		return "a view can have the columns that you want: CREATE VIEW v AS SELECT … FROM " + t.FullName()
@@ -118,7 +118,7 @@ func addColumns(t *catalog.Table, a *ast.AddColumns) error {
 	return nil
 }
 
-// renameInProperties lets a renamed column keep its time patterns, and its name in the headers of files.
+// renameInProperties updates the properties of t so that a renamed column keeps its time patterns and its name in file headers.
 func renameInProperties(t *catalog.Table, from, to string) {
 	if from == to {
 		return

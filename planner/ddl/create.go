@@ -70,7 +70,7 @@ func (e *Env) AlterDatabase(st *ast.AlterDatabase) (catalog.Change, error) {
 	return catalog.AlterDatabase{Database: db}, nil
 }
 
-// CreateTable checks CREATE TABLE. as has the columns of the query for CREATE TABLE AS, or is nil.
+// CreateTable checks CREATE TABLE. The parameter as holds the columns of the query for CREATE TABLE AS, or is nil.
 func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Table, error) {
 	t := &catalog.Table{
 		Database: e.database(st.Name), Name: strings.ToLower(st.Name.Name()), Kind: catalog.Managed,
@@ -161,7 +161,7 @@ func (e *Env) CreateTable(st *ast.CreateTable, as []logical.Field) (*catalog.Tab
 	return t, e.check(t, st.Span())
 }
 
-// external reports whether a property makes the table external. The case of its value does not count.
+// external reports whether a property makes the table external. The property value is case-insensitive.
 func external(p map[string]string) bool {
 	for k, v := range p {
 		if strings.EqualFold(k, "EXTERNAL") && strings.EqualFold(v, "TRUE") {
@@ -171,7 +171,7 @@ func external(p map[string]string) bool {
 	return false
 }
 
-// check returns an error if the format cannot read the table. It sets the columns to the types that they really have.
+// check returns an error if the format cannot read the table. It sets the columns to their effective types.
 func (e *Env) check(t *catalog.Table, at diag.Span) error {
 	if e.Allow != nil {
 		if err := e.Allow(t); err != nil {
@@ -216,7 +216,7 @@ func checkTime(t *catalog.Table, at diag.Span) error {
 	return nil
 }
 
-// location returns the location of the table: the one that is written, or a folder in that of the database.
+// location returns the location of the table: the location in the statement, or else a subfolder of the database's location.
 func (e *Env) location(t *catalog.Table, written string) string {
 	if written != "" {
 		return strings.TrimPrefix(written, "file://")
@@ -288,7 +288,7 @@ func (e *Env) like(t *catalog.Table, of ast.QName) error {
 	return nil
 }
 
-// cluster gives t the buckets of st. Rows are not divided into buckets when they are written, except that one bucket is one file.
+// cluster applies the bucketing of st to t. Rows are not divided into buckets when they are written, except that one bucket is one file.
 func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 	t.Bucketing = bucketing(st.Clustered)
 	if st.As == nil {
@@ -305,7 +305,7 @@ func (e *Env) cluster(t *catalog.Table, st *ast.CreateTable) error {
 	return nil
 }
 
-// leaveOutBucketing takes the buckets and skewed values from t, a new table in a metastore, with a warning. They may come from LIKE.
+// leaveOutBucketing removes the buckets and skewed values from t, a new table in a metastore, and issues a warning. They may have been copied by LIKE.
 func (e *Env) leaveOutBucketing(t *catalog.Table) {
 	if t.Bucketing.Buckets > 0 {
 		e.Warn("the buckets have no effect, and " + t.FullName() + " is made without them: other engines would expect a file for each")
@@ -434,7 +434,7 @@ func ApplyRow(f *catalog.Format, row *ast.RowFormat) {
 	if row.SerDe == "" && len(row.Props) > 0 {
 		f.Props = props(f.Props, row.Props, true)
 		if row.Fields == nil && row.Escaped == nil && row.Items == nil && row.MapKeys == nil && row.Lines == nil && row.Null == nil {
-			return // they are of what STORED AS names
+			return // the properties belong to the format that STORED AS names
 		}
 	}
 	if row.SerDe != "" {

@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// ctas sets the columns of t to those of the query. PARTITIONED BY names the last of them.
+// ctas sets the columns of t to those of the query. PARTITIONED BY names the trailing columns.
 func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	names := st.Columns
 	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {
@@ -46,7 +46,8 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	return nil
 }
 
-// columnType returns the type of a table's column for values of type t. No table has the type of NULL, time zones or declared digits, nested or not.
+// columnType returns the type of a table's column for values of type t. Tables do not support the NULL type, time zones or a declared time precision,
+// even in nested types.
 func columnType(t arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *datatype.TimestampType, *datatype.TimestampTZType:

@@ -23,16 +23,15 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Env has everything that the checks of DDL need.
+// Env holds everything that is needed to check DDL statements.
 type Env struct {
 	Bind      *bind.Env // snapshot, session, parser
 	Source    catalog.Source
 	Warehouse string // folder or URL of the managed tables
 	Now       time.Time
-	// Check returns an error if the format of a table cannot be read, and the types that its data columns really have. Package serde
-	// implements it.
+	// Check returns the effective types of a table's data columns, or an error if the table's format cannot be read. Package serde implements it.
 	Check func(t *catalog.Table) ([]arrow.DataType, error)
-	// Allow returns an error for a table through which its user could read forbidden files. nil: all tables are allowed.
+	// Allow returns an error for a table through which its user could read forbidden files. If Allow is nil, all tables are allowed.
 	Allow func(t *catalog.Table) *diag.Error
 	// Handler returns an error if there is no handler with the name in STORED BY.
 	Handler func(name string) error
@@ -43,7 +42,7 @@ type Env struct {
 
 func (e *Env) snapshot() *catalog.Snapshot { return e.Bind.Snapshot }
 
-// database returns the database of a name: the one that is written, or the current one.
+// database returns the database that qualifies n, or the current database if n is unqualified.
 func (e *Env) database(n ast.QName) string {
 	if db := n.Database(); db != "" {
 		return strings.ToLower(db)
@@ -63,8 +62,8 @@ func (e *Env) Table(n ast.QName) (*catalog.Table, error) {
 	return nil, err
 }
 
-// DataTable is Table for statements that work on the files or partitions of a table. It returns the whole definition, also if columns are hidden
-// from the user.
+// DataTable is like Table, but for statements that work on the files or partitions of a table. It returns the whole definition, even if columns are
+// hidden from the user.
 func (e *Env) DataTable(n ast.QName) (*catalog.Table, error) {
 	t, err := e.Table(n)
 	if err == nil && t.Kind == catalog.View {
@@ -76,7 +75,7 @@ func (e *Env) DataTable(n ast.QName) (*catalog.Table, error) {
 	return t, err
 }
 
-// Locate returns a location as the catalog keeps it. at is where the statement has it.
+// Locate returns a location in the form that the catalog stores. at is the span of the location in the statement.
 func (e *Env) Locate(written string, at diag.Span) (string, error) {
 	location, err := e.Absolute(written)
 	if err != nil {
@@ -100,10 +99,10 @@ func Type(t *ast.Type) (arrow.DataType, error) {
 	if datatype.HasTimeOfDay(typ) {
 		return nil, diag.At(t.Span(), diag.Unsupported, "a table cannot store the type time").WithHint("declare a string, and read it with CAST(x AS time)")
 	}
-	return datatype.MapLeaves(typ, datatype.WithoutDigits), nil // a table has all nine
+	return datatype.MapLeaves(typ, datatype.WithoutDigits), nil // tables store all nine fractional digits
 }
 
-// maxColumns is the most columns of a table, and maxName the most bytes of a name.
+// maxColumns is the maximum number of columns in a table, and maxName the maximum length of a name in bytes.
 const (
 	maxColumns = 5000
 	maxName    = 128
@@ -150,7 +149,7 @@ func distinct(t *catalog.Table, at diag.Span) error {
 	return nil
 }
 
-// props adds a list of properties to a map; of equal keys the last one counts. lower: keys are stored in lower case, as for SerDe
+// props adds a list of properties to a map; for duplicate keys the last value wins. If lower is set, keys are stored in lower case, as for SerDe
 // properties.
 func props(into map[string]string, list []ast.Property, lower bool) map[string]string {
 	if into == nil {
@@ -167,7 +166,7 @@ func props(into map[string]string, list []ast.Property, lower bool) map[string]s
 	return into
 }
 
-// forget deletes a property. One that winnow reads is read in any letter case, so all its spellings go.
+// forget deletes a property. Properties that winnow reads are case-insensitive, so all their spellings are deleted.
 func forget(props map[string]string, key string) {
 	if delete(props, key); property.Tables.Find(key) != nil {
 		maps.DeleteFunc(props, func(k, _ string) bool { return strings.EqualFold(k, key) })
@@ -220,7 +219,7 @@ func (e *Env) Values(t *catalog.Table, spec *ast.PartSpec) ([]catalog.Value, err
 	return out, nil
 }
 
-// given returns the values that spec sets by =, by the index of the partition column.
+// given returns the values that spec assigns with =, keyed by partition column index.
 func (e *Env) given(t *catalog.Table, spec *ast.PartSpec) (map[int]catalog.Value, error) {
 	out := map[int]catalog.Value{}
 	for _, item := range spec.Items {

@@ -19,7 +19,7 @@ func ParquetByDefault(t *catalog.Table) bool {
 	return property.DefaultedFormat.Get(t.Props) && serde.IsParquet(t.Format.Reader())
 }
 
-// DefaultEscapes returns the SerDe properties with which text keeps all values.
+// DefaultEscapes returns the SerDe properties that let the text format store all values without loss.
 func DefaultEscapes() map[string]string {
 	return map[string]string{"escape.delim": `\`, serde.EscapeLineEndsProperty: "true"}
 }
@@ -34,8 +34,8 @@ func PlainText(t *catalog.Table) bool {
 	return t.Format.Reader() == lazySimple && !t.Format.Links() && len(t.Format.Props) == 0 && t.Properties()[property.Escape.Key] == ""
 }
 
-// defaultFormat sets the format of a new table whose statement names none. The session may have chosen one. If not, a table that exists for
-// the rows that are written to it gets a format that keeps them all, and a table that may be for existing files is Hive's plain text.
+// defaultFormat sets the format of a new table whose statement specifies none. The session's default format applies if there is one. Otherwise, a table
+// that is created to be written to gets a lossless format, and a table that may describe existing files gets Hive's plain text format.
 func (e *Env) defaultFormat(t *catalog.Table, st *ast.CreateTable) error {
 	chosen := e.chosenFormat(t)
 	if chosen == "jsonfile" {
@@ -74,7 +74,7 @@ func (e *Env) chosenFormat(t *catalog.Table) string {
 	return ""
 }
 
-// tryParquet makes t a table of Parquet files. It returns an error and changes nothing if t has a type or a property that only text has.
+// tryParquet makes t a table of Parquet files. It returns an error and changes nothing if t has a type or a property that only text formats support.
 func (e *Env) tryParquet(t *catalog.Table) error {
 	next := t.Clone()
 	if err := e.format(next, nil, &ast.Stored{As: "parquet"}); err != nil {
@@ -91,7 +91,7 @@ func (e *Env) tryParquet(t *catalog.Table) error {
 	return err
 }
 
-// ambiguousInText reports whether delimited text writes two values of a type alike, even with escapes: [] and [""], or NULL and [NULL].
+// ambiguousInText reports whether delimited text writes two different values of a type identically, even with escapes: [] and [""], or NULL and [NULL].
 func ambiguousInText(t arrow.DataType) bool {
 	s, isStruct := t.(*arrow.StructType)
 	return t.ID() == arrow.LIST || isStruct && s.NumFields() == 1

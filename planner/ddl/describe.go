@@ -36,7 +36,7 @@ func (r *Rows) add(cells ...string) {
 // describeColumns are Hive's names for the columns of DESCRIBE.
 var describeColumns = []string{"col_name", "data_type", "comment"}
 
-// described is Table that also finds tables that are in no catalog, such as information_schema.tables.
+// described is like Table, but also finds tables that are in no catalog, such as information_schema.tables.
 func (e *Env) described(n ast.QName) (*catalog.Table, error) {
 	t, err := e.Table(n)
 	if err == nil || e.Bind.Virtual == nil {
@@ -124,7 +124,7 @@ func describeList(r *Rows, cols []catalog.Column) {
 	}
 }
 
-// describeColumn follows the dots of t.col.field; $elem$, $key$ and $value$ open arrays and maps.
+// describeColumn follows the dots of t.col.field; $elem$, $key$ and $value$ descend into arrays and maps.
 func describeColumn(r *Rows, t *catalog.Table, path []ast.Ident) error {
 	cols := t.AllColumns()
 	i := slices.IndexFunc(cols, func(c catalog.Column) bool { return strings.EqualFold(c.Name, path[0].Name) })

@@ -28,8 +28,8 @@ func NewDestination(t *catalog.Table, values []catalog.Value) Destination {
 	return Destination{PartitionSpec: catalog.PartitionSpec{Values: values, Location: t.PartitionLocation(values)}}
 }
 
-// Destinations returns the destination for each of wanted: the partition with equal values wherever it lies, else a new one in its default folder.
-// Values are compared in the types of their columns.
+// Destinations returns the destination for each of wanted: the existing partition with equal values, regardless of its location, or else a new one in
+// its default folder. Values are compared in the types of their columns.
 func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([]Destination, error) {
 	if len(wanted) == 0 {
 		return nil, nil
@@ -64,7 +64,7 @@ func (e *Env) Destinations(ctx context.Context, t *catalog.Table, wanted [][]cat
 	return out, nil
 }
 
-// projected returns wanted as p spells the values: 06 for 6, if the column has two digits. It warns of values that p does not have.
+// projected returns wanted as p spells the values: 06 for 6, if the column has two digits. It warns about values that p does not generate.
 func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Projection, wanted [][]catalog.Value) ([][]catalog.Value, error) {
 	out := make([][]catalog.Value, len(wanted))
 	for i, values := range wanted {
@@ -78,7 +78,7 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 		if err != nil {
 			return nil, err
 		}
-		var all [][]catalog.Value // of this column: those of the projection, then the wanted ones
+		var all [][]catalog.Value // for this column: the projected values, then the wanted ones
 		for _, text := range texts {
 			all = append(all, []catalog.Value{{Text: text}})
 		}
@@ -111,7 +111,7 @@ func (e *Env) projected(ctx context.Context, t *catalog.Table, p *projection.Pro
 func (e *Env) equal(ctx context.Context, t *catalog.Table, wanted [][]catalog.Value) ([][]catalog.PartitionSpec, error) {
 	out := make([][]catalog.PartitionSpec, len(wanted))
 	typed := slices.ContainsFunc(t.Partition, func(c catalog.Column) bool { return !datatype.Equal(c.Type, datatype.String) })
-	if len(wanted) == 1 && !typed && !t.PathPartitioned() { // a text has one spelling, which the catalog finds by key
+	if len(wanted) == 1 && !typed && !t.PathPartitioned() { // a string has only one spelling, which the catalog finds by key
 		p, err := e.Source.Partition(ctx, t, wanted[0])
 		if p != nil {
 			out[0] = append(out[0], *p)
@@ -149,7 +149,7 @@ func (e *Env) equal(ctx context.Context, t *catalog.Table, wanted [][]catalog.Va
 	})
 }
 
-// keysOf returns the keys that eachKey makes of lists of values.
+// keysOf returns the keys that eachKey computes for lists of values.
 func (e *Env) keysOf(ctx context.Context, t *catalog.Table, lists [][]catalog.Value, columns int) ([]string, error) {
 	parts := make([]catalog.PartitionSpec, len(lists))
 	for i, values := range lists {
@@ -161,8 +161,8 @@ func (e *Env) keysOf(ctx context.Context, t *catalog.Table, lists [][]catalog.Va
 	return keys, e.eachKey(ctx, t, rec, columns, func(row int, key []byte) { keys[row] = string(key) })
 }
 
-// eachKey calls f with a key for the first columns of each partition in rec. Equal values have equal keys; a text that is no value of its type
-// equals only itself. The key is valid during the call.
+// eachKey calls f with a key for the first columns of each partition in rec. Equal values have equal keys; a string that is not a valid value of its
+// type equals only itself. The key is valid during the call.
 func (e *Env) eachKey(ctx context.Context, t *catalog.Table, rec arrow.Record, columns int, f func(row int, key []byte)) error {
 	typed, err := optimize.TypedKeys(e.ctx(ctx), t, rec, columns)
 	if err != nil {

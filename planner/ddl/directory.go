@@ -37,7 +37,7 @@ func (e *Env) bare(location string, fields []logical.Field) *catalog.Table {
 	return t
 }
 
-// timeAsText returns the type in which files have values of type t: no format has times of day.
+// timeAsText returns the type in which values of type t are written to files. No file format supports times of day, so they become strings.
 func timeAsText(t arrow.DataType) arrow.DataType {
 	if datatype.IsTimeOfDay(t) {
 		return datatype.String

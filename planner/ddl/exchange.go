@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Exchanged returns the definition that partition p of from needs in t to have the same rows there; "" if that of t fits. It returns an
-// error if the tables have different columns, or table properties by which the files would be read differently.
+// Exchanged returns the partition-level definition that partition p of the table from needs in order to yield the same rows in t, or "" if the
+// definition of t suffices. It returns an error if the tables have different columns, or table properties that would make the files be read differently.
 func Exchanged(t, from *catalog.Table, p catalog.PartitionSpec, at diag.Span) (own catalog.Own, err error) {
 	if a, b := signature(t), signature(from); a != b {
 		return "", diag.At(at, diag.Type, "%s and %s have different columns", t.FullName(), from.FullName()).
@@ -63,7 +63,7 @@ func signature(t *catalog.Table) string {
 	return list(t.Columns) + " partitioned by " + list(t.Partition)
 }
 
-// readingProperties returns the properties that decide which rows a folder of t has.
+// readingProperties returns the properties that determine which rows are read from a folder of t.
 func readingProperties(t *catalog.Table) map[string]string {
 	out := serde.ReadingProperties(t.Format.Reader(), t.Properties())
 	if property.Recursive.Get(t.Props) {

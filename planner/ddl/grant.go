@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// Rights checks GRANT, REVOKE, ALTER USER, and CREATE, ALTER and DROP ROLE, including the user's right to run them, and returns the changes. If logins are off, there
-// are no rights.
+// Rights checks GRANT, REVOKE, ALTER USER, and CREATE, ALTER and DROP ROLE, including whether the user is authorized to run them, and returns the
+// changes. If authentication is disabled, there are no privileges.
 func (e *Env) Rights(st ast.Statement) ([]catalog.Change, error) {
 	if e.Bind.Rights == nil {
 		return nil, noUsers(st)
@@ -103,7 +103,7 @@ func (e *Env) alterQuota(st *ast.AlterQuota) ([]catalog.Change, error) {
 	}}}, nil
 }
 
-// quotaValue returns the value of a limit as catalog.Quota has it; nil for DEFAULT.
+// quotaValue returns the value of a limit as catalog.Quota stores it, or nil for DEFAULT.
 func quotaValue(l ast.QuotaLimit) (*int64, error) {
 	if l.Value == "" {
 		return nil, nil
@@ -127,7 +127,7 @@ func noUsers(st ast.Statement) error {
 		WithHint("start the server with --users-file")
 }
 
-// grant returns the change of a GRANT or REVOKE of rights.
+// grant returns the change of a GRANT or REVOKE of privileges.
 func (e *Env) grant(st *ast.Grant) ([]catalog.Change, error) {
 	r := e.Bind.Rights
 	change := catalog.ChangeGrants{Database: strings.ToLower(st.Database.Name)}
@@ -215,7 +215,7 @@ func principal(p ast.Principal) catalog.Principal {
 	return catalog.Principal{Role: p.Role, Name: p.Name.Name}
 }
 
-// knownRoles returns an error for roles that do not exist. Users can be named before they log in for the first time.
+// knownRoles returns an error for roles that do not exist. Users can be named before they authenticate for the first time.
 func (e *Env) knownRoles(list []ast.Principal) error {
 	for _, to := range list {
 		if to.Role && !e.isRole(to.Name.Name) {

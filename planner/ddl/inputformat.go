@@ -53,7 +53,7 @@ const (
 	parquetOutput = "org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat"
 )
 
-// isParquet reports whether a class is one of those, or one of their names before Hive 0.13.
+// isParquet reports whether a class is one of the Parquet classes, under its current name or its name before Hive 0.13.
 func isParquet(class string) bool { return strings.Contains(strings.ToLower(class), "parquet") }
 
 // parquetClasses completes the classes of a table if one of them is Parquet's. row is its ROW FORMAT, and may be nil.
@@ -86,13 +86,13 @@ func checkInput(class string, at diag.Span) error {
 	return err.WithHint("write STORED AS TEXTFILE, which is %s", textInput)
 }
 
-// unread are the file formats of other engines, by a part of their class names.
+// unread lists the file formats of other engines that winnow cannot read, each identified by a substring of its class names.
 var unread = []struct{ class, name string }{
 	{"orc", "ORC"}, {"avro", "Avro"}, {"rcfile", "RCFile"}, {"columnarserde", "RCFile"}, {"sequencefile", "SequenceFile"}, {"thrift", "Thrift"},
 	{"protobuf", "Protocol Buffers"}, {"hbase", "HBase"},
 }
 
-// Unread returns the error for a table of another engine whose files winnow cannot read; nil if it reads the classes of its format.
+// Unread returns the error for a table of another engine whose files winnow cannot read, or nil if winnow supports the table's format classes.
 func Unread(t *catalog.Table) error {
 	for _, class := range []string{t.Format.SerDe, t.Format.InputFormat} {
 		for _, u := range unread {

@@ -41,7 +41,8 @@ func (e *Env) AddPartitions(ctx context.Context, t *catalog.Table, a *ast.AddPar
 	return c, nil
 }
 
-// asRepaired returns the values of p, in the spelling of its folder if MSCK has registered that: hour=6 at hour=06 must not read it a second time.
+// asRepaired returns the values of p, spelled as in its folder name if MSCK has registered that folder. This prevents hour=6 at the location hour=06
+// from reading the folder a second time.
 func (e *Env) asRepaired(ctx context.Context, t *catalog.Table, p catalog.PartitionSpec) ([]catalog.Value, error) {
 	name, below := strings.CutPrefix(catalog.Canonical(p.Location), catalog.Canonical(t.Location)+"/")
 	spelled := catalog.ParsePartitionName(name)
@@ -90,8 +91,8 @@ func (e *Env) AlterPartitions(ctx context.Context, t *catalog.Table, st *ast.Alt
 	return changes, true, err
 }
 
-// Follow returns the changes of registered partitions that go with a change of their table. As in Hive, they keep their format when the table
-// changes between text and Parquet, and CASCADE gives the table's columns to those with a definition of their own.
+// Follow returns the changes to registered partitions that accompany a change to their table. As in Hive, partitions keep their format when the table
+// changes between text and Parquet, and CASCADE applies the table's columns to partitions that have their own definition.
 func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.AlterAction) ([]catalog.Change, error) {
 	cascade := false
 	switch a := action.(type) {
@@ -115,7 +116,7 @@ func (e *Env) Follow(ctx context.Context, c catalog.ReplaceTable, action ast.Alt
 	})
 }
 
-// redefineEach returns the changes that give each of parts a definition of its own: the one that it has, after edit.
+// redefineEach returns the changes that give each of parts its own definition, which is its current definition as modified by edit.
 func redefineEach(t *catalog.Table, parts []catalog.PartitionSpec, edit func(own *catalog.Table) error) (changes []catalog.Change, err error) {
 	for _, p := range parts {
 		own, err := p.Defined(t)
@@ -133,7 +134,7 @@ func redefineEach(t *catalog.Table, parts []catalog.PartitionSpec, edit func(own
 	return changes, nil
 }
 
-// Partitions returns the partitions of t that match any of specs, in order; without specs, all.
+// Partitions returns the partitions of t that match any of specs, in order. With no specs it returns all partitions.
 func (e *Env) Partitions(ctx context.Context, t *catalog.Table, specs ...ast.PartSpec) ([]catalog.PartitionSpec, error) {
 	var conds []expr.Expr
 	for _, s := range specs {
@@ -146,7 +147,7 @@ func (e *Env) Partitions(ctx context.Context, t *catalog.Table, specs ...ast.Par
 	return e.matching(ctx, t, conds)
 }
 
-// Where returns the partitions of t for which a condition over the partition columns is true; nil: all.
+// Where returns the partitions of t for which a condition over the partition columns is true. A nil condition matches all partitions.
 func (e *Env) Where(ctx context.Context, t *catalog.Table, where ast.Expr) ([]catalog.PartitionSpec, error) {
 	if where == nil {
 		return e.matching(ctx, t, nil)
@@ -278,8 +279,8 @@ func (e *Env) DropPartitions(ctx context.Context, t *catalog.Table, a *ast.DropP
 	return out, nil
 }
 
-// One returns the partition of a spec that has all partition columns. It compares the text of the values, and if that finds nothing the
-// values: for an int column hour=6 finds hour=06. The error is of kind UNKNOWN if there is no such partition.
+// One returns the partition identified by a spec that lists all partition columns. It compares the values as strings first and, if nothing matches, as
+// typed values: for an int column, hour=6 finds hour=06. It fails with error UNKNOWN if there is no such partition.
 func (e *Env) One(ctx context.Context, t *catalog.Table, spec *ast.PartSpec) (catalog.PartitionSpec, error) {
 	values, err := e.Values(t, spec)
 	if err != nil {
@@ -352,8 +353,8 @@ func literal(e expr.Expr) (string, bool) {
 	return literalText(l), true
 }
 
-// Deleted returns the partitions of t among which a DELETE chooses, and the plan that returns the indexes of those that it removes; the plan is nil
-// if it removes all. A table without partitions is its own.
+// Deleted returns the candidate partitions of t for a DELETE, and a plan that returns the indexes of the partitions to remove. The plan is nil if all
+// are removed. An unpartitioned table is treated as a single partition.
 func (e *Env) Deleted(ctx context.Context, t *catalog.Table, st *ast.Delete) (all []catalog.PartitionSpec, plan logical.Node, err error) {
 	all = []catalog.PartitionSpec{{Location: t.Location}}
 	if t.IsPartitioned() {

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// anchorTemplate makes the template of t absolute if it is local, as a LOCATION is, and if set says that it was set now.
+// anchorTemplate makes a local location template of t absolute, as is done for LOCATION, if set reports that the current statement sets the template.
 func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at diag.Span) (err error) {
 	for key, template := range t.Props {
 		local := template != "" && !strings.HasPrefix(template, "${") && (!strings.Contains(template, "://") || strings.HasPrefix(template, "file:"))
@@ -24,8 +24,8 @@ func (e *Env) anchorTemplate(t *catalog.Table, set func(key string) bool, at dia
 	return nil
 }
 
-// WarnProjection warns if the projection of t makes values that do not fit their columns, and if t no longer finds its partitions as old did.
-// old is nil for a new table.
+// WarnProjection warns if the projection of t generates values that do not fit their columns, and if t no longer finds its partitions as old did. old is
+// nil for a new table.
 func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 	switch {
 	case old != nil && old.PathPartitioned() && !t.PathPartitioned():
@@ -44,7 +44,7 @@ func (e *Env) WarnProjection(ctx context.Context, old, t *catalog.Table) error {
 			continue
 		}
 		if kind := t.Properties()["projection."+t.Partition[i].Name+".type"]; len(values) > 2 && !strings.EqualFold(kind, "enum") {
-			values = []string{values[0], values[len(values)-1]} // the ends of a range tell enough
+			values = []string{values[0], values[len(values)-1]} // checking the ends of a range is enough
 		}
 		for _, v := range values {
 			sample := slices.Repeat([]catalog.Value{{Null: true}}, len(t.Partition))

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// promises are the table properties of Hive, Athena and Glue that say what is done with the data, but not here, with what to do instead. A
-// key that ends with a point begins several. It only adds a hint: what has an effect is declared in package property.
+// promises lists the table properties of Hive, Athena and Glue that request a behaviour which winnow does not implement, each with an alternative. A key
+// that ends with a dot is a prefix. The list only supplies hints: the properties that have an effect are declared in package property.
 var promises = []struct{ key, instead string }{
 	{"transactional", "INSERT OVERWRITE replaces rows; no INSERT is ever seen in part"},
 	{"transactional_properties", "no INSERT is ever seen in part"},
@@ -37,15 +37,16 @@ var promises = []struct{ key, instead string }{
 
 const ofSerDe = "with ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.OpenCSVSerde' it is heeded"
 
-// among reports whether a property is one of list.
+// among returns a function that reports whether a key is in list.
 func among(list []ast.Property) func(key string) bool {
 	return func(key string) bool {
 		return slices.ContainsFunc(list, func(p ast.Property) bool { return strings.EqualFold(p.Key, key) })
 	}
 }
 
-// checkProperties checks the properties of t of which set says that a statement sets them now. It returns an error for a wrong value and for an
-// unknown property of winnow, and warns of those that have no effect. Older values are left alone, so that a table with an odd one can be altered.
+// checkProperties checks the properties of t that the current statement sets, as reported by set. It returns an error for an invalid value or an unknown
+// winnow property, and warns about properties that have no effect. Existing values are not checked, so that a table with an invalid value can still be
+// altered.
 func (e *Env) checkProperties(t *catalog.Table, set func(key string) bool, at diag.Span) error {
 	for i, props := range []map[string]string{t.Format.Props, t.Props} {
 		for _, key := range slices.Sorted(maps.Keys(props)) {
@@ -74,7 +75,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	case t.Kind == catalog.View:
 	case d == property.Formats.Declaration && reads(t, d, inSerDe):
 		return checkFormats(t, value)
-	case d == property.Formats.Declaration && t.Handler != "": // for the mails of reports; dumps of earlier releases can have any value
+	case d == property.Formats.Declaration && t.Handler != "": // used in report emails; dumps of earlier releases can have any value
 		if err := checkFormats(t, value); err != nil {
 			e.Warn("mails cannot use all formats of the table: " + err.Msg)
 		}
@@ -98,7 +99,7 @@ func (e *Env) checkProperty(t *catalog.Table, key, value string, inSerDe bool) *
 	return nil
 }
 
-// checkFormats returns an error unless value has formats for numeric columns of t.
+// checkFormats returns an error unless value specifies formats for numeric columns of t.
 func checkFormats(t *catalog.Table, value string) *diag.Error {
 	if err := property.Formats.CheckProperty(property.Formats.Key, value); err != nil {
 		return err
@@ -118,7 +119,7 @@ func checkFormats(t *catalog.Table, value string) *diag.Error {
 	return nil
 }
 
-// reads reports whether a table such as t reads a declared property, by the group that it is declared in.
+// reads reports whether a declared property applies to t, judging by the group in which it is declared.
 func reads(t *catalog.Table, d *settings.Declaration, inSerDe bool) bool {
 	switch {
 	case t.Handler != "":
@@ -156,7 +157,7 @@ func unheeded(t *catalog.Table, d *settings.Declaration, key, value string) stri
 	return diag.DidYouMean(key, slices.Concat(property.OfLayout, property.OfFiles, property.OfText).Keys())
 }
 
-// warnWithoutTimeColumn warns of the properties of a time column that a statement sets for a table that has none.
+// warnWithoutTimeColumn warns if a statement sets time column properties on a table that has no time column.
 func (e *Env) warnWithoutTimeColumn(t *catalog.Table, set func(key string) bool) {
 	if property.TimeColumn.Get(t.Props) != "" {
 		return

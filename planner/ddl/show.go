@@ -66,13 +66,13 @@ func (e *Env) Show(ctx context.Context, st *ast.Show) (*Rows, error) {
 
 var (
 	aroundBar = lazyregexp.New(`\s*\|\s*`)
-	// loneStar is a * that repeats nothing: it matches any text also in regular expressions.
+	// loneStar matches a * that has nothing to repeat. Such a * matches any string, even in a regular expression.
 	loneStar = lazyregexp.New(`(^|[^.\])])\*`)
 )
 
-// Pattern compiles a pattern of SHOW: * and % match any text, _ matches one character, | separates alternatives, and a backslash escapes
-// the next character. One with characters that no name has, such as .*s, is a regular expression, as in Athena and early versions of Hive.
-// Case does not count. nil matches everything.
+// Pattern compiles a SHOW pattern: * and % match any string, _ matches one character, | separates alternatives, and a backslash escapes the next
+// character. A pattern with characters that cannot occur in a name, such as .*s, is a regular expression, as in Athena and early versions of Hive.
+// Matching is case-insensitive. A nil pattern matches everything.
 func Pattern(p *string) (func(string) bool, error) {
 	if p == nil || *p == "" {
 		return func(string) bool { return true }, nil

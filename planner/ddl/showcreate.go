@@ -13,7 +13,7 @@ import (
 
 func isInteger(c catalog.Column) bool { return datatype.IsInteger(c.Type) }
 
-// leftOut ends a definition that does not show all.
+// leftOut is the comment that is appended to a definition with redacted parts.
 const leftOut = "-- " + redact.Mark + " stands for what is not shown: write the value itself to run this"
 
 // The layouts of Hive's SHOW CREATE TABLE, which has a space after some opening parentheses.
@@ -31,7 +31,7 @@ func CreateStatement(t *catalog.Table) string {
 	return whole
 }
 
-// Definition is CreateStatement with the secrets. If t has no location, the statement has none.
+// Definition is like CreateStatement, but includes secrets. If t has no location, the statement has none.
 func Definition(t *catalog.Table) string {
 	name := ast.HiveName(t.Database) + "." + ast.HiveName(t.Name)
 	if t.Kind == catalog.View {

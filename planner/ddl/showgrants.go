@@ -15,7 +15,7 @@ import (
 // grantColumns are Hive's names for the columns of SHOW GRANT.
 var grantColumns = []string{"database", "table", "partition", "column", "principal_name", "principal_type", "privilege", "grant_option", "grant_time", "grantor"}
 
-// ShowRights runs SHOW GRANT and similar statements. Users who do not own an object see only their own rights to it.
+// ShowRights runs SHOW GRANT and similar statements. Users who do not own an object see only their own privileges on it.
 func (e *Env) ShowRights(st *ast.ShowRights) (*Rows, error) {
 	r := e.Bind.Rights
 	if r == nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// storable returns the type of a column that has the values of an expression of type t. NULL becomes string, as in Hive.
+// storable returns the type of a column that stores the values of an expression of type t. NULL becomes string, as in Hive.
 func storable(t arrow.DataType) arrow.DataType {
 	if datatype.Equal(t, datatype.Void) {
 		return datatype.String

@@ -27,18 +27,18 @@ type Subquery struct {
 	// EmptyGroup is set for an aggregate without GROUP BY, which has keys now. If there is no row for a key, the subquery has one row with
 	// these values, by column ID.
 	EmptyGroup map[uint32]expr.Expr
-	// HavingPassed is a boolean column for an aggregate with HAVING: false means that HAVING has removed the row. ID 0: there is no HAVING.
+	// HavingPassed is a boolean column for an aggregate with HAVING: false means that HAVING has removed the row. Its ID is 0 if there is no HAVING.
 	HavingPassed logical.Field
-	// AtMostOneRow: there is at most one row for each row of the enclosing query, and EmptyGroup is nil.
+	// AtMostOneRow is set if there is at most one row for each row of the enclosing query, and EmptyGroup is nil.
 	AtMostOneRow bool
-	// Open: Node still reads columns of a query around the enclosing one. They are removed together with those of the enclosing query.
+	// Open is set if Node still reads columns of a query around the enclosing one. They are removed together with those of the enclosing query.
 	Open bool
 }
 
 // Independent reports whether the subquery has the same rows for all rows of the queries around it.
 func (s Subquery) Independent() bool { return len(s.Conds) == 0 && !s.Open }
 
-// Env has the parts of the statement that the package needs.
+// Env holds the parts of the statement that the package needs.
 type Env struct {
 	NewID   func() uint32 // returns an ID for a new column
 	Session *funcs.Session
@@ -61,7 +61,7 @@ func (d *decorrelator) field(name string, t arrow.DataType) logical.Field {
 // the columns that they need: a projection adds columns, an aggregate adds keys, a window adds partition columns. If a condition cannot be
 // moved, or if other parts of n read such columns, the result is that of PerValue.
 //
-// outer returns the values that columns have in the enclosing query; nil: they are not known. See tied.
+// outer returns the values that columns have in the enclosing query; it is nil if they are not known. See tied.
 func Pull(env Env, n logical.Node, outer OuterValues) (Subquery, error) {
 	s, err := (&decorrelator{env, outer}).pullUp(n)
 	stays := err != nil && (errors.Is(err, errStays) || diag.KindOf(err) == diag.Unsupported)
@@ -87,7 +87,7 @@ func free(e expr.Expr, fields []logical.Field) *expr.Column {
 	return found
 }
 
-// errStays says that a column of the enclosing query cannot be moved up.
+// errStays indicates that a column of the enclosing query cannot be moved up.
 var errStays = errors.New("a column of the enclosing query stays in the subquery")
 
 // canPull reports whether n itself reads columns of the enclosing query only in conditions.
@@ -162,7 +162,7 @@ func (d *decorrelator) pullFilter(n *logical.Filter) (Subquery, error) {
 	if err != nil {
 		return Subquery{}, err
 	}
-	// An equality that is in all branches of an OR counts like a separate condition.
+	// An equality that is in all branches of an OR is treated as a separate condition.
 	var parts, own []expr.Expr
 	for _, c := range n.Conds {
 		parts = append(parts, expr.Factor(c)...)

@@ -30,7 +30,7 @@ func Inline(n, rows logical.Node, keepsRows bool) (out logical.Node, ok bool) {
 	return nil, false
 }
 
-// passing returns n with fields of its input as further columns.
+// passing returns n with fields of its input as additional columns.
 func passing(n *logical.Project, fields []logical.Field) *logical.Project {
 	c := *n
 	c.Exprs, c.Out = slices.Concat(n.Exprs, read(fields)), slices.Concat(n.Out, fields)

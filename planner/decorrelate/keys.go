@@ -136,7 +136,7 @@ func (d *decorrelator) pullAggregate(n *logical.Aggregate) (Subquery, error) {
 		if len(n.Keys) > 0 {
 			return Subquery{}, errStays
 		}
-		// Without rows no call has a value.
+		// If HAVING has removed the row, the calls must see no input.
 		m := expr.Builder{}
 		out.Calls = slices.Clone(n.Calls)
 		for i, c := range n.Calls {

@@ -53,17 +53,17 @@ type perValue struct {
 	first   *expr.Column    // the first use of one of them, for messages
 	values  logical.Node    // their distinct values
 	id      uint32          // of values as a shared subtree
-	// shared has the rewritten shared subtrees by their old IDs. Their last columns are the keys.
+	// shared holds the rewritten shared subtrees by their old IDs. Their last columns are the keys.
 	shared map[uint32]*logical.Shared
 }
 
-// keyed is a plan whose rows have the values for which they were computed.
+// keyed is a plan whose rows carry, as keys, the outer values for which they were computed.
 type keyed struct {
 	logical.Node
 	keys []logical.Field // in the order of perValue.columns
 }
 
-// only returns fields and then the keys.
+// only returns a plan that outputs just fields, followed by the keys.
 func (k keyed) only(fields []logical.Field) logical.Node {
 	return passing(&logical.Project{Input: k.Node}, slices.Concat(fields, k.keys))
 }
@@ -76,7 +76,7 @@ func read(fields []logical.Field) []expr.Expr {
 	return out
 }
 
-// newKeys returns new fields for the values.
+// newKeys returns new fields for the outer values.
 func (p *perValue) newKeys() []logical.Field {
 	keys := make([]logical.Field, len(p.columns))
 	for i, c := range p.columns {
@@ -85,7 +85,7 @@ func (p *perValue) newKeys() []logical.Field {
 	return keys
 }
 
-// all returns a row for each value.
+// all returns a plan with one row for each distinct outer value.
 func (p *perValue) all() keyed {
 	keys := p.newKeys()
 	return keyed{&logical.Shared{Input: p.values, ID: p.id, Out: keys}, keys}
@@ -100,7 +100,7 @@ func (p *perValue) same(a, b []logical.Field) []expr.Expr {
 	return conds
 }
 
-// depends reports whether n reads one of the columns.
+// depends reports whether n reads one of the outer columns.
 func (p *perValue) depends(n logical.Node) bool {
 	return slices.ContainsFunc(OuterColumns(n), func(c *expr.Column) bool { return logical.HasField(p.columns, c.ID) })
 }
@@ -152,7 +152,7 @@ func (p *perValue) refuse(what, hint string) error {
 		WithHint("%s", hint)
 }
 
-// rows computes the rows of VALUES from the values.
+// rows computes the rows of VALUES from the outer values.
 func (p *perValue) rows(n *logical.Values) keyed {
 	keys := p.newKeys()
 	union := &logical.Union{Out: slices.Concat(n.Out, keys)}
@@ -213,7 +213,7 @@ func (p *perValue) limit(n *logical.Limit) (keyed, error) {
 	return in, err
 }
 
-// join gives the values to one side if that is enough. Otherwise both sides get them, and only rows with the same values match.
+// join adds the outer values to only one side if that is sufficient. Otherwise both sides get them, and only rows with the same values match.
 func (p *perValue) join(n *logical.Join) (keyed, error) {
 	j := *n
 	onlyLeft := n.Kind.ByLeftRow() && !p.depends(n.Right)

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// block is a SELECT under construction. A node adds its clause to the block of its input if SQL evaluates the clause after those that are
-// there; else the input becomes a subquery.
+// block is a SELECT under construction. A node adds its clause to the block of its input if SQL evaluates the clause after the existing clauses;
+// otherwise the input becomes a subquery.
 type block struct {
 	from    string // "": one row without columns
 	joined  bool   // from has several tables, or is in a subquery that names columns of others
@@ -23,7 +23,7 @@ type block struct {
 	orderBy []string // with directions
 	offset  int64
 	limit   int64 // -1: none
-	// limitFirst: LIMIT stands before OFFSET.
+	// limitFirst is set if LIMIT precedes OFFSET.
 	limitFirst bool
 	stage      stage
 	cols       map[uint32]value
@@ -115,8 +115,9 @@ func (b *block) text(fields []logical.Field, names []string) (string, error) {
 	return out.String(), nil
 }
 
-// orderKey returns a key of ORDER BY. A key that is in the select list is named by its column there, since a name in ORDER BY means that
-// first; so the columns of other keys have the names of their tables. It is "" for a constant number, which decides nothing.
+// orderKey returns the text of an ORDER BY key. A key that is in the select list is referenced by its output column name. Because names in ORDER BY
+// resolve to the select list first, the columns of other keys are qualified with their table names. The result is "" for a numeric constant, which does
+// not affect the order.
 func orderKey(key string, texts, names []string, count map[string]int) string {
 	at := strings.LastIndex(key, " NULLS ")
 	at = strings.LastIndex(key[:at], " ")
@@ -166,7 +167,7 @@ func (p *printer) upTo(s stage, b *block, n logical.Node) (*block, error) {
 	return p.nested(b, n.Fields())
 }
 
-// answer returns the statement's query. The columns have the names of the answer.
+// answer returns the top-level query of the statement, with the column names of the result.
 func (p *printer) answer(b *block, fields []logical.Field) (string, error) {
 	names := make([]string, len(fields))
 	out := *b

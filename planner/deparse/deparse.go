@@ -1,7 +1,7 @@
-// Package deparse writes a bound query as SQL of another engine, which then returns the rows that winnow would. What an engine cannot
-// compute with winnow's result is an error before anything is sent.
+// Package deparse translates a bound query to the SQL of another engine, such that the engine returns the same rows as winnow would. Anything that the
+// engine cannot compute with the same result is an error before the query is sent.
 //
-// An engine is one Go file, such as trino.go, and one table of functions, such as trino.tsv. Read SQL and Target first, then dialect.
+// Each engine is described by one Go file, such as trino.go, and one function table, such as trino.tsv. Read SQL and Target first, then dialect.
 package deparse
 
 import (
@@ -16,23 +16,24 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Target is an engine for which SQL writes a query. Trino, Athena, Spark and Hive return new ones.
+// Target is an engine for which SQL generates a query. The functions Trino, Athena, Spark and Hive create Targets.
 type Target struct {
-	// Table returns the quoted name of a table there, or why the engine cannot read it. It is called for each use of a table.
+	// Table returns the quoted name of a table in the target engine, or an error that explains why the engine cannot read it. It is called for each use
+	// of a table.
 	Table func(t *catalog.Table) (string, error)
 	// Column is called after Table. It returns the error of a query that uses the column, or nil. It may be nil.
 	Column func(t *catalog.Table, name string) error
-	// Session is that of the statement. Expressions of constants, such as current_date, are computed by it, and clock functions use its time
-	// zone. nil: the clock is UTC's.
+	// Session is the session of the statement. Constant expressions such as current_date are evaluated in it, and clock functions use its time zone. If
+	// it is nil, the time zone is UTC.
 	Session *funcs.Session
 	dialect
 }
 
-// mostText is the longest statement in bytes that is written: Trino's limit is a million characters.
+// mostText is the maximum length of a generated statement in bytes. Trino's limit is a million characters.
 const mostText = 1_000_000
 
-// SQL returns n, a query as bind.Query returns it, as one statement for an engine, without a semicolon. Its columns have the names of the
-// answer. An error of kind Unsupported names the function or clause, and its place in the statement, that the engine has no equivalent for.
+// SQL returns n, a query as bind.Query returns it, as one statement for an engine, without a semicolon. Its columns have the names of the result
+// columns. If the engine has no equivalent for a function or clause, an Unsupported error identifies it and its position in the statement.
 func SQL(n logical.Node, to *Target) (string, error) {
 	target := *to
 	if target.Session == nil {
@@ -70,7 +71,7 @@ type printer struct {
 	exists map[uint32]string // conditions with EXISTS, by the ID of the column of a logical.Mark join
 }
 
-// alias returns a name for a table or subquery that no other has.
+// alias returns a unique name for a table or subquery.
 func (p *printer) alias(want string) string {
 	if want == "" {
 		want = "q"
@@ -78,7 +79,7 @@ func (p *printer) alias(want string) string {
 	return unique(strings.ToLower(want), p.names)
 }
 
-// columnName returns a name for a column of a subquery that is not in taken, and adds it.
+// columnName returns a name for a column of a subquery that is not in taken, and adds the name to taken.
 func (p *printer) columnName(f logical.Field, taken map[string]bool) string {
 	name := plain(f.Name)
 	if p.hiveQL {

@@ -10,18 +10,18 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// dialect has what differs between engines. Most of it is in the table of functions; the Go functions choose a template where that depends on
-// more than the types of the arguments.
+// dialect describes the differences between engines. Most of them are in the table of functions; the Go functions choose a template where that depends
+// on more than the types of the arguments.
 type dialect struct {
-	title     string           // the engine's name for people
+	title     string           // the engine's display name
 	functions func() functions // by kind and name
-	// name quotes the name of a table or column, if it needs quotes there.
+	// name quotes the name of a table or column, if it needs quotes in the engine.
 	name func(string) string
 	// typeName returns the name of a type, or "" if the engine has none that holds its values.
 	typeName func(arrow.DataType) string
-	// column returns the template for winnow's value of a table's column of type t; "": the engine has none.
+	// column returns the template that converts a table column of type t to the value that winnow would read, or "" if the engine has no equivalent.
 	column func(t arrow.DataType) string
-	// answer returns the template of a column of the answer, or "" if the engine cannot send it; nil: each is sent as it is.
+	// answer returns the template for a result column of type t, or "" if the engine cannot send it. If answer is nil, all columns are sent unchanged.
 	answer func(t arrow.DataType) string
 	// literal returns value i of a, which is not NULL, or "" if the engine has no equivalent. The text has no control characters.
 	literal func(a arrow.Array, i int) string
@@ -31,36 +31,37 @@ type dialect struct {
 	call func(c *expr.Call) how
 	// offset returns the text of the offset of a RANGE frame over a date or timestamp of type key, or "" if the engine has no such frame.
 	offset func(key arrow.DataType, offset *expr.Literal) string
-	// virtual has the engine's columns for virtual columns of tables, and the templates that make winnow's values of them.
+	// virtual maps winnow's virtual columns to the engine's columns, and to the templates that convert their values to winnow's.
 	virtual map[logical.ColumnSource]virtualColumn
-	// setsOfNoRows: GROUP BY GROUPING SETS (()) has a row for a table without rows, as it has in winnow.
+	// setsOfNoRows is set if GROUP BY GROUPING SETS (()) returns a row for an empty table, as it does in winnow.
 	setsOfNoRows bool
-	groupingID   string // the function that tells the grouping set; "": each row is repeated for the sets by a join
+	groupingID   string // the function that identifies the grouping set; "": a join repeats each row for the sets
 	inIsFalse    bool   // x IN (SELECT …) outside of WHERE is false where it should be NULL
 	equalMarks   bool   // a subquery outside of a plain WHERE must be correlated by = alone, or rows come several times
-	limitFirst   bool   // LIMIT stands before OFFSET
+	limitFirst   bool   // LIMIT precedes OFFSET
 	lateral      string // word before a table function that reads columns of other tables
-	plainOver    bool   // calls with OVER have neither FILTER nor DISTINCT, and no frame counts GROUPS
-	// hiveQL: the engine has LATERAL VIEW, lacks VALUES and FILTER, and has names of its own for columns of subqueries, which aliases must not
-	// resemble.
+	plainOver    bool   // calls with OVER support neither FILTER nor DISTINCT, and GROUPS frames are unsupported
+	// hiveQL is set if the engine supports LATERAL VIEW, lacks VALUES and FILTER, and generates its own names for columns of subqueries, which aliases
+	// must not resemble.
 	hiveQL bool
 }
 
-// virtualColumn is a column that tables have besides their own.
+// virtualColumn is an engine's implicit column, which tables have in addition to their declared columns.
 type virtualColumn struct{ name, template string }
 
-// how says how a function is written in an engine.
+// how describes how a function is written in an engine.
 type how struct {
 	// text is a template, "same" or "cast". $1 is the first argument, $* are all, $2* are all from the second on, and $$ is a dollar sign. $type is the
-	// type of the result, $date1 and $time1 are the first argument as a date and a timestamp, $wide a decimal of 38 digits with its scale, and $zone the session's time zone as text. In aggregates $distinct is DISTINCT, if the call
-	// has it, $filter is FILTER (WHERE …), $filter[c] the same with c as a further condition, and $over is OVER (…). A table function is written
-	// FROM-item => column, column, …, in which $1, $2, … right of the arrow are the columns of the item, and * all of them. each:
-	// begins the template for each column of one that gives one row; $2 is then the argument of the column.
+	// type of the result, $date1 and $time1 are the first argument as a date and a timestamp, $wide a decimal of 38 digits with its scale, and $zone the
+	// session's time zone as text. In aggregates $distinct is DISTINCT, if the call has it, $filter is FILTER (WHERE …), $filter[c] the same with c as a
+	// further condition, and $over is OVER (…). A table function is written FROM-item => column, column, …, in which $1, $2, … right of the arrow are
+	// the columns of the item, and * all of them. For a table function that returns one row, the prefix "each:" introduces a template that is applied to
+	// each column; $2 is then the argument of the column.
 	text   string
 	refuse string // why the function has no equivalent
 }
 
-// functions are the entries of a table, by kind and name with a blank between them.
+// functions holds the entries of a function table, keyed by kind and name separated by a space.
 type functions map[string][]entry
 
 // entry is a line of a table of functions: how a function is written for arguments of some types.
@@ -70,7 +71,7 @@ type entry struct {
 }
 
 // readFunctions reads a table of functions. A line has the kind (scalar, aggregate, window or table), winnow's name, the types of the arguments, and how
-// the function is written, with tabs between them. The first line that fits a call counts.
+// the function is written, with tabs between them. The first line that matches a call is used.
 func readFunctions(text string) functions {
 	out := functions{}
 	for line := range strings.Lines(text) {
@@ -95,10 +96,10 @@ func readFunctions(text string) functions {
 	return out
 }
 
-// others is the name in a table's line for all functions of a kind that have no line of their own.
+// others is the name of the fallback line in a function table, which covers all functions of a kind that have no line of their own.
 const others = "all others"
 
-// athenaOthers is the same for the functions of Athena's dialect.
+// athenaOthers is like others, but for the functions of Athena's dialect.
 const athenaOthers = "athena:others"
 
 // find returns how a function is written for these arguments.
@@ -146,8 +147,8 @@ func (e entry) fits(args []expr.Expr) bool {
 	return len(args) == len(e.types)
 }
 
-// fits reports whether an argument has a type of a pattern: names of types with | between them, or classes of types. constant fits any literal but NULL, natural a whole one
-// from 0 on, and a text in quotes fits this literal, in any letter case.
+// fits reports whether an argument matches a pattern, which is a list of type names or type classes separated by |. "constant" matches any non-NULL
+// literal, "natural" matches a non-negative integer literal, and a quoted string matches that literal, ignoring case.
 func fits(pattern string, a expr.Expr) bool {
 	l, constant := a.(*expr.Literal)
 	t := a.Type()

@@ -52,7 +52,7 @@ func (p *printer) expr(e expr.Expr, from source) (string, error) {
 	return p.write(h, use{name: c.Name, args: args, exprs: c.Args, t: c.T, at: c.At})
 }
 
-// args returns the texts of the arguments of c, and then of its lambdas.
+// args returns the SQL text of the arguments of c, and then of its lambdas.
 func (p *printer) args(c *expr.Call, from source) ([]string, error) {
 	args, err := p.exprs(c.Args, from)
 	if err != nil {
@@ -183,11 +183,11 @@ func (p *printer) cast(text string, from, to arrow.DataType, at diag.Span) (stri
 	return p.write(p.dialect.cast(from, to), use{name: expr.CastName, what: what, args: []string{text}, t: to, at: at})
 }
 
-// use is a call whose template is written.
+// use is a call whose template is being expanded.
 type use struct {
 	name  string      // winnow's
 	what  string      // in messages; "": name
-	args  []string    // texts
+	args  []string    // the SQL text of the arguments
 	exprs []expr.Expr // of args, without lambdas; may be nil
 	t     arrow.DataType
 	at    diag.Span
@@ -198,7 +198,7 @@ type use struct {
 	over      string // OVER (…), or ""
 }
 
-// writtenAs has what the user wrote, for the functions whose names only occur in plans.
+// writtenAs maps function names that occur only in plans to the syntax that the user wrote.
 var writtenAs = map[string]string{
 	"interval_of_seconds": "an INTERVAL that is not constant", "interval_of_months": "an INTERVAL that is not constant",
 	"athena:index": "a subscript", "athena:map_join": "map_concat or map_union",
@@ -263,7 +263,7 @@ func standsAlone(before, after string) bool {
 	return opens && (after == "" && before == "" || strings.HasPrefix(after, ")") || strings.HasPrefix(after, "]") || strings.HasPrefix(after, ",") || strings.HasPrefix(after, " AS "))
 }
 
-// marker returns what the marker at the start of a template stands for, and the marker's length.
+// marker returns the expansion of the marker at the start of a template, and the marker's length.
 func (p *printer) marker(template string, u use) (string, int, error) {
 	named := func(name string) bool { return strings.HasPrefix(template, name) }
 	switch {
@@ -324,7 +324,7 @@ func number(text string) (value, digits int) {
 	return value, digits
 }
 
-// order returns the text of sort keys, each with its place for NULLs.
+// order returns the text of sort keys, each with its NULL ordering.
 func (p *printer) order(keys []logical.SortKey, from source) ([]string, error) {
 	out := make([]string, len(keys))
 	for i, k := range keys {

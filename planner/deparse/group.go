@@ -96,7 +96,7 @@ func (p *printer) aggregateCall(u use, filter expr.Expr, in *block) (string, err
 	return p.write(h, u)
 }
 
-// groupingSets writes GROUP BY with grouping sets among which is (), whose group is there without rows too.
+// groupingSets writes GROUP BY with grouping sets that include (), whose group exists even for empty input.
 func (p *printer) groupingSets(n *logical.Aggregate, sets *logical.GroupingSets) (*block, error) {
 	b, err := p.groupInput(n, sets.Input)
 	if err != nil {
@@ -124,7 +124,7 @@ func (p *printer) groupSets(n *logical.Aggregate, sets *logical.GroupingSets, b 
 		keys[i] = b.cols[id].text
 		in.cols[sets.Out[i].ID] = value{text: keys[i]}
 	}
-	// GROUPING has a bit for each key, the first the highest: 1 where the set leaves it out.
+	// GROUPING has one bit per key, with the first key in the highest bit. A bit is 1 if the set omits the key.
 	id := "CASE " + p.groupingID + "(" + strings.Join(keys, ", ") + ")"
 	var lists []string
 	for i, set := range sets.Sets {

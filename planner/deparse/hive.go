@@ -19,8 +19,8 @@ var hiveTable string
 
 var hiveFunctions = sync.OnceValue(func() functions { return readFunctions(hiveTable) })
 
-// Hive returns the target for Hive from version 4 on. Its session must be in UTC and compute row by row, as package connectors/remote/hive opens it.
-// Hive's own GROUPING SETS are not used: they lose groups whose keys are NULL.
+// Hive returns the target for Hive from version 4 on. Its session must be in UTC and evaluate row by row, which is how package connectors/remote/hive
+// configures it. Hive's own GROUPING SETS are not used: they lose groups whose keys are NULL.
 func Hive() *Target {
 	return &Target{dialect: dialect{
 		title:      "Hive",
@@ -57,7 +57,7 @@ func hiveAlias(name string) string {
 	return name
 }
 
-// hiveType is Spark's name of a type, but for intervals, which have none.
+// hiveType returns Spark's name for a type, except that intervals have no name in Hive.
 func hiveType(t arrow.DataType) string {
 	if name := sparkType(t); !strings.Contains(name, "interval ") {
 		return name
@@ -76,7 +76,7 @@ func hiveColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// hiveAnswer refuses what Hive does not write as JSON within arrays, maps and structs: keys that are no texts.
+// hiveAnswer rejects nested types that Hive does not write as valid JSON, namely those with non-string map keys.
 func hiveAnswer(t arrow.DataType) string {
 	if m, ok := t.(*arrow.MapType); ok && !datatype.IsText(m.KeyType()) {
 		return ""
@@ -107,7 +107,7 @@ func hiveLiteral(a arrow.Array, i int) string {
 		return "unhex('" + hex.EncodeToString(a.(*array.Binary).Value(i)) + "')"
 	case datatype.IsTimestamp(t):
 		return "TIMESTAMP '" + text + "'"
-	case datatype.IsDecimal(t), t.ID() == arrow.INT8, t.ID() == arrow.INT16: // 1.50 has one digit behind the point there, and -128Y is no number
+	case datatype.IsDecimal(t), t.ID() == arrow.INT8, t.ID() == arrow.INT16: // in Hive, 1.50 has one digit after the point, and -128Y is not a number
 		return "CAST('" + text + "' AS " + hiveType(t) + ")"
 	}
 	return sparkLiteral(a, i)

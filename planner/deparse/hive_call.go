@@ -31,7 +31,8 @@ func isPlain(e expr.Expr) bool {
 	return ok
 }
 
-// hiveTimestamp reads the texts that winnow's cast does. Hive's own drops a time that it cannot read. After a T an offset counts.
+// hiveTimestamp parses the same strings as winnow's cast. Hive's own cast drops a time that it cannot parse. An offset is honoured if the time follows a
+// T.
 const hiveTimestamp = `CASE WHEN $1 RLIKE '` + hiveOffset + `' THEN CAST(CAST(regexp_replace($1, '` + hiveOffset + `', '$$1 $$2 $$3') AS timestamp with local time zone) AS timestamp) ` +
 	`WHEN $1 RLIKE '` + sparkMoment + `' THEN CAST(regexp_replace(regexp_replace($1, '` + sparkMoment + `', '$$1 $$3'), ' [0-9]+:[0-9]+$$', '$$0:00') AS timestamp) END`
 

@@ -21,7 +21,7 @@ func (p *printer) join(n *logical.Join) (*block, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Conditions and computed columns of a side stay what they are behind a join that adds no rows of NULLs to the side.
+	// The conditions and computed columns of a side remain valid above the join if the join does not NULL-extend that side.
 	if left, err = p.side(left, n.Left, n.Kind != logical.Right && n.Kind != logical.Full); err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (p *printer) join(n *logical.Join) (*block, error) {
 	return &out, nil
 }
 
-// side returns b as a side of a join. preserved: each of its rows that the join returns has the values of b.
+// side returns b as a side of a join. preserved is set if the join never NULL-extends this side.
 func (p *printer) side(b *block, n logical.Node, preserved bool) (*block, error) {
 	simple := b.stage == sources
 	for _, v := range b.cols {
@@ -81,7 +81,7 @@ func (p *printer) side(b *block, n logical.Node, preserved bool) (*block, error)
 	return p.nested(b, n.Fields())
 }
 
-// matches writes a join that only tells which rows of the left side have a match.
+// matches writes a join that only determines which rows of the left side have a match.
 func (p *printer) matches(n *logical.Join, left, right *block) (*block, error) {
 	right, err := p.upTo(filtered, right, n.Right)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Manual returns what the manual says of an engine, as Markdown: the functions that are the same there, how others and casts are written, and which are
-// refused.
+// Manual returns the manual's section on an engine as Markdown: the functions that are the same in the engine, the translations of other functions and
+// of casts, and the unsupported functions.
 func (t *Target) Manual() string {
 	var same []string
 	var rewritten strings.Builder
@@ -49,7 +49,7 @@ func (t *Target) Manual() string {
 	return b.String() + "\n"
 }
 
-// casts returns the lines of a table of casts that change values or read texts.
+// casts returns the lines of a table of casts that change values or parse strings.
 func (t *Target) casts() string {
 	kinds := []arrow.DataType{datatype.String, datatype.Bool, datatype.Int, datatype.BigInt, datatype.Double, datatype.Decimal(10, 2), datatype.Date, datatype.Timestamp}
 	var b strings.Builder

@@ -150,7 +150,7 @@ func (p *printer) rows(n *logical.Values) (*block, error) {
 	return b, nil
 }
 
-// values returns constant rows as an item of FROM with these names for itself and its columns.
+// values returns constant rows as an item of FROM with the given alias and column names.
 func (p *printer) values(rows [][]string, alias string, names ...string) string {
 	texts := make([]string, len(rows))
 	if !p.hiveQL {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// This file has the offsets of RANGE frames over dates and timestamps. Engines differ in whether they take numbers or intervals.
+// This file writes the offsets of RANGE frames over dates and timestamps. Engines differ in whether they accept numbers or intervals.
 
 // trinoOffset writes an interval.
 func trinoOffset(_ arrow.DataType, offset *expr.Literal) string {
@@ -20,7 +20,7 @@ func trinoOffset(_ arrow.DataType, offset *expr.Literal) string {
 	return trinoLiteral(offset.Value, 0)
 }
 
-// sparkOffset writes an interval, but the days between dates as a number.
+// sparkOffset writes an interval, or a number of days if the key is a date.
 func sparkOffset(key arrow.DataType, offset *expr.Literal) string {
 	if key.ID() == arrow.DATE32 && !datatype.Equal(offset.Type(), datatype.YearMonth) {
 		return countedOffset(key, offset)
@@ -28,7 +28,7 @@ func sparkOffset(key arrow.DataType, offset *expr.Literal) string {
 	return sparkLiteral(offset.Value, 0)
 }
 
-// countedOffset writes a whole number, as Hive needs it: the days between dates, or the seconds between timestamps.
+// countedOffset writes an integer, as Hive needs it: the days between dates, or the seconds between timestamps.
 func countedOffset(key arrow.DataType, offset *expr.Literal) string {
 	n, ok := expr.IntOf(offset)
 	if nanos, interval := offset.Value.(*array.Decimal128); interval {

@@ -21,8 +21,8 @@ var sparkTable string
 
 var sparkFunctions = sync.OnceValue(func() functions { return readFunctions(sparkTable) })
 
-// Spark returns the target for Spark from version 3.4 on. Its session must be in UTC, where each time of a clock is there once, and without ANSI's
-// rules, as package connectors/remote/hive opens it.
+// Spark returns the target for Spark from version 3.4 on. Its session must be in UTC, where every wall-clock time is unambiguous, and have ANSI mode
+// off, which is how package connectors/remote/hive configures it.
 func Spark() *Target {
 	return &Target{dialect: dialect{
 		title:      "Spark",
@@ -43,7 +43,7 @@ func Spark() *Target {
 	}}
 }
 
-// sparkReserved are the words that are no names without quotes, in any setting.
+// sparkReserved are the words that must be quoted to be usable as names under every Spark setting.
 var sparkReserved = words(`all and anti any array as between both case cast check collate column constraint create cross cube current_date
 	current_time current_timestamp current_user distinct else end escape except exists extract false fetch filter for foreign from full grant group
 	grouping having in inner intersect interval into is join lateral leading left like map minus natural not null offset on only or order outer
@@ -86,7 +86,7 @@ func sparkType(t arrow.DataType) string {
 	return ""
 }
 
-// sparkColumn cuts the blanks that char(n) has at its end there.
+// sparkColumn trims the trailing spaces that Spark adds to char(n) values.
 func sparkColumn(t arrow.DataType) string {
 	if _, ok := t.(*datatype.Char); ok {
 		return "rtrim($1)"
@@ -97,7 +97,7 @@ func sparkColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// sparkAnswer sends arrays, maps and structs as JSON: what Spark makes of them itself has quotes within texts as they are.
+// sparkAnswer sends arrays, maps and structs as JSON, because Spark's own rendering does not escape quotes inside strings.
 func sparkAnswer(t arrow.DataType) string {
 	if datatype.IsNested(t) {
 		return "to_json($1, map('timestampFormat', 'yyyy-MM-dd HH:mm:ss.SSSSSS'))"
@@ -156,7 +156,7 @@ func sparkLiteral(a arrow.Array, i int) string {
 	return ""
 }
 
-// sparkDigits returns the precision and scale that Spark gives a number with a point.
+// sparkDigits returns the precision and scale that Spark gives a number with a decimal point.
 func sparkDigits(text string) [2]int32 {
 	whole, fraction, point := strings.Cut(strings.TrimPrefix(text, "-"), ".")
 	if !point {
@@ -201,7 +201,7 @@ func sparkNested(a arrow.Array, i int) string {
 	return "CAST(" + call + "(" + strings.Join(parts, ", ") + ") AS " + sparkType(a.DataType()) + ")"
 }
 
-// sparkText writes a text; quotes and control characters by their numbers.
+// sparkText writes a string literal, escaping quotes and control characters by code point.
 func sparkText(text string) string {
 	var b strings.Builder
 	b.WriteByte('\'')

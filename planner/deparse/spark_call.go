@@ -20,10 +20,10 @@ var (
 	sparkTimes = map[string]int{"date_format": 1, "unix_timestamp": 1, "to_unix_timestamp": 1, "months_between": 2, "from_utc_timestamp": 1, "to_utc_timestamp": 1}
 )
 
-// sparkPattern matches patterns of times that Spark writes as Java does, and that do not show the zone.
+// sparkPattern matches time format patterns that Spark formats as Java does, and that do not show the zone.
 var sparkPattern = regexp.MustCompile(`^(?:yyyy|yy|MMMM|MMM|MM|M|dd|d|HH|H|hh|h|mm|m|ss|s|SSS|a|EEEE|EEE|[^A-Za-z'\[\]{}#]|'[^']*')*$`)
 
-// sparkInts are the arguments, from 0, that Spark takes as int where winnow takes bigint.
+// sparkInts lists, by function, the zero-based positions of arguments that are int in Spark but bigint in winnow.
 var sparkInts = map[string][]int{
 	"substr": {1, 2}, "lpad": {1}, "rpad": {1}, "repeat": {1}, "space": {0}, "index": {1}, "element_at": {1}, "date_add": {1}, "date_sub": {1},
 	"add_months": {1}, "conv": {1, 2}, "elt": {0}, "slice": {1, 2}, "trim_array": {1}, "factorial": {0}, "shiftleft": {1}, "shiftright": {1}, "shiftrightunsigned": {1},
@@ -39,7 +39,7 @@ func isInt(e expr.Expr) bool {
 	return constant || e.Type().ID() != arrow.INT64
 }
 
-// unfit returns why neither Spark nor Hive can take the arguments of c, or "".
+// unfit returns why neither Spark nor Hive accepts the arguments of c, or "".
 func unfit(c *expr.Call) string {
 	if (c.Name == "date_format" || c.Name == "from_unixtime") && len(c.Args) == 2 {
 		if l, ok := c.Args[1].(*expr.Literal); ok && !expr.IsNull(l) && !sparkPattern.MatchString(datatype.Text(l.Value, 0)) {
@@ -77,7 +77,7 @@ func fieldOf(c *expr.Call, name func(string) string) how {
 	return how{text: "$1." + strings.ReplaceAll(name(datatype.Text(l.Value, 0)), "$", "$$")}
 }
 
-// sparkCall chooses the templates that depend on precisions, constants and texts that are read as times.
+// sparkCall chooses the templates that depend on precisions, constants and strings that are parsed as times.
 func sparkCall(c *expr.Call) how {
 	if why := unfit(c); why != "" {
 		return how{refuse: why}
@@ -103,7 +103,7 @@ func sparkCall(c *expr.Call) how {
 	return how{}
 }
 
-// sparkReads returns the template of a call whose first n arguments may be texts that are read as t.
+// sparkReads returns the template of a call whose first n arguments may be strings that are parsed as type t.
 func sparkReads(c *expr.Call, n int, t arrow.DataType) how {
 	args := append([]expr.Expr{}, c.Args...)
 	for i := range min(n, len(args)) {
@@ -128,7 +128,7 @@ func sparkReads(c *expr.Call, n int, t arrow.DataType) how {
 	return h
 }
 
-// sparkDecimal gives a result winnow's type, where Spark's is another one that holds all its digits.
+// sparkDecimal casts a result to winnow's type if Spark's result type is different but holds all the digits.
 func sparkDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)
@@ -150,7 +150,7 @@ func sparkDecimal(c *expr.Call) how {
 		scale = max(a.Scale, b.Scale)
 		precision = min(a.Precision-a.Scale, b.Precision-b.Scale) + scale
 	}
-	if over := precision - datatype.MaxPrecision; over > 0 { // digits behind the point are given up first, but for 6
+	if over := precision - datatype.MaxPrecision; over > 0 { // fractional digits are dropped first, down to 6
 		precision, scale = datatype.MaxPrecision, max(scale-over, min(scale, 6))
 	}
 	t, text := c.T.(*arrow.Decimal128Type), "$1 "+c.Name+" $2"

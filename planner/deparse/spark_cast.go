@@ -8,11 +8,11 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Texts that winnow's casts read, written for Spark's, which also take a year or a year and month alone.
+// Spark templates that accept only the strings that winnow's casts accept. Spark's own casts also accept a bare year, or a year and month.
 const (
 	sparkDay    = `CAST(regexp_extract($1, '^[\\x00-\\x20]*([0-9]{1,4}-[0-9]{1,2}-[0-9]{1,2})(?![0-9])', 1) AS date)`
 	sparkMoment = `^[\\x00-\\x20]*([0-9]{1,4}-[0-9]{1,2}-[0-9]{1,2})([ T][\\x00-\\x20]*([0-9]{1,2}:[0-9]{1,2}(:[0-9]{1,2}(\\.[0-9]{1,9})?)?)[0-9]*[\\x00-\\x20]*([A-Za-z+-][A-Za-z0-9_/:+-]*)?)?[\\x00-\\x20]*$$`
-	// After a T an offset counts, as in winnow; after a blank a zone is dropped.
+	// As in winnow, an offset is honoured if the time follows a T, and a zone is dropped if the time follows a space.
 	sparkTimestamp = `CASE WHEN $1 RLIKE 'T.*[+-][0-9:]+[\\x00-\\x20]*$$' THEN CAST($1 AS timestamp) WHEN $1 RLIKE '` + sparkMoment + `' THEN CAST(regexp_replace($1, '` + sparkMoment + `', '$$1 $$3') AS timestamp) END`
 )
 

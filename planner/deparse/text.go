@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The text of an expression marks its columns, since only the finished SELECT shows whether their names need that of the table.
+// These markers delimit columns in the text of an expression, since only the finished SELECT shows whether the names must be qualified with a table.
 const (
 	columnStart = "\x01" // then the name of the table
 	columnName  = "\x02" // then that of the column
@@ -20,13 +20,13 @@ func isColumn(text string) bool {
 	return strings.HasPrefix(text, columnStart) && strings.Index(text, columnEnd) == len(text)-len(columnEnd)
 }
 
-// isPosition reports whether text is a whole number, which as a key of GROUP BY or ORDER BY would mean a column of the select list.
+// isPosition reports whether text is an integer, which as a key of GROUP BY or ORDER BY would mean a column of the select list.
 func isPosition(text string) bool {
 	_, err := strconv.ParseInt(text, 10, 64)
 	return err == nil
 }
 
-// unmark returns text with the names of its columns, after those of their tables if qualified.
+// unmark replaces the column markers in text with column names, prefixed with their table names if qualified is set.
 func unmark(text string, qualified bool) string {
 	if !strings.Contains(text, columnStart) {
 		return text
@@ -49,7 +49,7 @@ func unmark(text string, qualified bool) string {
 	return b.String()
 }
 
-// binding says how tightly the parts of a text hold together.
+// binding is the operator precedence of an SQL fragment.
 type binding int
 
 const (
@@ -59,11 +59,11 @@ const (
 	atom                       // a name, literal, call, or an expression in parentheses
 )
 
-// bindingOf looks at the words of an expression outside of quotes, parentheses and CASE.
+// bindingOf returns the precedence of an expression, judging by its words outside quotes, parentheses and CASE.
 func bindingOf(text string) binding {
 	least := atom
 	depth, cases, between := 0, 0, false
-	literal := false // the text so far is one word and a text in quotes, such as DATE '2020-01-01'
+	literal := false // the text so far is one word and a quoted string, such as DATE '2020-01-01'
 	for i := 0; i < len(text); {
 		c := text[i]
 		switch {
@@ -120,7 +120,7 @@ func isWord(c byte) bool {
 	return c == '_' || c == '.' || c == '@' || c < 4 || c >= 0x80 || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// enclosed returns text in parentheses unless it holds together at least as tightly as want.
+// enclosed returns text in parentheses unless its precedence is at least want.
 func enclosed(text string, want binding) string {
 	if bindingOf(text) >= want {
 		return text
@@ -128,10 +128,10 @@ func enclosed(text string, want binding) string {
 	return "(" + text + ")"
 }
 
-// plain returns the name of a column without that of its table, which plans write before some.
+// plain returns the name of a column without the table qualifier that plans add to some names.
 func plain(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-// unique returns name, or name with a number after it, so that it is not in taken, and adds it.
+// unique returns name, or name with a number after it, so that it is not in taken, and adds the result to taken.
 func unique(name string, taken map[string]bool) string {
 	found := name
 	for i := 2; taken[found]; i++ {

@@ -61,7 +61,7 @@ func athenaAnswer(t arrow.DataType) string {
 
 var plainName = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
 
-// trinoReserved are the words that are no names without quotes.
+// trinoReserved are the words that must be quoted to be used as names.
 var trinoReserved = words(`alter and as between by case cast constraint create cross cube current_catalog current_date current_path current_role
 	current_schema current_time current_timestamp current_user deallocate delete describe distinct drop else end escape except execute exists
 	extract false for from full group grouping having in inner insert intersect into is join json_array json_exists json_object json_query
@@ -85,7 +85,7 @@ func trinoIdentifier(name string) string {
 
 func trinoType(t arrow.DataType) string { return trinoTypeBy(t, trinoSimpleType) }
 
-// trinoTypeBy returns the name of t, in which simple names the types that are not nested, or "" if Trino has no such type.
+// trinoTypeBy returns Trino's name for t, or "" if Trino has no such type. It calls simple to name non-nested types.
 func trinoTypeBy(t arrow.DataType, simple func(arrow.DataType) string) string {
 	if datatype.HasUnion(t) {
 		return ""
@@ -110,7 +110,7 @@ func trinoSimpleType(t arrow.DataType) string {
 	return datatype.TrinoName(t, false)
 }
 
-// trinoColumn cuts the blanks that char(n) has at its end there.
+// trinoColumn trims the trailing spaces that Trino adds to char(n) values.
 func trinoColumn(t arrow.DataType) string {
 	if _, ok := t.(*datatype.Char); ok {
 		return "rtrim(CAST($1 AS varchar))"
@@ -121,7 +121,7 @@ func trinoColumn(t arrow.DataType) string {
 	return "$1"
 }
 
-// within fills a format with the names of types, or returns "" if one has none.
+// within fills a format with the names of types, or returns "" if a type has no name.
 func within(format string, names ...any) string {
 	for _, n := range names {
 		if n == "" {
@@ -220,7 +220,7 @@ func trinoNested(a arrow.Array, i int) string {
 	return ""
 }
 
-// trinoInterval writes an interval. The sign stands before the text.
+// trinoInterval writes an interval. The sign precedes the string.
 func trinoInterval(text, unit string) string {
 	text, negative := strings.CutPrefix(text, "-")
 	if negative {

@@ -124,22 +124,22 @@ func isDivisor(e expr.Expr) bool {
 	return ok && strings.Trim(datatype.Text(l.Value, 0), "0.-") != ""
 }
 
-// joda has the patterns that mean the same in Joda-Time, which Trino uses, and in java.time.
+// joda matches the patterns that mean the same in Joda-Time, which Trino uses, and in java.time.
 var joda = regexp.MustCompile(`^(?:yyyy|yy|M{1,4}|dd?|HH?|hh?|mm?|ss?|S{1,3}|a|E{3,4}|'[^']*'|[^A-Za-z'])+$`)
 
-// jsonPath has the paths that lead to the same values in both.
+// jsonPath matches the JSON paths that select the same values in winnow and Trino.
 var jsonPath = regexp.MustCompile(`^\$(\.[A-Za-z_][A-Za-z0-9_]*|\[[0-9]+\])*$`)
 
-// region has the names of zones that both know.
+// region matches the time zone names that both winnow and Trino know.
 var region = regexp.MustCompile(`^(UTC|[A-Z][A-Za-z]+/[A-Za-z_/]+)$`)
 
-// sameFormat reports whether e is such a pattern.
+// sameFormat reports whether e is a time pattern that means the same in winnow and Trino.
 func sameFormat(e expr.Expr) bool {
 	l, ok := e.(*expr.Literal)
 	return ok && datatype.IsText(l.Type()) && !expr.IsNull(l) && joda.MatchString(datatype.Text(l.Value, 0))
 }
 
-// everySecond returns $2, $4 and so on: the values of n names and values in turn.
+// everySecond returns $2, $4 and so on: the values among n arguments that alternate between names and values.
 func everySecond(n int) string {
 	var out []string
 	for i := 2; i <= n; i += 2 {
@@ -148,7 +148,7 @@ func everySecond(n int) string {
 	return strings.Join(out, ", ")
 }
 
-// trinoMap returns the template of a map of n keys and values in turn.
+// trinoMap returns the template of a map built from n arguments that alternate between keys and values.
 func trinoMap(n int) how {
 	pairs := make([]string, n/2)
 	for i := range pairs {
@@ -157,7 +157,7 @@ func trinoMap(n int) how {
 	return how{text: "map_from_entries(filter(ARRAY[" + strings.Join(pairs, ", ") + "], x -> x[1] IS NOT NULL))"}
 }
 
-// bounds returns numbers below and above the values of an integer expression, before they are cut to the width of its type.
+// bounds returns lower and upper bounds for an integer expression, before its values are truncated to the width of its type.
 func bounds(e expr.Expr) (lo, hi float64) {
 	hi = math.Ldexp(1, e.Type().(arrow.FixedWidthDataType).BitWidth()-1)
 	lo, hi = -hi, hi-1
@@ -196,7 +196,7 @@ func bounds(e expr.Expr) (lo, hi float64) {
 	return lo, hi
 }
 
-// fitted is bounds after the values have been cut.
+// fitted is like bounds, but for the values after truncation.
 func fitted(e expr.Expr) (lo, hi float64) {
 	lo, hi = bounds(e)
 	if most := math.Ldexp(1, e.Type().(arrow.FixedWidthDataType).BitWidth()-1); lo < -most || hi >= most {
@@ -238,8 +238,8 @@ func trinoCompare(op string, left, right bool) how {
 	return how{text: "$1 " + op + " $2"}
 }
 
-// trinoDecimal rounds to winnow's scale what Trino computes with its own. Where Trino has as many digits behind the point, more than 38 digits are
-// NULL, as in winnow; else they are an error of Trino's.
+// trinoDecimal rounds the result that Trino computes at its own scale to winnow's scale. If Trino uses the same scale, a result of more than 38 digits
+// is NULL, as in winnow; otherwise Trino raises an error.
 func trinoDecimal(c *expr.Call) how {
 	a, ok1 := c.Args[0].Type().(*arrow.Decimal128Type)
 	b, ok2 := c.Args[1].Type().(*arrow.Decimal128Type)

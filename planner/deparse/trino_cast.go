@@ -9,15 +9,16 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// Texts that winnow's casts read, written for Trino's. Blanks are all characters up to the blank, as in Java's trim.
+// Trino templates for the string formats that winnow's casts accept. As in Java's trim, every character up to and including the space is whitespace.
 const (
-	// trinoWhole leaves the whole part of a number, with a 0 before it: .5 is 0. Other texts stay as they are and are no numbers for Trino.
+	// trinoWhole extracts the integer part of a number and prefixes it with 0, so .5 becomes 0. Other strings are unchanged, and Trino does not parse
+	// them as numbers.
 	trinoWhole = `regexp_replace($1, '^[\x00-\x20]*([+-]?)(?=[0-9.])([0-9]*)(\.[0-9]*)?[\x00-\x20]*$$', '$$10$$2')`
-	// trinoDay finds a date at the start of a text.
+	// trinoDay finds a date at the start of a string.
 	trinoDay = `regexp_extract($1, '^[\x00-\x20]*([0-9]{1,4}-[0-9]{1,2}-[0-9]{1,2})(?![0-9])', 1)`
-	// trinoUTF8 is the text of bytes, and an error if they are none.
+	// trinoUTF8 decodes bytes as a string, and fails if they are not valid UTF-8.
 	trinoUTF8 = `IF(to_utf8(from_utf8($1)) <> $1, CAST(fail('bytes are not UTF-8') AS varchar), from_utf8($1))`
-	// trinoPlain is a timestamp's text without zeros at the end of its fraction.
+	// trinoPlain formats a timestamp without trailing zeros in its fractional seconds.
 	trinoPlain = `regexp_replace(CAST($1 AS varchar), '\.?0*$$', '')`
 )
 
@@ -110,7 +111,7 @@ func trinoHasCast(from, to arrow.DataType) bool {
 	return number(from) && number(to) || moment(from) && moment(to)
 }
 
-// trinoWidens reports whether Trino's cast of from to to keeps each value.
+// trinoWidens reports whether Trino's cast between the two types is lossless.
 func trinoWidens(from, to arrow.DataType) bool {
 	switch to := to.(type) {
 	case *arrow.ListType:
@@ -150,13 +151,13 @@ func trinoWidens(from, to arrow.DataType) bool {
 	return false
 }
 
-// wrapped cuts an integer expression of type bigint or less to the width of t, as winnow does where a value does not fit.
+// wrapped truncates an integer expression of type bigint or less to the width of t, as winnow does where a value does not fit.
 func wrapped(text string, t arrow.DataType) string {
 	shift := strconv.Itoa(64 - t.(arrow.FixedWidthDataType).BitWidth())
 	return "CAST(bitwise_right_shift_arithmetic(bitwise_left_shift(CAST(" + text + " AS bigint), " + shift + "), " + shift + ") AS " + trinoType(t) + ")"
 }
 
-// saturated cuts a floating value to an integer, as Java does: the nearest end of the range for one outside, 0 for NaN.
+// saturated converts a floating-point value to an integer as Java does: out-of-range values are clamped, and NaN becomes 0.
 func saturated(t arrow.DataType) string {
 	if t.ID() == arrow.INT64 {
 		return "CASE WHEN is_nan($1) THEN 0 WHEN $1 >= 9.223372036854775807E18 THEN 9223372036854775807 WHEN $1 <= -9.223372036854775808E18 THEN BIGINT '-9223372036854775808' ELSE CAST(truncate($1) AS bigint) END"
@@ -211,6 +212,6 @@ func trinoFromText(to arrow.DataType) how {
 	return how{refuse: "it reads other texts"}
 }
 
-// trinoTimestamp reads a timestamp. After a T an offset counts, as in winnow; after a blank a zone is dropped.
+// trinoTimestamp parses a timestamp. As in winnow, an offset is honoured if the time follows a T, and a zone is dropped if the time follows a space.
 const trinoTimestamp = `CASE WHEN regexp_like($1, 'T.*[+-][0-9:]+[\x00-\x20]*$$') THEN TRY(CAST(at_timezone(from_iso8601_timestamp_nanos(trim($1)), 'UTC') AS timestamp(9))) ` +
 	`ELSE TRY_CAST(regexp_replace($1, '^[\x00-\x20]*([0-9]{1,4}-[0-9]{1,2}-[0-9]{1,2})([ T][\x00-\x20]*([0-9]{1,2}:[0-9]{1,2}(:[0-9]{1,2}(\.[0-9]{1,9})?)?)[0-9]*[\x00-\x20]*([A-Za-z+-][A-Za-z0-9_/:+-]*)?)?[\x00-\x20]*$$', '$$1 $$3') AS timestamp(9)) END`

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// wordOf returns argument k of c, a constant that the parser has made of a clause.
+// wordOf returns argument k of c, a constant that the parser generated from a clause.
 func wordOf(c *expr.Call, k int) string {
 	if l, ok := c.Args[k].(*expr.Literal); ok {
 		return datatype.Text(l.Value, 0)
@@ -17,7 +17,7 @@ func wordOf(c *expr.Call, k int) string {
 	return ""
 }
 
-// trinoJSONInput returns the template of argument k of c. Trino's SQL/JSON functions take JSON only as text.
+// trinoJSONInput returns the template of argument k of c. Trino's SQL/JSON functions accept JSON only as a string.
 func trinoJSONInput(c *expr.Call, k int, isJSON bool) string {
 	switch {
 	case datatype.Equal(c.Args[k].Type(), datatype.JSON):
@@ -33,7 +33,7 @@ func trinoJSONByPath(c *expr.Call) how {
 	function := wordOf(c, funcs.ByPathFunction)
 	text := function + "(" + trinoJSONInput(c, funcs.ByPathDocument, false) + ", $2"
 	for k, before := funcs.ByPathPassing, " PASSING "; k < len(c.Args); k, before = k+3, ", " {
-		// Trino matches the letter case of a variable, so the name is written as the path has it.
+		// Variable names are case-sensitive in Trino, so the name is spelled as in the path.
 		name, path := wordOf(c, k), wordOf(c, funcs.ByPathPath)
 		if at := strings.Index(strings.ToLower(path), "$"+strings.ToLower(name)); at >= 0 && at+len(name) < len(path) && !strings.Contains(path, "$"+name) {
 			name = path[at+1:][:len(name)]

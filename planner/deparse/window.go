@@ -100,7 +100,7 @@ func (p *printer) windowCall(c logical.WindowCall, order []logical.SortKey, rows
 
 var frameUnits = map[logical.FrameUnit]string{logical.Rows: "ROWS", logical.Range: "RANGE", logical.Groups: "GROUPS"}
 
-// frame returns the rows of a window call, or "" for what a call has without it: all rows, or those up to the last that ties with this one.
+// frame returns the frame clause of a window call, or "" for the default frame: all rows, or the rows up to the last peer of the current row.
 func (p *printer) frame(c logical.WindowCall, order []logical.SortKey, in *block) (string, error) {
 	f := c.Frame
 	if f.Exclude != logical.ExcludeNothing {
@@ -149,7 +149,7 @@ func (p *printer) frameOffset(c logical.WindowCall, offset expr.Expr, order []lo
 	return text, nil
 }
 
-// generate joins each row with those that a table function makes of it.
+// generate joins each row with the rows that a table function generates from it.
 func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 	b, err := p.readable(b, n.Input, n.Args)
 	if err != nil {
@@ -223,7 +223,7 @@ func (p *printer) generate(b *block, n *logical.Generate) (*block, error) {
 	return &out, nil
 }
 
-// columnsOf writes a table function that gives one row, with a column for each argument after the first.
+// columnsOf writes a table function that returns one row, with a column for each argument after the first.
 func (p *printer) columnsOf(b *block, n *logical.Generate, template string, args []string) (*block, error) {
 	out := *b
 	out.cols = maps.Clone(b.cols)

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// athena writes an external table for AWS Athena, which takes definitions in Hive's language.
+// athena writes an external table for AWS Athena, which accepts Hive DDL.
 func athena(x *table) (string, error) {
 	for _, location := range append([]string{x.Location}, locationsOf(x.elsewhere)...) {
 		if !strings.HasPrefix(location, "s3") { // s3a and s3n too

@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// duckDB writes a view over the files. Values that do not fit their column are NULL there too: texts are read, and cast then.
+// duckDB writes a view over the files. Values that do not fit their column are NULL in DuckDB too, because the view reads strings and then casts them.
 func duckDB(x *table) (string, error) {
 	if len(x.elsewhere) > 0 {
 		return "", x.refuse("partition %s lies in %s, not where its name says", x.PartitionName(x.elsewhere[0].Values), x.elsewhere[0].Location)
@@ -31,7 +31,7 @@ func duckDB(x *table) (string, error) {
 		var separator, quote, escape string
 		if x.format == "csv" {
 			separator, quote, escape = x.take("separatorchar", ","), x.take("quotechar", `"`), x.take("escapechar", `\`)
-			given = func(c catalog.Column) string { // a text, as winnow reads it; DuckDB knows one way to write a quote within quotes
+			given = func(c catalog.Column) string { // the string as winnow reads it; DuckDB supports only one way to escape a quote within quotes
 				return fmt.Sprintf("replace(%s, %s, %s) AS %s", ast.StandardName(c.Name), ast.StandardText(quote+quote), ast.StandardText(quote), ast.StandardName(c.Name))
 			}
 			note = "-- quotes that follow each other, each with " + escape + " in front, are read as half as many\n"
@@ -66,7 +66,7 @@ func duckDB(x *table) (string, error) {
 		columns, read, ast.StandardText(files), strings.Join(options, ", ")), nil
 }
 
-// unescaped is cast for a table in which texts have an escape character before line ends and before itself.
+// unescaped is like cast, but for a table whose strings have an escape character before line breaks and before the escape character itself.
 func unescaped(c catalog.Column, mark string) string {
 	if !datatype.IsText(c.Type) {
 		return cast(c)
@@ -76,7 +76,7 @@ func unescaped(c catalog.Column, mark string) string {
 		text(mark+"n"), text(mark+"r"), name, text(mark+mark), text(mark), name)
 }
 
-// cast makes a column's value of its text, by Hive's rules where DuckDB would take more.
+// cast returns the expression that converts a column's string to its type, applying Hive's rules where DuckDB would accept more.
 func cast(c catalog.Column) string {
 	name := ast.StandardName(c.Name)
 	switch {

@@ -1,5 +1,5 @@
-// Package export writes the definitions of tables for other engines, which read the same files then. What an engine would read otherwise than
-// winnow is refused: no export gives other rows in silence. For another winnow it dumps a whole catalog.
+// Package export writes table definitions that let other engines read the same files. It rejects a table that an engine would read differently from
+// winnow, so an export never silently returns different rows. It can also dump a whole catalog for another winnow installation.
 //
 // Read Table first, then Dump.
 package export
@@ -17,13 +17,13 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// engines write a table for themselves, without a semicolon behind the last statement.
+// engines maps each engine name to the function that writes its table definition, without a semicolon after the last statement.
 var engines = map[string]func(*table) (string, error){"athena": athena, "duckdb": duckDB, "hive": hive, "spark": spark, "trino": trino}
 
 // Engines returns the names of the engines in order.
 func Engines() []string { return slices.Sorted(maps.Keys(engines)) }
 
-// Table returns the statements by which engine, one of Engines, reads the files of t. parts are its partitions.
+// Table returns the statements that let engine, one of Engines, read the files of t. parts are its partitions.
 func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (string, error) {
 	write := engines[engine]
 	if write == nil {
@@ -74,7 +74,7 @@ func Table(t *catalog.Table, parts []catalog.PartitionSpec, engine string) (stri
 	return text + ";\n", nil
 }
 
-// decisiveProps returns the properties of t by which the rows of its files differ, with keys in lower case.
+// decisiveProps returns the properties of t that affect the rows read from its files, with keys in lower case.
 func decisiveProps(t *catalog.Table) map[string]string {
 	out := map[string]string{}
 	for _, props := range []map[string]string{t.Props, t.Format.Props} {
@@ -99,8 +99,8 @@ func decisiveProps(t *catalog.Table) map[string]string {
 	return out
 }
 
-// addInferredProps adds to out what is decisive of the properties that winnow infer writes. Detecting the encoding and reading exact values are not:
-// they change only values that are invalid.
+// addInferredProps adds to out the properties written by winnow infer that affect the rows read. Encoding detection and exact value parsing are
+// excluded, because they change only invalid values.
 func addInferredProps(t *catalog.Table, out map[string]string) {
 	props := t.Properties()
 	if slices.ContainsFunc(property.Detect.Get(props), func(what string) bool { return what != property.DetectEncoding }) {
@@ -121,7 +121,7 @@ func addInferredProps(t *catalog.Table, out map[string]string) {
 	}
 }
 
-// decisive are the properties by which the rows of files differ, besides those that begin with mapping. and projection.
+// decisive lists the properties that affect the rows read from files, in addition to those with the prefix "mapping." or "projection.".
 var decisive = set(`field.delim serialization.format collection.delim colelction.delim mapkey.delim escape.delim line.delim
 	textinputformat.record.delimiter serialization.null.format serialization.last.column.takes.rest serialization.encoding timestamp.formats
 	decimal.separator skip.header.line.count skip.footer.line.count record.start comment.prefix skip.blank.lines
@@ -137,12 +137,12 @@ func set(words string) map[string]bool {
 	return out
 }
 
-// table is a table on its way to an engine.
+// table is a table that is being exported to an engine.
 type table struct {
 	*catalog.Table
 	engine    string
 	format    string                  // short name
-	props     map[string]string       // the decisive ones, in lower case; an engine removes what it has written
+	props     map[string]string       // the properties that affect the rows, in lower case; an engine removes each one that it writes
 	elsewhere []catalog.PartitionSpec // partitions whose folders are not where their names say
 	projected bool                    // the engine computes the partitions by properties of the table
 }
@@ -163,7 +163,7 @@ func (x *table) take(key, def string) string {
 	return value
 }
 
-// delimiter is take for one that is a byte.
+// delimiter is like take, but for a property whose value is a single byte.
 func (x *table) delimiter(key, def string) string {
 	if text := x.take(key, ""); text != "" {
 		return string(rune(serde.Delimiter(text)))

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/ddl"
 )
 
-// tableLayout is that of the tables for other engines.
+// tableLayout is the statement layout for tables exported to other engines.
 var tableLayout = ast.Layout{Open: "(\n", Indent: "  ", Separator: ",\n", Close: "\n)", Equals: " = "}
 
 // hive writes an external table for Hive 4.
@@ -29,7 +29,7 @@ func hive(x *table) (string, error) {
 	return x.hiveTable(class, props, x.takeAll([]string{"skip.header.line.count", "skip.footer.line.count"}), hadoopLocation), nil
 }
 
-// hiveClass returns the SerDe of Hive that reads the table, or "", and the properties that it follows.
+// hiveClass returns the SerDe of Hive that reads the table, or "", and the properties that this SerDe honours.
 func (x *table) hiveClass() (class string, known []string) {
 	switch x.format {
 	case "delimited":
@@ -47,8 +47,8 @@ func (x *table) hiveClass() (class string, known []string) {
 	return "", nil
 }
 
-// hiveTable writes an external table in Hive's language, which Spark and Athena take too, and the statements that add its partitions. props are those
-// of the SerDe, ofTable those of the table, and place writes a location.
+// hiveTable writes an external table in Hive DDL, which Spark and Athena also accept, and the statements that add its partitions. props are the SerDe
+// properties, ofTable are the table properties, and place formats a location.
 func (x *table) hiveTable(class string, props, ofTable []string, place func(string) string) string {
 	name := ast.HiveName(x.Database) + "." + ast.HiveName(x.Name)
 	var b strings.Builder
@@ -76,13 +76,13 @@ func (x *table) hiveTable(class string, props, ofTable []string, place func(stri
 	return b.String()
 }
 
-// hiveKeys are properties that Hive 2's classes, which Spark has, spell in another way than x.props.
+// hiveKeys lists the properties that Hive 2's classes, which Spark bundles, spell differently from x.props.
 var hiveKeys = map[string]string{
 	"separatorchar": "separatorChar", "quotechar": "quoteChar", "escapechar": "escapeChar", "collection.delim": "colelction.delim",
 	"input.grokcustompatterns": "input.grokCustomPatterns",
 }
 
-// hadoopLocation is a folder as Hadoop names it: its store for S3 is s3a.
+// hadoopLocation returns a location in Hadoop's notation, which uses the s3a scheme for S3.
 func hadoopLocation(location string) string {
 	for _, s3 := range []string{"s3://", "s3n://"} {
 		if rest, ok := strings.CutPrefix(location, s3); ok {

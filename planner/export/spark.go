@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// spark writes an external table for Spark by Hive's classes: its own reader of JSON wants the letter case of keys.
+// spark writes an external table for Spark that uses Hive's classes, because Spark's own JSON reader matches keys case-sensitively.
 func spark(x *table) (string, error) {
 	class, known := x.hiveClass()
 	if class == "" {

@@ -12,11 +12,11 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// nestedDelimiters are the properties with the delimiters within arrays, maps and structs, which no definition in Trino can have.
+// nestedDelimiters are the properties with the delimiters within arrays, maps and structs, which a Trino table definition cannot express.
 var nestedDelimiters = []string{"collection.delim", "colelction.delim", "mapkey.delim"}
 
-// TrinoTexts returns the arrays, maps and structs of a table of delimited text that are texts in its definition for Trino: those with delimiters of
-// their own.
+// TrinoTexts returns the array, map and struct columns of a delimited text table that are declared as strings in its Trino definition, because they use
+// custom delimiters.
 func TrinoTexts(t *catalog.Table) []catalog.Column {
 	if f, err := serde.Lookup(t.Format.SerDe); err != nil || f.Name != "delimited" {
 		return nil
@@ -34,7 +34,7 @@ func TrinoTexts(t *catalog.Table) []catalog.Column {
 func trino(x *table) (string, error) {
 	var with []string
 	option := func(name, value string) { with = append(with, name+" = "+value) }
-	var texts []catalog.Column // that are read as texts, whatever they are declared as
+	var texts []catalog.Column // columns that are read as strings, regardless of their declared types
 	location := x.Location
 	if strings.HasPrefix(location, "/") {
 		location = "file://" + location

@@ -23,7 +23,7 @@ import (
 // Winnow is the name of the engine for which Dump writes.
 const Winnow = "winnow"
 
-// Warehouse is what Dump reads.
+// Warehouse is the input of Dump.
 type Warehouse struct {
 	Folder    string
 	Snapshot  *catalog.Snapshot // with its tables listed
@@ -32,19 +32,19 @@ type Warehouse struct {
 	Partitions func(*catalog.Table) ([]catalog.PartitionSpec, error)
 	// Check returns an error for a view whose query is no longer valid, or would mean something else in a new view.
 	Check func(view *catalog.Table) error
-	// Secrets: passwords and keys are written in clear.
+	// Secrets is set if passwords and keys are written in plain text.
 	Secrets bool
 }
 
-// Script has the statements that make definitions again in another warehouse.
+// Script holds the statements that recreate definitions in another warehouse.
 type Script struct {
 	Text     string
 	Redacted int     // statements with *** in the place of a secret
-	LeftOut  []error // the objects that cannot be made again
+	LeftOut  []error // the objects that cannot be recreated
 }
 
-// Dump returns the statements for the tables and views in only, and their databases. If only is nil it returns those for everything: also
-// functions, roles, grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
+// Dump returns the statements for the tables and views in only, and their databases. If only is nil it dumps everything, including functions, roles,
+// grants, quotas and scheduled queries. The script does not depend on the folder of the warehouse.
 func Dump(w Warehouse, only []*catalog.Table) (Script, error) {
 	d := &dump{Warehouse: w, database: catalog.DefaultDatabase, dialect: dialect.Hive.Name}
 	d.add("SET %s=%s", settings.Dialect.Key, d.dialect)
@@ -129,7 +129,7 @@ func (d *dump) leaveOut(name string, reason error) {
 	d.leftOut = append(d.leftOut, err)
 }
 
-// use makes a database and a dialect those of the following statements; "" is Hive's.
+// use selects the database and the dialect for the following statements. The dialect "" is Hive.
 func (d *dump) use(database, language string) {
 	if database != d.database {
 		d.database = database
@@ -141,7 +141,7 @@ func (d *dump) use(database, language string) {
 	}
 }
 
-// inWarehouse reports whether a location is in the warehouse's folder. The new warehouse chooses its own for those.
+// inWarehouse reports whether a location is in the warehouse's folder. The new warehouse chooses its own locations for such objects.
 func (d *dump) inWarehouse(location string) bool {
 	return strings.HasPrefix(catalog.Canonical(location)+"/", catalog.Canonical(d.Folder)+"/")
 }
@@ -156,7 +156,8 @@ func (d *dump) createDatabase(db *catalog.Database) {
 	}
 }
 
-// locate gives databases their locations. That comes after the tables, because a managed table does not take its default folder if files are there.
+// locate sets the locations of databases. This comes after the tables, because a managed table does not use its default folder if that already contains
+// files.
 func (d *dump) locate(databases []*catalog.Database) {
 	for _, db := range databases {
 		if !d.inWarehouse(db.Location) {
@@ -165,7 +166,7 @@ func (d *dump) locate(databases []*catalog.Database) {
 	}
 }
 
-// dumpLayout is that of the statements for winnow itself.
+// dumpLayout is the statement layout of dumps for winnow itself.
 var dumpLayout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: "="}
 
 func typedColumns(columns []catalog.Column) string {
@@ -222,7 +223,7 @@ func (d *dump) view(v *catalog.Table) {
 		l.Properties(" TBLPROPERTIES", v.Props), v.View.Text)
 }
 
-// existing returns database, or the default one if it has been dropped: no valid query has names that refer to it then.
+// existing returns database, or the default one if it has been dropped: in that case no valid query refers to it.
 func (d *dump) existing(database string) string {
 	if d.Snapshot.Database(database) == nil {
 		return catalog.DefaultDatabase
@@ -255,7 +256,7 @@ func readBy(v *catalog.Table) (names []string) {
 	return names
 }
 
-// inOrder returns all so that each comes after those that it needs.
+// inOrder sorts all topologically, so that each item follows its dependencies.
 func inOrder[T any](all []T, name func(T) string, needs func(T) []string) (ordered []T) {
 	waiting := map[string]T{}
 	for _, one := range all {
@@ -277,7 +278,7 @@ func inOrder[T any](all []T, name func(T) string, needs func(T) []string) (order
 	return ordered
 }
 
-// schedule adds a scheduled query between statements that give the session its settings and take them back.
+// schedule adds a scheduled query surrounded by statements that apply its settings to the session and then reset them.
 func (d *dump) schedule(q *schedule.Query) {
 	d.use(d.existing(q.Database), settings.Dialect.Get(q.Settings))
 	// A value that SET refuses was stored by an older release, and has no effect.

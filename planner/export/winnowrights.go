@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/planner/privileges"
 )
 
-// privileges adds roles, quotas, owners and grants. Only an administrator at a server with logins can run these statements.
+// privileges adds roles, quotas, owners and grants. Only an administrator on a server with authentication can run these statements.
 func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table) {
 	snap := d.Snapshot
 	for _, name := range sortedKeys(snap.Roles) {
@@ -56,7 +56,7 @@ func (d *dump) privileges(databases []*catalog.Database, tables []*catalog.Table
 	}
 }
 
-// grants adds the grants of an object, each once, however many users have given it.
+// grants adds the grants of an object, each once, however many users have granted it.
 func (d *dump) grants(object string, grants []catalog.Grant) {
 	options := map[string]bool{}
 	for _, g := range grants {

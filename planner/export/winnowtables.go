@@ -46,7 +46,8 @@ func withProperty(props map[string]string, key, value string) map[string]string 
 	return props
 }
 
-// partitions adds the partitions of t. newFolder: the table gets another folder, and its partitions in the warehouse get theirs in that.
+// partitions adds the partitions of t. If newFolder is set, the table gets a different folder, and its partitions that are stored in the warehouse get
+// subfolders of it.
 func (d *dump) partitions(t *catalog.Table, parts []catalog.PartitionSpec, newFolder bool) error {
 	alter := "ALTER TABLE " + qualified(t.Database, t.Name)
 	var list []string

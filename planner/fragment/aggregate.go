@@ -185,7 +185,7 @@ func (c *cutter) final(n *logical.Aggregate, p *stageBuilder, final *winnowpb.Ag
 	return p, nil
 }
 
-// partialState has the columns of the exchange with the partial state of a call.
+// partialState describes the exchange columns that carry the partial state of a call.
 type partialState struct {
 	call   logical.AggCall
 	core   string

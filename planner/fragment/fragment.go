@@ -13,12 +13,12 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Config has the limits of the stages.
+// Config holds the limits for the stages.
 type Config struct {
 	Partitions int // number of partitions of a hash exchange; at least 1
 }
 
-// MaxNodes is the most operators of a plan.
+// MaxNodes is the maximum number of operators in a plan.
 const MaxNodes = 20_000
 
 // Cut returns the stages of a plan. A stage comes after those that it reads; the last one returns the result. Scans must be pruned.
@@ -51,7 +51,7 @@ type stageBuilder struct {
 	distribution distribution
 	partitioning partitioning
 	scans        []*winnowpb.ScanSource
-	// limited: the stage has a LIMIT, which may be reached before all tasks have run.
+	// limited is set if the stage has a LIMIT, which may be reached before all tasks have run.
 	limited bool
 }
 
@@ -98,7 +98,7 @@ func (c *cutter) exchange(p *stageBuilder, out *winnowpb.Output, merge []*winnow
 	return &stageBuilder{root: n, fields: p.fields, distribution: d}
 }
 
-// gather sends all rows of p to one task. merge is the order of the rows, which is kept; nil: there is none.
+// gather sends all rows of p to one task. merge is the sort order to preserve, or nil if the rows are unordered.
 func (c *cutter) gather(p *stageBuilder, merge []*winnowpb.SortKey) *stageBuilder {
 	return c.exchange(p, &winnowpb.Output{Kind: winnowpb.Output_GATHER}, merge, single)
 }
@@ -175,7 +175,7 @@ func (c *cutter) cut(n logical.Node) (*stageBuilder, error) {
 	return nil, diag.Errorf(diag.Internal, "no operator for %T", n)
 }
 
-// toProto returns the message of e, in which a column is its index in fields. A column that is not in fields is an error of the planner.
+// toProto returns the message of e, in which a column is its index in fields. A column that is not in fields is a planner bug.
 func toProto(e expr.Expr, fields []logical.Field) (*winnowpb.Expr, error) {
 	var missing *expr.Column
 	placed := expr.Rewrite(e, func(e expr.Expr) expr.Expr {

@@ -59,7 +59,7 @@ func keptColumns(n *logical.Join) (indexes []uint32) {
 	return indexes
 }
 
-// needsWholeRight reports whether each row needs the whole right side: one NULL there decides all rows.
+// needsWholeRight reports whether each row needs the whole right side: a single NULL on the right side affects the result for all rows.
 func needsWholeRight(n *logical.Join) bool {
 	return n.Kind == logical.NullAwareAnti || n.Kind == logical.Mark && !n.Exists
 }
@@ -104,8 +104,8 @@ func (c *cutter) joinKeys(n *logical.Join, left, right []logical.Field) (*winnow
 	return pb, err
 }
 
-// commonKeys casts the two sides of an equality to a common type. Rows that are equal have equal keys then. Some other rows too, such as
-// large numbers that are the same double.
+// commonKeys casts the two sides of an equality to a common type. Equal values then have equal keys. So do some unequal values, such as large numbers
+// that round to the same double.
 func commonKeys(l, r expr.Expr) (expr.Expr, expr.Expr, error) {
 	t, err := funcs.CommonCompare(l.Type(), r.Type())
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// partitioning describes which rows are in the same task. It has one set of column IDs per partition key: a key of the last exchange, or a
-// column by which a scan groups its partitions. The columns of a set have equal values in every row. nil: it is not known. An operator that
-// needs rows together that are equal in all these columns needs no exchange.
+// partitioning describes which rows are in the same task. It has one set of column IDs per partition key: a key of the last exchange, or a column by
+// which a scan groups its partitions. The columns of a set have equal values in every row. A nil partitioning is unknown. An operator that must see all
+// rows with equal values in these columns in one task needs no exchange.
 type partitioning [][]uint32
 
 // columnID returns the ID of e if it is a column. ok is false for other expressions.
@@ -89,7 +89,7 @@ func (by partitioning) known() partitioning {
 	return by
 }
 
-// withEqual adds the columns to each set that a join makes equal to one of its columns.
+// withEqual extends each set with the columns that a join makes equal to one of its members.
 func (by partitioning) withEqual(left, right []*winnowpb.Expr, lfields, rfields []logical.Field) partitioning {
 	out := make(partitioning, len(by))
 	for k, set := range by {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// values runs in one task.
+// values plans a Values node, which runs in one task.
 func (c *cutter) values(n *logical.Values) (*stageBuilder, error) {
 	v := &winnowpb.Values{}
 	made := map[expr.Expr]*winnowpb.Expr{} // the cells of system tables share their literals
@@ -104,7 +104,7 @@ func (c *cutter) groupingSets(n *logical.GroupingSets) (*stageBuilder, error) {
 	return p, nil
 }
 
-// sort sorts the rows of each task and merges them in one task. With a limit each task keeps only as many rows.
+// sort sorts the rows of each task and merges them in one task. With a limit each task keeps only that many rows.
 func (c *cutter) sort(n *logical.Sort) (*stageBuilder, error) {
 	in, err := c.cut(n.Input)
 	if err != nil {
@@ -128,7 +128,7 @@ func (c *cutter) sort(n *logical.Sort) (*stageBuilder, error) {
 	return p, nil
 }
 
-// limit stops each task after the most rows that can be needed, and then applies the limit to all.
+// limit stops each task after the maximum number of rows that may be needed, and then applies the limit to the combined rows.
 func (c *cutter) limit(n *logical.Limit) (*stageBuilder, error) {
 	p, err := c.cut(n.Input)
 	if err != nil {
@@ -308,8 +308,8 @@ func (c *cutter) sample(in *stageBuilder, s *logical.Sample) (*stageBuilder, err
 	return p, nil
 }
 
-// sharedNode runs a shared subtree as one stage. Each use reads its output by an exchange, with column IDs of its own. If several tasks
-// produce the rows, their batches are dealt out, so that several tasks can read them.
+// sharedNode runs a shared subtree as one stage. Each use reads its output by an exchange, with column IDs of its own. If several tasks produce the
+// rows, their batches are distributed, so that several tasks can read them.
 func (c *cutter) sharedNode(n *logical.Shared) (*stageBuilder, error) {
 	made := c.shared[n.ID]
 	if made == nil {

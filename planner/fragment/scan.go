@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// scan reads files by splits. One task reads the rows of a storage handler.
+// scan plans a scan. Files are read in splits; a storage handler is read by a single task.
 func (c *cutter) scan(n *logical.Scan) (*stageBuilder, error) {
 	if n.Table.Handler != "" {
 		return c.handlerScan(n)
@@ -59,7 +59,7 @@ func checkedTime(n *logical.Scan) *timecolumn.Column {
 	if n.Pruned == nil {
 		return nil
 	}
-	// Pruning has reported the errors of the table. What remains is a partition with a definition of its own, which lacks the column.
+	// Pruning has reported the errors of the table. The only remaining cause is a partition whose own definition lacks the column.
 	time, _ := timecolumn.Of(n.Table)
 	time = cmp.Or(time, n.Pruned.Proposed)
 	if time == nil || !slices.ContainsFunc(n.Columns, func(c logical.ScanColumn) bool { return c.Source == logical.Data && c.Index == time.Index }) {
@@ -80,7 +80,7 @@ func source(n *logical.Scan, time *timecolumn.Column) *winnowpb.ScanSource {
 		return src
 	}
 	src.PartitionsTotal = uint64(max(0, n.Pruned.Total))
-	values := map[catalog.Value]*winnowpb.PartitionValue{} // most are those of many partitions
+	values := map[catalog.Value]*winnowpb.PartitionValue{} // most values are shared by many partitions
 	src.Partitions = slices.Grow(src.Partitions, len(n.Pruned.Partitions))
 	for _, part := range n.Pruned.Partitions {
 		dir := &winnowpb.PartitionDir{Location: part.Location, Name: part.Name, Group: uint32(part.Group)}

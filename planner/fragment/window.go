@@ -49,13 +49,13 @@ func (c *cutter) window(n *logical.Window, conds []expr.Expr) (*stageBuilder, er
 	return p, nil
 }
 
-// rankings are the window functions whose value depends only on earlier rows, and never falls within a partition.
+// rankings are the window functions whose value depends only on earlier rows, and never decreases within a partition.
 var rankings = map[string]winnowpb.Window_Ranking{
 	"row_number": winnowpb.Window_ROW_NUMBER, "rank": winnowpb.Window_RANK, "dense_rank": winnowpb.Window_DENSE_RANK,
 }
 
-// firstRows returns the highest number that a row of n can have if it meets conds, and how rows are numbered; 0 if that is not known. It is known
-// if n computes only rankings and a condition compares one of them with a constant.
+// firstRows returns the highest number that a row of n can have if it satisfies conds, and the ranking function that numbers the rows. The number is 0
+// if it is not known. It is known if n computes only rankings and a condition compares one of them with a constant.
 func firstRows(n *logical.Window, conds []expr.Expr) (first int64, by winnowpb.Window_Ranking) {
 	for _, call := range n.Calls {
 		ranking, ok := rankings[call.Name]

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// layout is that of the statement. Its columns are written one by one, because each can have a note.
+// layout is the layout of the generated CREATE TABLE statement. Its columns are written one by one, because each can have a note.
 var layout = ast.Layout{Open: "(", Separator: ", ", Close: ")", Equals: " = "}
 
 // DDL returns the CREATE TABLE statement of g. With notes, comments say how certain each column is, and which lines do not fit.
@@ -60,7 +60,7 @@ func (g *Guess) columns(b *strings.Builder, columns []Column, notes bool) {
 	}
 }
 
-// remark says how certain the column is.
+// remark returns a comment on how certain the column's type is.
 func (c Column) remark() string {
 	parts := []string{fmt.Sprintf("%d%% of the values", c.Sure)}
 	if c.Sure == 100 && c.Note == "" {
@@ -77,11 +77,11 @@ func (c Column) remark() string {
 
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// columnProps returns the properties of single columns.
+// columnProps returns the properties that apply to individual columns.
 func (g *Guess) columnProps() (props []Prop) {
 	var stated []string
 	for _, c := range g.Columns {
-		if c.mostly != nil && !c.Stated { // for those who change the type in the statement
+		if c.mostly != nil && !c.Stated { // for users who change the type in the statement
 			c.Formats, c.Currency = c.mostly.Formats, c.mostly.Currency
 		}
 		if len(c.Formats) > 0 {

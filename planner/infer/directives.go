@@ -62,8 +62,8 @@ func directives(s Sample) *Guess {
 	return g
 }
 
-// AsSample returns records that a scan of g's table has read, as a part of a sample. If the scan has brought their fields into the order of the
-// columns, a directive before them says so.
+// AsSample returns records that a scan of g's table has read, as a part of a sample. If the scan has reordered their fields to match the columns, they
+// are preceded by a directive that states this order.
 func (g *Guess) AsSample(records []byte) []byte {
 	i := slices.IndexFunc(g.Props, func(p Prop) bool { return p.Key == property.LogFields.Key })
 	if i < 0 {

@@ -13,7 +13,7 @@ import (
 
 // This file reads the sample of a log as the scan of its table will.
 
-// entriesOf cuts text into the records that begin with the pattern start, or into lines if it is empty. It leaves out empty records.
+// entriesOf splits text into the records that begin with the pattern start, or into lines if it is empty. It leaves out empty records.
 func entriesOf(text []byte, start string) []line {
 	if start == "" {
 		return linesOf(text)
@@ -34,7 +34,7 @@ func entriesOf(text []byte, start string) []line {
 	return out
 }
 
-// skipBlankLines has the table leave out empty lines if text has some, since each would be a row of NULLs.
+// skipBlankLines configures the table to skip empty lines if text contains any, since each would be a row of NULLs.
 func (g *Guess) skipBlankLines(text []byte) {
 	for l := range bytes.Lines(text) {
 		if len(bytes.TrimSpace(l)) == 0 {
@@ -86,7 +86,8 @@ func unindented(lines []line) []line {
 	return slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.text[0] == '\t' || strings.HasPrefix(l.text, "  ") })
 }
 
-// someOf returns as many lines as show the form of a log, from all parts of lines. They are in pairs, so that no rhythm in the log hides a form.
+// someOf returns a subset of lines, drawn from all parts of the input, that is large enough to show the format of a log. It picks pairs of lines, so
+// that a periodic pattern in the log cannot hide a format.
 func someOf(lines []line) []line {
 	const places = 64
 	if len(lines) <= 2*places {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// This file cuts the beginning of a log's line into elements.
+// This file splits the beginning of a log line into elements.
 
 // The kinds of elements.
 const (
@@ -18,7 +18,7 @@ const (
 	parensKind   = 'p'
 	numberKind   = 'n'
 	loggerKind   = 'w' // the name of a class, or a word before a colon or a dash
-	channelKind  = 'c' // what stands before the level in local.ERROR:
+	channelKind  = 'c' // the word before the level in local.ERROR:
 	wordKind     = 'x' // anything else
 )
 
@@ -32,7 +32,7 @@ const (
 	letterLevels = `[VDIWEF]`
 )
 
-// between separates elements; coloured is between with the codes by which terminals colour text.
+// between matches the separator between elements; coloured also matches terminal colour codes.
 const (
 	between  = `[ \t|:,]*(?:-+ +)*`
 	colour   = `\x1b\[[\d;]*[mK]`
@@ -41,7 +41,7 @@ const (
 
 var colourCode = lazyregexp.New(colour)
 
-// elementPatterns has a pattern with one group for each kind but times and levels.
+// elementPatterns holds a pattern with one group for each kind of element except times and levels.
 var elementPatterns = map[byte]string{
 	bracketsKind: `\[ *([^\[\]\n]*(?:\[[^\[\]\n]*\][^\[\]\n]*)*)\]`,
 	parensKind:   `\(([^)\n]*)\)`,
@@ -55,7 +55,7 @@ func timePattern(stamp string) string { return `[\[(<]?(` + stamp + `)[\])>]?` }
 
 func levelPattern(words string) string { return `(?:[\[(<] *)?(` + words + `)\b(?: *[\])>])?:?` }
 
-// wholeWord follows a level, so that error.log is none.
+// wholeWord follows a level, so that error.log is not taken for a level.
 const wholeWord = `(?<![.=])(?![.=-]\w)`
 
 // head is the beginning of a line.
@@ -64,17 +64,17 @@ type head struct {
 	stamp string // the one of stamps that its time has
 	level string
 	text  string // up to the end of its time and its level
-	inset bool   // punctuation stands before the first element
+	inset bool   // punctuation precedes the first element
 	mark  bool   // a bracket or a colon follows the level
 }
 
-// maxElements is the most elements that a head has.
+// maxElements is the maximum number of elements in a head.
 const maxElements = 12
 
-// elementOrder has the kinds of elementPatterns in the order in which they are tried.
+// elementOrder lists the kinds of elementPatterns in the order in which they are tried.
 const elementOrder = string(bracketsKind) + string(parensKind) + string(numberKind) + string(channelKind) + string(loggerKind) + string(wordKind)
 
-// headPatterns has the patterns that find the first element of a text.
+// headPatterns returns the patterns that find the first element of a string.
 var headPatterns = sync.OnceValue(func() map[string]*javaregex.Regexp {
 	var others []string
 	for _, kind := range []byte(elementOrder) {

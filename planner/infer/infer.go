@@ -16,18 +16,19 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Sample has parts of one file's text.
+// Sample holds parts of one file's text.
 type Sample struct {
 	Path  string
 	Text  []byte // its start
 	Whole bool   // Text is all of the file
-	// More has later parts of whole lines. One that was cut out at some offset can begin and end within a record of several lines.
+	// More holds later parts of the file, each consisting of whole lines. A part taken from an arbitrary offset can begin and end inside a multi-line
+	// record.
 	More [][]byte
-	// Misfits is the number of the last parts, of which Text is the first, that are here because a scan could not read them.
+	// Misfits is the number of trailing parts, counting Text as the first part, that were added because a scan could not read them.
 	Misfits int
 }
 
-// Guess is the table that samples make.
+// Guess is the table definition inferred from samples.
 type Guess struct {
 	What      string // the format in words, such as "CSV with a header"
 	Log       string // the name of STORED AS LOG; "" if it is none
@@ -37,11 +38,11 @@ type Guess struct {
 	Table     []Prop // TBLPROPERTIES
 	Columns   []Column
 	Partition []Column
-	Notes     []string // what is uncertain about the table as a whole
+	Notes     []string // uncertainties about the table as a whole
 	Recoded   bool     // some text is not UTF-8, and is read as Windows-1252
 	Records   int      // in the sample
 	misfits   []Misfit // records that do not have the table's form
-	detect    []string // what is decided for each file, besides the encoding
+	detect    []string // the settings that are detected per file, besides the encoding
 	delimited bool     // the records are fields between delimiters
 }
 
@@ -53,26 +54,26 @@ type Column struct {
 	Name, Type string
 	Formats    []string // patterns of its times, for timestamp.formats
 	Currency   string   // of its numbers
-	Header     string   // what the files call it, if that is not Name
+	Header     string   // the column's name in the files, if it differs from Name
 	Stated     bool     // the user has chosen the type
 	Tell       bool     // a query by path shows Note too
 	Sure       int      // percent of the values in the sample that are of the type
-	Note       string   // why it may be of another type; "" if nothing speaks for that
+	Note       string   // why it may have another type; "" if nothing suggests that
 	Misfits    []Misfit
 	values     []cell      // of the sample, without words for missing ones
 	damaged    bool        // some values are not of the type, and no other type is wanted for them
 	unseen     []unseenKey // the places in it for which the sample of JSON has no value
-	mostly     *Column     // of a string: the column that most of its values make; see Convert
+	mostly     *Column     // for a string column: the column inferred from most of its values; see Convert
 	patterned  bool        // Formats begins with a pattern that the user has stated
 }
 
-// Misfit is a text that disagrees with the guess.
+// Misfit is a value or line that does not fit the guess.
 type Misfit struct {
 	Line int // of the sample, from 1
 	Text string
 }
 
-// maxMisfits is how many of a column, or of the table, are named.
+// maxMisfits is the maximum number of misfits reported for a column or for the table.
 const maxMisfits = 3
 
 func (g *Guess) set(key, value string) { g.Props = append(g.Props, Prop{key, value}) }
@@ -82,7 +83,7 @@ func (g *Guess) setTable(key, value string) { g.Table = append(g.Table, Prop{key
 // parquetSerDe is the class of tables of Parquet files.
 const parquetSerDe = "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
 
-// Parquet returns the table of Parquet files. The caller adds the columns, which are in the files.
+// Parquet returns the table definition for Parquet files. The caller adds the columns, which are in the files.
 func Parquet() *Guess { return &Guess{What: "Parquet", SerDe: parquetSerDe} }
 
 // Infer returns the table for samples of the files in a folder. It never fails: the result for an unknown format is a table of lines, with a note.
@@ -108,7 +109,7 @@ const (
 	LinesKind     = "lines of text"
 )
 
-// Kind returns a text that is the same for files that can be one table.
+// Kind returns a string that is equal for files that can belong to the same table.
 func (g *Guess) Kind() string {
 	switch {
 	case g.delimited:
@@ -122,7 +123,7 @@ func (g *Guess) Kind() string {
 	return kind
 }
 
-// kindBytes is how much of a file's start tells its kind.
+// kindBytes is the number of bytes at the start of a file that determine its kind.
 const kindBytes = 16 << 10
 
 // commonKind returns the samples of the kind that most of them have, and a note if there are others.
@@ -151,7 +152,7 @@ func commonKind(samples []Sample, o Options) (alike []Sample, note string) {
 	return alike, note
 }
 
-// mayBeOther reports whether a sample begins as JSON or as the directives of a log do.
+// mayBeOther reports whether a sample begins like JSON or like log directives.
 func mayBeOther(s Sample) bool { return bytes.ContainsAny(bytes.TrimSpace(s.Text)[:1], "{[#") }
 
 // judge tries the readers one after the other. Those that rarely accept files of other formats come first.
@@ -181,7 +182,7 @@ func judge(samples []Sample, o Options) *Guess {
 	return lines(s.Text).finish(o)
 }
 
-// joined returns all texts of samples as one.
+// joined concatenates the text of all samples into one sample.
 func joined(samples []Sample) Sample {
 	if len(samples) == 1 && len(samples[0].More) == 0 {
 		return samples[0]
@@ -214,8 +215,8 @@ func (g *Guess) finish(o Options) *Guess {
 	return g
 }
 
-// clean returns the samples in UTF-8, without byte order marks, last lines that are cut, and files without text. recoded reports text that is not
-// UTF-8 though no encoding is stated.
+// clean returns the samples in UTF-8, without byte order marks, truncated last lines, and empty files. recoded is set if some text is not UTF-8 although
+// no encoding was specified.
 func clean(in []Sample, encoding string) (out []Sample, recoded bool) {
 	charset, known := textfile.LookupCharset(encoding)
 	if encoding == "" || !known {
@@ -255,7 +256,7 @@ func withNewlines(text []byte) []byte {
 	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 }
 
-// lines returns the table of a text without any form that is known.
+// lines returns a table with one row per line, for text in no known format.
 func lines(text []byte) *Guess {
 	g := &Guess{What: LinesKind, SerDe: "lines", Columns: []Column{{Name: "line", Type: "string", Sure: 100}}}
 	g.Records = bytes.Count(text, []byte{'\n'})
@@ -263,7 +264,7 @@ func lines(text []byte) *Guess {
 	return g
 }
 
-// wholeRunes returns b without a last character that is cut.
+// wholeRunes returns b without a truncated final character.
 func wholeRunes(b []byte) []byte {
 	for i := len(b) - 1; i >= max(0, len(b)-utf8.UTFMax); i-- {
 		if utf8.RuneStart(b[i]) {
@@ -284,7 +285,7 @@ type line struct {
 	no   int // from 1
 }
 
-// linesOf returns the lines of text that have any.
+// linesOf returns the non-empty lines of text.
 func linesOf(text []byte) (out []line) {
 	no := 0
 	for l := range bytes.Lines(text) {

@@ -13,9 +13,9 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file makes a table of JSON records. Each value of the samples fits its column, and each key has a place.
+// This file infers a table from JSON records. Every sampled value fits its column, and every key is covered by the table.
 
-// jsonTable returns the table of samples, or nil if they are not JSON. stated: the user says that they are.
+// jsonTable returns the table of samples, or nil if they are not JSON. stated is set if the user has specified JSON.
 func jsonTable(samples []Sample, stated bool) *Guess {
 	if !stated && !slices.ContainsFunc(samples, mayBeJSON) {
 		return nil
@@ -37,7 +37,7 @@ func jsonTable(samples []Sample, stated bool) *Guess {
 	return g
 }
 
-// malformedJSON returns a table of lines for a file that is meant as JSON by its name and its first byte, or nil.
+// malformedJSON returns a table of lines for a file whose name and first byte suggest JSON, or nil.
 func malformedJSON(s Sample) *Guess {
 	if text := bytes.TrimSpace(s.Text); !hasJSONName(s.Path) || text[0] != '{' && text[0] != '[' {
 		return nil
@@ -47,7 +47,7 @@ func malformedJSON(s Sample) *Guess {
 	return g
 }
 
-// jsonForm sets the properties that find the records of files, and tells of text that is no record.
+// jsonForm sets the properties that locate the records in files, and reports text that is not a record.
 func (g *Guess) jsonForm(files []jsonFile) {
 	if records := recordsProperty(files); records != "" {
 		g.set(property.JSONRecords.Key, records)
@@ -75,7 +75,7 @@ func (g *Guess) jsonForm(files []jsonFile) {
 	}
 }
 
-// jsonTyper chooses the types and names for the places of records.
+// jsonTyper chooses the types and names for the paths in JSON records.
 type jsonTyper struct {
 	g       *Guess
 	misfit  []bool            // by part of the samples: a scan could not read it
@@ -85,14 +85,14 @@ type jsonTyper struct {
 	unseen  []unseenKey // of the current column
 }
 
-// unseenKey is a place for which the sample has only null, [] or {}.
+// unseenKey is a JSON path for which the sample has only null, [] or {}.
 type unseenKey struct {
 	path string // below its column, as in property.JSONStrings
 	key  string // the innermost one, in lower case
 }
 
-// Unseen returns the places for which a sample of JSON has no value, so that their type is a default: as paths for property.JSONStrings, and by their
-// keys in lower case.
+// Unseen returns the JSON paths for which the sample has no value, so that they have a default type. It returns them both as paths for
+// property.JSONStrings and as lower-case keys.
 func (g *Guess) Unseen() (paths, keys []string) {
 	for _, c := range g.Columns {
 		for _, u := range c.unseen {
@@ -104,7 +104,7 @@ func (g *Guess) Unseen() (paths, keys []string) {
 	return paths, keys
 }
 
-// survey returns the place of the records. It reads the starts of all files before their later parts.
+// survey returns the jsonPlace that describes the top-level records. It reads the starts of all files before their later parts.
 func (t *jsonTyper) survey(files []jsonFile) *jsonPlace {
 	var s jsonSurvey
 	top := &jsonPlace{}
@@ -176,7 +176,7 @@ func (t *jsonTyper) columns(top *jsonPlace) {
 	t.g.set(property.JSONRest.Key, name)
 }
 
-// column returns the column of a place. What stands in quotes is meant as text, unless it is a time.
+// column returns the column for a JSON path. Quoted values are treated as strings, unless they are times.
 func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	c := Column{Name: name, Sure: 100}
 	if values := present(p.times); p.kinds == jsonText && !p.words && len(values) > 0 {
@@ -197,11 +197,11 @@ func (t *jsonTyper) column(name, key string, p *jsonPlace) Column {
 	if c.Type == "string" && p.kinds&jsonBoolean != 0 && p.kinds&(jsonArray|jsonObject) == 0 {
 		c.mostly = &Column{Type: "boolean", Sure: 100}
 	}
-	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0 // sums and comparisons would take its values for texts
+	c.Tell = c.Type == "string" && p.kinds&(jsonNumber|jsonBoolean) != 0 // sums and comparisons would treat its values as strings
 	return c
 }
 
-// typeOf returns the type in SQL, and a note if it may be another.
+// typeOf returns the SQL type of the values at p, and a note if the type is uncertain.
 func (t *jsonTyper) typeOf(p *jsonPlace, at unseenKey) (typ, note string) {
 	switch p.kinds {
 	case 0:
@@ -263,10 +263,10 @@ func (t *jsonTyper) object(p *jsonPlace, at unseenKey) (typ, note string) {
 	return "struct<" + strings.Join(parts, ",") + ">", note
 }
 
-// growingParts is the number of scans that end at new keys of an object, after which it is taken to get new keys without end.
+// growingParts is the number of scans that may stop at new keys of an object before the object's set of keys is considered unbounded.
 const growingParts = 5
 
-// grows reports whether the keys of an object keep coming. A table that took one after the other would have to be inferred again and again.
+// grows reports whether new keys keep appearing in an object. A table that added them one at a time would have to be inferred repeatedly.
 func (t *jsonTyper) grows(fields []*jsonField) bool {
 	var parts []int
 	for _, f := range fields {
@@ -277,12 +277,13 @@ func (t *jsonTyper) grows(fields []*jsonField) bool {
 	return len(parts) >= growingParts
 }
 
-// wasEmpty reports whether the objects at p were empty until a scan met others. They stay a map, as which the running query reads them.
+// wasEmpty reports whether the objects at p were empty until a scan found non-empty ones. They remain a map, because the running query reads them as a
+// map.
 func (t *jsonTyper) wasEmpty(p *jsonPlace) bool {
 	return p.sampled && !slices.ContainsFunc(p.fields, func(f *jsonField) bool { return !t.misfit[f.part] })
 }
 
-// manyKeys is the number of keys from which objects of alike values are maps.
+// manyKeys is the number of keys at which objects with values of similar type become maps.
 const manyKeys = 100
 
 // keysAreData reports whether the keys of p, which has these distinct fields, are more like values than like names: each object has a few of many.
@@ -306,7 +307,7 @@ func keysAreData(p *jsonPlace, fields []*jsonField) bool {
 	return few(first) && kinds != jsonObject
 }
 
-// distinct returns the fields that are kept apart: keys that differ only in case are one field, unless an object has several of them.
+// distinct returns the fields that remain distinct: keys that differ only in case are one field, unless an object has several of them.
 func distinct(fields []*jsonField) (out []*jsonField) {
 	at := make([]int, len(fields))
 	for i, f := range fields {
@@ -323,10 +324,10 @@ func distinct(fields []*jsonField) (out []*jsonField) {
 	return out
 }
 
-// maxColumnName is the length that the name of a column may have, in bytes.
+// maxColumnName is the maximum length of a column name, in bytes.
 const maxColumnName = 128
 
-// name returns the name of a field, which is its key in lower case if possible. longest is its greatest length; 0: any.
+// name returns the name of a field, which is its key in lower case if possible. longest is its maximum length, or 0 for no limit.
 func (t *jsonTyper) name(f *jsonField, longest int) string {
 	if f.name != "" && (longest == 0 || len(f.name) <= longest) && (!f.first.clash || f.key == f.name || f == f.first && !f.lower) {
 		return f.name
@@ -345,7 +346,7 @@ func (t *jsonTyper) name(f *jsonField, longest int) string {
 	return name
 }
 
-// unused returns base, with a number if needed, as a name that nothing else has. A mapping holds for its name at every depth.
+// unused returns base, with a number if needed, as a name that is unused anywhere, because a mapping applies to its name at every depth.
 func (t *jsonTyper) unused(base string) string {
 	if t.taken == nil {
 		t.taken, t.renamed = map[string]bool{}, map[string]string{}
@@ -359,7 +360,7 @@ func (t *jsonTyper) unused(base string) string {
 	return name
 }
 
-// take notes the names of all keys at p and below it.
+// take records the names of all keys at p and below it.
 func (t *jsonTyper) take(p *jsonPlace) {
 	if p == nil {
 		return

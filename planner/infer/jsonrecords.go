@@ -13,13 +13,13 @@ import (
 
 // This file finds the records in samples of JSON, as the reader of the table will.
 
-// jsonRecord is the text of a record with the line that it is in; 0 if that is not known.
+// jsonRecord is the text of a record with its line number, which is 0 if unknown.
 type jsonRecord struct {
 	text []byte
 	line int
 }
 
-// jsonLines are the lines of a text by what they are to the JSON SerDe.
+// jsonLines holds the lines of a sample, classified by how the JSON SerDe treats them.
 type jsonLines struct {
 	good    []jsonRecord // the last one can be cut by the end of the sample
 	bad     []jsonRecord
@@ -37,7 +37,7 @@ type jsonFile struct {
 	detected bool // the first bytes make the reader think so
 }
 
-// readJSONLines sorts the lines of text. Unless the text is whole, its last line can be the start of a record.
+// readJSONLines classifies the lines of text. Unless the text is complete, its last line can be the start of a record.
 func readJSONLines(text []byte, whole bool) (l jsonLines) {
 	var w serde.JSONWalker
 	no, left := 0, len(text)
@@ -118,8 +118,8 @@ func readJSONFile(s Sample) jsonFile {
 	return f
 }
 
-// mends reports whether values has fewer malformed records than l because it has put records together or taken them apart, and not because a record
-// that is cut has swallowed others.
+// mends reports whether values has fewer malformed records than l because it joined or split records, and not because a truncated record swallowed
+// others.
 func (l jsonLines) mends(values jsonLines) bool {
 	return len(values.bad) == 0 || len(values.good) > len(l.good) || len(l.bad) > len(l.good)
 }
@@ -130,7 +130,7 @@ func isArrayOfObjects(rec []byte) bool {
 	return ok && len(rest) > 0 && (rest[0] == '{' || rest[0] == ']')
 }
 
-// isJSON reports whether the file is JSON. Texts and numbers alone are that only if the name of the file says so.
+// isJSON reports whether the file is JSON. A file of bare strings and numbers is JSON only if its name indicates so.
 func (f jsonFile) isJSON() bool {
 	nested := f.objects + f.arrays
 	switch {
@@ -149,14 +149,14 @@ func (f jsonFile) isJSON() bool {
 	return nested > len(f.bad) || f.objects > max(0, len(f.bad)-cut) || f.leading >= 2
 }
 
-// hasJSONName reports whether a file is called like JSON, also if it is compressed or rotated.
+// hasJSONName reports whether a file name indicates JSON, even if the file is compressed or rotated.
 func hasJSONName(path string) bool {
 	parts := strings.Split(strings.ToLower(path[strings.LastIndexByte(path, '/')+1:]), ".")[1:]
 	return slices.ContainsFunc(parts, func(p string) bool { return slices.Contains([]string{"json", "jsonl", "ndjson", "geojson"}, p) }) &&
 		!slices.Contains(parts, "csv") && !slices.Contains(parts, "tsv")
 }
 
-// mayBeJSON is a quick test that all files of JSON pass: one of the first lines begins with a bracket, or the name says so.
+// mayBeJSON is a quick test that all files of JSON pass: one of the first lines begins with a bracket, or the file name indicates JSON.
 func mayBeJSON(s Sample) bool {
 	left := 10
 	for l := range bytes.Lines(s.Text) {
@@ -196,8 +196,8 @@ func (f *jsonFile) later(part []byte) []jsonRecord {
 
 func allLinesAreValues(text []byte) bool { return len(readJSONLines(text, true).bad) == 0 }
 
-// laterValues is later for a file whose records are not its lines. A part that a scan has sent has a record on each line. In a part that was cut
-// out of the file, records are known by their indentation.
+// laterValues is like later, but for a file that does not have one record per line. A part sent by a scan has one record on each line. In a part taken
+// directly from the file, records are recognized by their indentation.
 func (f *jsonFile) laterValues(part []byte) (records []jsonRecord) {
 	lines := readJSONLines(part, true)
 	indented := func(r jsonRecord) bool { return r.text[0] == ' ' || r.text[0] == '\t' }
@@ -223,7 +223,7 @@ func (f *jsonFile) laterValues(part []byte) (records []jsonRecord) {
 	return records
 }
 
-// opening returns the line end, the indentation and the brace with which the records of the file begin, or nil if other objects begin so too.
+// opening returns the line break, the indentation and the brace with which the records of the file begin, or nil if other objects begin the same way.
 func (f *jsonFile) opening() []byte {
 	brace := bytes.IndexByte(f.Text, '{')
 	if brace < 0 || f.objects < 2 {
@@ -237,7 +237,8 @@ func (f *jsonFile) opening() []byte {
 	return opening
 }
 
-// recordsProperty returns the value of property.JSONRecords that files need; "" if the reader finds the form of each by its first bytes.
+// recordsProperty returns the value of property.JSONRecords that files need, or "" if the reader can detect the layout of each file from its first
+// bytes.
 func recordsProperty(files []jsonFile) string {
 	switch {
 	case !slices.ContainsFunc(files, func(f jsonFile) bool { return f.spread != f.detected }):

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// This file gathers what the values at each place of JSON records are like.
+// This file collects statistics about the values at each path of JSON records.
 
 // jsonKinds is a set of kinds of values.
 type jsonKinds uint8
@@ -23,22 +23,22 @@ const (
 	jsonObject
 )
 
-// Limits of what is kept apart. Further keys are data, and deeper values stay JSON text.
+// Limits on the keys and nesting depth that are tracked individually. Further keys are treated as data, and deeper values remain JSON text.
 const (
 	maxJSONColumns = 4000
 	maxJSONFields  = 1000
 	maxJSONDepth   = 24
-	timesDepth     = 3 // down to which texts are kept, since they may become columns
+	timesDepth     = 3 // the depth down to which strings are retained, since they may become columns
 	oddTexts       = 4 // the words that may come before the first time
 )
 
-// jsonPlace describes the values at one place of the records.
+// jsonPlace describes the values at one path in the records.
 type jsonPlace struct {
 	kinds   jsonKinds
 	numbers jsonNumbers
-	times   []cell // the texts, while most may be times
-	odd     int    // how many of them are no times
-	words   bool   // too many are none
+	times   []cell // the strings, as long as most may be times
+	odd     int    // how many of them are not times
+	words   bool   // too many are not times
 	item    *jsonPlace
 	objects int
 	members int  // of all objects
@@ -63,7 +63,7 @@ type jsonField struct {
 	part   int // of the samples, in which it was first seen
 }
 
-// jsonNumbers describes the numbers at one place.
+// jsonNumbers describes the numbers at one path.
 type jsonNumbers struct {
 	fraction      bool // one has a point or an exponent, or is not finite
 	noBigint      bool
@@ -72,7 +72,7 @@ type jsonNumbers struct {
 	before, after int // the most digits before and after the point
 }
 
-// jsonSurvey adds records to places.
+// jsonSurvey accumulates the values of records in a tree of jsonPlaces.
 type jsonSurvey struct {
 	w      serde.JSONWalker
 	line   int
@@ -80,7 +80,7 @@ type jsonSurvey struct {
 	misfit bool // a scan could not read that part
 }
 
-// add adds a record, of which the end can be missing.
+// add adds a record, which may be truncated.
 func (s *jsonSurvey) add(p *jsonPlace, r jsonRecord) {
 	s.w.Reset(r.text)
 	s.line = r.line
@@ -153,7 +153,7 @@ func mayBeTime(text []byte) bool {
 	return len(text) >= len("d/M/yy") && len(text) < 60 && bytes.ContainsAny(text, "0123456789") || textvalue.IsMissing(datatype.TrimBlanks(text))
 }
 
-// fewFields is the number of fields that are searched one by one.
+// fewFields is the number of fields up to which a linear search is used.
 const fewFields = 8
 
 // find returns the field with a key, or nil.
@@ -172,7 +172,7 @@ func (p *jsonPlace) find(key []byte) *jsonField {
 	return nil
 }
 
-// newField adds a field. In byKey, a name that is no key stands for a field with that name.
+// newField adds a field. In byKey, a name that is not itself a key maps to a field with that name.
 func (p *jsonPlace) newField(key string, part int) *jsonField {
 	f := &jsonField{key: key, name: strings.ToLower(key), index: len(p.fields), part: part}
 	f.first = f
@@ -199,7 +199,7 @@ func (p *jsonPlace) newField(key string, part int) *jsonField {
 	return f
 }
 
-// further returns the place of the keys beyond the limit.
+// further returns the jsonPlace that collects the keys beyond the limit.
 func (p *jsonPlace) further() *jsonPlace {
 	if p.more == nil {
 		p.more = &jsonPlace{}

@@ -24,12 +24,13 @@ type Log struct {
 	Props   []Prop
 	Table   []Prop
 	pattern string // of an entry; its groups are the columns
-	// head is set if the last column is a message. An entry is then head, pattern and the message, which takes over where an entry differs.
+	// head is set if the last column is a message. An entry is then head, pattern and the message, which captures the rest from the point where an entry
+	// deviates.
 	head   string
 	unlike func() *regexp.Regexp // finds entries of other logs that the pattern would match
 	sign   func() *regexp.Regexp // finds a line of an entry, if the pattern needs several lines
 	start  string                // how an entry begins, if it may have several lines
-	// open logs may have further fields at the end of a line, as people add them to the usual ones.
+	// open is set if lines may end with additional fields, as users often append fields to the standard ones.
 	open bool
 }
 
@@ -39,13 +40,14 @@ type LogColumn struct{ Name, Type string }
 // Pieces of patterns.
 const (
 	quotedText = `"([^"\\]*(?:\\.[^"\\]*)*)"`
-	// untilNext is the shortest text in quotes before what follows. Like quotedText it repeats runs, which is several times faster than characters.
+	// untilNext matches the shortest quoted text before the next part of the pattern. Like quotedText it repeats runs of characters, which is several
+	// times faster than repeating single characters.
 	untilNext = `([^ "\\]*|[^"\\]*?(?:\\.[^"\\]*?)*?)`
 	request   = `"([A-Z]*) ?` + untilNext + `(?: (HTTP/[0-9.]+))?"`
 	clfTime   = `\[([^\]]*)\]`
 	isoStamp  = `\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d`
 	isoTime   = `(` + isoStamp + `(?:[.,]\d+)?(?:Z|[+-][\d:]{2,5})?)`
-	// clients is an address, or the list of those that proxies have forwarded a request for.
+	// clients matches an address, or a list of addresses forwarded by proxies.
 	clients = `([^\s,]+(?:, ?[^\s,]*)*)`
 )
 
@@ -318,8 +320,8 @@ func (l *Log) Fields() string {
 	return strings.Join(names, " ")
 }
 
-// usualEntries has, by the name of each format with a pattern, the pattern of an entry that has all parts. Its last group is the message or has the
-// further fields.
+// usualEntries maps the name of each pattern-based format to the pattern of a complete entry. Its last group captures the message or the additional
+// fields.
 var usualEntries = sync.OnceValue(func() map[string]*javaregex.Regexp {
 	all := map[string]*javaregex.Regexp{}
 	for _, l := range logFormats {
@@ -348,7 +350,7 @@ func knownLog(s Sample) *Guess {
 	return nil
 }
 
-// mayHave reports whether some lines of a sample make it worth reading all of it as this format.
+// mayHave reports whether enough lines of a sample match this format to justify parsing the whole sample with it.
 func (l *Log) mayHave(lines []line) bool {
 	usual := usualEntries()[l.Names[0]].Searcher()
 	good, unlike := 0, 0
@@ -365,8 +367,8 @@ func (l *Log) mayHave(lines []line) bool {
 	return good > 0 && unlike*2 <= good
 }
 
-// guess returns the table of s if it has the format. Where there is a column for messages, it takes the entries that differ, and a majority is enough.
-// Elsewhere they are rows of NULLs about which each query warns, and nine of ten must fit.
+// guess returns the table for s if s has this format. If the format has a message column, that column captures non-matching entries, and a majority of
+// matches is enough. Otherwise such entries become rows of NULLs that every query warns about, so nine in ten must match.
 func (l *Log) guess(s Sample) *Guess {
 	full := l.complete()
 	entries := entriesOf(s.Text, l.start)
@@ -408,7 +410,7 @@ func (l *Log) guess(s Sample) *Guess {
 	return g
 }
 
-// checked returns a column of the format with its usual type if that reads all values, or else with the type that they have.
+// checked returns a column of the format with its usual type if all values parse as that type, or else with a type inferred from the values.
 func (l *Log) checked(c LogColumn, values []cell) Column {
 	column := Column{Name: c.Name, Type: c.Type, values: values}
 	if c.Type == "string" {

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// This file detects the logs of programs. An entry has a time or a level, perhaps a thread, a logger and similar elements, and a message that can
-// continue on further lines. Each element is optional in the pattern and the message takes the rest, so the pattern matches any text.
+// This file detects application logs. An entry has a time or a level, perhaps a thread, a logger and similar elements, and a message that can continue
+// on further lines. Each element is optional in the pattern and the message takes the rest, so the pattern matches any text.
 
 // element is a column before the message.
 type element struct {
@@ -33,11 +33,11 @@ type entryLayout struct {
 	between  string
 	inset    bool // an entry may begin with punctuation
 	levelled bool // most entries have a level
-	plain    bool // only blanks and punctuation that no table has stand between the time and the level
-	keyless  bool // the time and the level are no values of key=value pairs
+	plain    bool // only spaces and punctuation that tables do not use appear between the time and the level
+	keyless  bool // the time and the level are not values of key=value pairs
 }
 
-// plainLog is messageLog for texts that are no table, though they may look like one.
+// plainLog is like messageLog, but for text that is not tabular although it may look so.
 func plainLog(s Sample) *Guess {
 	if ext := strings.ToLower(path.Ext(strings.TrimSuffix(s.Path, ".gz"))); ext == ".csv" || ext == ".tsv" {
 		return nil
@@ -82,10 +82,10 @@ func areSentences(lines []line) bool {
 	return len(counts) > 1 && numbers*2 < words
 }
 
-// noDelimiters matches the commas in times, and the semicolons in the codes of colours.
+// noDelimiters matches the commas in times, and the semicolons in colour codes.
 var noDelimiters = lazyregexp.New(`:\d\d,\d{3}|` + colour)
 
-// messageLog reads the logs of programs.
+// messageLog infers a table for an application log.
 func messageLog(s Sample) *Guess {
 	if l := findLayout(linesOf(s.Text)); l != nil {
 		return l.guess(s, false)
@@ -93,7 +93,7 @@ func messageLog(s Sample) *Guess {
 	return nil
 }
 
-// findLayout returns the layout of the entries among lines, or nil if they are no log.
+// findLayout returns the layout of the entries among lines, or nil if they are not a log.
 func findLayout(lines []line) *entryLayout {
 	lines = unindented(lines)
 	some := someOf(lines)
@@ -178,7 +178,7 @@ func layoutOf(heads []head, words string) *entryLayout {
 	return l
 }
 
-// wordsBefore returns how many unknown words may stand between the time and a level that could be a word of the message.
+// wordsBefore returns how many unknown words may appear between the time and a level that could be a word of the message.
 func wordsBefore(words string) int {
 	if words == anyLevels {
 		return 1
@@ -191,7 +191,7 @@ var (
 	tableMark  = lazyregexp.New(`[;"]|,\S|\S\|\S`)
 )
 
-// isLog reports whether entries are enough among heads, those of all lines, to make the others their continuations.
+// isLog reports whether entries make up a large enough share of heads, the heads of all lines, to treat the other lines as continuation lines.
 func (l *entryLayout) isLog(entries, heads []head) bool {
 	switch {
 	case l.anchor == levelKind:
@@ -206,7 +206,7 @@ func (l *entryLayout) isLog(entries, heads []head) bool {
 	return heads[0].kinds != "" && heads[0].kinds[0] == timeKind || len(entries) > 1 && len(entries)*10 >= len(heads)
 }
 
-// anchored returns the heads that have an element of a kind after the elements that most have before it, and the kinds of these.
+// anchored returns the heads in which an element of the given kind follows the most common prefix of elements, and the kinds of that prefix.
 func anchored(heads []head, kind byte) (entries []head, before string) {
 	var prefixes []string
 	first := 0
@@ -229,7 +229,7 @@ func anchored(heads []head, kind byte) (entries []head, before string) {
 	return entries, before
 }
 
-// before returns the kinds before an element. They become a part of record.start, which cannot look ahead, so all words are alike.
+// before returns the kinds before an element. They become a part of record.start, which cannot look ahead, so all words are treated as one kind.
 func (h head) before(kind byte) (kinds string, ok bool) {
 	kinds, _, ok = strings.Cut(h.kinds, string(kind))
 	return strings.Map(func(r rune) rune {
@@ -249,7 +249,7 @@ func elementsOf(kinds string) (out []element) {
 	return out
 }
 
-// commonest returns the text that is most often in list, and how often.
+// commonest returns the most frequent string in list, and its count.
 func commonest(list []string) (best string, n int) {
 	counts := map[string]int{}
 	for _, s := range list {
@@ -260,7 +260,7 @@ func commonest(list []string) (best string, n int) {
 	return best, n
 }
 
-// commonStart returns the longest beginning that nine of ten lists of kinds have, up to an unknown word.
+// commonStart returns the longest prefix that nine in ten lists of kinds share, up to an unknown word.
 func commonStart(lists []string) string {
 	const longest = 6
 	best := ""
@@ -293,7 +293,7 @@ func (l *entryLayout) admit(heads []head) {
 		levelled := h.level != "" && (h.mark || h.level == strings.ToUpper(h.level))
 		vague := (h.stamp == clock || h.stamp == secondsStamp) && !slices.Contains(l.stamps, h.stamp)
 		unknown := strings.Count(before, string(wordKind))
-		// A time of day behind further words is the rest of a damaged time.
+		// A time of day after additional words is the rest of a damaged time.
 		if !ok || l.anchor != timeKind || vague && !levelled || unknown > len(l.before)+1 || (vague || !levelled) && len(before) > len(l.before) {
 			continue
 		}
@@ -314,7 +314,7 @@ func (l *entryLayout) admit(heads []head) {
 	}
 }
 
-// merged returns elements with those added that a head with the given kinds needs.
+// merged returns elements, extended by the elements needed to match a head with the given kinds.
 func merged(elements []element, kinds string) []element {
 	at := 0
 	for _, kind := range []byte(kinds) {
@@ -359,7 +359,7 @@ func (l *entryLayout) of(kind byte) string {
 	return elementPatterns[kind]
 }
 
-// optional returns the pattern of elements of which any can be missing, each with what separates it from the previous one.
+// optional returns a pattern in which each element, together with its leading separator, is optional.
 func (l *entryLayout) optional(elements []element) (pattern string) {
 	for _, e := range elements {
 		pattern += `(?:` + l.between + l.of(e.kind)
@@ -387,7 +387,7 @@ func (l *entryLayout) start() string {
 // pattern returns the pattern of an entry.
 func (l *entryLayout) pattern() string { return l.patternWith("") }
 
-// patternWith is pattern for entries in which mark, a pattern, stands before the message.
+// patternWith is like pattern, but for entries in which the pattern mark precedes the message.
 func (l *entryLayout) patternWith(mark string) string {
 	head := l.start()
 	if last := len(l.toLevel) - 1; last >= 0 {
@@ -402,7 +402,7 @@ func (l *entryLayout) patternWith(mark string) string {
 
 var leadingMark = lazyregexp.New(`^(?:[:|]+|[-,]+ )`)
 
-// mark returns the pattern of the punctuation that stands before most messages. Any other belongs to them.
+// mark returns the pattern of the punctuation that precedes most messages. Other punctuation is part of the message.
 func (l *entryLayout) mark(entries []line) string {
 	groups, _ := groupsOf(compile(l.pattern()), someOf(entries))
 	var marks []string
@@ -415,8 +415,8 @@ func (l *entryLayout) mark(entries []line) string {
 	return ""
 }
 
-// withOwnStamp returns l with only the log's usual form of time if a few entries of other forms would make the times texts. All of such an entry
-// is then its message.
+// withOwnStamp restricts l to the log's usual timestamp format if a few entries in other formats would turn the time column into a string. Such an entry
+// is then stored entirely as its message.
 func (l *entryLayout) withOwnStamp(entries []line) *entryLayout {
 	if len(l.stamps) < 2 || l.anchor != timeKind {
 		return l

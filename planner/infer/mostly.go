@@ -8,10 +8,11 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// This file finds the type of the other values in a column that a few words have made a string. A cast of that string reads only plain numbers and
-// ISO's times, so a query that computes with $1,200.50 or 05/17/2024 needs the reader of the table to convert them.
+// This file infers the type of the remaining values in a column that is a string only because of a few words. A cast from string accepts only plain
+// numbers and ISO times, so a query that computes with $1,200.50 or 05/17/2024 needs the table's reader to convert them.
 
-// mostlyTyped returns the column that most values make, unless these are plain numbers, which a cast reads. Else it returns nil.
+// mostlyTyped returns the column inferred from the majority of values. It returns nil if there is none, or if the values are plain numbers, which a cast
+// can parse.
 func mostlyTyped(name string, parts []part, values []cell) *Column {
 	for _, fits := range []func(text string, point byte) bool{isTrueOrFalse, isWrittenNumber, isOtherTime} {
 		some := slices.DeleteFunc(slices.Clone(values[:min(len(values), 8)]), func(v cell) bool { return !fits(v.text, parts[0].point) })
@@ -38,7 +39,7 @@ func mostlyTyped(name string, parts []part, values []cell) *Column {
 	return nil
 }
 
-// mostlyNote says why a column with a type for most values is a string, what follows from that, and how to get the type.
+// mostlyNote explains why a mostly typed column is a string, what the consequences are, and how to get the type.
 func mostlyNote(c Column) string {
 	odd := len(c.mostly.values) // these are the values in their order, without the odd ones
 	for i, v := range c.mostly.values {

@@ -25,10 +25,10 @@ var (
 	versionName   = lazyregexp.New(`version|(^|_)(ver|release|chapter|section|code|icd\d*)(_|$)`)
 )
 
-// amountPlaces is the most decimal places of an amount. Long numbers with more of them are more likely doubles that a program has printed.
+// amountPlaces is the maximum number of decimal places of an amount. Long numbers with more of them are more likely doubles that a program has printed.
 const amountPlaces = 6
 
-// numberColumn returns a column of the narrowest type that has all values. ok is false if they are not all numbers.
+// numberColumn returns a column of the narrowest type that holds all values. ok is false if they are not all numbers.
 func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) {
 	var widest textvalue.Number
 	widest.Whole = true
@@ -74,7 +74,8 @@ func numberColumn(name string, parts []part, values []cell) (c Column, ok bool) 
 	return c, ok
 }
 
-// narrowestNumbers is numberColumn for numbers up to widest. amounts: they have the same number of places, and more digits than a double shows.
+// narrowestNumbers is like numberColumn, but considers only types up to widest. amounts is set if the values have the same number of decimal places, and
+// more digits than a double can represent.
 func narrowestNumbers(name string, parts []part, values []cell, widest textvalue.Number, amounts bool) (c Column, ok bool) {
 	decimal := &arrow.Decimal128Type{Precision: datatype.MaxPrecision, Scale: int32(min(widest.After, datatype.MaxPrecision))}
 	switch {
@@ -160,7 +161,7 @@ func wholeColumn(name string, values []cell) Column {
 	return c
 }
 
-// epoch returns a note if values look like times since 1970.
+// epoch returns a note if values look like Unix epoch times.
 func epoch(values []cell, digits, perSecond int) string {
 	for _, v := range values {
 		whole, _, _ := strings.Cut(v.text, ".")
@@ -184,7 +185,7 @@ func numberNote(parts []part, some []cell) string {
 	}
 	odd := firstUnread(datatype.Double, nil, parts)
 	switch {
-	case odd == nil || wholeNumber().MatchString(strings.Replace(odd.text, ".", "", 1)) && odd.text[0] == '0': // a code: the zeros count
+	case odd == nil || wholeNumber().MatchString(strings.Replace(odd.text, ".", "", 1)) && odd.text[0] == '0': // a code: the zeros are significant
 		return ""
 	case most(some, writtenNumber().MatchString) && writtenNumber().MatchString(odd.text):
 		return "unsure: might be numbers, written with separators, a currency or a percent sign"
@@ -196,7 +197,8 @@ func numberNote(parts []part, some []cell) string {
 	return ""
 }
 
-// markNote says how a decimal mark reads a number such as 1.234 or 1,234, and how to choose the other reading. It is "" if number is.
+// markNote explains how a number such as 1.234 or 1,234 is parsed with the given decimal mark, and how to choose the other interpretation. It returns ""
+// if number is empty.
 func markNote(number string, point byte) string {
 	taken, other := cmp.Or(point, '.'), ','
 	if taken == ',' {

@@ -55,7 +55,7 @@ type Options struct {
 // StatedType is the type of a column.
 type StatedType struct{ Name, Type string }
 
-// option is an option of read_csv and its like.
+// option is an option of read_csv and similar functions.
 type option struct {
 	names   []string // its own, then those of DuckDB
 	formats []string // that have it
@@ -90,7 +90,7 @@ func allOptions() []option {
 	}
 }
 
-// OptionsOf returns what a path in FROM states about its files.
+// OptionsOf returns the format options that are specified with a path in FROM.
 func OptionsOf(t *ast.Table) (Options, error) {
 	var o Options
 	function := t.Name.Name()
@@ -171,7 +171,7 @@ func setBool(to *bool, text string) (err error) {
 	return nil
 }
 
-// character returns the ASCII character that text is. \t is a tab also in a dialect whose texts have no escapes.
+// character returns the single ASCII character in text. \t means a tab even in a dialect whose string literals have no escapes.
 func character(text string) (c byte, ok bool) {
 	if text == `\t` {
 		return '\t', true
@@ -199,7 +199,7 @@ func setMark(to **byte, text string) error {
 	return nil
 }
 
-// checkMarks returns an error if the delimiter has a second meaning.
+// checkMarks returns an error if the delimiter is also the quote or escape character.
 func (o *Options) checkMarks() error {
 	if o.Delimiter != 0 && (o.Quote != nil && *o.Quote == o.Delimiter || o.Escape != nil && *o.Escape == o.Delimiter) {
 		return fmt.Errorf("%s cannot separate fields and quote or escape them too", ast.Quote(string(o.Delimiter)))

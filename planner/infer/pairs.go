@@ -10,7 +10,7 @@ import (
 // maxKeys is the largest number of keys that a log of pairs may have.
 const maxKeys = 500
 
-// keyed collects the values of the fields that a log names itself.
+// keyed collects the values of the fields whose names appear in the log entries.
 type keyed struct {
 	*logfields.Splitter
 	values [][]cell // of each of Names
@@ -59,13 +59,13 @@ func arePairs(lines []line) bool {
 	return len(k.Names) > 1 && (good*10 >= len(lines)*9 || pure*2 > len(lines))
 }
 
-// pairs reads lines of key=value pairs, as logfmt has them. Other text in them has a column of its own.
+// pairs reads lines of key=value pairs, as in logfmt. Other text in them has a column of its own.
 func pairs(s Sample) *Guess {
 	lines := linesOf(s.Text)
 	if !arePairs(lines) {
 		return nil
 	}
-	if l := findLayout(lines); l != nil && l.keyless { // a time or a level stands before the pairs
+	if l := findLayout(lines); l != nil && l.keyless { // a time or a level precedes the pairs
 		return l.guess(s, true)
 	}
 	g := &Guess{What: "key=value pairs", Log: "logfmt", Records: len(lines)}

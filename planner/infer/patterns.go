@@ -9,14 +9,14 @@ import (
 	"github.com/winnowdb/winnow/planner/ast"
 )
 
-// strftimeLetters has Java's form of each letter that follows % in a pattern of strftime.
+// strftimeLetters maps each strftime conversion letter to its Java pattern.
 var strftimeLetters = map[byte]string{
 	'Y': "yyyy", 'y': "yy", 'm': "M", 'd': "d", 'e': "d", 'b': "MMM", 'h': "MMM", 'B': "MMMM", 'a': "EEE", 'A': "EEEE",
 	'H': "H", 'I': "h", 'M': "mm", 'S': "ss", 'f': "SSSSSS", 'g': "SSS", 'n': "SSSSSSSSS", 'p': "a", 'z': "Z", 'Z': "z",
 	'F': "yyyy-MM-dd", 'D': "M/d/yy", 'T': "H:mm:ss", 'R': "H:mm",
 }
 
-// setPattern sets one pattern of timestamp.formats from a text in Java's letters or those of strftime.
+// setPattern sets one pattern of timestamp.formats from a Java or strftime pattern.
 func setPattern(to *string, text string) (err error) {
 	if strings.TrimSpace(text) == "" {
 		return wanted("a pattern such as dd.MM.yyyy", text)
@@ -43,7 +43,7 @@ func setPattern(to *string, text string) (err error) {
 	return nil
 }
 
-// isCount reports whether a pattern names a number that is a time.
+// isCount reports whether a pattern denotes a time that is written as a number.
 func isCount(pattern string) bool {
 	p, err := textvalue.NewTimePattern(pattern)
 	return err == nil && p.IsCount()

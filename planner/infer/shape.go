@@ -12,10 +12,10 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// fieldToken matches one field of a log with fields between blanks: in quotes, in brackets, in braces, or without blanks.
+// fieldToken matches one field of a space-separated log: in quotes, in brackets, in braces, or without spaces.
 var fieldToken = lazyregexp.New(`^(?:"(?:[^"\\]|\\.)*"|\[[^\]]*\]|\{[^}]*\}|\S+)`)
 
-// tokenPatterns has the groups that match such fields, by their first character.
+// tokenPatterns maps the first character of a field to the capture group that matches the field.
 var tokenPatterns = map[byte]string{'"': quotedText, '[': `\[([^\]]*)\]`, '{': `\{([^}]*)\}`, 0: `(\S+)`}
 
 // fieldKinds returns which bracket or quote each field of a line begins with; 0 for none.
@@ -34,7 +34,7 @@ func fieldKinds(s string) (kinds []byte) {
 	}
 }
 
-// fieldsPattern returns the pattern of lines whose fields begin with kinds. A blank stands for a field that differs from line to line.
+// fieldsPattern returns the pattern of lines whose fields begin with kinds. A space stands for a field that differs from line to line.
 func fieldsPattern(kinds []byte) string {
 	parts := make([]string, len(kinds))
 	for i, k := range kinds {
@@ -43,7 +43,7 @@ func fieldsPattern(kinds []byte) string {
 	return strings.Join(parts, " +")
 }
 
-// fieldsLog reads logs in which all lines have the same fields, separated by blanks, some in quotes or brackets.
+// fieldsLog reads logs in which all lines have the same fields, separated by spaces, some in quotes or brackets.
 func fieldsLog(s Sample) *Guess {
 	entries := linesOf(s.Text)
 	if len(entries) < 3 || !bytes.ContainsAny(s.Text, `"[{`) {
@@ -62,7 +62,7 @@ func fieldsLog(s Sample) *Guess {
 				return nil
 			}
 			for i := range of {
-				if of[i] != kinds[i] { // in some lines it stands without quotes: - for nothing
+				if of[i] != kinds[i] { // in some lines the field has no quotes, such as - for a missing value
 					kinds[i] = ' '
 				}
 			}
@@ -82,7 +82,7 @@ func fieldsLog(s Sample) *Guess {
 	return g
 }
 
-// contents has names for columns by their content.
+// contents lists the column names that are suggested by particular kinds of values.
 var contents = []struct {
 	name string
 	is   func() *regexp.Regexp
@@ -98,7 +98,7 @@ var contents = []struct {
 	{"level", lazyregexp.New(`^(?i:` + levels + `)$`)},
 }
 
-// contentName returns a column name by the values; "" if they do not suggest one.
+// contentName returns a column name based on the values, or "" if they do not suggest one.
 func contentName(cells []cell) string {
 	var values []cell
 	for _, c := range cells {

@@ -54,7 +54,7 @@ type Sheet struct {
 	inner   int           // the number of the first of them that has totals; 0: none
 }
 
-// Add takes the next row.
+// Add processes the next row of the worksheet.
 func (s *Sheet) Add(r SheetRow) {
 	if !slices.ContainsFunc(r.Cells, SheetCell.filled) {
 		return
@@ -72,10 +72,10 @@ func (s *Sheet) Add(r SheetRow) {
 // Empty reports whether no row has a value.
 func (s *Sheet) Empty() bool { return s.last.Cells == nil }
 
-// SheetPlace says where the data of a worksheet are.
+// SheetPlace is the position of the data in a worksheet.
 type SheetPlace struct {
 	Column, Row int  // of the first cell, from 0 and from 1
-	Totals      bool // the last row is no data
+	Totals      bool // the last row holds totals, not data
 }
 
 // Guess returns the table of a worksheet that is not empty, without its format. It is called once, after the last Add.
@@ -135,7 +135,8 @@ func (s *Sheet) Guess(o Options) (*Guess, SheetPlace) {
 	return g, place
 }
 
-// countBefore is count for a row that next follows. It looks for totals where the table may end: before an empty row, or one with fewer values.
+// countBefore is like count, but also sees the following row, next. It looks for totals where the table may end: before an empty row, or one with fewer
+// values.
 func (s *Sheet) countBefore(r, next SheetRow) {
 	if s.inner == 0 && (next.Number > r.Number+1 || len(next.filled()) < len(r.filled())) && s.hasTotals(r) {
 		s.inner = r.Number
@@ -157,7 +158,8 @@ func (s *Sheet) count(r SheetRow) {
 	}
 }
 
-// hasTotals reports whether r, the row below those that are counted, is called a total, and has the sum of a column or a formula below a plain value.
+// hasTotals reports whether r, the row below those that are counted, is labelled as a total, and contains the sum of a column or a formula below a plain
+// value.
 func (s *Sheet) hasTotals(r SheetRow) bool {
 	sums, last := make([]string, len(s.columns)), r.texts()
 	for i, c := range s.columns {
@@ -185,7 +187,7 @@ const (
 	numberCells = wholeCells | longCells | hugeCells | realCells
 )
 
-// kindOfCell returns the kind of a value. A text is a number only if that number is written so, so that no zero of a code or version gets lost.
+// kindOfCell returns the kind of a value. A string is a number only if it is that number's canonical form, so that codes and versions do not lose zeros.
 func kindOfCell(text string) (kind cellKinds, number float64) {
 	if strings.EqualFold(text, "true") || strings.EqualFold(text, "false") {
 		return boolCells, 0
@@ -226,8 +228,8 @@ type sheetColumn struct {
 	counts        bool // it has a value other than 0 and 1
 	kinds         cellKinds
 	values, texts int
-	odd           Misfit // the first text
-	some          []cell // the first texts
+	odd           Misfit // the first string
+	some          []cell // the first strings
 	sum           float64
 }
 
@@ -249,7 +251,7 @@ func (c *sheetColumn) add(text string, row int) {
 	}
 }
 
-// column returns the column of the type that has all values.
+// column returns a column whose type holds all the values.
 func (c *sheetColumn) column(name string) Column {
 	out := Column{Name: name, Type: "string", Sure: 100}
 	switch only := func(kinds cellKinds) bool { return c.kinds&^kinds == 0 }; {
@@ -309,8 +311,8 @@ func sheetLayout(top []SheetRow, o Options) csvform.Layout {
 	return l
 }
 
-// fullHeader returns the index of the first row without an empty cell if it and the rows above it have only texts, and the next row has another
-// value. The rows above it are then notes in scattered cells. It returns 0 if there is no such row.
+// fullHeader returns the index of the first row without an empty cell if it and the rows above it contain only strings, and the next row contains a
+// non-string value. The rows above it are then notes in scattered cells. It returns 0 if there is no such row.
 func fullHeader(rows []csvform.Row) int {
 	hasValue := func(r csvform.Row) bool {
 		return slices.ContainsFunc(r.Fields, func(text string) bool { kind, _ := kindOfCell(text); return kind != textCells })
@@ -322,8 +324,8 @@ func fullHeader(rows []csvform.Row) int {
 	return at
 }
 
-// packed returns rows as a text file would have them, without the margins of a worksheet: it leaves out the columns that have a value only in rows
-// with one value, as titles are.
+// packed returns rows as a text file would have them, without the margins of a worksheet: it omits the columns that are filled only in single-value
+// rows, such as titles.
 func packed(top []SheetRow) []csvform.Row {
 	var columns []int
 	for _, r := range top {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// Parts of stamps.
+// Building blocks of the timestamp patterns.
 const (
 	fraction = `(?:\.\d+|,\d{3,9}|:\d{3}\b)?`
 	clock    = `\d\d?:\d\d:\d\d` + fraction
@@ -19,7 +19,7 @@ const (
 	weekday  = `(?:[MTWFS][a-z]{2},? )?`
 )
 
-// stamps are the ways in which the time of a log's entry is written. Of two that can begin alike, the longer comes first.
+// stamps are the patterns of timestamps in log entries. If two can start the same way, the longer one comes first.
 var stamps = []string{
 	`\d{4}[-/.]\d\d?[-/.]\d\d?(?:[T_-]| +| - )` + clock + zone,
 	`\d{4}-\d\d-\d\d-\d\d\.\d\d\.\d\d(?:\.\d+)?`,
@@ -43,7 +43,7 @@ var stampFormats = []string{
 	"yyyyMMdd.HHmmss','SSS",
 }
 
-// shortDay is a day of three numbers with two digits, any of which may be the year.
+// shortDay matches a date of three two-digit numbers, any of which may be the year.
 var shortDay = lazyregexp.New(`^\d\d([-/.]?)\d\d[-/.]?\d\d \d\d(:?)\d\d:?\d\d([.,]?)`)
 
 // stampColumn returns the column of the times of entries.
@@ -96,11 +96,11 @@ func timeReader(formats string) *reader {
 	return newReader(datatype.Timestamp, patterns)
 }
 
-// areFew reports whether odd of all entries are so few that they are taken for damaged.
+// areFew reports whether odd entries out of all are few enough to be treated as corrupt.
 func areFew(odd, all int) bool { return odd*10 <= all || odd == 1 && all > 3 }
 
 // despiteDamage returns c, the column of the times of a log, as a timestamp if only a few values make it a string. The scan reads these as NULL and
-// warns of them. typeOf is the function that has made c.
+// warns about them. typeOf is the function that inferred c.
 func despiteDamage(c Column, typeOf func(name string, values []cell) Column) Column {
 	const pieces, longest = 8, 32
 	n := len(c.values)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// Format returns the value of Options.Format that stands for the files of g.
+// Format returns the value of Options.Format that corresponds to the files of g.
 func (g *Guess) Format() string {
 	switch {
 	case g.SerDe == parquetSerDe:
@@ -30,8 +30,8 @@ func (g *Guess) Format() string {
 	return FormatLog
 }
 
-// State gives g the names, types and patterns of times that the user has stated. It returns an error if the files at location do not have the stated
-// format or columns.
+// State applies the names, types and time patterns that the user has specified to g. It returns an error if the files at location do not have the
+// specified format or columns.
 func (g *Guess) State(o Options, location string) error {
 	if g.SerDe == "lines" && g.Records == 0 && o.Format != "" { // an empty text has any format
 		g.stateEmpty(o)
@@ -56,13 +56,13 @@ func (g *Guess) State(o Options, location string) error {
 	return nil
 }
 
-// canBe reports whether g is of a stated format. Any text is CSV or a log if the user says so.
+// canBe reports whether g is compatible with a format that the user specified. Any text is CSV or a log if the user says so.
 func (g *Guess) canBe(format string) bool {
 	is := g.Format()
 	return format == "" || format == is || (format == FormatCSV || format == FormatLog) && is != FormatParquet && is != FormatXLSX
 }
 
-// stateEmpty gives a table without text the columns that the options name.
+// stateEmpty gives a table with empty files the columns that the options name.
 func (g *Guess) stateEmpty(o Options) {
 	names := o.Names
 	for _, t := range o.Types {
@@ -165,7 +165,8 @@ func (c *Column) state(typ string) {
 	c.Type, c.Stated, c.Sure, c.Note, c.Tell, c.Misfits = typ, true, 100, "", false, nil
 }
 
-// stateTimes gives a pattern to the columns that are stated to be of type t, and gives it with that type to the others whose values all have it.
+// stateTimes applies a pattern to the columns that the user declared as type t. Other columns get the pattern and the type if all their values match the
+// pattern.
 func (g *Guess) stateTimes(option, pattern string, t arrow.DataType) {
 	if pattern == "" {
 		return
@@ -199,7 +200,7 @@ func (g *Guess) stateTimes(option, pattern string, t arrow.DataType) {
 	}
 }
 
-// statedLog returns the table of a text that the user calls a log. name is that of its format, or "".
+// statedLog returns the table for a sample that the user has declared to be a log. name is the name of the log format, or "".
 func statedLog(s Sample, name string) *Guess {
 	asJSON := func(s Sample) *Guess { return jsonTable([]Sample{s}, false) }
 	readers := []func(Sample) *Guess{asJSON, directives, knownLog, pairs, plainLog, fieldsLog, messageLog}

@@ -17,7 +17,7 @@ const (
 	regexSerDe = "org.apache.hadoop.hive.serde2.RegexSerDe"
 )
 
-// delimitedFile is a sample of delimited text with what it shows by itself.
+// delimitedFile is a sample of delimited text with the properties detected from that sample alone.
 type delimitedFile struct {
 	Sample
 	hints  csvform.Hints
@@ -34,11 +34,11 @@ func isTabular(samples []Sample, o Options) bool {
 	return o.Format == FormatCSV || !slices.ContainsFunc(samples, func(s Sample) bool { return !csvform.HintsOf(s.Path).Tabular })
 }
 
-// manyFields is more than the fields between tabs that logs of messages have.
+// manyFields exceeds the number of tab-separated fields that a message log is expected to have.
 const manyFields = 8
 
-// showTables reports whether each sample is a table beyond doubt, even if its rows begin with a time as the lines of a log do: a delimiter divides
-// all its first rows evenly, and that is a control character, or they have a header or fields in quotes.
+// showTables reports whether every sample is clearly tabular, even if its rows begin with a time like log lines. That is the case if a delimiter splits
+// the first rows into equal numbers of fields, and either the delimiter is a control character or the sample has a header or quoted fields.
 func showTables(samples []Sample, o Options) bool {
 	return !slices.ContainsFunc(samples, func(s Sample) bool {
 		if csvform.HintsOf(s.Path).Tabular {
@@ -57,7 +57,7 @@ func showTables(samples []Sample, o Options) bool {
 
 var hasClock = lazyregexp.New(`\d:\d\d`)
 
-// table reads delimited text. It returns nil if the samples are not named as tables and no separator divides them evenly.
+// table reads delimited text. It returns nil if the file names do not indicate tables and no separator gives a consistent number of fields.
 func table(samples []Sample, o Options) *Guess {
 	files := make([]delimitedFile, len(samples))
 	for i, s := range samples {
@@ -84,7 +84,7 @@ func table(samples []Sample, o Options) *Guess {
 	return t.guess(usual)
 }
 
-// sniff looks at one sample, as far as the options leave its form open.
+// sniff detects the parts of one sample's format that the options do not specify.
 func sniff(s Sample, o Options) delimitedFile {
 	f := delimitedFile{Sample: s, hints: csvform.HintsOf(s.Path)}
 	f.hints.Sep, f.hints.Quote, f.hints.Escape, f.hints.Tabular = o.Delimiter, o.Quote, o.Escape, f.hints.Tabular || o.Format == FormatCSV
@@ -119,10 +119,10 @@ func sniff(s Sample, o Options) delimitedFile {
 	return f
 }
 
-// entryStart is how lines of a log begin whose time has a comma in it.
+// entryStart matches the start of a log line whose time contains a comma.
 var entryStart = lazyregexp.New(`(?m)^\[?\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d,\d{3}[\] :]`)
 
-// isTable reports whether a file whose name does not say so is delimited text.
+// isTable reports whether a file is delimited text, judging by its content and not its name.
 func (f delimitedFile) isTable() bool {
 	if f.found.Width < 2 {
 		return f.layout.Header != nil && f.layout.Sure && f.layout.Titles == 0
@@ -134,7 +134,7 @@ func (f delimitedFile) isTable() bool {
 	return f.found.Even >= 0.8 || f.layout.Header != nil && f.layout.Sure && f.found.Even >= 0.3
 }
 
-// usualFile returns the file whose form the definition of the table states: one with the most common header, preferably a certain one.
+// usualFile returns the file on which the table definition is based: one with the most common header, preferably a header detected with certainty.
 func usualFile(files []delimitedFile) delimitedFile {
 	key := func(f delimitedFile) string {
 		return fmt.Sprint(f.found.Sep, f.found.Width, csvform.Names(f.layout.Header))

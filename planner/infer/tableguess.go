@@ -134,7 +134,7 @@ func propertyByte(c byte) string {
 	return string(rune(c))
 }
 
-// addNotes tells which lines are left out, and which reading was taken where another is possible.
+// addNotes adds notes on which lines are skipped, and on which interpretation was chosen in ambiguous cases.
 func (t *delimitedTable) addNotes(usual delimitedFile) {
 	note := func(when bool, format string, args ...any) {
 		if when {

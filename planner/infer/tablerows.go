@@ -23,7 +23,7 @@ type delimitedTable struct {
 	alone     bool   // there is one file
 	nulls     bool   // a field is \N
 	doubt     string // a note on numbers such as 1.234
-	// Counts of rows that are no plain data.
+	// Counts of rows that are not ordinary data.
 	blank    map[string]int // by file
 	repeated int
 	filled   int  // number of files with rows
@@ -45,7 +45,7 @@ func newDelimitedTable(usual delimitedFile, files []delimitedFile, o Options) *d
 		Header:    o.Skip == nil && (o.Header == nil || *o.Header) && !o.Escaped,
 	}
 	t.detector.Columns, _ = t.detector.Match(usual.layout.Header)
-	if o.Comment == "" && t.detector.Comment != "" { // the reader counts no comments above the data
+	if o.Comment == "" && t.detector.Comment != "" { // the reader does not count comments above the data
 		above := usual.rows[:t.detector.Skip]
 		t.detector.Skip = len(slices.DeleteFunc(slices.Clone(above), func(r csvform.Row) bool { return strings.HasPrefix(r.Fields[0], "#") }))
 	}
@@ -123,8 +123,8 @@ func (t *delimitedTable) unite(f delimitedFile) {
 	}
 }
 
-// extend adds columns without names if many rows have more than have fields, and returns the number of fields that have columns. A few such rows
-// are mistakes, of which the scan warns, unless there is no header to tell.
+// extend adds unnamed columns if many rows exceed the current field count, have, and returns the number of fields that have columns. If only a few rows
+// do, they are errors that the scan warns about, unless there is no header to confirm the count.
 func (t *delimitedTable) extend(have int, rows []csvform.Row) int {
 	width, longer := have, 0
 	for _, r := range rows {
@@ -153,7 +153,7 @@ func (t *delimitedTable) addUnnamed(from, to int) int {
 	return to
 }
 
-// read adds the values of a file to their columns. A last row of totals is left out only of a single file, since another may lack it.
+// read adds the values of a file to their columns. A last row of totals is skipped only if there is a single file, since other files may lack it.
 func (t *delimitedTable) read(f delimitedFile) {
 	form := t.form(f)
 	names := form.Names

@@ -10,10 +10,10 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// timeFormat is a way to write times, other than ISO's: a day, which a time of day may follow.
+// timeFormat is a non-ISO time format: a date, optionally followed by a time of day.
 type timeFormat struct {
 	day     string // the pattern of the day
-	twin    string // day with the day and the month exchanged; "" if a text cannot be read both ways
+	twin    string // day with the day and the month swapped; "" if a string cannot be parsed both ways
 	text    string // the whole pattern, in the letters of timestamp.formats
 	pattern textvalue.TimePattern
 	colon   bool // text has one
@@ -57,10 +57,10 @@ var timeFormats = sync.OnceValue(func() (all []timeFormat) {
 	return all
 })
 
-// longestTime is the most bytes of a time in any of the formats.
+// longestTime is the maximum length in bytes of a time in any of the formats.
 const longestTime = 64
 
-// formatsOf returns the formats that read a text, one for each way to write its day.
+// formatsOf returns the formats that can parse text, one for each date notation.
 func formatsOf(text string) (found []timeFormat) {
 	b, colon := []byte(text), strings.Contains(text, ":")
 	if len(b) > longestTime {
@@ -79,8 +79,8 @@ func formatsOf(text string) (found []timeFormat) {
 	return found
 }
 
-// timeColumn returns a column of dates or timestamps with its formats. ok is false if the values are not all times. The order of day and month
-// needs a value that shows it.
+// timeColumn returns a column of dates or timestamps with its formats. ok is false if the values are not all times. The order of day and month must be
+// evident from at least one value.
 func timeColumn(name string, values []cell) (c Column, ok bool) {
 	var chosen, either []timeFormat // either: pairs of formats that read the values of undecided
 	var undecided []cell
@@ -156,7 +156,7 @@ func timeType(formats []timeFormat) string {
 	return "date"
 }
 
-// timeNote returns a note if a column has mostly times, though odd is none, or "".
+// timeNote returns a note if most values of a column are times although the value odd is not, or "" otherwise.
 func timeNote(values []cell, odd cell) string {
 	const looked = 8
 	some, times := values[:min(len(values), looked)], 0

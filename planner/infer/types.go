@@ -14,13 +14,13 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// cell is a value with the line that it is in.
+// cell is a value with its line number.
 type cell struct {
 	text string
 	line int
 }
 
-// part has the cells of a column in one file.
+// part holds the cells of a column in one file.
 type part struct {
 	cells    []cell
 	point    byte   // the decimal mark of the file, as in textvalue.Parser
@@ -33,10 +33,10 @@ var (
 	yearlessTime = lazyregexp.New(`^[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d$`)
 )
 
-// typed returns the column that cells make. It has a type only if the reader of tables takes every value exactly; else it is a string.
+// typed infers a column from cells. The column gets a type only if the table reader parses every value exactly; otherwise it is a string.
 func typed(name string, cells []cell) Column { return typedParts(name, []part{{cells: cells}}) }
 
-// typedParts is typed for the cells of several files.
+// typedParts is like typed, but for the cells of several files.
 func typedParts(name string, parts []part) Column {
 	var values []cell
 	word := ""
@@ -63,7 +63,7 @@ func typedParts(name string, parts []part) Column {
 	if c.Name, c.Sure = name, 100; c.Type != "string" && word != "" {
 		c.Note, c.Tell = joinNotes(fmt.Sprintf("unsure: %q is read as NULL", word), c.Note), true
 	}
-	c.Tell = c.Tell || c.Type == "string" && c.Note != "" // sums and comparisons would take its values for texts
+	c.Tell = c.Tell || c.Type == "string" && c.Note != "" // sums and comparisons would treat its values as strings
 	if c.values = values; c.Type == "string" {
 		c.mostly = mostlyTyped(name, parts, values)
 	}
@@ -80,7 +80,7 @@ func joinNotes(a, b string) string {
 	return a + "; " + b
 }
 
-// present returns the cells that are no word for a missing value, without the blanks around them.
+// present returns the cells that are not missing-value markers, with surrounding spaces trimmed.
 func present(cells []cell) []cell {
 	values := make([]cell, 0, len(cells))
 	for _, v := range cells {
@@ -94,7 +94,7 @@ func present(cells []cell) []cell {
 	return values
 }
 
-// missingWord returns a word among cells that stands for a missing value, unless it is one that only ever does.
+// missingWord returns a word among cells that stands for a missing value, ignoring words that can have no other meaning.
 func missingWord(cells []cell) string {
 	for _, v := range cells {
 		if w := strings.TrimSpace(v.text); w != "" && w != "-" && w != `\N` && textvalue.IsMissing([]byte(w)) {
@@ -115,7 +115,7 @@ func newReader(t arrow.DataType, formats []textvalue.TimePattern) *reader {
 	return &reader{parser: textvalue.Parser{Exact: true, Formats: formats, Counts: &colbuf.Counts{}}, column: colbuf.NewColumn(t, memory.DefaultAllocator)}
 }
 
-// reads reports whether text, which is no word for a missing value, becomes a value.
+// reads reports whether text, which is not a missing-value marker, parses successfully.
 func (r *reader) reads(text string) bool {
 	r.text = append(r.text[:0], text...)
 	r.column.Truncate(0)
@@ -123,7 +123,7 @@ func (r *reader) reads(text string) bool {
 	return !r.column.IsNull(0)
 }
 
-// firstUnread returns the first value that a column of type t does not read, or nil.
+// firstUnread returns the first value that a column of type t cannot parse, or nil.
 func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part) *cell {
 	r := newReader(t, formats)
 	for _, p := range parts {
@@ -135,7 +135,7 @@ func firstUnread(t arrow.DataType, formats []textvalue.TimePattern, parts []part
 	return nil
 }
 
-// most reports whether nineteen of twenty values fit. It is for names and notes; a type needs all.
+// most reports whether nineteen of twenty values fit. It is used for names and notes; a type requires all values to fit.
 func most(values []cell, fits func(string) bool) bool {
 	bad := 0
 	for _, v := range values {
@@ -156,10 +156,10 @@ func isYesNo(s string) bool {
 	return slices.Contains([]string{"y", "n", "yes", "no", "t", "f", "on", "off"}, strings.ToLower(s))
 }
 
-// notedValues is the number of values by which textNote judges.
+// notedValues is the number of values that textNote examines.
 const notedValues = 200
 
-// textNote says what else a column of text might be, or returns "".
+// textNote returns a note on which other type a string column might have, or "".
 func textNote(parts []part, values []cell) string {
 	some := values[:min(len(values), notedValues)]
 	switch {

@@ -33,7 +33,7 @@ func (c *checker) node(n Node) error {
 	return nil
 }
 
-// columns has the columns that expressions of a node can read, by ID.
+// columns holds the columns that expressions of a node can read, by ID.
 type columns map[uint32]Field
 
 func inputOf(n Node) columns {

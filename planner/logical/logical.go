@@ -1,4 +1,4 @@
-// Package logical has the logical plan: a tree of operators over bound, typed expressions. Columns have IDs that are unique in the
+// Package logical defines the logical plan: a tree of operators over bound, typed expressions. Columns have IDs that are unique in the
 // statement, so that a rule can move an expression without changing it. Nodes are immutable; a rule makes new ones.
 //
 // Read Node first. Package bind makes a plan, optimize makes it faster, and fragment cuts it into stages.
@@ -88,9 +88,10 @@ type ScanColumn struct {
 	Field  Field
 	Source ColumnSource
 	Index  int
-	// Path has the fields of a struct that are read, as names in lower case joined by dots, or the keys of a map that are read; empty: all.
+	// Path lists the struct fields that are read, as lower-case names joined by dots, or the map keys that are read. If it is empty, the whole value is
+	// read.
 	Path []string
-	// Entry: the column is the value of the one key in Path, not the map.
+	// Entry is set if the column is the value of the one key in Path, not the map.
 	Entry bool
 }
 
@@ -102,19 +103,21 @@ type Scan struct {
 	Columns []ScanColumn
 	// Filters are conjuncts over the columns. Conditions that read only partition columns are not here: pruning has applied them.
 	Filters []expr.Expr
-	// Pruned has the partitions to read; nil: they have not been pruned yet.
+	// Pruned holds the partitions to read. It is nil until partition pruning has run.
 	Pruned *Pruned
-	// Narrowed: the plan was made without reading data. One that runs computes some values first, and reads only the partitions that they leave.
+	// Narrowed is set if the plan was built without reading data, whereas a real run would first compute some values and use them to prune partitions
+	// further.
 	Narrowed bool
-	// Limit is the number of rows after which a task may stop; 0: it reads all. If the partitions have groups, no task reads two of them.
+	// Limit is the number of rows after which a task may stop, or 0 for no limit. If the partitions have groups, no task reads two of them.
 	Limit  int64
 	Sample *Sample
-	// Recursive: files in subfolders are read too.
+	// Recursive is set if files in subfolders are read too.
 	Recursive bool
-	// Strict: the first value or record that does not fit the table ends the query.
+	// Strict is set if the first value or record that does not fit the table fails the query.
 	Strict bool
-	// ColocateBy has the IDs of partition columns. All partitions with equal values in these columns form a group. One task reads a whole group, so
-	// rows with equal values need no exchange. The partitions are sorted by group, and groups are numbered from 1. nil: there are no groups.
+	// ColocateBy holds the IDs of partition columns. All partitions with equal values in these columns form a group. One task reads a whole group, so
+	// rows with equal values need no exchange. The partitions are sorted by group, and groups are numbered from 1. If ColocateBy is nil, there are no
+	// groups.
 	ColocateBy []uint32
 	At         diag.Span
 }
@@ -126,7 +129,7 @@ type Pruned struct {
 	Conditions []expr.Expr // the conditions of the pruning, over Columns
 	Columns    []ScanColumn
 	Time       string // the time column of the table, if conditions on it took part
-	// Proposed is a column by which the scan filters, and which the table could declare as its time column; nil: there is none.
+	// Proposed is a column by which the scan filters, and which the table could declare as its time column, or nil if there is none.
 	Proposed *timecolumn.Column
 }
 
@@ -167,8 +170,8 @@ type Project struct {
 	Input Node
 	Exprs []expr.Expr
 	Out   []Field // one per expression
-	// Barrier: the rows and values below can be hidden from the user. A condition is moved below it only if it cannot fail, because an error could
-	// reveal the values.
+	// Barrier is set if the rows and values below can be hidden from the user. A condition is moved below it only if it cannot fail, because an error
+	// could reveal the values.
 	Barrier bool
 }
 
@@ -188,7 +191,7 @@ type Aggregate struct {
 	Keys  []expr.Expr
 	Out   []Field // of the keys
 	Calls []AggCall
-	// Always has the keys of a group that exists even without rows, the one of the grouping set (); nil: there is none.
+	// Always holds the keys of the group for the grouping set (), which exists even for empty input. It is nil if there is no such group.
 	Always []expr.Expr
 }
 
@@ -201,7 +204,7 @@ type GroupingSets struct {
 	Sets  [][]int  // indexes into Keys
 	GID   []int64  // grouping__id of each set
 	ID    Field    // bigint
-	// Merged: the Aggregate above groups the input by all keys first, and each set merges the groups of a set with more keys.
+	// Merged is set if the Aggregate above groups the input by all keys first, and each set merges the groups of a set with more keys.
 	Merged bool
 }
 
@@ -236,17 +239,17 @@ type Join struct {
 	On          []expr.Expr // conjuncts over both sides; empty: all pairs match
 	MarkOut     Field
 	Exists      bool // MarkOut may be false where the condition is NULL
-	AllPairs    bool // the conditions that are no equalities are tested on all pairs
+	AllPairs    bool // the non-equality conditions are tested on all pairs
 	Broadcast   bool // every task gets the whole right side
-	// Keep has the IDs of the output columns, and of MarkOut; nil: all.
+	// Keep holds the IDs of the columns to output, including MarkOut. If it is nil, all columns are output.
 	Keep []uint32
-	// Reduces has columns of the left side that scans read. Each is compared with = in On. The scans leave out rows whose value is not on
-	// the right side.
+	// Reduces lists columns of the left side that scans read. Each is compared with = in On. The scans leave out rows whose value is not on the right
+	// side.
 	Reduces []*expr.Column
 	At      diag.Span
 }
 
-// SortKey is one key of an order.
+// SortKey is one key of a sort order.
 type SortKey struct {
 	Expr       expr.Expr
 	Descending bool
@@ -260,7 +263,7 @@ type Sort struct {
 	Limit int64
 }
 
-// Limit skips Offset rows and returns the next Count rows; -1: all.
+// Limit skips Offset rows and returns the next Count rows, or all remaining rows if Count is -1.
 type Limit struct {
 	Input  Node
 	Offset int64
@@ -312,7 +315,7 @@ type FrameBound struct {
 	Offset expr.Expr // a literal; Preceding and Following only
 }
 
-// Frame has the rows that a window call uses.
+// Frame defines the rows that a window call uses.
 type Frame struct {
 	Unit       FrameUnit
 	Start, End FrameBound
@@ -380,7 +383,7 @@ type Shared struct {
 	Input Node
 	ID    uint32
 	Out   []Field
-	// Follows: this use needs only the rows that the other uses need, so their conditions may remove rows from Input.
+	// Follows is set if this use needs only the rows that the other uses need, so their conditions may remove rows from Input.
 	Follows bool
 }
 
@@ -398,6 +401,6 @@ type Write struct {
 	Format        string
 	MaxPartitions int64         // the most dynamic partitions that a task may create; 0: the default
 	Run           *winnowpb.Run // of a table with a handler
-	Replace       bool          // its rows
+	Replace       bool          // replace the rows of that table
 	File          bool          // Location is the one file to write
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// Positions returns an array with as many elements as the longest of several arrays. Its posexplode has the rows of their UNNEST.
+// Positions returns an array with as many elements as the longest of several arrays. Applying posexplode to it yields the rows of their UNNEST.
 func Positions(b *expr.Builder, arrays []expr.Expr) expr.Expr {
 	sizes := make([]expr.Expr, len(arrays))
 	for i, a := range arrays {

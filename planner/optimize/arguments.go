@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// projectArguments computes the keys and arguments of an aggregate in a projection below it, if it has DISTINCT and takes texts apart. Its rows
-// pass an exchange, which would otherwise send the whole texts, and they would be parsed on both sides.
+// projectArguments computes the keys and arguments of an aggregate in a projection below it, if it has DISTINCT and parses strings. Its rows pass
+// through an exchange, which would otherwise send the whole strings, and they would be parsed on both sides.
 func projectArguments(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		if a, ok := n.(*logical.Aggregate); ok {
@@ -55,7 +55,7 @@ func argumentsFirst(env *Env, n *logical.Aggregate) *logical.Aggregate {
 	return &out
 }
 
-// readsText reports whether e is a call that reads a column of text.
+// readsText reports whether e is a call that reads a string column.
 func readsText(e expr.Expr) (found bool) {
 	if _, ok := e.(*expr.Call); ok {
 		expr.Walk(e, func(x expr.Expr) bool {

@@ -33,7 +33,7 @@ func computeBounds(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 // bounder finds and computes the inputs that give bounds.
 type bounder struct {
 	env *Env
-	// guess: the inputs are small tables, which may turn out to have one row. Otherwise the plan tells that they have no more.
+	// guess is set if the inputs are small tables that may turn out to have one row. Otherwise the plan guarantees that they have at most one row.
 	guess bool
 	tried set // the inputs that stay in the plan, by their first column
 }
@@ -59,7 +59,7 @@ func (b *bounder) inputs(n logical.Node) (out []logical.Node) {
 	return out
 }
 
-// step replaces the first of inputs that gives a bound and can be computed, and notes those that stay.
+// step replaces the first of inputs that gives a bound and can be computed, and records the inputs that must stay in the plan.
 func (b *bounder) step(ctx context.Context, n logical.Node, inputs []logical.Node) (logical.Node, error) {
 	reached, err := b.reached(ctx, n, inputs)
 	if err != nil {
@@ -109,8 +109,8 @@ func markNarrowed(n logical.Node, scans set) (logical.Node, error) {
 	})
 }
 
-// reached returns, for each of inputs, the IDs of the scans whose partitions its values could choose. It puts marks in place of the values, and
-// looks where the rules for conditions move them.
+// reached returns, for each of inputs, the IDs of the scans whose partitions its values could prune. It substitutes markers for the values, and checks
+// where predicate pushdown moves them.
 func (b *bounder) reached(ctx context.Context, n logical.Node, inputs []logical.Node) (map[logical.Node]set, error) {
 	marks := map[expr.Expr][]logical.Node{} // the inputs that a mark is computed from
 	sources := func(e expr.Expr) (from []logical.Node) {
@@ -311,7 +311,7 @@ func sharedRow(n logical.Node) (found *logical.Shared) {
 	return found
 }
 
-// mayRunApart reports whether part can run before the rest of plan. A shared subtree that both use runs twice then, and must give the same rows.
+// mayRunApart reports whether part can run before the rest of plan. A shared subtree that both use then runs twice, and must give the same rows.
 // Commands must not run twice either, which they would after a failure.
 func mayRunApart(plan, part logical.Node) bool {
 	outside := set{}

@@ -44,7 +44,8 @@ func colocatePartitions(ctx context.Context, env *Env, n logical.Node) (logical.
 	})
 }
 
-// Limits of such groups: the least number of groups per slot, and the most bytes of one, which is lost with its worker.
+// Limits for partition groups: the minimum number of groups per slot, and the maximum size of a group in bytes, since the work on a whole group is lost
+// if its worker fails.
 const (
 	groupsPerSlot = 8
 	mostOfGroup   = 2 << 30
@@ -100,8 +101,8 @@ func groupPartitions(s *logical.Scan, columns []uint32) []int {
 	return groups
 }
 
-// wantColocated sets, for each scan, the partition columns by which an operator of n needs rows together. The lowest operator decides, since
-// it serves those above with the same columns among their keys.
+// wantColocated sets, for each scan, the partition columns by which an operator of n needs rows to be colocated. The lowest operator decides, since its
+// grouping also serves higher operators whose keys include the same columns.
 func wantColocated(n logical.Node, wanted map[uint32][]uint32) {
 	for _, in := range n.Inputs() {
 		wantColocated(in, wanted)
@@ -173,7 +174,7 @@ func partitionColumn(n logical.Node, id uint32) (*logical.Scan, uint32) {
 	return nil, 0
 }
 
-// groupable reports whether values of a type are equal exactly if their texts are.
+// groupable reports whether values of a type are equal if and only if their string forms are.
 func groupable(t arrow.DataType) bool {
 	return datatype.IsInteger(t) || t.ID() == arrow.DATE32 || datatype.Equal(t, datatype.String)
 }

@@ -38,7 +38,7 @@ func (c *conversions) originsOf(e expr.Expr) (found []tableColumn) {
 			return nil
 		}
 	}
-	for _, child := range expr.Children(e) { // conditions are no texts
+	for _, child := range expr.Children(e) { // conditions are not strings
 		if datatype.IsText(child.Type()) {
 			found = append(found, c.originsOf(child)...)
 		}
@@ -65,7 +65,7 @@ func (c *conversions) call(name string, args []expr.Expr, result arrow.DataType)
 // plainValue matches numbers and times as SQL writes them.
 var plainValue = lazyregexp.New(`^(-?\d+(\.\d+)?$|\d{4}-\d\d-\d\d)`)
 
-// isWord reports whether e is a constant text that is no number or time.
+// isWord reports whether e is a string constant that is neither a number nor a time.
 func isWord(e expr.Expr) bool {
 	lit, ok := e.(*expr.Literal)
 	return ok && datatype.IsText(lit.Type()) && !expr.IsNull(lit) && !plainValue().MatchString(lit.Value.ValueStr(0))

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mergers has the aggregates whose value can be computed from their values over parts of the rows, with the aggregate that merges these.
+// mergers maps each aggregate that can be computed from partial results to the aggregate that merges those results.
 var mergers = map[string]string{
 	"count": "sum", "count_if": "sum", "sum": "sum", "min": "min", "max": "max", "bool_and": "bool_and", "bool_or": "bool_or", "any_value": "any_value",
 }
@@ -33,8 +33,8 @@ func mergesDistinct(agg *logical.Aggregate) bool {
 	return len(agg.Keys) == 0 && len(others.Calls) > 0 && sameDistinct(&distinct)
 }
 
-// mergingPays reports whether mergeDistinct is faster than one task that gets all rows. It keeps and sends a state of each other call for each
-// distinct value, which costs about as much again for each call. On one machine only enough slots make up for that.
+// mergingPays reports whether mergeDistinct is faster than a single task that receives all rows. mergeDistinct stores and sends one state per
+// non-DISTINCT call and distinct value, so each such call adds roughly the base cost again. On a single machine, that pays off only with enough slots.
 func mergingPays(env *Env, agg *logical.Aggregate) bool {
 	others := 0
 	for _, c := range agg.Calls {
@@ -77,7 +77,7 @@ func mergeDistinct(env *Env, agg *logical.Aggregate) (logical.Node, error) {
 	return m.top, m.Err
 }
 
-// merging has the two aggregates that mergeDistinct builds.
+// merging holds the two aggregates that mergeDistinct builds.
 type merging struct {
 	expr.Builder
 	env          *Env
@@ -122,7 +122,7 @@ func (m *merging) merge(call logical.AggCall) {
 	m.put(call, m.Call("/", m.part(sum), m.Cast(m.part(count), datatype.Double)))
 }
 
-// part adds call to the inner aggregate and its merging to the outer one. It returns the column of the result.
+// part adds call to the inner aggregate and its merge step to the outer one. It returns the column of the result.
 func (m *merging) part(call logical.AggCall) expr.Expr {
 	call.Out = m.field(call.Out.Name, call.Out.T)
 	m.inner.Calls = append(m.inner.Calls, call)

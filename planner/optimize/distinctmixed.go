@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// mixedDistinct reports whether agg has no keys and DISTINCT calls over different arguments, or beside other calls. One task would need all
-// rows; with keys each group can have its own task. expandDistinct takes twice the CPU, so it is used only with several workers.
+// mixedDistinct reports whether agg has no keys and DISTINCT calls over different arguments, or together with non-DISTINCT calls. One task would need
+// all rows; with keys each group can have its own task. expandDistinct takes twice the CPU, so it is used only with several workers.
 func mixedDistinct(agg *logical.Aggregate) bool {
 	some := false
 	for _, c := range agg.Calls {
@@ -68,7 +68,7 @@ func expandDistinct(env *Env, agg *logical.Aggregate) (logical.Node, error) {
 	return outer, s.Err
 }
 
-// distinctExpansion has the lower part of the plan of expandDistinct: copies of the arguments, the grouping sets, and the inner aggregate.
+// distinctExpansion holds the lower part of the plan of expandDistinct: copies of the arguments, the grouping sets, and the inner aggregate.
 type distinctExpansion struct {
 	expr.Builder
 	env    *Env
@@ -106,7 +106,7 @@ func (s *distinctExpansion) key(e *expr.Column) expr.Expr {
 	return out.Column(diag.Span{})
 }
 
-// list adds the grouping set of a list of DISTINCT arguments. It returns the keys of the inner aggregate that have them.
+// list adds the grouping set of a list of DISTINCT arguments. It returns the keys of the inner aggregate that hold the arguments.
 func (s *distinctExpansion) list(args []expr.Expr) (keys []expr.Expr) {
 	var set []int
 	for _, a := range args {

@@ -26,7 +26,7 @@ type reducer struct {
 	filtered map[uint32]bool         // the IDs of the shared subtrees whose keys have been sent already
 }
 
-// noteFilters finds the key filters of an earlier run.
+// noteFilters finds the key filters added by an earlier run of the rule.
 func (r *reducer) noteFilters(n logical.Node, seen map[uint32]bool) {
 	switch n := n.(type) {
 	case *logical.Shared:
@@ -44,7 +44,7 @@ func (r *reducer) noteFilters(n logical.Node, seen map[uint32]bool) {
 	}
 }
 
-// node works from the top down, so that the filters of upper joins count in the estimates of lower ones.
+// node works from the top down, so that the filters of upper joins are reflected in the estimates of lower ones.
 func (r *reducer) node(n logical.Node) logical.Node {
 	switch n := n.(type) {
 	case *logical.Shared:
@@ -94,7 +94,7 @@ type keySender struct {
 	placed int     // filters so far
 }
 
-// Keys are sent if the right side has at most filteredPart of the possible values, to scans with at least scannedPerKey rows for each key.
+// Keys are sent only if the right side has at most filteredPart of the possible values, and only to scans with at least scannedPerKey rows per key.
 const (
 	filteredPart  = 0.6
 	scannedPerKey = 2
@@ -105,8 +105,8 @@ func (f *keySender) worthSending() bool {
 	return right.known && right.rows*memoryWidth(f.column.T) <= float64(f.env.BroadcastBytes) && right.rows <= filteredPart*f.values
 }
 
-// place returns n with the filter above each scan or shared subtree that column id comes from, as far as rows may be dropped there. sameStage: the join runs in
-// the tasks of n, and passes its keys on by itself.
+// place returns n with the filter above each scan or shared subtree that column id comes from, as far as rows may be dropped there. sameStage is set if
+// the join runs in the same tasks as n and passes its keys on directly.
 func (f *keySender) place(n logical.Node, id uint32, sameStage bool) logical.Node {
 	is := func(field logical.Field) bool { return field.ID == id }
 	through := func(out []logical.Field, exprs []expr.Expr, sameStage bool) logical.Node {
@@ -157,8 +157,8 @@ func (f *keySender) worthFiltering(n logical.Node) bool {
 	return f.of(n).rows >= max(scannedPerKey*f.of(f.join.Right).rows, fewRows)
 }
 
-// ownCopy returns a filtered copy of a shared subtree whose joins multiply its rows: to read its tables again costs less than to filter its
-// result. It returns nil for other subtrees, and if the filter reaches no scan.
+// ownCopy returns a filtered copy of a shared subtree whose joins multiply its rows: reading its tables again is cheaper than filtering its result. It
+// returns nil for other subtrees, and if the filter reaches no scan.
 func (f *keySender) ownCopy(n *logical.Shared, id uint32) logical.Node {
 	read, repeatable := f.rowsRead(n.Input)
 	if !repeatable || f.of(n).rows < 2*read {
@@ -175,7 +175,7 @@ func (f *keySender) ownCopy(n *logical.Shared, id uint32) logical.Node {
 	return nil
 }
 
-// rowsRead returns the rows of the tables of n. repeatable is true if n only scans, filters and joins, and returns the same rows each time.
+// rowsRead returns the number of rows in the tables of n. repeatable is true if n only scans, filters and joins, and returns the same rows each time.
 func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
 	var exprs []expr.Expr
 	switch n := n.(type) {
@@ -200,7 +200,8 @@ func (s *estimator) rowsRead(n logical.Node) (rows float64, repeatable bool) {
 	return rows, !slices.ContainsFunc(exprs, expr.IsVolatile)
 }
 
-// placeInJoin filters the side of j that has the column, if no row of the result lacks that side, and the other side by an equal column.
+// placeInJoin filters the side of j that supplies the column, provided that every result row includes that side. It filters the other side through a
+// column that is equal to it.
 func (f *keySender) placeInJoin(j *logical.Join, id uint32, sameStage bool) logical.Node {
 	left, right := j.Left.Fields(), j.Right.Fields()
 	if logical.HasField(right, id) && j.Kind != logical.Full && (j.Kind == logical.Inner || !j.Kind.ByLeftRow()) {

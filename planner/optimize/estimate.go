@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// estimator estimates numbers of rows. Parquet files have statistics. For text files, the rows of a table are its bytes divided by a width that
-// depends on the types, a filter keeps a share that depends on its form, and a key has as many values as the smallest table with it has rows.
+// estimator estimates row counts. Parquet files have statistics. For text files, the rows of a table are its bytes divided by a width that depends on
+// the types, a filter keeps a share that depends on its form, and a key has as many values as the smallest table with it has rows.
 type estimator struct {
 	ctx     context.Context
 	env     *Env
@@ -29,7 +29,7 @@ func newEstimator(ctx context.Context, env *Env) *estimator {
 // Statistics describes the files of a scan.
 type Statistics struct {
 	Rows int64
-	// Column returns the least and the largest value of a data column, or nil, and the number of its distinct values, or 0.
+	// Column returns the minimum and maximum of a data column, or nil, and the number of its distinct values, or 0.
 	Column func(index int) (least, largest arrow.Array, distinct int64)
 }
 
@@ -140,7 +140,7 @@ func (s *estimator) statistics(n *logical.Scan) *Statistics {
 	return s.env.Statistics(s.ctx, n)
 }
 
-// groups estimates the number of groups that an aggregate makes of rows.
+// groups estimates the number of groups that an aggregate produces from the given number of rows.
 func (s *estimator) groups(n *logical.Aggregate, rows float64) float64 {
 	combinations := 1.0
 	for _, k := range n.Keys {
@@ -227,8 +227,8 @@ func (s *estimator) joinSelectivity(n *logical.Join) float64 {
 	return share / min(values, max(most, min(s.largestTable(n.Left), s.largestTable(n.Right))))
 }
 
-// keyValues estimates among how many values the keys l of a and r of b are spread, so that one in that many pairs is equal. If the smaller
-// table has each value once, a row of the other has one match at most.
+// keyValues estimates the number of distinct values over which key l of a and key r of b are spread, so that one in that many row pairs matches. If the
+// key is unique in the smaller table, each row of the other table has at most one match.
 func (s *estimator) keyValues(a logical.Node, l expr.Expr, b logical.Node, r expr.Expr) float64 {
 	x, y := s.origin(a, l), s.origin(b, r)
 	if y.rows < x.rows {
@@ -260,7 +260,7 @@ func sides(c expr.Expr, left, right []logical.Field) (l, r expr.Expr, ok bool) {
 	return nil, nil, false
 }
 
-// origin describes a column as it is in the table that it comes from, without filters.
+// origin describes a column in its source table, before any filters.
 type origin struct {
 	rows     float64 // of the table
 	values   float64 // distinct ones; rows if they are not measured

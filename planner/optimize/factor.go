@@ -8,8 +8,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// factor moves conditions that are in all branches of an OR out of it. (k = j AND x) OR (k = j AND y) becomes k = j AND (x OR y), and a
-// join can use k = j as a key. It also makes keys of the equalities of Athena's dialect.
+// factor moves conditions that are in all branches of an OR out of it. (k = j AND x) OR (k = j AND y) becomes k = j AND (x OR y), and a join can use k =
+// j as a key. It also rewrites the equalities of Athena's dialect so that they can be join keys.
 func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		switch n := n.(type) {
@@ -17,7 +17,7 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 			return &logical.Filter{Input: n.Input, Conds: factored(unguarded(n.Conds))}, nil
 		case *logical.Join:
 			c := *n
-			if c.On = factored(n.On); n.Exists || n.Kind != logical.Mark && n.Kind != logical.NullAwareAnti { // they tell NULL from false
+			if c.On = factored(n.On); n.Exists || n.Kind != logical.Mark && n.Kind != logical.NullAwareAnti { // these kinds distinguish NULL from false
 				c.On = keyed(factored(unguarded(c.On)))
 			}
 			return &c, nil
@@ -26,8 +26,8 @@ func factor(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	})
 }
 
-// keyed replaces equalities of arrays, maps and rows that are NULL if a NULL in these leaves them open. As conditions they are true where both are
-// the same and equal themselves.
+// keyed rewrites equalities of arrays, maps and rows whose result is NULL when a nested NULL makes it undecidable, so that they can be join keys. As
+// conditions, they are true exactly when both values are identical and equal to themselves.
 func keyed(conds []expr.Expr) []expr.Expr {
 	var out []expr.Expr
 	for _, c := range conds {

@@ -16,9 +16,9 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// readFirstRows shortens the scans below an aggregate that depends only on which values of partition columns occur, not on how often. Of all
-// partitions with equal values one row is read, which shows that they are not empty. For only min and max, Env.Row tries the partitions from the
-// end that decides, and the results take the place of the aggregate.
+// readFirstRows reduces the scans below an aggregate that depends only on which partition values occur, not on how often. One row is read from each
+// group of partitions with equal values, to prove that the group is not empty. If the aggregate has only min and max, Env.Row probes the partitions
+// starting from the extreme value, and the results replace the aggregate.
 func readFirstRows(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		agg, ok := n.(*logical.Aggregate)
@@ -76,7 +76,8 @@ func firstRowsOf(s *logical.Scan, parts []logical.Partition) *logical.Scan {
 	return &out
 }
 
-// extremesOf returns the scan of agg, and its calls over the columns of that scan, if it computes only min and max of all rows. Else it returns nil.
+// extremesOf returns the scan of agg, and its calls over the columns of that scan, if it computes only min and max of all rows. Otherwise it returns
+// nil.
 func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 	if len(agg.Keys) > 0 || len(agg.Calls) == 0 ||
 		slices.ContainsFunc(agg.Calls, func(c logical.AggCall) bool { return !isExtreme(c) || c.Filter != nil || !exact(c.Args[0].Type()) }) {
@@ -102,7 +103,7 @@ func extremesOf(agg *logical.Aggregate) (*logical.Scan, []logical.AggCall) {
 func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logical.AggCall) (logical.Node, error) {
 	values := &logical.Values{Rows: [][]expr.Expr{nil}}
 	for _, call := range calls {
-		// The result depends on partitions that are not read too, so the scans do not say that conditions have chosen theirs.
+		// The result also depends on partitions that are not read, so the scans must not report that conditions selected their partitions.
 		scan, pruned := *s, *s.Pruned
 		scan.Pruned, pruned.Conditions = &pruned, nil
 		parts, ok := byValue(ctx, env, &scan, call)
@@ -110,7 +111,7 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 			return nil, nil
 		}
 		var result expr.Expr = expr.Null(call.Out.T)
-		// The first try has one value, and each further one four times as many.
+		// The first attempt covers one value, and each further attempt four times as many.
 		for tried, groups := 0, 1; len(parts) > 0 && expr.IsNull(result); tried, groups = tried+groups, 4*groups {
 			end, _ := slices.BinarySearchFunc(parts, tried+groups+1, func(p logical.Partition, group int) int { return cmp.Compare(p.Group, group) })
 			row, ok, err := env.Row(ctx, &logical.Aggregate{Input: firstRowsOf(&scan, parts[:end]), Calls: []logical.AggCall{call}})
@@ -125,8 +126,8 @@ func findExtremes(ctx context.Context, env *Env, s *logical.Scan, calls []logica
 	return values, nil
 }
 
-// byValue returns the partitions of s in groups with equal arguments of call, the best first, and without those for which it is NULL. ok is false if
-// the argument fails or warns for a partition, which matters only if that has rows.
+// byValue returns the partitions of s in groups with equal arguments of call, the best first, and without those for which it is NULL. ok is false if the
+// argument fails or warns for a partition, which matters only if that partition has rows.
 func byValue(ctx context.Context, env *Env, s *logical.Scan, call logical.AggCall) (parts []logical.Partition, ok bool) {
 	all := s.Pruned.Partitions
 	fields, keys := make([]arrow.Field, len(s.Columns)), make([]arrow.Array, len(s.Columns))

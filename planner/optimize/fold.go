@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// fold evaluates constant expressions. It removes filters that are always true, and replaces the input of a filter that is never true by no
-// rows.
+// fold evaluates constant expressions. It removes filters that are always true, and replaces the input of a filter that is never true with an empty
+// relation.
 func fold(_ context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		n = mapExprs(n, func(e expr.Expr) expr.Expr { return expr.Fold(e, env.Session) })

@@ -50,8 +50,8 @@ func zipArrays(_ context.Context, env *Env, n logical.Node) (logical.Node, error
 	})
 }
 
-// simplifyGenerate replaces table functions by cheaper ways to the same rows. It runs when filters have their places, since one that moved below
-// the Project of a json_tuple would read the texts again.
+// simplifyGenerate replaces table functions with cheaper equivalents. It runs after predicate pushdown, since a filter pushed below the Project of a
+// json_tuple would parse the strings again.
 func simplifyGenerate(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		g, ok := n.(*logical.Generate)
@@ -65,8 +65,8 @@ func simplifyGenerate(_ context.Context, _ *Env, n logical.Node) (logical.Node, 
 	})
 }
 
-// projectMembers makes a Project of a json_tuple with constant keys. Unused keys can then be left out, and the members of a member are read from
-// the text around it, in the same pass.
+// projectMembers turns a json_tuple with constant keys into a Project. Unused keys can then be dropped, and nested members are read from the enclosing
+// JSON string in the same pass.
 func projectMembers(g *logical.Generate) (logical.Node, error) {
 	isColumn := func(e expr.Expr) bool { _, ok := e.(*expr.Column); return ok }
 	if slices.ContainsFunc(g.Args[1:], func(e expr.Expr) bool { return !isValue(e) }) || expr.IsVolatile(g.Args[0]) {
@@ -95,7 +95,7 @@ func isValue(e expr.Expr) bool {
 	return ok && !expr.IsNull(e)
 }
 
-// stackCells replaces a function over arrays or maps that are built in place, which turns columns into rows, by stack. That builds none.
+// stackCells replaces a table function that turns columns into rows through inline arrays or maps with a call of stack, which builds no arrays or maps.
 func stackCells(g *logical.Generate) logical.Node {
 	rows := cellsOf(g)
 	if len(rows) == 0 {
@@ -120,7 +120,7 @@ func stackCells(g *logical.Generate) logical.Node {
 	return &stack
 }
 
-// cellsOf returns the rows that g makes of each input row, without their positions; nil if they are not known. A row may lack cells.
+// cellsOf returns the rows that g generates from each input row, without their positions, or nil if they are not known. A row may lack cells.
 func cellsOf(g *logical.Generate) (rows [][]expr.Expr) {
 	if !slices.Contains([]string{"explode", "posexplode", "inline", funcs.ZipElements}, g.Function) {
 		return nil
@@ -155,7 +155,7 @@ func cellsOf(g *logical.Generate) (rows [][]expr.Expr) {
 	return rows
 }
 
-// maxCells is the most elements of an array or map that become arguments of stack.
+// maxCells is the maximum number of elements of an array or map that become arguments of stack.
 const maxCells = 200
 
 // elementsOf returns the elements of an array that is built in place, or nil.

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// inferPredicates adds filters to the inputs of a join that follow from other conditions. From a = b and a > 1 follows b > 1, which can prune
-// partitions of the other side. From (l = 1 AND r = 2) OR (l = 3 AND r = 4) follows l = 1 OR l = 3.
+// inferPredicates adds filters that are implied by other conditions to the inputs of a join. a = b and a > 1 imply b > 1, which can prune partitions on
+// the other side. (l = 1 AND r = 2) OR (l = 3 AND r = 4) implies l = 1 OR l = 3.
 func inferPredicates(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		j, ok := n.(*logical.Join)
@@ -151,7 +151,7 @@ func knownPredicates(n logical.Node) []expr.Expr {
 	return nil
 }
 
-// throughProjection returns the known predicates of in about columns that are also in out, under their new IDs.
+// throughProjection returns the known predicates of the node in on columns that are also in out, under their new IDs.
 func throughProjection(in logical.Node, exprs []expr.Expr, out []logical.Field) []expr.Expr {
 	to := map[uint32]logical.Field{}
 	for i, e := range exprs {

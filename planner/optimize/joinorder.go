@@ -44,7 +44,7 @@ func flatten(n logical.Node, inputs []logical.Node, on []expr.Expr) ([]logical.N
 	return flatten(j.Right, inputs, on)
 }
 
-// maxReordered is the most inputs of a chain that is reordered. Longer ones stay as written.
+// maxReordered is the maximum number of inputs of a chain that is reordered. Longer ones stay as written.
 const maxReordered = 64
 
 func (o *orderer) run(j *logical.Join) logical.Node {
@@ -69,7 +69,8 @@ func (o *orderer) run(j *logical.Join) logical.Node {
 	return inOrder(filtered(g.sets[0].node, g.unused()), j.Fields())
 }
 
-// leftJoinLater moves a left join among the inputs of a chain above it, if the chain does not use its right side and leaves fewer rows to join.
+// leftJoinLater moves a left join that is an input of a chain of inner joins above that chain, if the chain does not use its right side and leaves fewer
+// rows to join.
 func (o *orderer) leftJoinLater(j *logical.Join, inputs []logical.Node, on []expr.Expr) (logical.Node, bool) {
 	for _, in := range inputs {
 		outer, ok := in.(*logical.Join)
@@ -138,7 +139,7 @@ type joinSet struct {
 type joinPredicate struct {
 	cond     expr.Expr
 	inputs   uint64  // the inputs that it reads
-	share    float64 // of the pairs that meet it, if it is no equality
+	share    float64 // the share of pairs that satisfy it, if it is not an equality
 	equal    bool
 	class    uint32  // equalities of the same class are about equal columns
 	values   float64 // number of distinct values in the columns of the class
@@ -202,7 +203,7 @@ func (g *graph) cheapest() (a, b int) {
 	return a, b
 }
 
-// rows estimates the number of rows of a joined with b. connected: there is an equality between them.
+// rows estimates the number of rows of a joined with b. connected reports whether there is an equality between them.
 func (g *graph) rows(a, b joinSet) (rows float64, connected bool) {
 	share, values := 1.0, 1.0
 	seen := map[uint32]bool{}

@@ -40,10 +40,10 @@ func chooseSides(ctx context.Context, env *Env, n logical.Node) (logical.Node, e
 	})
 }
 
-// exchanged has the kinds that return the rows of other kinds if the sides are exchanged.
+// exchanged maps a join kind to the kind that returns the same rows when the sides are swapped.
 var exchanged = map[logical.JoinKind]logical.JoinKind{logical.Left: logical.Right, logical.Semi: logical.RightSemi, logical.Anti: logical.RightAnti}
 
-// fewRows is a number of rows for which no plan is much faster than another.
+// fewRows is the row count below which no plan is much faster than another.
 const fewRows = 20_000
 
 func (s *estimator) muchSmaller(a, b logical.Node) bool {
@@ -59,7 +59,7 @@ func hasKeys(j *logical.Join) bool {
 	})
 }
 
-// searchCandidates changes nothing: joins search their candidates unless testAllPairs tells them not to.
+// searchCandidates is a no-op: joins look up candidate rows by default, unless testAllPairs disables that.
 func searchCandidates(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) { return n, nil }
 
 // testAllPairs makes joins test their conditions on all pairs with equal keys.

@@ -40,7 +40,7 @@ func readEntries(_ context.Context, env *Env, n logical.Node) (logical.Node, err
 	})
 }
 
-// entryColumns replaces the maps of the scan by the entries that are read, and adds these to made.
+// entryColumns replaces the maps of the scan by the entries that are read, and records the new columns in made.
 func (u uses) entryColumns(env *Env, scan *logical.Scan, made map[uint32]map[string]logical.Field) *logical.Scan {
 	if scan.Table.Handler != "" {
 		return scan

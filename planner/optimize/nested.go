@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// shortenNested avoids building arrays, maps and JSON texts of which only parts are used.
+// shortenNested avoids building arrays, maps and JSON strings of which only parts are used.
 func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
 		for merged := n; merged != nil; merged = withNestedInput(n) {
@@ -24,11 +24,12 @@ func shortenNested(_ context.Context, _ *Env, n logical.Node) (logical.Node, err
 	})
 }
 
-// maxMergedParts limits the expressions that withNestedInput makes, since each merge can double them.
+// maxMergedParts limits the size of the expressions that withNestedInput builds, since each merge can double it.
 const maxMergedParts = 500
 
-// withNestedInput merges a Project into n, the Project or Aggregate above it, if n takes only elements of the arrays and maps that it computes.
-// An element can then be computed once for each distinct value of its source, and the whole is not copied for each row. It returns nil otherwise.
+// withNestedInput merges a Project into n, the Project or Aggregate above it, if n takes only elements of the arrays and maps that it computes. An
+// element can then be computed once for each distinct value of its source, and the whole array or map is not copied for each row. It returns nil
+// otherwise.
 func withNestedInput(n logical.Node) logical.Node {
 	switch n.(type) {
 	case *logical.Project, *logical.Aggregate:

@@ -14,21 +14,21 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// Env has the data that rules use besides the plan.
+// Env holds the data that rules use besides the plan.
 type Env struct {
 	Source  catalog.Source
 	Session *funcs.Session
 	// Size returns the estimated bytes in the pruned partitions of a scan. ok is false if they are not known.
 	Size func(ctx context.Context, s *logical.Scan) (bytes int64, ok bool)
-	// Statistics returns what the files of a scan tell about their rows, or nil. It may be nil itself.
+	// Statistics returns the statistics stored in the files of a scan, or nil. The function itself may be nil.
 	Statistics func(ctx context.Context, s *logical.Scan) *Statistics
-	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. nil:
+	// Sizes returns the bytes of each pruned partition of a scan, in their order. ok is false if it would take too long to list them. If Sizes is nil,
 	// sizes are not known.
 	Sizes func(ctx context.Context, s *logical.Scan) (bytes []int64, ok bool)
-	// Row runs n, a part of the plan, and returns its only row as literals; nil if it has none. ok is false if n has more rows or fails: it must
-	// stay in the plan then. An error ends the statement. Row is nil if no data may be read.
+	// Row runs n, a part of the plan, and returns its only row as literals, or nil if it has no rows. ok is false if n has several rows or fails; n must
+	// then stay in the plan. A returned error fails the statement. Row is nil if no data may be read.
 	Row func(ctx context.Context, n logical.Node) (row []expr.Expr, ok bool, err error)
-	// Slots is the number of tasks that can run at the same time; 0: not known.
+	// Slots is the number of tasks that can run at the same time, or 0 if unknown.
 	Slots int
 	// BroadcastBytes is the size of the largest right side of a join that is broadcast.
 	BroadcastBytes int64

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// byDefinition reads partitions with a definition of their own by separate scans, and makes a union of all rows.
+// byDefinition reads partitions that have their own definition in separate scans, and returns the union of the scans.
 func byDefinition(env *Env, s *logical.Scan) (logical.Node, error) {
 	groups := map[catalog.Own][]logical.Partition{}
 	var order []catalog.Own

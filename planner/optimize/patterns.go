@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// mergePatterns makes one search of several on the same value: a LIKE '%x%' OR a LIKE '%y%' becomes a RLIKE 'x|y', and calls of regexp_extract
+// mergePatterns combines several searches on the same value into one: a LIKE '%x%' OR a LIKE '%y%' becomes a RLIKE 'x|y', and calls of regexp_extract
 // that differ only in their group become fields of one call, which is evaluated once.
 func mergePatterns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	return rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -140,7 +140,7 @@ func searchOf(e expr.Expr, negated bool) (value expr.Expr, pattern string) {
 	case "contains":
 		pattern, ok = regexp.QuoteMeta(text), datatype.IsText(call.Args[0].Type())
 	case "rlike", "regexp_like":
-		// A quotation or a comment would run on into the next branch, and back-references count the groups of all.
+		// A \Q quotation or a comment would extend into the next branch, and back-references would count the groups of all branches.
 		pattern, ok = text, !strings.Contains(text, `\Q`) && !strings.Contains(text, "#") && funcs.Engine("rlike", text) != "backtracking"
 		if strings.Contains(text, "(?") { // flags end with their group
 			pattern = "(?:" + text + ")"
@@ -173,7 +173,7 @@ func isExtract(call *expr.Call) bool {
 	return fixed && known && !expr.IsVolatile(call)
 }
 
-// shareMatch returns e as a field of regexp_groups, if it is one of extracts and others of them take other groups of the same match.
+// shareMatch returns e as a field of regexp_groups, if it is one of extracts and other calls in extracts use different groups of the same match.
 func shareMatch(e expr.Expr, extracts []*expr.Call) expr.Expr {
 	call, ok := e.(*expr.Call)
 	if !ok || !isExtract(call) {

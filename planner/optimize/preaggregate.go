@@ -37,7 +37,7 @@ func preaggregate(ctx context.Context, env *Env, n logical.Node) (logical.Node, 
 	})
 }
 
-// withoutSets returns an aggregate over grouping sets as one by all their keys.
+// withoutSets returns an aggregate over grouping sets as a plain aggregate over all their keys.
 func withoutSets(a logical.Aggregate) logical.Aggregate {
 	g, ok := a.Input.(*logical.GroupingSets)
 	if !ok || !allOf(a.Keys, func(k expr.Expr) bool { return covers(append(slices.Clone(g.Out), g.ID), k) }) {
@@ -52,7 +52,7 @@ func withoutSets(a logical.Aggregate) logical.Aggregate {
 	return a
 }
 
-// withoutProjections returns a with the expressions of the projections below it.
+// withoutProjections returns the aggregate a with the projections below it inlined into its expressions.
 func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 	for {
 		p, ok := a.Input.(*logical.Project)
@@ -76,7 +76,7 @@ func withoutProjections(a logical.Aggregate) *logical.Aggregate {
 	}
 }
 
-// fewValues is the most values of a key, other than those of the join, by which a side is grouped.
+// fewValues is the maximum number of distinct values of a key, other than those of the join, by which a side is grouped.
 const fewValues = 1000
 
 // worthGrouping reports whether an input of j can be grouped first, and whether that saves work.
@@ -125,8 +125,8 @@ func (s *estimator) worthGrouping(a *logical.Aggregate, j *logical.Join, side in
 	return strings >= 2 && 2*groups <= s.of(in).rows && s.of(j).rows >= max(s.of(in).rows/2, fewRows)
 }
 
-// branchesOf splits a call of a CASE that reads other columns than fields: it returns the conditions, and c with the value of each branch, ELSE
-// last. Any other call is its own only branch.
+// branchesOf splits an aggregate call over a CASE that reads columns outside fields: it returns the conditions, and c with the value of each branch,
+// ELSE last. Any other call is its own only branch.
 func branchesOf(c logical.AggCall, fields []logical.Field) (conds []expr.Expr, branches []logical.AggCall) {
 	if len(c.Args) == 1 {
 		if choice, ok := c.Args[0].(*expr.Case); ok && !covers(fields, choice) {
@@ -140,7 +140,7 @@ func branchesOf(c logical.AggCall, fields []logical.Field) (conds []expr.Expr, b
 	return conds, append(branches, c)
 }
 
-// adds reports whether c can be computed from its own results for parts of the rows, and for rows that the join drops without an error.
+// adds reports whether c can be computed by merging partial results, and whether it can be evaluated without error on rows that the join drops.
 func (s *estimator) adds(in logical.Node, c logical.AggCall) bool {
 	if c.Distinct || c.Filter != nil || !allOf(c.Args, plainArithmetic) {
 		return false
@@ -173,7 +173,7 @@ func plainArithmetic(e expr.Expr) bool {
 		allOf(call.Args, plainArithmetic)
 }
 
-// groupSide returns a with a second aggregate on an input of its join. plain is a directly over the join.
+// groupSide returns the aggregate a with a second aggregate on one input of its join. plain is the same aggregate, rewritten to read the join directly.
 func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, error) {
 	join := *plain.Input.(*logical.Join)
 	inputs := join.Inputs()
@@ -237,7 +237,7 @@ func groupSide(env *Env, a, plain *logical.Aggregate, side int) (logical.Node, e
 	return out, m.Err
 }
 
-// addCall adds a call to a, unless it has it, and returns its column. m keeps the error.
+// addCall adds a call to the aggregate a, unless it is already there, and returns its column. Any error is recorded in m.
 func addCall(env *Env, m *expr.Builder, a *logical.Aggregate, name string, args ...expr.Expr) expr.Expr {
 	if m.Err != nil {
 		return nil

@@ -17,7 +17,7 @@ type propagator struct {
 	shared map[uint32]logical.Node
 }
 
-// constants has the values of columns that are the same in all rows, by their IDs.
+// constants holds the values of columns that are the same in all rows, by their IDs.
 type constants map[uint32]expr.Expr
 
 func (p *propagator) plan(n logical.Node) logical.Node {
@@ -101,7 +101,7 @@ func (p *propagator) join(n *logical.Join) (logical.Node, constants) {
 	return filtered(other, j.On), known
 }
 
-// put returns exprs with the values of the known columns.
+// put returns exprs with the known columns replaced by their values.
 func (p *propagator) put(exprs []expr.Expr, known constants) []expr.Expr {
 	return mapList(exprs, func(e expr.Expr) expr.Expr {
 		if !slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return known[id] != nil }) {

@@ -14,10 +14,11 @@ import (
 	"github.com/winnowdb/winnow/planner/timecolumn"
 )
 
-// This file is the part of prunePartitions that finds out what a table without a time column would gain by one. It removes no partition.
+// This file is the part of prunePartitions that estimates how much a table without a time column would gain from declaring one. It removes no partition.
 
-// proposeTime returns a column that the scan filters like a time, or nil. ruledOut says which of the partitions in keys it would remove if the table
-// declared it; nil: none. The column depends only on the kind of the conditions, so that a sliding window has the same plan from day to day.
+// proposeTime returns a column that the scan filters like a time, or nil. ruledOut marks the partitions in keys that would be pruned if the table
+// declared that column, and is nil if there are none. The column depends only on the kind of the conditions, so that a sliding window has the same plan
+// from day to day.
 func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *timecolumn.Column, ruledOut []bool, err error) {
 	if k.rows == nil || k.rows.time != nil {
 		return nil, nil, nil
@@ -34,7 +35,8 @@ func (k *keyFilter) proposeTime(ctx context.Context, keys arrow.Record) (time *t
 		case !datatype.IsNumeric(time.Type):
 			return time, ruledOut, nil
 		}
-		// The unit of a number is the one with which the conditions divide the folders. If there is none, the number is probably an ID.
+		// The unit of an epoch number is the unit with which the conditions select some folders and not others. If there is no such unit, the number is
+		// probably an ID.
 		for _, example := range []string{"1700000000", "1700000000000", "1700000000000000", "1700000000000000000"} {
 			exact := timecolumn.Try(k.scan.Table, name, example)
 			if exact == nil {
@@ -93,7 +95,7 @@ func (k *keyFilter) timeLike() (names []string) {
 	return names
 }
 
-// dataName returns the name of the data column that e is, with the fields that it reads of it; "" if e is something else.
+// dataName returns the name of the data column that e reads, including any struct fields, or "" if e is another kind of expression.
 func (k *keyFilter) dataName(e expr.Expr) string {
 	switch e := e.(type) {
 	case *expr.Column:
@@ -112,8 +114,8 @@ func (k *keyFilter) dataName(e expr.Expr) string {
 	return ""
 }
 
-// looksLikeTime reports whether e has the type of a time, or is a constant that may be one: a text of ISO 8601, or a number of seconds or less
-// since 1970.
+// looksLikeTime reports whether e has the type of a time, or is a constant that may be one: an ISO 8601 string, or a Unix time in seconds or a smaller
+// unit.
 func looksLikeTime(e expr.Expr) bool {
 	const leastSecond = 1e8 // in 1973
 	t := e.Type()

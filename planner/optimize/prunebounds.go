@@ -18,7 +18,7 @@ import (
 // This file is the part of prunePartitions for conditions that also read columns of the files. They stay in the plan, and remove the partitions in
 // which they are true for no row: by the partition values, and by the time of the folder if the table has a time column.
 
-// rowFilter has those conditions of one scan.
+// rowFilter holds the conditions of one scan that read file columns but can still prune partitions.
 type rowFilter struct {
 	keys *keyFilter
 	time *timecolumn.Column // nil: the table has none
@@ -27,7 +27,8 @@ type rowFilter struct {
 	conds  []expr.Expr
 }
 
-// add takes a condition of the scan if it can remove partitions. It reports whether the condition counts for settings.PartitionFilter.Key.
+// add records a condition of the scan if it can prune partitions. It reports whether the condition satisfies the requirement of
+// settings.PartitionFilter.Key.
 func (r *rowFilter) add(e expr.Expr) bool {
 	e = r.withTime(e)
 	if slices.ContainsFunc(expr.Columns(e), func(id uint32) bool { return r.isTime(id) || r.keys.key(id) >= 0 }) {
@@ -36,8 +37,8 @@ func (r *rowFilter) add(e expr.Expr) bool {
 	return r.restricts(e, false)
 }
 
-// addOuter is add for a condition that could not be moved into the scan. It is only tested against the times of folders, never against partition
-// values, which may be hidden from its author.
+// addOuter is like add, but for a condition that could not be moved into the scan. It is only tested against the times of folders, never against
+// partition values, which may be hidden from its author.
 func (r *rowFilter) addOuter(e expr.Expr) bool {
 	if r.time == nil {
 		return false
@@ -68,7 +69,7 @@ func (r *rowFilter) withTime(e expr.Expr) expr.Expr {
 	})
 }
 
-// readsTime reports whether e reads these fields of the table's column with the time.
+// readsTime reports whether e reads these fields of the column that contains the table's time.
 func (r *rowFilter) readsTime(e expr.Expr, path []string) bool {
 	switch e := e.(type) {
 	case *expr.Column:
@@ -113,7 +114,7 @@ func (r *rowFilter) restricts(e expr.Expr, negated bool) bool {
 	return found && len(expr.Columns(e)) == 1
 }
 
-// narrow clears keep for the partitions in which the conditions are true for no row. keys is the record of a catalog.Pruner, and typed has its
+// narrow clears keep for the partitions in which the conditions are true for no row. keys is the record of a catalog.Pruner, and typed holds its
 // partition columns in their types.
 func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep []bool) error {
 	if len(r.conds) == 0 {
@@ -155,7 +156,7 @@ func (r *rowFilter) narrow(ctx context.Context, keys, typed arrow.Record, keep [
 	return context.Cause(ctx)
 }
 
-// times returns the times that the rows of each partition may have. The first columns of keys have its values.
+// times returns the time range that each partition's rows can have. The first columns of keys hold the partition values.
 func (r *rowFilter) times(keys arrow.Record, columns int) []timecolumn.Range {
 	out, values := make([]timecolumn.Range, keys.NumRows()), make([]catalog.Value, columns)
 	for i := range out {
@@ -209,7 +210,7 @@ func outerConditions(n logical.Node) map[uint32][]expr.Expr {
 	return found
 }
 
-// belowProject returns the conditions over the input of p. It leaves out those that would be volatile, or grow beyond any time filter.
+// belowProject returns the conditions over the input of p. It leaves out those that would be volatile, or grow larger than any plausible time filter.
 func belowProject(p *logical.Project, conds []expr.Expr) (out []expr.Expr) {
 	const mostParts = 1000
 	for _, e := range conds {

@@ -16,7 +16,7 @@ func pruneColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, erro
 	return (&pruner{}).plan(n), nil
 }
 
-// pruneLineColumns removes only the unused virtual columns with the text and the place of a line, which Parquet files do not have.
+// pruneLineColumns removes only the unused virtual columns with the text and the position of a line, which Parquet files do not have.
 func pruneLineColumns(_ context.Context, _ *Env, n logical.Node) (logical.Node, error) {
 	p := &pruner{only: set{}}
 	_, err := rewrite(n, func(n logical.Node) (logical.Node, error) {
@@ -70,13 +70,13 @@ func (s set) keep(fields []logical.Field) []logical.Field {
 	return slices.DeleteFunc(slices.Clone(fields), func(f logical.Field) bool { return !s[f.ID] })
 }
 
-// pruner has the columns of each shared subtree, by its ID: those that its uses need, and those that it has kept.
+// pruner tracks two column sets per shared subtree ID: the columns that the subtree's uses need, and the columns that it has retained.
 type pruner struct {
 	wanted, kept map[uint32]set
 	only         set // the columns that may be removed; nil: all
 }
 
-// narrow removes the columns from the uses of shared subtrees in n that these no longer return.
+// narrow updates each use of a shared subtree in n to drop the columns that the subtree no longer returns.
 func (p *pruner) narrow(n logical.Node) logical.Node {
 	if s, ok := n.(*logical.Shared); ok {
 		c := *s

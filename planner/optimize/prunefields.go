@@ -40,7 +40,7 @@ func pruneFields(_ context.Context, _ *Env, n logical.Node) (logical.Node, error
 	})
 }
 
-// uses has the parts of a column that are used: paths of field names joined by dots, or keys of a map. The path "" is the whole column.
+// uses records the parts of a column that are used: paths of field names joined by dots, or keys of a map. The path "" is the whole column.
 type uses map[uint32]map[string]bool
 
 // usesOf returns the uses in n and the nodes below it. The output columns of n are used as a whole.
@@ -62,7 +62,7 @@ func (u uses) add(id uint32, path string) {
 
 func (u uses) whole(id uint32) { u.add(id, "") }
 
-// fields returns the used paths of a column, none of which is within another one; nil: the whole column is used.
+// fields returns the used paths of a column, none of which is within another one, or nil if the whole column is used.
 func (u uses) fields(id uint32) []string {
 	var out []string
 	for path := range u[id] {
@@ -81,7 +81,7 @@ func (u uses) fields(id uint32) []string {
 	return out
 }
 
-// keys returns the keys with which a map is read; nil: it is also used in another way.
+// keys returns the keys with which a map is read, or nil if the map is also used in another way.
 func (u uses) keys(id uint32) []string {
 	if u[id][""] {
 		return nil

@@ -22,8 +22,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// prunePartitions evaluates the filters that use only partition columns on the list of partitions, by the evaluator for rows. The scan
-// keeps the other filters, which remove partitions too where their values or their time rule out every row.
+// prunePartitions evaluates the filters that use only partition columns against the partition list, using the row evaluator. The scan retains the other
+// filters, which also prune a partition if its values or its time range rule out every row.
 func prunePartitions(ctx context.Context, env *Env, n logical.Node) (logical.Node, error) {
 	return listPartitions(ctx, env, n, true)
 }
@@ -83,8 +83,8 @@ func listPartitions(ctx context.Context, env *Env, n logical.Node, prune bool) (
 	})
 }
 
-// wantsFilter reports whether t may only be read with a condition on its partitions. A setting of the session takes precedence over the
-// property; Hive's setting for this counts too.
+// wantsFilter reports whether t may only be read with a condition on its partitions. A setting of the session takes precedence over the property; Hive's
+// equivalent setting is also honoured.
 func wantsFilter(s *funcs.Session, t *catalog.Table) bool {
 	if v, ok := settings.PartitionFilter.Lookup(s.Settings); ok {
 		return v
@@ -92,7 +92,7 @@ func wantsFilter(s *funcs.Session, t *catalog.Table) bool {
 	return property.PartitionFilter.Get(t.Props) || settings.HivePartitionFilter.Get(s.Settings)
 }
 
-// keyFilter has the partition filters of one scan.
+// keyFilter holds the partition filters of one scan.
 type keyFilter struct {
 	env   *Env
 	scan  *logical.Scan
@@ -199,7 +199,7 @@ func (k *keyFilter) keep(ctx context.Context, keys arrow.Record) ([]bool, error)
 	return keep, err
 }
 
-// injected returns the table of the scan with the values that conditions name for partition columns without values of their own.
+// injected returns the scan's table with values taken from the conditions for injected partition columns, which have no values of their own.
 func (k *keyFilter) injected(ctx context.Context) (*catalog.Table, error) {
 	t := k.scan.Table
 	for _, name := range projection.Injected(t) {
@@ -221,7 +221,7 @@ func (k *keyFilter) injected(ctx context.Context) (*catalog.Table, error) {
 	return t, nil
 }
 
-// flipped are the operators that mean the same with their sides exchanged.
+// flipped maps each operator to its equivalent with the operands swapped.
 var flipped = map[string]string{"=": "=", "in": "in", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
 // comparesTextAsNumber reports whether call compares a string with numbers. Many strings equal the same number, such as 7, 07 and 7.0.
@@ -230,7 +230,7 @@ func comparesTextAsNumber(call *expr.Call) bool {
 		slices.ContainsFunc(call.Args, func(a expr.Expr) bool { return datatype.IsNumeric(a.Type()) })
 }
 
-// asked returns t with the simple conditions on its partition columns, if it is in a catalog elsewhere, which may find partitions by them.
+// asked attaches the simple conditions on partition columns to t if t is in an external catalog, which may use them to look up partitions.
 func (k *keyFilter) asked(ctx context.Context, t *catalog.Table) (*catalog.Table, error) {
 	if t.Catalog == "" {
 		return t, nil
@@ -270,7 +270,7 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 		col, ok := a.(*expr.Column)
 		return ok && k.key(col.ID) >= 0 && k.scan.Table.Partition[k.key(col.ID)].Name == name
 	})
-	if at < 0 || at > 0 && len(call.Args) > 2 { // 'a' IN (day, 'b') does not say what day is
+	if at < 0 || at > 0 && len(call.Args) > 2 { // 'a' IN (day, 'b') does not determine day
 		return nil, nil
 	}
 	var out []string
@@ -293,8 +293,8 @@ func (k *keyFilter) constants(ctx context.Context, call *expr.Call, name string)
 	return out, nil
 }
 
-// Missing returns a value that s asks for by = or IN in its partition columns and that no partition has, such as day=2011-12-07, or "". For
-// other conditions at least one partition must exist.
+// Missing returns a value that s requests with = or IN on its partition columns and that no partition has, such as day=2011-12-07, or "". For other
+// conditions at least one partition must exist.
 func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
 	if s.Pruned == nil || !s.Table.IsPartitioned() {
 		return "", nil
@@ -323,7 +323,7 @@ func Missing(ctx context.Context, env *Env, s *logical.Scan) (string, error) {
 	return "", nil
 }
 
-// sameKey reports whether two texts are the same partition value: 7 is 07.
+// sameKey reports whether two strings are the same partition value, such as 7 and 07.
 func sameKey(a, b string) bool {
 	if a == b {
 		return true

@@ -34,7 +34,7 @@ func unknownTo(n logical.Node, conds []expr.Expr) []expr.Expr {
 	return slices.DeleteFunc(conds, func(c expr.Expr) bool { return expr.Contains(have, c) })
 }
 
-// pusher has, by the ID of a shared subtree, the conditions of each use, over the columns of the subtree.
+// pusher holds, by the ID of a shared subtree, the conditions of each use, over the columns of the subtree.
 type pusher struct {
 	wanted  map[uint32][]expr.Expr
 	session *funcs.Session
@@ -90,8 +90,8 @@ func (p *pusher) aggregate(n logical.Aggregate, conds []expr.Expr) logical.Node 
 	})
 }
 
-// split pushes the conditions into the only input of n that move accepts, as move rewrites them, and keeps the others above. Of an OR it
-// may push the part that its branches have in common.
+// split pushes the conditions that move accepts, as rewritten by move, into the only input of n, and keeps the others above n. For an OR, it may push
+// the part that the branches have in common.
 func (p *pusher) split(n logical.Node, conds []expr.Expr, move func(expr.Expr) (expr.Expr, bool)) logical.Node {
 	in := n.Inputs()
 	if len(in) == 0 {

@@ -48,7 +48,7 @@ func readsSetsAsKeys(agg *logical.Aggregate, sets *logical.GroupingSets) bool {
 	return len(left) == 0 && !slices.ContainsFunc(others, func(e expr.Expr) bool { return !covers(sets.Input.Fields(), e) })
 }
 
-// ignoresOrder reports whether an aggregate is known to give the same value, but for rounding, whatever the order of its rows.
+// ignoresOrder reports whether an aggregate is known to give the same value, apart from rounding, whatever the order of its rows.
 func ignoresOrder(name string) bool {
 	return mergers[name] != "" && name != "any_value" || slices.Contains([]string{"avg", "approx_distinct", "corr", "median"}, name) ||
 		slices.ContainsFunc([]string{"stddev", "var", "covar"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })

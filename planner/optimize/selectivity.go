@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// The shares of rows that conditions keep if their columns have no statistics.
+// Default selectivities for conditions on columns without statistics.
 const (
 	equalSelectivity = 0.05
 	rangeSelectivity = 0.35
@@ -47,10 +47,10 @@ func (s *estimator) selectivity(n logical.Node, conds ...expr.Expr) float64 {
 	return share
 }
 
-// leastShare is the least share of a range. Values are seldom spread evenly.
+// leastShare is the minimum selectivity of a range, because values are seldom spread evenly.
 const leastShare = 1e-4
 
-// position returns where the constant of a bound lies between the least and the largest value of its column, from 0 to 1.
+// position returns the relative position of a bound's constant between the minimum and maximum of its column, from 0 to 1.
 func (s *estimator) position(n logical.Node, c expr.Expr) (id uint32, at float64, lower, ok bool) {
 	call, _ := c.(*expr.Call)
 	if call == nil || call.Name != "<" && call.Name != "<=" && call.Name != ">" && call.Name != ">=" {
@@ -113,7 +113,7 @@ func (s *estimator) selectivityOf(n logical.Node, e expr.Expr) float64 {
 	return otherSelectivity
 }
 
-// oneValue estimates the share of the rows of n that have one value of e.
+// oneValue estimates the share of the rows of n that have any one given value of e.
 func (s *estimator) oneValue(n logical.Node, e expr.Expr) float64 {
 	if o := s.origin(n, e); o.measured {
 		return 1 / o.values

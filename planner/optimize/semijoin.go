@@ -28,7 +28,7 @@ func sinkSemiJoins(ctx context.Context, env *Env, n logical.Node) (logical.Node,
 	})
 }
 
-// worthSinking reports whether the semi-join j does less work at its place below n than where it was.
+// worthSinking reports whether the semi-join j does less work when moved down into n than in its original position.
 func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
 	if sunk, ok := n.(*logical.Join); ok && sunk.Right == j.Right {
 		rows := s.of(sunk.Left).rows
@@ -37,8 +37,8 @@ func (s *estimator) worthSinking(n logical.Node, j *logical.Join) bool {
 	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { return s.worthSinking(in, j) })
 }
 
-// sink returns n with the semi-join j on an input of a join in n. on is its condition over the fields of n. ok is false if there is no join
-// to get below.
+// sink returns n with the semi-join j on an input of a join in n. on is its condition over the fields of n. ok is false if there is no join to move
+// below.
 func sink(j *logical.Join, n logical.Node, on []expr.Expr) (logical.Node, bool) {
 	onto := func(side logical.Node) logical.Node {
 		if sunk, ok := sink(j, side, on); ok {

@@ -2,7 +2,7 @@ package optimize
 
 import "github.com/winnowdb/winnow/planner/logical"
 
-// sharedTrees has the shared subtrees of a plan, for rules that need to see all uses before they change a subtree.
+// sharedTrees holds the shared subtrees of a plan, for rules that need to see all uses before they change a subtree.
 type sharedTrees struct {
 	order  []uint32 // IDs in an order in which each use is outside of all subtrees, or in a subtree that comes earlier
 	inputs map[uint32]logical.Node

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/planner/logical"
 )
 
-// Simplify computes constant expressions and removes columns that nothing reads. The plan stays one that says what is asked, not how.
+// Simplify computes constant expressions and removes columns that nothing reads. The plan remains declarative: no execution strategy is chosen.
 func Simplify(ctx context.Context, s *funcs.Session, n logical.Node) (logical.Node, error) {
 	n, err := fold(ctx, &Env{Session: s}, n)
 	if err != nil {

@@ -95,7 +95,7 @@ func (p *parser) alterTable(start int, view bool) ast.Statement {
 	return a
 }
 
-// alterAction parses the action of ALTER TABLE. partition says that PARTITION (…) came before.
+// alterAction parses the action of ALTER TABLE. partition is set if PARTITION (…) precedes it.
 func (p *parser) alterAction(start int, partition bool) ast.AlterAction {
 	switch {
 	case p.accept("rename", "to"):
@@ -145,7 +145,7 @@ func (p *parser) alterAction(start int, partition bool) ast.AlterAction {
 	return p.rareAction(start)
 }
 
-// wholeColumn reads the name of a column where Trino also takes a field of one.
+// wholeColumn reads a column name in a position where Trino also accepts a struct field.
 func (p *parser) wholeColumn() ast.Ident {
 	name := p.columnName()
 	if p.at(".") {

@@ -172,7 +172,7 @@ func (p *parser) trim(t token) ast.Expr {
 	return e
 }
 
-// substring reads FROM's a [FOR b]).
+// substring reads a [FOR b]), the part of a substring call after FROM.
 func (p *parser) substring(t token, x ast.Expr) ast.Expr {
 	args := []ast.Expr{x, p.expr()}
 	if p.accept("for") {
@@ -224,7 +224,7 @@ func (p *parser) arguments(c *ast.Call) {
 	p.nullsMode(c)
 }
 
-// overflow parses what listagg does with a result that is too long. Only the default is possible.
+// overflow parses the ON OVERFLOW clause of listagg. Only the default behaviour is supported.
 func (p *parser) overflow() {
 	if !p.accept("error") {
 		p.failAt(p.peek().span(), diag.Unsupported, "listagg supports only ON OVERFLOW ERROR").
@@ -308,7 +308,7 @@ func (p *parser) columns(t token) ast.Expr {
 	return s
 }
 
-// lambdaParams returns how many parameters the lambda that is next has, or 0 if none is.
+// lambdaParams returns the number of parameters of the lambda at the current position, or 0 if there is no lambda.
 func (p *parser) lambdaParams() int {
 	if isName(p.peek()) && p.ahead(1).is("->") {
 		if body := p.ahead(2); body.kind == kString && strings.HasPrefix(body.text, "$") {

@@ -119,7 +119,8 @@ func selfDescribed(t *ast.CreateTable) bool {
 	return t.Stored != nil || t.Format != nil || t.Location != "" || t.Props != nil || t.PartitionedBy != nil
 }
 
-// comment reads the text of a COMMENT. A definition has Hive's strings in every dialect, but in Athena's, tools write a quote in a comment as two.
+// comment reads the string of a COMMENT. DDL uses Hive's string syntax in every dialect, but in Athena's dialect tools escape a quote in a comment by
+// doubling it.
 func (p *parser) comment() string {
 	if !p.d.PlainTexts || p.peek().kind != kString {
 		return p.str("a comment in quotes")
@@ -206,7 +207,7 @@ func (p *parser) column() ast.ColumnDef {
 	start := p.here()
 	c := ast.ColumnDef{}
 	if t := p.peek(); t.kind == kWord && ast.Reserved(t.text) && isType(p.ahead(1)) {
-		// Columns of logs are called date, timestamp, user: before a type it can only be a name.
+		// Log columns are often called date, timestamp or user. Before a type, such a word can only be a name.
 		c.Name = p.anyWord()
 	} else {
 		c.Name = p.ident("a column name")
@@ -346,7 +347,7 @@ func (p *parser) rowFormat() *ast.RowFormat {
 	return f
 }
 
-// delimiter reads one clause of ROW FORMAT DELIMITED; false if none is next.
+// delimiter reads one clause of ROW FORMAT DELIMITED. It returns false if no such clause follows.
 func (p *parser) delimiter(f *ast.RowFormat) bool {
 	for _, d := range []struct {
 		words []string

@@ -14,7 +14,7 @@ func (p *parser) expr() ast.Expr {
 	return p.logical(ast.OpOr, func() ast.Expr { return p.logical(ast.OpAnd, p.not) })
 }
 
-// logical reads operands with op between, flat.
+// logical reads operands separated by op into one flat list.
 func (p *parser) logical(op ast.Op, operand func() ast.Expr) ast.Expr {
 	start := p.here()
 	first := operand()
@@ -60,7 +60,7 @@ func (p *parser) prefixed(op func() ast.Op, operand func() ast.Expr) ast.Expr {
 	return e
 }
 
-// equality parses levels 10 and 11. IS NULL comes after a whole equality: a = b IS NULL means (a = b) IS NULL.
+// equality parses precedence levels 10 and 11. IS NULL comes after a whole equality: a = b IS NULL means (a = b) IS NULL.
 func (p *parser) equality() ast.Expr {
 	start := p.here()
 	l := p.similar()
@@ -111,7 +111,7 @@ func (p *parser) is(start int, l ast.Expr) ast.Expr {
 	return &ast.Is{Pos: p.from(start), X: l, What: ast.IsKind(what), Not: not}
 }
 
-// similar parses level 9. Its operators cannot be chained.
+// similar parses precedence level 9, which includes LIKE, IN and BETWEEN. Its operators cannot be chained.
 func (p *parser) similar() ast.Expr {
 	start := p.here()
 	l := p.binary(loosest)
@@ -129,7 +129,7 @@ func (p *parser) similar() ast.Expr {
 	return e
 }
 
-// atSimilar reports whether an operator of level 9 is next.
+// atSimilar reports whether an operator of precedence level 9 is next.
 func (p *parser) atSimilar() bool {
 	t := p.peek()
 	if t.is("not") {
@@ -143,7 +143,7 @@ func (p *parser) atSimilar() bool {
 	return false
 }
 
-// similarRest parses an operator of level 9 and its right operand. ok is false if there is none.
+// similarRest parses an operator of precedence level 9 and its right operand. ok is false if there is none.
 func (p *parser) similarRest(start int, l ast.Expr) (e ast.Expr, ok bool) {
 	// An operator that is not reserved can also be a name: `select a ilike` names a column.
 	if !p.atSimilar() || isName(p.peek()) && (endsExpr(p.ahead(1)) || p.endsAlias(1)) {
@@ -182,7 +182,7 @@ func endsExpr(t token) bool {
 	return false
 }
 
-// like reads the patterns of LIKE and its kin.
+// like reads the patterns of LIKE and related operators.
 func (p *parser) like(start int, l ast.Expr, op ast.Op, not bool) ast.Expr {
 	e := &ast.Like{Op: op, X: l, Not: not}
 	switch p.acceptQuantifier() {
@@ -227,13 +227,13 @@ func (p *parser) in(start int, l ast.Expr, not bool) ast.Expr {
 	return &ast.InList{Pos: p.from(start), X: l, List: items, Not: not}
 }
 
-// The levels of the operators of two operands, from Hive's number 3 (tightest) to 8.
+// The precedence levels of binary operators, in Hive's numbering from 3 (tightest) to 8.
 const (
 	tightest = 3
 	loosest  = 8
 )
 
-// operator returns the operator of level that is next, or "".
+// operator returns the next token as an operator of the given precedence level, or "".
 func (p *parser) operator(level int) ast.Op {
 	t := p.peek()
 	if t.kind != kSym && (!t.is("div") || p.d.TrinoWords && p.endsAlias(1)) {
@@ -263,7 +263,7 @@ func when(ok bool, op ast.Op) ast.Op {
 	return ""
 }
 
-// binary reads operators of two operands down from level.
+// binary reads binary operators of the given precedence level or tighter.
 func (p *parser) binary(level int) ast.Expr {
 	if level < tightest {
 		return p.unary()
@@ -327,7 +327,7 @@ func isString(e ast.Expr) bool {
 	return ok && lit.Kind == ast.LitString
 }
 
-// atJSONArrow reports whether -> '$.path' or ->> '$.path' is next: DuckDB's and PostgreSQL's way into JSON text.
+// atJSONArrow reports whether -> '$.path' or ->> '$.path' is next: DuckDB's and PostgreSQL's syntax for extracting from a JSON string.
 func (p *parser) atJSONArrow() bool {
 	path := p.ahead(1)
 	return (p.at("->") || p.at("->>")) && path.kind == kString && strings.HasPrefix(path.text, "$")

@@ -9,12 +9,12 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// readerSynonyms are DuckDB's further names for the functions that read files.
+// readerSynonyms are DuckDB's alternative names for the functions that read files.
 var readerSynonyms = map[string]string{
 	"read_csv_auto": ast.ReadCSV, "read_json_auto": ast.ReadJSON, "read_ndjson": ast.ReadJSON, "read_ndjson_auto": ast.ReadJSON,
 }
 
-// fileFunction returns the name of the function of a path whose call begins at the next token, or "".
+// fileFunction returns the name of the file-reading function whose call begins at the next token, or "".
 func (p *parser) fileFunction() string {
 	t := p.peek()
 	switch {
@@ -27,12 +27,12 @@ func (p *parser) fileFunction() string {
 	return readerSynonyms[t.text]
 }
 
-// atPath reports whether a path in quotes or a function of a path begins at the next token.
+// atPath reports whether a path in quotes or a file-reading function begins at the next token.
 func (p *parser) atPath() bool {
 	return p.peek().kind == kString && !isDoubleQuoted(p.peek()) || p.fileFunction() != ""
 }
 
-// tableOrPath parses the name of a table, a path in quotes, or a function of a path with its options.
+// tableOrPath parses the name of a table, a path in quotes, or a file-reading function with its options.
 func (p *parser) tableOrPath() *ast.Table {
 	if !p.atPath() {
 		return &ast.Table{Name: p.tableName()}
@@ -95,7 +95,7 @@ func (p *parser) fileOption() ast.FileOption {
 	return o
 }
 
-// optionValue parses a text in quotes, a number, true or false, and returns it as a text.
+// optionValue parses a quoted string, a number, true or false, and returns it as a string.
 func (p *parser) optionValue() string {
 	switch t := p.peek(); {
 	case t.kind == kNumber || t.is("true") || t.is("false"):
@@ -127,7 +127,8 @@ func (p *parser) optionList() []string {
 	return items
 }
 
-// optionPairs parses the arguments of map, which are keys and values in turn as in Hive, or two arrays as in Trino. It returns them in turn.
+// optionPairs parses the arguments of map, which are alternating keys and values as in Hive, or two arrays as in Trino. It returns alternating keys and
+// values.
 func (p *parser) optionPairs() (pairs []string) {
 	start := p.here()
 	p.expect("(")
@@ -150,8 +151,8 @@ func (p *parser) optionPairs() (pairs []string) {
 	return pairs
 }
 
-// ParseColumns reads names with their types, such as zip string, `unit price` decimal(10,2). It returns names and types in turn, the types as they
-// are written.
+// ParseColumns reads names with their types, such as zip string, `unit price` decimal(10,2). It returns alternating names and types, with the types as
+// written.
 func ParseColumns(s string) ([]string, error) {
 	return whole(dialect.Hive, s, func(p *parser) []string {
 		return slices.Concat(list(p, func() []string {

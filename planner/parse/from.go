@@ -17,7 +17,7 @@ func (p *parser) fromSource() ast.TableRef {
 	return p.joins()
 }
 
-// joins reads tables with joins, commas and lateral views between, all binding to the left.
+// joins reads tables separated by joins, commas and lateral views, all of which are left-associative.
 func (p *parser) joins() ast.TableRef {
 	start := p.here()
 	var left ast.TableRef
@@ -48,8 +48,8 @@ func (p *parser) joins() ast.TableRef {
 	}
 }
 
-// lateCondition parses the second ON of a JOIN b JOIN c ON … ON …. It belongs to the last join without a condition, whose right side is then all
-// that follows it. The result is nil if there is no such ON.
+// lateCondition parses the second ON of a JOIN b JOIN c ON … ON …. It belongs to the last join without a condition, whose right side then includes
+// everything that follows it. The result is nil if there is no such ON.
 func (p *parser) lateCondition(t ast.TableRef) ast.TableRef {
 	if !p.at("on") {
 		return nil
@@ -204,7 +204,7 @@ func (p *parser) lateralView(left ast.TableRef) ast.TableRef {
 	return v
 }
 
-// columnList parses a, b without parentheses. It leaves a comma that joins another table.
+// columnList parses a, b without parentheses. It does not consume a comma that joins another table.
 func (p *parser) columnList() []ast.Ident {
 	out := []ast.Ident{p.columnName()}
 	for p.at(",") && isName(p.ahead(1)) && p.lateralColumn() {
@@ -475,7 +475,7 @@ func byteLength(s string) int64 {
 	return v << n
 }
 
-// wholeNumber reads a number from 0 that fits into an int64.
+// wholeNumber reads a non-negative integer that fits into an int64.
 func (p *parser) wholeNumber() int64 {
 	t := p.peek()
 	n, err := strconv.ParseInt(t.text, 10, 64)

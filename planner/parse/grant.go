@@ -8,14 +8,14 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// rightNames are the rights of GRANT, and rights of Hive that have no effect here.
+// rightNames are the privileges that GRANT supports. The second list holds Hive privileges that have no effect in winnow.
 var (
 	rightNames   = []string{"all", "select", "insert", "delete", "create"}
 	otherRights  = []string{"alter", "drop", "index", "lock", "show_database", "update"}
 	ownersRights = "the owner alters and drops: ALTER TABLE t SET OWNER USER name"
 )
 
-// grant reads GRANT and REVOKE: rights on an object, or roles.
+// grant reads GRANT and REVOKE: privileges on an object, or roles.
 func (p *parser) grant() ast.Statement {
 	start := p.here()
 	revoke := p.next().text == "revoke"
@@ -106,7 +106,7 @@ func (p *parser) principal() ast.Principal {
 	return to
 }
 
-// alterQuota reads ALTER USER and ALTER ROLE behind ALTER.
+// alterQuota reads the rest of ALTER USER or ALTER ROLE, after the word ALTER.
 func (p *parser) alterQuota(start int) ast.Statement {
 	q := &ast.AlterQuota{Of: p.principal()}
 	p.expect("set")

@@ -38,7 +38,7 @@ func (p *parser) hint(want string) string {
 	return ""
 }
 
-// reservedHint is hint for a reserved word.
+// reservedHint is like hint, but for a reserved word.
 func (p *parser) reservedHint(t, prev token, want string) string {
 	quoted := ast.HiveName(t.text)
 	if p.d.TrinoWords && bothReserve[t.text] && reading(p.d, p.src).TrinoWords {

@@ -62,7 +62,7 @@ func (p *parser) acceptAll() bool {
 	return p.accept("all")
 }
 
-// clauseWords are words that Trino does not reserve, and with which a clause can begin where an alias can stand.
+// clauseWords are words that Trino does not reserve, and that can begin a clause in a position where an alias is also possible.
 var clauseWords = set(`anti asof fetch lateral limit map match_recognize minus offset pivot qualify reduce tablesample window`)
 
 // afterAlias are the reserved words that can follow an alias.
@@ -89,7 +89,7 @@ func (p *parser) endsAlias(n int) bool {
 	return afterAlias[t.text]
 }
 
-// notAlias are words that are valid names in Hive, but not as an alias without AS, because a clause can begin with them. Those of beforeBy are
+// notAlias are words that are valid names in Hive, but not as an alias without AS, because a clause can begin with them. The words in beforeBy are
 // excluded only before BY.
 var (
 	notAlias = set(`qualify window fetch natural minus except intersect anti limit offset tablesample for pivot match_recognize`)
@@ -120,7 +120,7 @@ func set(words string) map[string]bool {
 	return m
 }
 
-// Keywords returns the words of the grammar in lower case and order, for completion.
+// Keywords returns the words of the grammar in lower case and sorted, for completion.
 func Keywords() []string {
 	all := append(ast.ReservedWords(), slices.Collect(maps.Keys(unreserved))...)
 	slices.Sort(all)

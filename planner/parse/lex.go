@@ -11,18 +11,18 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxText is the size in bytes of the longest text that Parse reads (bad-input S5).
+// maxText is the maximum size in bytes of the input to Parse.
 const maxText = 1 << 20
 
-// lexer divides a text into tokens. It uses the Tokenizer for their positions, but not for their values, which follow MySQL. Where Hive's tokens
-// differ (a name that begins with a digit, a type after a colon), the lexer reads the token from the text and starts a new Tokenizer after it.
+// lexer splits SQL text into tokens. It uses the Tokenizer for their positions, but not for their values, which follow MySQL. Where Hive's tokens differ
+// (a name that begins with a digit, a type after a colon), the lexer reads the token from the text and starts a new Tokenizer after it.
 type lexer struct {
 	src   string
 	d     dialect.Dialect // of the session
 	read  dialect.Dialect // in which this statement is read
 	tk    *sqlparser.Tokenizer
 	base  int  // where the text of tk begins in src
-	at    int  // end of the last token or comment, and where tk stands
+	at    int  // end of the last token or comment, and the position of tk
 	begin bool // a statement begins at the next token
 	out   []token
 	err   *diag.Error
@@ -76,7 +76,7 @@ func (l *lexer) seek(off int) {
 	l.tk = sqlparser.NewTokenizer(strings.NewReader(l.src[off:]))
 }
 
-// scan lets the Tokenizer read one token and returns its end. Its start is the first non-blank after l.at.
+// scan lets the Tokenizer read one token and returns its end. Its start is the first non-space byte after l.at.
 func (l *lexer) scan() (kind, end int) {
 	kind, _ = l.tk.Scan()
 	return kind, l.base + l.tk.Position - 1
@@ -97,7 +97,7 @@ func (l *lexer) push(k kind, start, end int, text string) {
 	l.out = append(l.out, token{kind: k, start: start, end: end, text: text})
 }
 
-// fail ends the text with an error at [start, end).
+// fail stops lexing with an error at [start, end).
 func (l *lexer) fail(start, end int, format string, args ...any) *diag.Error {
 	l.err = diag.At(diag.Span{Start: start, End: end}, diag.Syntax, format, args...)
 	return l.err
@@ -183,7 +183,7 @@ func (l *lexer) word(start, tkEnd int) bool {
 	return true
 }
 
-// bytes reads x'6162'. The text of the token has the digits.
+// bytes reads x'6162'. The text of the token holds the hex digits.
 func (l *lexer) bytes(start, quote, tkEnd int) bool {
 	end := stringEnd(l.read, l.src, quote)
 	if !l.read.Literals || l.src[start]|0x20 != 'x' {
@@ -313,7 +313,7 @@ func (l *lexer) str(start, tkEnd int) bool {
 	return true
 }
 
-// quoted reads a name in backquotes, or in double quotes if the dialect has such names.
+// quoted reads a name in backticks, or in double quotes if the dialect has such names.
 func (l *lexer) quoted(start, tkEnd int) bool {
 	end := quotedEnd(l.src, start)
 	if end < 0 {
@@ -355,7 +355,7 @@ func (l *lexer) commentAt(start, tkEnd int) bool {
 	return true
 }
 
-// comment passes over the comment at start, where the Tokenizer has not been.
+// comment skips the comment at start, which the Tokenizer has not reached.
 func (l *lexer) comment(start int) bool {
 	end := commentEnd(l.src, start)
 	if end < 0 {

@@ -17,8 +17,7 @@ func isWord(c byte) bool {
 	return isDigit(c) || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '_'
 }
 
-// isNameEnd reports whether a name, an index or a call may end in c, so that a dot after it
-// asks for a field.
+// isNameEnd reports whether a name, an index or a call may end in c, so that a dot after it selects a field.
 func isNameEnd(c byte) bool { return isWord(c) || c == '`' || c == ']' || c == ')' }
 
 func isHex(s string) bool {
@@ -64,8 +63,8 @@ func stringEnd(d dialect.Dialect, s string, i int) int {
 	return -1
 }
 
-// quotedEnd returns the end of the quoted text at s[i], such as a name in backquotes. A doubled quote is part of the text. The result is -1 if the
-// text is not closed.
+// quotedEnd returns the end of the quoted text at s[i], such as a name in backticks. A doubled quote is part of the text. The result is -1 if the text
+// is not closed.
 func quotedEnd(s string, i int) int {
 	quote := s[i]
 	for i++; i < len(s); i++ {
@@ -93,7 +92,7 @@ func commentEnd(s string, i int) int {
 	return i + 2 + n + 2
 }
 
-// unescape decodes the inside of a string literal as Hive does (sql.md section 1).
+// unescape decodes the inside of a string literal as Hive does.
 func unescape(s string) string {
 	if strings.IndexByte(s, '\\') < 0 {
 		return s
@@ -168,7 +167,7 @@ func hex4(s string) (rune, bool) {
 	return rune(v), err == nil
 }
 
-// strange refuses a character that begins no token, naming it.
+// strange reports an error that names a character which cannot begin a token.
 func (l *lexer) strange(start int) bool {
 	if n := strings.IndexByte(l.src[start:], '}'); n > 0 && strings.HasPrefix(l.src[start:], "${run.") {
 		l.push(kVariable, start, start+n+1, "")

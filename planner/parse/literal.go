@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// constant reads a number or a string, and an interval without its word (`3 day`).
+// constant reads a number or a string, and an interval without the keyword INTERVAL (`3 day`).
 func (p *parser) constant() ast.Expr {
 	t := p.peek()
 	var lit *ast.Literal
@@ -20,13 +20,13 @@ func (p *parser) constant() ast.Expr {
 		lit = p.number()
 	} else {
 		if t.double && hidden[lower(t.text)] {
-			// Trino's hidden columns are often written as Trino quotes names.
+			// Trino's hidden columns are often written in double quotes, which is how Trino quotes names.
 			p.next()
 			id := ast.Ident{Pos: ast.Pos(t.span()), Name: lower(t.text), Quoted: true}
 			return &ast.Name{Pos: id.Pos, Parts: []ast.Ident{id}}
 		}
 		if t.double && p.ahead(1).is(".") {
-			return p.nameOrCall() // "t"."c": no string has a dot behind it
+			return p.nameOrCall() // "t"."c": a string is never followed by a dot
 		}
 		s := p.joined()
 		lit = &ast.Literal{Pos: p.from(t.start), Kind: ast.LitString, Text: s}
@@ -289,7 +289,7 @@ func (p *parser) interval() ast.Expr {
 	return p.intervalOf(start, value)
 }
 
-// intervalOfParts parses two or more constants with units, as in 1 DAY 2 HOURS, into an interval whose text has them all. It returns nil if
+// intervalOfParts parses two or more constants with units, as in 1 DAY 2 HOURS, into an interval whose string contains all parts. It returns nil if
 // something else is next.
 func (p *parser) intervalOfParts(start int) ast.Expr {
 	var parts []string

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxBlanks bounds the work for each list of a statement that has many.
+// maxBlanks limits the padding that selectList adds, and so bounds the work per list in a statement with many lists.
 const maxBlanks = 1 << 16
 
 // tpath is the column of a path: the rows that a pattern of MATCHPATH matched.
@@ -100,8 +100,7 @@ func (p *parser) matchPathArguments(call *ast.Call) []ast.SelectItem {
 
 // selectList parses a select list that is a string in the statement, at byte start.
 func (p *parser) selectList(start int, text string) []ast.SelectItem {
-	// The text is parsed after as many blanks as there are bytes before it, so that its spans fit the statement. In a very long statement they do
-	// not.
+	// The text is parsed after as many spaces as there are bytes before it, so that its spans fit the statement. In a very long statement they do not.
 	in, err := newParser(p.d, strings.Repeat(" ", min(start, maxBlanks))+text, false)
 	if err != nil {
 		p.failAt(diag.Span{Start: start, End: start + len(text)}, diag.Syntax, "the select list: %v", err)

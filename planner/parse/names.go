@@ -15,7 +15,7 @@ func isName(t token) bool {
 // isDoubleQuoted reports whether t is a string in double quotes, which could be a name, as in other dialects and most tools.
 func isDoubleQuoted(t token) bool { return t.double && t.text != "" }
 
-// ident parses a name. what describes it in errors.
+// ident parses a name. The parameter what describes the name in error messages.
 func (p *parser) ident(what string) ast.Ident {
 	if !isName(p.peek()) && !isDoubleQuoted(p.peek()) {
 		p.unexpected(what)
@@ -67,7 +67,7 @@ func (p *parser) afterDot() ast.Ident {
 
 func (p *parser) columnNames() []ast.Ident { return parens(p, p.columnName) }
 
-// qname reads a name with up to two names before it.
+// qname reads a name with up to two qualifiers.
 func (p *parser) qname(what string) ast.QName {
 	start := p.here()
 	q := ast.QName{Parts: []ast.Ident{p.ident(what)}}
@@ -82,13 +82,13 @@ func (p *parser) qname(what string) ast.QName {
 // athenaCatalog is what Athena calls the catalog with its tables.
 const athenaCatalog = "awsdatacatalog"
 
-// isAttached reports whether a name is that of the catalog beside winnow's own, if there is one.
+// isAttached reports whether catalog is the name of the attached external catalog, if there is one.
 func (p *parser) isAttached(catalog string) bool {
 	return p.d.Catalog != "" && (catalog == p.d.Catalog || catalog == p.d.Alias || catalog == athenaCatalog)
 }
 
-// withoutCatalog joins the catalog of a table's name to the database: hive.db.t is t in "hive.db". The databases of winnow's own catalog
-// have no such prefix.
+// withoutCatalog merges the catalog part of a table name into the database part: hive.db.t is t in "hive.db". The databases of winnow's own catalog have
+// no such prefix.
 func (p *parser) withoutCatalog(parts []ast.Ident) []ast.Ident {
 	if len(parts) == 3 && p.isAttached(parts[0].Name) {
 		return []ast.Ident{p.attached(parts[1]), parts[2]}
@@ -107,7 +107,7 @@ func (p *parser) withoutCatalog(parts []ast.Ident) []ast.Ident {
 	return parts
 }
 
-// attached returns the name of a database in the catalog that is attached. The databases about databases are in none.
+// attached returns the qualified name of a database in the attached catalog. Metadata databases belong to no catalog.
 func (p *parser) attached(db ast.Ident) ast.Ident {
 	if name := db.Name; !strings.HasPrefix(name, p.d.Catalog+".") && !strings.HasPrefix(name, "system.") && name != "information_schema" && name != "sys" {
 		db.Name = p.d.Catalog + "." + name
@@ -115,7 +115,7 @@ func (p *parser) attached(db ast.Ident) ast.Ident {
 	return db
 }
 
-// databaseName reads the name of a database; `default` is a word for it too.
+// databaseName reads the name of a database; the keyword default is accepted too.
 func (p *parser) databaseName() ast.Ident {
 	start := p.here()
 	db := p.ident("a database name")
@@ -153,8 +153,8 @@ func (p *parser) inKnownCatalog(q ast.QName) ast.QName {
 	return q
 }
 
-// tableName reads the name of a table or view. Hive's clients also send `db.table` in one pair
-// of backquotes, and Athena's "t$partitions" in double quotes.
+// tableName reads the name of a table or view. Hive's clients also send `db.table` in one pair of backticks, and Athena's "t$partitions" in double
+// quotes.
 func (p *parser) tableName() ast.QName {
 	var q ast.QName
 	if t := p.peek(); isDoubleQuoted(t) {
@@ -202,7 +202,7 @@ func (p *parser) tableAlias() ast.Ident {
 	return ast.Ident{}
 }
 
-// canAlias reports whether the next token is an alias without AS, not the begin of a clause.
+// canAlias reports whether the next token is an alias without AS, not the start of a clause.
 func (p *parser) canAlias() bool {
 	t := p.peek()
 	if t.kind == kQuoted || isDoubleQuoted(t) {
@@ -234,7 +234,7 @@ func (p *parser) namesAhead(n int) bool {
 	return p.ahead(n).is("(") && isName(p.ahead(n+1)) && (p.ahead(n+2).is(",") || p.ahead(n+2).is(")"))
 }
 
-// str reads a string literal, adjacent ones joined.
+// str reads a string literal, concatenating adjacent literals.
 func (p *parser) str(what string) string {
 	if p.peek().kind != kString {
 		p.unexpected(what)

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// One parses a text that must have exactly one statement.
+// One parses SQL text that must contain exactly one statement.
 func One(d dialect.Dialect, sql string) (ast.Statement, error) {
 	list, err := Parse(d, sql)
 	if err != nil {

@@ -8,8 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// maxDepth is how deep parentheses, subqueries, operators before their operand and types may
-// nest (bad-input S6).
+// maxDepth is the maximum nesting depth of parentheses, subqueries, prefix operators and types.
 const maxDepth = 500
 
 // Parse parses statements that are separated by semicolons. It skips comments and empty statements. The spans of the trees and of the error are
@@ -72,8 +71,8 @@ func whole[T any](d dialect.Dialect, s string, f func(*parser) T) (T, error) {
 	return v, nil
 }
 
-// parser has the tokens and the first error. After an error it is at the end of the text, where no token is accepted any more, so every loop ends.
-// The results of its methods can then be nil or incomplete, and are dropped.
+// parser holds the tokens and the first error. After an error it is at the end of the text, where no token is accepted any more, so every loop ends. The
+// results of its methods can then be nil or incomplete, and are dropped.
 type parser struct {
 	d      dialect.Dialect // of the session
 	src    string
@@ -145,7 +144,7 @@ func (p *parser) acceptAny(words ...string) string {
 	return ""
 }
 
-// expect consumes these keywords and symbols. If others are next, it reports an error.
+// expect consumes these keywords and symbols. If other tokens follow, it reports an error.
 func (p *parser) expect(words ...string) {
 	for _, w := range words {
 		if !p.accept(w) {
@@ -155,7 +154,7 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// end returns where the last taken token ends.
+// end returns the end offset of the last consumed token.
 func (p *parser) end() int {
 	if p.i == 0 {
 		return 0
@@ -171,7 +170,7 @@ func (p *parser) from(start int) ast.Pos {
 // here returns where the next token starts.
 func (p *parser) here() int { return p.peek().start }
 
-// text returns the text from offset start to the end of the last taken token.
+// text returns the text from offset start to the end of the last consumed token.
 func (p *parser) text(start int) string { return p.src[start:max(start, p.end())] }
 
 // enter counts one level of nesting; leave ends it. It returns false if the nesting is too deep.
@@ -222,10 +221,10 @@ func (p *parser) unexpected(want string) {
 	}
 }
 
-// elsewhere begins the hint for syntax of other dialects that Hive writes in another way.
+// elsewhere is the prefix of the hint for another dialect's syntax that Hive spells differently.
 const elsewhere = "in Hive write "
 
-// found names a token for a message.
+// found describes a token for an error message.
 func (p *parser) found(t token) string {
 	switch {
 	case t.kind == kEOF || t.is(";"):
@@ -238,7 +237,7 @@ func (p *parser) found(t token) string {
 	return quoteToken(clip(p.src[t.start:t.end]))
 }
 
-// endOfStatement is how messages call it.
+// endOfStatement is the name of the end of input in error messages.
 const endOfStatement = "the end of the statement"
 
 // quoteToken returns s in double quotes, without escapes.
@@ -264,7 +263,7 @@ func list[T any](p *parser, one func() T) []T {
 	return out
 }
 
-// parens reads ( one, one, … ).
+// parens reads a comma-separated list in parentheses, calling one for each element.
 func parens[T any](p *parser, one func() T) []T {
 	p.expect("(")
 	out := list(p, one)

@@ -138,7 +138,7 @@ func (p *parser) typedLiteral(t token) ast.Expr {
 // literalTypes are the types whose literals Trino writes as the name of the type and a string.
 var literalTypes = strings.Fields("tinyint smallint int integer bigint real double boolean varchar decimal ipaddress ipprefix uuid char varbinary")
 
-// castLiteral reads BIGINT '7' and its like, or returns nil. DECIMAL '1.50' has as many digits as are written.
+// castLiteral reads BIGINT '7' and similar literals, or returns nil. DECIMAL '1.50' has as many digits as are written.
 func (p *parser) castLiteral(t token) ast.Expr {
 	if !slices.Contains(literalTypes, t.text) {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// beginsQuery reports whether t begins a query, where no expression begins with it.
+// beginsQuery reports whether t begins a query and cannot begin an expression.
 func beginsQuery(t token) bool {
 	switch t.text {
 	case "select", "with", "from", "values":
@@ -26,7 +26,7 @@ func (p *parser) parenQuery() *ast.Query {
 	return q
 }
 
-// query reads a query with all that belongs to it.
+// query reads a complete query, including all its clauses.
 func (p *parser) query() *ast.Query {
 	start := p.here()
 	if !p.enter() {
@@ -212,7 +212,7 @@ func (p *parser) selectOf(start int, src ast.TableRef) ast.QueryExpr {
 	if s.From == nil && p.accept("from") {
 		s.From = p.fromSource()
 	}
-	for p.at("lateral", "view") { // behind FROM t SELECT a
+	for p.at("lateral", "view") { // after FROM t SELECT a
 		s.From = p.lateralView(s.From)
 	}
 	p.selectClauses(s)
@@ -344,7 +344,7 @@ func (p *parser) grouping(g *ast.GroupBy) {
 	g.Exprs = parens(p, p.expr)
 }
 
-// maxCombined is how many grouping sets the parts of a GROUP BY may make together.
+// maxCombined is the maximum number of grouping sets that the parts of a GROUP BY may produce in combination.
 const maxCombined = 4096
 
 // combined parses the parts of GROUP BY after the first one, as in a, ROLLUP (b), CUBE (c, d). The result has every combination of grouping sets of
@@ -483,7 +483,7 @@ func (p *parser) orderItem() ast.OrderItem {
 	return o
 }
 
-// orderKey parses an expression. A single string in double quotes is a name here: to sort by a constant has no effect, and tools quote aliases like
+// orderKey parses an expression. A single string in double quotes is a name here: sorting by a constant has no effect, and tools quote aliases like
 // that.
 func (p *parser) orderKey() ast.Expr {
 	start := p.i

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/settings"
 )
 
-// raw reads the statements of Hive's shell, which are text to the end.
+// raw reads the statements of Hive's shell, which are raw text up to the end of the statement.
 func (p *parser) raw() ast.Statement {
 	t := p.next()
 	pos := ast.Pos(t.span())
@@ -97,7 +97,7 @@ func setKey(s string, i int) (key string, next int) {
 	return strings.TrimSpace(s[start:end]), skipComments(s, end)
 }
 
-// isDashed reports whether s is the rest of a key with -- in it, as names of buckets have, rather than a comment.
+// isDashed reports whether s is the rest of a key with -- in it, as in some bucket names, rather than a comment.
 func isDashed(s string) bool { return strings.HasPrefix(s, "--") && wordEnd(s, 2) > 2 }
 
 // isNamespace reports whether a word before a colon says what kind of key follows.
@@ -125,7 +125,7 @@ func (p *parser) refuseNextStatement(pos ast.Pos, text string) bool {
 	return false
 }
 
-// beforeComment returns s without the comments at its end, and without blanks around it.
+// beforeComment returns s without the comments at its end, and without surrounding whitespace.
 func beforeComment(s string) string {
 	for i := range len(s) {
 		if (s[i] == '-' || s[i] == '/') && onlyComments(s[i:]) {
@@ -143,7 +143,7 @@ func unquote(s string) string {
 	return s
 }
 
-// fields splits s at blanks outside of quotes, and removes the quotes.
+// fields splits s at whitespace outside of quotes, and removes the quotes.
 func fields(s string) []string {
 	var out []string
 	for i := skipBlanks(s, 0); i < len(s); i = skipBlanks(s, i) {

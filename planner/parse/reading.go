@@ -37,10 +37,10 @@ func reading(d dialect.Dialect, s string) dialect.Dialect {
 	return d
 }
 
-// words returns the first words of a statement.
+// words is a scanner for the first words of a statement.
 type words struct{ s string }
 
-// next reads a word, in lower case, a quoted name or text, or a single character. It returns "" at the end.
+// next reads a word, in lower case, a quoted name or string, or a single character. It returns "" at the end.
 func (w *words) next() string {
 	i := skipBlanks(w.s, 0)
 	for strings.HasPrefix(w.s[i:], "--") || strings.HasPrefix(w.s[i:], "/*") {
@@ -97,7 +97,7 @@ func (w *words) definesByQuery() bool {
 	return word == "as" || word == "with" && w.next() == "("
 }
 
-// FirstWords returns the first n words of a statement in lower case, without comments. Those that it lacks are "".
+// FirstWords returns the first n words of a statement in lower case, without comments. Missing words are "".
 func FirstWords(sql string, n int) []string {
 	w, out := words{s: sql}, make([]string, n)
 	for i := range out {

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// refusal is a statement that Hive has and winnow has not.
+// refusal is a Hive statement that winnow does not support.
 type refusal struct {
 	words string // how it begins; | between alternatives of one word
 	why   string
@@ -19,14 +19,14 @@ const (
 	readOnly   = "transactions only read, and each statement sees the tables as they are then"
 	noLocks    = "there are no locks: a query reads one version of all files"
 
-	// rewriteInAthena is the hint for appendOnly in the words of Athena and Trino, which have no INSERT OVERWRITE.
+	// rewriteInAthena is the hint for appendOnly in the terms of Athena and Trino, which have no INSERT OVERWRITE.
 	rewriteInAthena = "DELETE whole partitions and INSERT their new rows, or write the table anew: CREATE OR REPLACE TABLE t AS SELECT … FROM t; " +
 		"if it has partitions, with WITH (partitioned_by = ARRAY[…]) before AS"
 
 	notSupported = "is not supported"
 )
 
-// refusals are tried from the top.
+// refusals lists the unsupported statements. They are tried in order.
 var refusals = []refusal{
 	{"update", appendOnly, "write the changed rows with INSERT OVERWRITE"},
 	{"merge", appendOnly, "write the merged rows with INSERT OVERWRITE"},

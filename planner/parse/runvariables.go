@@ -43,7 +43,7 @@ func Place(sql string, run schedule.Run, span diag.Span) diag.Span {
 	return diag.Span{Start: at(span.Start, false), End: at(span.End, true)}
 }
 
-// expanded is a value that was put instead of a variable.
+// expanded is a value that was substituted for a variable.
 type expanded struct {
 	from       diag.Span // of the variable
 	at, length int       // of the value, in the new text
@@ -78,7 +78,7 @@ func expand(sql string, run schedule.Run) (text string, put []expanded, err erro
 // valueOf returns the value of the text between "${run." and "}".
 func valueOf(r schedule.Run, text string) (string, *diag.Error) {
 	term, pattern, formatted := strings.Cut(text, "|")
-	// "-" needs no blanks around it, as names have none in them.
+	// "-" needs no surrounding spaces, because names cannot contain it.
 	words := strings.Fields(strings.NewReplacer("-", " - ", "+", " + ").Replace(term))
 	name := ""
 	if len(words) > 0 {

@@ -97,7 +97,7 @@ func (p *parser) usedDatabase() ast.Ident {
 	return ast.Ident{Pos: p.from(start), Name: "system." + db.Name, Quoted: true}
 }
 
-// propertyName reads the name of a session property, with points between its parts.
+// propertyName reads the name of a session property, with dots between its parts.
 func (p *parser) propertyName() string {
 	name := p.afterDot().Name
 	for p.accept(".") {
@@ -106,7 +106,7 @@ func (p *parser) propertyName() string {
 	return name
 }
 
-// propertyValue reads a text, or a number or word as it is written.
+// propertyValue reads a string, or a number or word as it is written.
 func (p *parser) propertyValue() string {
 	start := p.here()
 	if p.peek().kind == kString {

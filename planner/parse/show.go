@@ -139,7 +139,7 @@ func (p *parser) showPartitions(s *ast.Show) {
 	}
 }
 
-// showState reads the forms that ask for the state of the engine.
+// showState reads the forms that show the state of the engine.
 func (p *parser) showState(s *ast.Show) {
 	switch {
 	case p.accept("locks"):

@@ -6,14 +6,13 @@ import (
 	"github.com/winnowdb/winnow/exec/dialect"
 )
 
-// blanks are the bytes that the lexer passes over. Other white space of Unicode is left for it to refuse by name.
+// blanks are the whitespace bytes that the lexer skips. Other Unicode whitespace is left in place, so that the lexer can reject it by name.
 const blanks = " \t\r\n"
 
-// Split splits a text into statements at each ; outside of quotes and comments. The statements have no ; and no blanks around them. Statements with
-// only comments are left out. As in Hive's shell, \; is a ; within a statement; passText has the rules
-// for SET and its like. rest is the text after the last ;, with its blanks: a shell reads
-// further lines while rest has more than blanks and comments. Split never fails: an open quote or comment extends to the end. d is the session's
-// dialect.
+// Split splits sql into statements at each ; outside quotes and comments. The statements exclude the ; and surrounding whitespace. Statements with only
+// comments are omitted. As in Hive's shell, \; is a ; within a statement; passText implements the rules for SET and similar commands. rest is the text
+// after the last ;, including its whitespace: a shell reads more lines while rest contains anything but whitespace and comments. Split never fails: an
+// unterminated quote or comment extends to the end. d is the session's dialect.
 func Split(d dialect.Dialect, sql string) (statements []string, rest string) {
 	for {
 		statement, rest, ended := First(d, sql)
@@ -80,7 +79,7 @@ func semicolons(d dialect.Dialect, s string) string {
 	return b.String()
 }
 
-// Blank reports whether sql has only blanks and comments. A comment without an end is not blank.
+// Blank reports whether sql contains only whitespace and comments. An unterminated comment is not blank.
 func Blank(sql string) bool { return onlyComments(sql) }
 
 func onlyComments(s string) bool {
@@ -113,7 +112,7 @@ func statementEnd(d dialect.Dialect, s string, i int) int {
 	return len(s)
 }
 
-// rawStart returns the offset of the first word of s, after blanks and comments, if isRaw is true there; else -1.
+// rawStart returns the offset of the first word of s, after whitespace and comments, if isRaw is true there, and -1 otherwise.
 func rawStart(s string) int {
 	i := skipBlanks(s, 0)
 	for strings.HasPrefix(s[i:], "--") || strings.HasPrefix(s[i:], "/*") {
@@ -133,7 +132,7 @@ func passer(s string, start int) func(d dialect.Dialect, s string, i int) int {
 	verb := wordEnd(s, start)
 	if _, sign := setKey(s, verb); lower(s[start:verb]) == "set" && strings.HasPrefix(s[sign:], "=") {
 		return func(d dialect.Dialect, s string, i int) int {
-			if i < sign { // around the key, every comment is one
+			if i < sign { // around the key, every comment is recognized
 				return sign
 			}
 			return passText(d, s, i)
@@ -142,7 +141,7 @@ func passer(s string, start int) func(d dialect.Dialect, s string, i int) int {
 	return passText
 }
 
-// skipComments returns the offset of the first byte from s[i] on that is neither blank nor in a comment. A comment without an end is none.
+// skipComments returns the offset of the first byte from s[i] on that is neither whitespace nor in a comment. An unterminated comment is not skipped.
 func skipComments(s string, i int) int {
 	i = skipBlanks(s, i)
 	for strings.HasPrefix(s[i:], "--") || strings.HasPrefix(s[i:], "/*") && commentEnd(s, i) >= 0 {
@@ -151,9 +150,9 @@ func skipComments(s string, i int) int {
 	return i
 }
 
-// passText is pass within a statement that is text to its end, such as SET. Paths have /*, options have -- and prose has apostrophes, and none
-// of them may hide the ; that ends the statement. So isRemark decides what is a comment, and quotes count only as a pair around whole words, in
-// which no line ends with a ;.
+// passText is like pass, but for a raw-text statement such as SET. Paths contain /*, options contain -- and prose contains apostrophes, and none of
+// these may hide the ; that ends the statement. So isRemark decides what is a comment, and quotes are recognized only as a pair around whole words
+// within which no line ends with a ;.
 func passText(d dialect.Dialect, s string, i int) int {
 	switch c := s[i]; {
 	case c == '\\':
@@ -170,9 +169,9 @@ func passText(d dialect.Dialect, s string, i int) int {
 	return i + 1
 }
 
-// isRemark reports whether a comment begins at s[i], in a statement that is text. A comment begins after white space. A line that begins with --
-// is one, and so is /* … */ with a blank after its opening. Others are comments only if each ; in them is within a sentence: a word follows it
-// on its line, and that word begins no statement.
+// isRemark reports whether a comment begins at s[i] in a raw-text statement. A comment must follow whitespace. A line that begins with -- is always a
+// comment, and so is /* … */ with a space after the /*. Other candidates are comments only if each ; in them is in mid-sentence: a word follows it on
+// the same line, and that word does not begin a statement.
 func isRemark(s string, i int) bool {
 	line, block := strings.HasPrefix(s[i:], "--"), strings.HasPrefix(s[i:], "/*")
 	if !line && !block || i == 0 || skipBlanks(s, i-1) == i-1 || block && commentEnd(s, i) < 0 {
@@ -217,7 +216,7 @@ func pass(d dialect.Dialect, s string, i int) int {
 	case strings.HasPrefix(s[i:], "/*"):
 		end = commentEnd(s, i)
 	case c == '\\':
-		end = i + 2 // \; is no end
+		end = i + 2 // \; does not end the statement
 	}
 	if end < 0 || end > len(s) {
 		return len(s)

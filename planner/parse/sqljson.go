@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// jsonMade reads JSON_OBJECT('a' VALUE 1, KEY 'b' VALUE 2, 'c': 3 [ABSENT ON NULL]) or JSON_ARRAY(1, 2 [NULL ON NULL]), t( being read.
+// jsonMade reads JSON_OBJECT('a' VALUE 1, KEY 'b' VALUE 2, 'c': 3 [ABSENT ON NULL]) or JSON_ARRAY(1, 2 [NULL ON NULL]). The function name t and the
+// opening parenthesis have already been consumed.
 func (p *parser) jsonMade(t token) ast.Expr {
 	absent := t.text == "json_array"
 	var args []ast.Expr
@@ -54,7 +55,7 @@ func (p *parser) jsonMade(t token) ast.Expr {
 	return e
 }
 
-// jsonInput reads a value, and whether it is a JSON text: FORMAT JSON says so, or the value is a call that makes one.
+// jsonInput reads a value, and reports whether it is JSON text, that is, marked FORMAT JSON or produced by a call that returns JSON.
 func (p *parser) jsonInput() (e ast.Expr, isJSON bool) {
 	made := p.at("json_object", "(") || p.at("json_array", "(") || p.at("json_query", "(")
 	e = p.expr()
@@ -73,7 +74,7 @@ func (p *parser) formatJSON() bool {
 	return true
 }
 
-// pathClauses are the clauses of JSON_EXISTS, JSON_VALUE and JSON_QUERY, in words as the function json_by_path takes them.
+// pathClauses are the clauses of JSON_EXISTS, JSON_VALUE and JSON_QUERY, as the strings that the function json_by_path expects.
 type pathClauses struct {
 	typ      *ast.Type
 	shape    string
@@ -82,7 +83,8 @@ type pathClauses struct {
 	passing  []ast.Expr
 }
 
-// jsonByPath reads JSON_EXISTS, JSON_VALUE or JSON_QUERY(json, path …), t( being read. With clauses it becomes a call of json_by_path.
+// jsonByPath reads JSON_EXISTS, JSON_VALUE or JSON_QUERY(json, path …). The function name t and the opening parenthesis have already been consumed. With
+// clauses it becomes a call of json_by_path.
 func (p *parser) jsonByPath(t token) ast.Expr {
 	word := func(s string) ast.Expr { return &ast.Literal{Pos: ast.Pos(t.span()), Kind: ast.LitString, Text: s} }
 	doc := p.expr()
@@ -145,7 +147,7 @@ func (p *parser) pathClause(function string, c *pathClauses) {
 	}
 }
 
-// jsonShape reads a clause about a wrapper or quotes. It returns "" for one that says what holds without it.
+// jsonShape reads a clause about a wrapper or quotes. It returns "" for a clause that only states the default.
 func (p *parser) jsonShape() string {
 	switch first := p.next().text; first {
 	case "keep", "omit":
@@ -167,7 +169,7 @@ func (p *parser) jsonShape() string {
 	return ""
 }
 
-// onProblem reads what function gives ON EMPTY or ON ERROR.
+// onProblem reads an ON EMPTY or ON ERROR clause of function.
 func (p *parser) onProblem(function string, c *pathClauses) {
 	choices := map[string][]string{
 		"json_exists": {"true", "false", "unknown", "error"},

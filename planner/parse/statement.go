@@ -222,7 +222,7 @@ func (p *parser) branchQuery() *ast.Query {
 	return q
 }
 
-// hasSource reports whether t is more than lateral views.
+// hasSource reports whether t contains a row source other than lateral views.
 func hasSource(t ast.TableRef) bool {
 	for {
 		v, ok := t.(*ast.LateralView)

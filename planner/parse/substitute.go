@@ -9,9 +9,9 @@ import (
 // maxSubstitutions limits how often Substitute replaces variables in their values (Hive's hive.variable.substitute.depth).
 const maxSubstitutions = 40
 
-// Substitute replaces ${name} and ${space:name} in sql by the results of lookup. space is hivevar, hiveconf, env, system or metaconf, in lower
-// case, or "". Unknown variables stay unchanged. Values can contain variables. The error is of kind Limit after 40 rounds, or if the text becomes
-// longer than Parse accepts. As in Hive, variables are also replaced in quotes and comments.
+// Substitute replaces ${name} and ${space:name} in sql by the results of lookup. space is hivevar, hiveconf, env, system or metaconf, in lower case, or
+// "". Unknown variables stay unchanged. Values can contain variables. Substitute fails with error Limit after 40 rounds, or if the text becomes longer
+// than Parse accepts. As in Hive, variables are also replaced in quotes and comments.
 func Substitute(sql string, lookup func(space, name string) (value string, ok bool)) (string, error) {
 	for range maxSubstitutions {
 		next, changed := substitute(sql, lookup)
@@ -81,7 +81,7 @@ func substitute(sql string, lookup func(space, name string) (string, bool)) (str
 	return b.String(), true
 }
 
-// variable cuts the space off a variable's name.
+// variable splits a variable reference into its namespace and name.
 func variable(s string) (space, name string) {
 	if space, name, ok := strings.Cut(s, ":"); ok {
 		switch space = lower(space); space {

@@ -20,7 +20,7 @@ var optionProperties = map[string]string{
 	"csv_separator": "separatorChar", "csv_quote": "quoteChar", "csv_escape": "escapeChar",
 }
 
-// optionSerDes are the formats that Hive has no word for after STORED AS.
+// optionSerDes are the formats that have no STORED AS keyword in Hive.
 var optionSerDes = map[string]string{"csv": "org.apache.hadoop.hive.serde2.OpenCSVSerde", "openx_json": "org.openx.data.jsonserde.JsonSerDe"}
 
 // tableOptions reads WITH (…) of CREATE TABLE.

@@ -2,7 +2,7 @@ package parse
 
 import "github.com/winnowdb/winnow/proto/diag"
 
-// kind is the sort of a token.
+// kind is the type of a token.
 type kind uint8
 
 const (
@@ -14,7 +14,7 @@ const (
 	kHex           // 0x1F, good only after a character set name
 	kBytes         // x'6162'; text is the digits
 	kSym           // an operator or a bracket; text is its one spelling
-	kHint          // /*+ … */; text is what stands between the marks
+	kHint          // /*+ … */; text is the content between the delimiters
 	kRaw           // a whole statement that is not made of tokens: SET, ADD JAR, dfs, …
 	kVariable      // ${run.…} outside quotes: only a scheduled query has a value for it
 	kBad           // not a token of Hive; the last one, and lexer.err says why

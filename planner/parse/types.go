@@ -60,7 +60,7 @@ func (p *parser) typ() *ast.Type {
 	return t
 }
 
-// timeType parses the digits of a second and the words for a zone after TIMESTAMP or TIME.
+// timeType parses the fractional-second precision and the time zone clause after TIMESTAMP or TIME.
 func (p *parser) timeType(t *ast.Type) {
 	if p.at("(") {
 		t.Params = parens(p, p.typeParam)

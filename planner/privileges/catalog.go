@@ -31,7 +31,7 @@ func (r *Set) Catalog() *catalog.Snapshot {
 	return &out
 }
 
-// visible has the tables of a database on which r has any privilege.
+// visible holds the tables of a database on which r has any privilege.
 type visible struct {
 	r  *Set
 	of *catalog.Tables

@@ -41,11 +41,11 @@ const (
 // Dialect is the dialect of expressions in rules.
 var Dialect = dialect.Athena
 
-// Policy has the data that privileges depend on besides the catalog.
+// Policy holds the data that privileges depend on besides the catalog.
 type Policy struct {
 	Rules  *Rules   // nil: none
 	Admins []string // users who are administrators whatever the catalog says
-	// Replaced has the users who were removed and added again, with the time of the removal. They inherit nothing from the earlier user of that name.
+	// Replaced lists the users who were removed and added again, with the time of the removal. They inherit nothing from the earlier user of that name.
 	Replaced map[string]time.Time
 }
 
@@ -161,9 +161,9 @@ func (h held) with(columns []string) held {
 	return out
 }
 
-// access has the privileges on one table.
+// access holds the privileges on one table.
 type access struct {
-	has, passes map[Privilege]held // passes has those with grant option
+	has, passes map[Privilege]held // passes holds the privileges with grant option
 	owner       bool
 	rule        *tableRule // the rule whose restrictions apply; nil if none matches
 }
@@ -269,7 +269,7 @@ func (r *Set) live(grants []catalog.Grant, db *catalog.Database) []catalog.Grant
 	return out
 }
 
-// covers reports whether h has all of columns; nil is every column.
+// covers reports whether h includes all of columns; nil means every column.
 func covers(h held, columns []string) bool {
 	if h.all || columns == nil {
 		return h.all
@@ -287,7 +287,7 @@ func (r *Set) ownsDatabase(db *catalog.Database) bool {
 // OwnsDatabase reports whether the user may alter and drop a database and grant privileges on it.
 func (r *Set) OwnsDatabase(db *catalog.Database) bool { return r.ownsDatabase(db) }
 
-// MayCreate reports whether the user may make tables and views in a database.
+// MayCreate reports whether the user may create tables and views in a database.
 func (r *Set) MayCreate(db *catalog.Database) bool {
 	a := r.toDatabase(db)
 	return a.has[Create].any()
@@ -325,7 +325,7 @@ func (r *Set) MayPass(privilege Privilege, columns []string, t *catalog.Table) b
 	return a.owner || covers(a.passes[privilege], columns)
 }
 
-// MayPassDatabase is MayPass for a privilege on a database.
+// MayPassDatabase is like MayPass, but for a privilege on a database.
 func (r *Set) MayPassDatabase(privilege Privilege, db *catalog.Database) bool {
 	a := r.toDatabase(db)
 	return a.owner || a.passes[privilege].all

@@ -145,7 +145,7 @@ func sameValues(old *catalog.Table, a string, next *catalog.Table, b string) boo
 	return i == j && maps.Equal(layout(old), layout(next)) && (a == b || !byName(next, j))
 }
 
-// byName reports whether column i of t may read other values under another name. A storage handler may look for it in a header.
+// byName reports whether column i of t may read other values if it is renamed. A storage handler may look for it in a header.
 func byName(t *catalog.Table, i int) bool {
 	f, err := serde.Lookup(t.Format.Reader())
 	return t.Handler != "" || err != nil || f.NameDecides(t.Properties(), i)

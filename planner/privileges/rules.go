@@ -21,7 +21,7 @@ type Rules struct {
 	tables  []*tableRule
 }
 
-// match has the regular expressions of a rule. Each must match the whole name, and nil matches every name.
+// match holds the regular expressions of a rule. Each must match the whole name, and nil matches every name.
 type match struct{ user, role, catalog, schema, table *regexp.Regexp }
 
 // schemaRule says whether its users own databases.
@@ -48,7 +48,7 @@ type columnRule struct {
 	mask   string
 }
 
-// The JSON form. Keys that are not here are refused: a rule that is half understood would show too much.
+// The JSON form of the rules. Unknown keys are rejected, because a partly understood rule could expose too much data.
 type (
 	storedRules struct {
 		Schemas []storedSchema `json:"schemas"`
@@ -83,7 +83,7 @@ type (
 // has no effect, because no statement needs it.
 var privileges = []string{"SELECT", "INSERT", "DELETE", "UPDATE", "OWNERSHIP", "GRANT_SELECT"}
 
-// ParseRules reads a file of rules. Its error names the rule that is wrong.
+// ParseRules reads a file of rules. Its error names the invalid rule.
 func ParseRules(text []byte) (*Rules, error) {
 	var in storedRules
 	d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
@@ -175,7 +175,7 @@ func (t storedTable) rule() (*tableRule, error) {
 	return r, nil
 }
 
-// expression checks that text is one expression, and notes the names in it.
+// expression checks that text is one expression, and records the names in it.
 func (rule *tableRule) expression(text string) error {
 	e, err := parse.ParseExprIn(Dialect, text)
 	if err != nil {

@@ -25,10 +25,10 @@ const (
 	parts
 )
 
-// letters are those of the parts in patterns.
+// letters are the pattern letters for the parts of a time.
 const letters = "yMdHm"
 
-// folders says how the partition values of a table write a time.
+// folders describes how the partition values of a table encode a time.
 type folders struct {
 	keys   []key
 	longer time.Duration // by which a folder covers more than its smallest part, if a projection has an interval
@@ -38,7 +38,7 @@ type folders struct {
 type key struct {
 	index  int               // in Table.Partition
 	layout projection.Layout // nil: the usual forms
-	part   int               // what a short number means in the usual forms; -1: nothing
+	part   int               // the part that a short number denotes in the usual forms; -1: none
 }
 
 // foldersOf finds the partition columns with the time: by the pattern, or else by their names, types and projections.
@@ -136,7 +136,7 @@ func usualKeys(t *catalog.Table, projected *projection.Projection) ([]key, error
 			WithHint(hint, property.TimePattern.Key, t.Partition[0].Name)
 	}
 	for i, k := range keys {
-		// Two columns may have the same part, and mm after an hour is no month.
+		// Two columns may have the same part, and mm after an hour is not a month.
 		clashes := func(o key) bool { return k.part >= 0 && o.part == k.part || k.part == month && o.part == hour }
 		if at := slices.IndexFunc(keys[:i], clashes); at >= 0 {
 			return nil, diag.Errorf(diag.Config, "property %q: it is not clear which parts of the time %s and %s have", property.TimeColumn.Key,
@@ -188,7 +188,7 @@ func patternKeys(t *catalog.Table, pattern string) ([]key, error) {
 	return keys, nil
 }
 
-// clock has the parts of a time that are known.
+// clock holds the parts of a time that are known.
 type clock struct {
 	value [parts]int
 	known [parts]bool
@@ -208,7 +208,7 @@ func (c *clock) depth() int {
 	return parts
 }
 
-// clocks returns what the clocks of the folders' zone show when a partition begins and ends, as times in UTC.
+// clocks returns the wall-clock times, in the folders' time zone, at which a partition begins and ends. They are represented as UTC times.
 func (f folders) clocks(values []catalog.Value) (from, to time.Time, ok bool) {
 	var c clock
 	for _, k := range f.keys {

@@ -16,12 +16,12 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// form is one way in which the values of a column may write a time. The type of the column leaves several, and each row may have another.
+// form is one way in which the values of a column may encode a time. The column type allows several forms, and each row may use a different one.
 type form struct {
 	perSecond int64          // of a number: its units in a second
 	clock     *time.Location // of a value without an offset: the zone whose clock it shows; nil for a value with one
-	between   byte           // of a text: the character between date and time; 0: it is a date
-	anyOffset bool           // of a text with an offset: that may be another than 0
+	between   byte           // for a string: the character between date and time; 0: the value is a date
+	anyOffset bool           // for a string with an offset: the offset may be non-zero
 }
 
 // formsOf returns the forms that values of the column may have. example is one of the values, or empty.
@@ -65,7 +65,7 @@ func (c *Column) formsOf(example string) ([]form, error) {
 	return []form{{}}, nil
 }
 
-// units is formsOf for numbers.
+// units is like formsOf, but for numbers.
 func (c *Column) units(example string) ([]form, error) {
 	forms := []form{{perSecond: 1}, {perSecond: 1e3}, {perSecond: 1e6}, {perSecond: 1e9}}
 	if c.Type.ID() == arrow.INT32 {
@@ -83,12 +83,12 @@ func (c *Column) units(example string) ([]form, error) {
 	return nil, wrong(property.TimeExample.Key, example, "a number of seconds, milliseconds, microseconds or nanoseconds since 1970 that fits the column")
 }
 
-// Vague reports whether an example of its values would let more folders be skipped.
+// Vague reports whether declaring an example value for the column would let more folders be skipped.
 func (c *Column) Vague() bool {
 	return len(c.forms) > 2
 }
 
-// Typical returns an example that says the same as that of c, and shows no value of the table. c has an example.
+// Typical returns an example that is equivalent to the example of c but reveals no value from the table. c must have an example.
 func (c *Column) Typical() string {
 	t := time.Unix(1e9, 0).UTC()
 	switch f := c.forms[0]; {
@@ -144,7 +144,7 @@ func (c *Column) side(f form, rows []Range, upper bool) arrow.Array {
 
 func nanos(t time.Time) decimal128.Num { return datatype.TimestampOf(t.Unix(), int32(t.Nanosecond())) }
 
-// shown returns the first or last time in r as a value of the form shows it, as a time in UTC.
+// shown returns the first or last time in r as it appears in a value of this form, represented as a UTC time.
 func (f form) shown(r Range, upper bool) time.Time {
 	const change = 3 * time.Hour // after clocks are put back, they show earlier times than before
 	t := r.From
@@ -160,7 +160,8 @@ func (f form) shown(r Range, upper bool) time.Time {
 	return t.Add(min(offsetAt(t, f.clock), offsetAt(t.Add(change), f.clock)))
 }
 
-// text returns a bound of texts. With any offset, the clocks of the zones furthest west and east show the least and the largest text of a time.
+// text returns a bound for string values. If values can have any UTC offset, the westernmost and easternmost zones give the smallest and largest string
+// for a time.
 func (f form) text(t time.Time, upper bool) string {
 	if f.between == 0 {
 		return t.Format(time.DateOnly)

@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file gives scans what they need to check the promise, and tries columns that a table does not declare.
+// This file gives scans the data that they need to verify the time column declaration, and evaluates candidate columns that a table does not declare.
 
 // Proto returns c for the plan of a scan. table is the name of its table as a statement writes it.
 func (c *Column) Proto(table string) *winnowpb.TimeColumn {
@@ -42,7 +42,8 @@ func (c *Column) RangeProto(values []catalog.Value) *winnowpb.TimeRange {
 	}
 }
 
-// Try returns the time column that t would have if it named this one, with this example unless that is empty. It returns nil if t could not.
+// Try returns the time column that t would have if it declared the named column, with the given example unless that is empty. It returns nil if such a
+// declaration would be invalid.
 func Try(t *catalog.Table, name, example string) *Column {
 	with := *t
 	with.Props = map[string]string{}

@@ -1,5 +1,6 @@
-// Package timecolumn reads the promise of a table's owner that the rows of a partition have a time near the one that its folder is named after:
-// 'winnow.time.column'='ts'. It gives the time of a partition, and the bounds of the column that follow from it. It reads no files.
+// Package timecolumn interprets a table's time column declaration, such as 'winnow.time.column'='ts'. With it, the table's owner guarantees that the
+// rows of a partition have a time close to the time in the partition's folder name. The package computes the time range of a partition and the resulting
+// bounds of the column. It reads no files.
 //
 // Read Of first.
 package timecolumn
@@ -35,7 +36,7 @@ type Column struct {
 	forms   []form
 }
 
-// Of returns the time column of t, or nil if it has none. Errors are of kind CONFIG and name the property.
+// Of returns the time column of t, or nil if it has none. Errors have the code CONFIG and name the property.
 func Of(t *catalog.Table) (*Column, error) {
 	text := func(p settings.Setting[string]) string { return strings.TrimSpace(p.Get(t.Props)) }
 	if text(property.TimeColumn) == "" {
@@ -95,7 +96,7 @@ func (c *Column) find(t *catalog.Table) error {
 	return nil
 }
 
-// Renamed lets the property of t follow a column that gets another name.
+// Renamed updates the time column property of t after a column has been renamed.
 func Renamed(t *catalog.Table, from, to string) {
 	for k, v := range t.Props {
 		rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(v)), from)
@@ -150,13 +151,13 @@ func DropOldExample(old, t *catalog.Table, set func(key string) bool) {
 	}
 }
 
-// Range is the times from From up to, but without, To. The zero value stands for a partition whose time is not known.
+// Range is the half-open time interval [From, To). The zero value represents a partition whose time is not known.
 type Range struct{ From, To time.Time }
 
 // Known reports whether r is a range of times.
 func (r Range) Known() bool { return !r.To.IsZero() }
 
-// Folder returns the time that a partition is named after. values may be those of the first partition columns only. Values that are NULL or no
+// Folder returns the time that a partition is named after. values may be those of the first partition columns only. Values that are NULL or not a valid
 // part of a time count as missing: year=2011/month=x is all of 2011.
 func (c *Column) Folder(values []catalog.Value) Range {
 	from, to, ok := c.folders.clocks(values)
@@ -177,7 +178,8 @@ func (c *Column) Rows(values []catalog.Value) Range {
 	return Range{From: r.From.Add(-c.Slack), To: r.To.Add(c.Slack)}
 }
 
-// instants returns the first and the last time at which the clocks of zone show clock. They differ if the clocks show it twice, or skip it.
+// instants returns the first and last instant at which the wall-clock time in zone equals clock. They differ if that wall-clock time occurs twice or is
+// skipped.
 func instants(clock time.Time, zone *time.Location) (first, last time.Time) {
 	before, after := offsetAt(clock.Add(-24*time.Hour), zone), offsetAt(clock.Add(24*time.Hour), zone)
 	shows := func(offset time.Duration) bool { return offsetAt(clock.Add(-offset), zone) == offset }

@@ -10,13 +10,13 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// placement says where rows lie on the x axis.
+// placement holds the positions of rows on the x axis.
 type placement struct {
-	index   []int  // in Axis.Values, for each row; -1 if it has no place
-	covered []bool // for each place: the query has counted it, so a series without a row there has a count of 0
+	index   []int  // index in Axis.Values for each row; -1 if the row has no position
+	covered []bool // for each position: the query covers it, so a series without a row there has a count of 0
 }
 
-// layOut makes the x axis, and chooses the kind of the chart if none was asked for.
+// layOut builds the x axis, and chooses the kind of chart if none was requested.
 func (r *result) layOut(c *Chart, o Options) (placement, error) {
 	c.X = Axis{Scale: r.scale, Name: r.xName(), Columns: append([]int{}, r.x...), Step: 1}
 	if r.scale == Category {
@@ -27,7 +27,7 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 	var g grid
 	if r.scale == Time {
 		xs, g, c.X.Clock = r.times.seconds, r.times.grid(), r.times.clock
-		// Counts by the second are buckets, however few seconds have one.
+		// Per-second counts are treated as buckets, however few seconds have a count.
 		g.regular = g.regular || !slices.ContainsFunc(r.values, func(i int) bool { return r.columns[i].measure != count })
 	} else {
 		for n, row := range r.rows {
@@ -66,7 +66,8 @@ func (r *result) layOut(c *Chart, o Options) (placement, error) {
 	return p, nil
 }
 
-// cover marks the places that have rows, and all between the rows of the query. Between earlier rows, perhaps no query has run.
+// cover marks the positions that have rows, and all positions between the rows of the current query. Gaps between earlier rows are not marked, because
+// no query may have covered them.
 func (p *placement) cover(earlier int) {
 	first, last := len(p.covered), -1
 	for n, i := range p.index {

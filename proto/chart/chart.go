@@ -1,5 +1,5 @@
 // Package chart derives the description of a chart from a query result: which column is the x axis, which are drawn, the series, the panels,
-// the ticks and the title. It draws nothing. The shell, the web UI, mails and workbooks each draw this description, so they show the same.
+// the ticks and the title. It draws nothing. The shell, the web UI, emails and workbooks each draw this description, so they show the same.
 //
 // Read Describe and Chart first.
 package chart
@@ -20,7 +20,7 @@ const (
 	MaxCategories = 20   // in a bar chart, unless Options has another limit
 )
 
-// Type is what a chart needs to know about the SQL type of a column.
+// Type is the category of a column's SQL type, as far as it matters for a chart.
 type Type int
 
 // The types of columns. All that are not numbers or times are Text.
@@ -73,7 +73,7 @@ const (
 
 // Options overrides what Describe would choose. All fields are optional. Columns are given by name, in any case.
 type Options struct {
-	Query    string // the SQL of the result: it names columns such as _c1, and tells counts from averages
+	Query    string // the SQL of the result, used to name columns such as _c1 and to distinguish counts from averages
 	Title    string
 	Kind     Kind
 	X        string
@@ -90,7 +90,7 @@ type Options struct {
 	MaxPoints, MaxCategories int
 }
 
-// Chart describes a chart: panels above each other that share the x axis. Its texts have no control characters.
+// Chart describes a chart: panels above each other that share the x axis. Its strings contain no control characters.
 type Chart struct {
 	Title  string  `json:"title"`
 	By     string  `json:"by,omitempty"` // the end of a derived title, such as "by time and status"
@@ -133,7 +133,7 @@ type Panel struct {
 	Max     float64  `json:"max"`
 	Ticks   []Tick   `json:"ticks"`
 	Percent bool     `json:"percent,omitempty"`
-	Stacked bool     `json:"stacked,omitempty"` // bars lie on top of each other, not side by side; no value is negative
+	Stacked bool     `json:"stacked,omitempty"` // bars are stacked, not side by side; no value is negative
 }
 
 // Series is a line, or the bars of one colour.
@@ -144,7 +144,7 @@ type Series struct {
 	Values Numbers `json:"values"` // one for each value of the x axis
 }
 
-// Tick is a labelled place on an axis.
+// Tick is a labelled position on an axis.
 type Tick struct {
 	Value float64 `json:"value"`
 	Label string  `json:"label"`

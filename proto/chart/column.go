@@ -19,7 +19,7 @@ const (
 	aggregateWords = "count sum avg min max median percentile stddev variance"
 )
 
-// measure says what may be done with the values of a column.
+// measure classifies the values of a column, which determines how they may be combined.
 type measure int
 
 const (
@@ -29,10 +29,10 @@ const (
 	count                 // known to be a count or a sum
 )
 
-// column is a Column with what its name and its expression tell.
+// column is a Column together with the properties inferred from its name and expression.
 type column struct {
 	Column
-	label      string   // for people
+	label      string   // for display
 	words      []string // of the name
 	aggregate  bool
 	unnamed    bool
@@ -89,7 +89,7 @@ func callsOf(expression string) (calls []string) {
 	return calls
 }
 
-// measureOf returns what the functions of an expression say about its values, if anything. A sum over a window is no sum of its bucket, and a
+// measureOf infers the measure of an expression from the functions that it calls, if possible. A sum over a window is not the sum of its bucket, and a
 // quotient is a rate unless the divisor is a constant.
 func measureOf(expression string) (m measure, known bool) {
 	calls := callsOf(expression)
@@ -142,7 +142,7 @@ func hasAny(words []string, list string) bool {
 
 func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// number returns the value of a cell. It is NaN for NULL, and for what is so large that sums of it could overflow.
+// number returns the value of a cell. It is NaN for NULL, and for values so large that their sums could overflow.
 func (c Cell) number() float64 {
 	v, err := strconv.ParseFloat(c.Text, 64)
 	if c.Null || err != nil || math.Abs(v) > 1e300 {

@@ -8,7 +8,7 @@ import (
 // Horizontal reports whether the chart has a row of bars for each category.
 func (c *Chart) Horizontal() bool { return c.Kind == Bar && c.X.Scale == Category }
 
-// Even reports whether the values of the axis are a step apart, so that a row or a cell for each of them is a true axis.
+// Even reports whether the values of the axis are evenly spaced, so that one row or cell per value gives an axis that is to scale.
 func (a *Axis) Even() bool {
 	for i := 1; i < len(a.Values); i++ {
 		if math.Abs(a.Values[i]-a.Values[i-1]-a.Step) > a.Step/10 {
@@ -18,7 +18,7 @@ func (a *Axis) Even() bool {
 	return true
 }
 
-// Heading returns what stands above a panel: a title, or "" if the legend or the title of the chart says the same, and whether it has a legend.
+// Heading returns the title above a panel, and whether the panel has a legend. The title is "" if it would repeat the legend or the chart title.
 func (c *Chart) Heading(p *Panel) (title string, legend bool) {
 	if len(c.Keys) > 0 && c.Panels[0].Title != c.Panels[len(c.Panels)-1].Title {
 		title = p.Title
@@ -26,12 +26,12 @@ func (c *Chart) Heading(p *Panel) (title string, legend bool) {
 	return title, len(c.Keys) > 0 || len(c.Panels) > 1 || len(p.Series) > 1
 }
 
-// Place returns how far up a y axis of a height the value v lies.
+// Place returns the position of the value v on a y axis of the given height, measured from the bottom.
 func (p *Panel) Place(v, height float64) float64 {
 	return max(0, min(1, (v-p.Min)/(p.Max-p.Min))) * height
 }
 
-// Lanes returns how many bars stand side by side at each x.
+// Lanes returns how many bars are drawn side by side at each x.
 func (p *Panel) Lanes() int {
 	if p.Stacked {
 		return 1
@@ -66,7 +66,7 @@ func (p *Panel) Bars(i int) (pieces []Piece) {
 	return pieces
 }
 
-// Reach returns how far from 0 the longest of some bars ends.
+// Reach returns the largest distance from 0 at which one of the pieces ends.
 func Reach(pieces []Piece) (reach float64) {
 	for _, b := range pieces {
 		reach = max(reach, math.Abs(b.End))

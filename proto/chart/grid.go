@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// grid has the distinct values of a time or number axis, and the buckets that they lie in.
+// grid holds the distinct values of a time or number axis, and the buckets that contain them.
 type grid struct {
 	values  []float64 // ascending
 	step    float64   // the width of a bucket
@@ -14,7 +14,8 @@ type grid struct {
 	regular bool      // the values look like buckets, not like the times of single events
 }
 
-// newGrid finds the greatest step that all values are apart, to a thousandth. seen is how many neighbours have that distance.
+// newGrid finds the largest step that divides the distances between all values, to a thousandth. seen is the number of adjacent values that are exactly
+// one step apart.
 func newGrid(values []float64) (g grid, seen int) {
 	g.values = slices.DeleteFunc(slices.Clone(values), math.IsNaN)
 	slices.Sort(g.values)

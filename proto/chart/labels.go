@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/proto/numformat"
 )
 
-// Label returns a value for people, as at the end of a bar: 12,345, 0.237 or 1.25 %.
+// Label formats a value for display, as at the end of a bar: 12,345, 0.237 or 1.25 %.
 func (p *Panel) Label(v float64) string {
 	if p.Percent {
 		return figure(v*100) + " %"
@@ -31,7 +31,7 @@ func figure(v float64) string {
 	return decimals(v, numformat.Format{Digits: digits}.Widened([]float64{v}).Digits)
 }
 
-// separated returns v as a whole number with commas.
+// separated returns v as an integer with thousands separators.
 func separated(v float64) string {
 	s := strconv.FormatInt(int64(math.Round(v)), 10)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
@@ -49,7 +49,7 @@ func decimals(v float64, n int) string {
 	return s
 }
 
-// short returns the label of a tick, such as 1.2k, with the digits that tell it from the ticks a step away.
+// short returns the label of a tick, such as 1.2k, with enough digits to distinguish it from the ticks a step away.
 func short(v, step float64) string {
 	size := math.Abs(v)
 	if v == 0 {
@@ -101,7 +101,7 @@ func clean(s string, limit int) string {
 	return string(out)
 }
 
-// list returns "a, b and c".
+// list joins names in the form "a, b and c".
 func list(names []string) string {
 	if n := len(names) - 1; n > 0 {
 		return strings.Join(names[:n], ", ") + " and " + names[n]

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// arrange puts the series in panels, so that none lies flat beside a much larger one.
+// arrange puts the series in panels, so that no series is flattened by a much larger one.
 func (r *result) arrange(c *Chart, drawn []Series) []Panel {
 	var sets [][]int // of indexes in drawn
 	if r.keys != nil && (len(r.values) > 1 || c.Kind == Bar) {

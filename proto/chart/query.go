@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// outline is what a chart takes from the text of a query. It is only a hint, so it is found without the parser, which connectors may not import.
+// outline is the information that a chart extracts from the text of a query. It is only a hint, so it is found without the parser, which connectors may
+// not import.
 type outline struct {
 	items     []string // the outermost select list
 	unordered bool     // there is a query, and it has no ORDER BY
@@ -98,8 +99,8 @@ func firstOutline(query string) (o outline, rest string) {
 	return o, rest
 }
 
-// measure returns what all branches say about the values of the i-th item, if anything. The rows of one branch may be totals of those of
-// another, so their counts are not added up.
+// measure returns the measure of the i-th item, if known, taking all branches into account. The rows of one branch may be totals of those of another, so
+// their counts are not added up.
 func (o *outline) measure(i int) (m measure, known bool) {
 	m, known = measureOf(o.items[i])
 	for _, items := range o.branches {
@@ -130,8 +131,8 @@ func (o *outline) quotient(i int) bool {
 // SketchKey is the property in which the handler of a spreadsheet gets the Sketch of an INSERT.
 const SketchKey = "insert.sketch"
 
-// Sketch reduces the query of an INSERT to what a chart of the table needs as Options.Query, without its names and values. from has the position in
-// the select list for each column of the table, or -1.
+// Sketch reduces the query of an INSERT to the parts that a chart of the table needs as Options.Query, without its names and values. from holds the
+// position in the select list for each column of the table, or -1.
 func Sketch(query string, from []int) string {
 	o := outlineOf(query)
 	items := make([]string, len(from))

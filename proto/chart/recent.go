@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Recent collects the rows of a spreadsheet for a chart. It keeps those of the latest times, wherever they are in the sheet, and all rows of a time
-// or none. Without a time it keeps the last rows.
+// Recent collects the rows of a spreadsheet for a chart. It keeps the rows with the latest times, wherever they are in the sheet; rows with the same
+// time are kept or dropped together. Without a time column it keeps the last rows.
 type Recent struct {
 	columns []Column
 	options Options
 	limit   int
-	blank   Cell // stands for NULL and the empty string, which spreadsheet programs do not keep apart
+	blank   Cell // represents NULL and the empty string, which spreadsheet programs do not distinguish
 
 	rows      [][]Cell
 	positions []int // of rows in the sheet
@@ -70,7 +70,7 @@ func (r *Recent) trim() {
 	r.options.Partial = true
 }
 
-// times returns the time of each row, or nil if the x axis is not one of times.
+// times returns the time of each row, or nil if the x axis is not a time axis.
 func (r *Recent) times() []float64 {
 	result := newResult(r.columns, r.rows, r.options)
 	if result.takeOptions(r.options) != nil { // Describe returns the error

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// result is a query result on its way to a chart.
+// result is a query result that is being converted to a chart.
 type result struct {
 	columns   []column
 	rows      [][]Cell
 	unordered bool
 	totals    bool           // rows that are totals of others are left out
 	partial   bool           // a missing row may have been left out, so it is not a zero
-	counted   map[string]int // the answers of distinct
+	counted   map[string]int // cached results of distinct
 
 	x, keys, values []int // the roles of columns
 	scale           Scale
@@ -216,7 +216,7 @@ func (r *result) chooseScale() {
 	}
 }
 
-// chooseKeys takes the columns that tell apart rows with the same x. On a time axis, a key before the values counts even if no x repeats.
+// chooseKeys selects the columns that distinguish rows with the same x. On a time axis, a key column before the values is used even if no x repeats.
 func (r *result) chooseKeys() {
 	first := r.firstValue()
 	raw := r.scale == Time && !r.times.grid().regular && !slices.ContainsFunc(r.columns, func(c column) bool { return c.aggregate || c.measure == count })
@@ -252,7 +252,7 @@ func (r *result) holdsStatuses(i int) bool {
 	return len(r.rows) > 2 && !r.any(i, func(c Cell) bool { return !hasAny([]string{c.Text}, statuses) })
 }
 
-// identity returns a text that is equal for rows with equal values in the columns.
+// identity returns a string that is equal for rows with equal values in the columns.
 func identity(row []Cell, columns []int) string {
 	if len(columns) == 1 && !row[columns[0]].Null {
 		return row[columns[0]].Text
@@ -280,7 +280,7 @@ func (r *result) distinct(columns []int) int {
 	return r.counted[key]
 }
 
-// text returns the values of the columns in a row, for people.
+// text returns the values of the columns in a row, formatted for display.
 func (r *result) text(row []Cell, columns []int) string {
 	parts := make([]string, len(columns))
 	for i, c := range columns {

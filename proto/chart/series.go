@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// palette is that of Okabe and Ito, which colour-blind people can tell apart, with a darker yellow and a violet for black.
+// palette is the Okabe-Ito palette, which colour-blind people can tell apart, with a darker yellow and a violet for black.
 var palette = [MaxSeries]string{"#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#6f4c9b", "#a39b1a", red}
 
 const (
@@ -118,7 +118,7 @@ func (r *result) largest(groups []group) []group {
 	return append(groups[:kept], rest)
 }
 
-// valuesOf returns the values of a group at each of the places of the x axis.
+// valuesOf returns the values of a group at each position on the x axis.
 func (r *result) valuesOf(g group, column int, p placement, places int) Numbers {
 	col := &r.columns[column]
 	values, seen := make(Numbers, places), make([]bool, places)
@@ -150,7 +150,7 @@ func (r *result) valuesOf(g group, column int, p placement, places int) Numbers 
 	return values
 }
 
-// levels are the places of log levels in the palette, so that they look the same in all charts.
+// levels maps log levels to palette indexes, so that they look the same in all charts.
 var levels = map[string]int{"info": 0, "warn": 1, "warning": 1, "notice": 2, "debug": 4, "fatal": 5, "critical": 5, "trace": 6}
 
 // colour gives the same colour to the series of one key. Red goes to the first that stands for errors.

@@ -12,13 +12,13 @@ type Ruler struct {
 	Measure func(string) float64 // the width of a label
 }
 
-// Left returns where a label begins: it is centred on its place, but stays within the axis.
+// Left returns where a label begins: it is centred on its position, but stays within the axis.
 func (r Ruler) Left(place float64, label string) float64 {
 	width := r.Measure(label)
 	return max(0, min(place-width/2, r.Width-width))
 }
 
-// Cut shortens a text to a width.
+// Cut shortens text to the given width.
 func (r Ruler) Cut(text string, width float64) string {
 	for runes := []rune(text); len(runes) > 0 && r.Measure(text) > width; {
 		runes = runes[:len(runes)-1]
@@ -27,7 +27,7 @@ func (r Ruler) Cut(text string, width float64) string {
 	return text
 }
 
-// Place returns how far along an axis of a width the value v lies.
+// Place returns the position of the value v on an axis of the given width.
 func (a *Axis) Place(v, width float64) float64 { return (v - a.Min) / (a.Max - a.Min) * width }
 
 // Ticks returns as many round ticks as have room. Labels that are drawn at Ruler.Left do not overlap, in either line.
@@ -131,8 +131,8 @@ func tickUnits() (units []tickUnit) {
 	return units
 }
 
-// timeTicks returns the multiples of u on the axis; nil if they are more than most. Days are counted from the first value, so that the ticks of
-// weekly buckets lie on them.
+// timeTicks returns the multiples of u on the axis, or nil if their number exceeds most. Days are counted from the first value, so that the ticks of
+// weekly buckets fall on the buckets.
 func (a *Axis) timeTicks(u tickUnit, most float64) (ticks []Tick) {
 	if (a.Max-a.Min)/u.seconds > most {
 		return nil
@@ -153,7 +153,7 @@ func (a *Axis) timeTicks(u tickUnit, most float64) (ticks []Tick) {
 	return ticks
 }
 
-// withDates adds the second line at the first tick and where it changes. Of two that overlap, the one at the first tick gives way.
+// withDates adds the second line at the first tick and where it changes. If two such labels overlap, the one at the first tick is dropped.
 func (a *Axis) withDates(ticks []Tick, u tickUnit, r Ruler) []Tick {
 	previous, shown, end := "", 0, math.Inf(-1)
 	for i := range ticks {

@@ -15,7 +15,7 @@ const (
 	month  = 30.436875 * day // on average
 )
 
-// timeline has the time of each row in seconds, or NaN.
+// timeline holds the time of each row in seconds, or NaN.
 type timeline struct {
 	columns []int
 	seconds []float64
@@ -71,7 +71,7 @@ func (r *result) timelineAt(i int) *timeline {
 	return t
 }
 
-// part returns the column called name, if it is not drawn or a key and holds small whole numbers; else -1.
+// part returns the column called name, if it is not drawn or a key and holds small integers, and -1 otherwise.
 func (r *result) part(name string) int {
 	i := slices.IndexFunc(r.columns, func(c column) bool { return c.namedAsKey() && c.endsWith(name) })
 	if i < 0 || r.taken(i) || r.any(i, func(c Cell) bool { return !isDigits(c.Text) || len(c.Text) > 2 }) {
@@ -109,7 +109,7 @@ func (t *timeline) refine(r *result, name string) bool {
 	return true
 }
 
-// parseTime reads 2024-05-01 10:00:00.123 or a start of it that has the month, also with / or T. A zone after it is ignored.
+// parseTime reads 2024-05-01 10:00:00.123 or a prefix of it that includes the month, also with / or T. A zone after it is ignored.
 func parseTime(text string) (seconds float64, ok bool) {
 	fields := [6]int{0, 1, 1}
 	limits := [6]int{9999, 12, 31, 23, 59, 60}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// totalLabels are what queries call their rows of totals.
+// totalLabels are the labels that queries commonly give to total rows.
 var totalLabels = []string{"total", "totals", "subtotal", "grand total", "overall", "all"}
 
 // withoutTotals returns the rows that are not totals of others, and how many of them are among the first earlier rows. A total has a key that is

@@ -1,4 +1,4 @@
-// Package diag defines the errors that users see: a kind, a place in the statement or in the data, one sentence and a hint. An error is made where
+// Package diag defines the errors that users see: an error code, a position in the statement or in the data, one sentence and a hint. An error is made where
 // the problem is known, passes unchanged through planner, workers and front ends, and is formatted once, by the front end that shows it.
 //
 // Read Error first.
@@ -13,13 +13,13 @@ import (
 	"github.com/winnowdb/winnow/proto/diag/redact"
 )
 
-// Kind is the kind of an Error. Callers decide by it, and front ends map it to exit codes and gRPC status codes.
+// Kind is the error code of an Error. Callers branch on it, and front ends map it to exit codes and gRPC status codes.
 type Kind string
 
-// The kinds. Only Throttled, Unavailable and Lost may be retried.
+// The error codes. Only Throttled, Unavailable and Lost may be retried.
 const (
 	Syntax      Kind = "SYNTAX"
-	Unknown     Kind = "UNKNOWN" // a name that is not there
+	Unknown     Kind = "UNKNOWN" // a name that does not exist
 	Type        Kind = "TYPE"
 	Unsupported Kind = "UNSUPPORTED"
 	NotFound    Kind = "NOT_FOUND"
@@ -32,7 +32,7 @@ const (
 	Changed     Kind = "CHANGED"
 	Throttled   Kind = "THROTTLED"
 	Unavailable Kind = "UNAVAILABLE"
-	Lost        Kind = "LOST" // a worker or its answer was lost
+	Lost        Kind = "LOST" // a worker or its response was lost
 	Cancelled   Kind = "CANCELLED"
 	Timeout     Kind = "TIMEOUT"
 	Config      Kind = "CONFIG"
@@ -58,16 +58,16 @@ func (s Span) Join(t Span) Span {
 // Error is an error for the user.
 type Error struct {
 	Kind Kind
-	Span Span   // where in the statement, if it is there
+	Span Span   // the position in the statement, if any
 	Msg  string // one sentence, lower case, no full stop; names quoted as typed
 	Hint string // what to do, or ""
 	Err  error  // cause, or nil
 
-	Missing string  // the name of a column or a field that is not there; "": the error is about something else
+	Missing string  // the name of a column or field that does not exist; "": the error is about something else
 	Misfit  *Misfit // nil unless an inferred table does not fit a file
 }
 
-// Misfit has the records that the inferred table of a query by path does not fit. With them in the sample, the query can succeed.
+// Misfit holds the records that do not fit the table inferred for a query on a path. Once they are added to the sample, the query can succeed.
 type Misfit struct {
 	Location string // of the table, without secrets
 	File     string
@@ -132,8 +132,8 @@ func KindOf(err error) Kind {
 	return Internal
 }
 
-// Render draws err for a person: kind and message with line:column, the line of sql that e.Span
-// names, a caret under it, and the hint. An error without a span is drawn on one or two lines.
+// Render formats e for display: the error code and message with line:column, the line of sql that e.Span refers to, a caret under the span, and the
+// hint. An error without a span takes one or two lines.
 func (e *Error) Render(sql string) string {
 	var b strings.Builder
 	b.WriteString(string(e.Kind))

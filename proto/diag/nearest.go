@@ -8,8 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Nearest returns up to three of names that are close to name by edit distance, nearest first.
-// Case does not count.
+// Nearest returns up to three of names that are close to name by edit distance, nearest first. The comparison is case-insensitive.
 func Nearest(name string, names []string) []string {
 	type near struct {
 		name string

@@ -1,5 +1,5 @@
-// Package lazyregexp has patterns for package-level variables that are compiled when they are first used. Otherwise every start of the program
-// would compile the patterns of all packages, even for one short statement.
+// Package lazyregexp provides regular expressions for package-level variables that are compiled on first use. Otherwise the binary would compile the
+// patterns of all packages at every start, even for one short statement.
 package lazyregexp
 
 import (
@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// New returns a function that returns the compiled pattern. An invalid pattern panics at its first use, and at once in tests.
+// New returns a function that returns the compiled pattern. An invalid pattern panics at its first use, and immediately in tests.
 func New(pattern string) func() *regexp.Regexp {
 	get := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 	if len(os.Args) > 0 && strings.HasSuffix(strings.TrimSuffix(os.Args[0], ".exe"), ".test") {

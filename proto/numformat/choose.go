@@ -19,7 +19,8 @@ type Column struct {
 // declaredDigits is the largest scale of a decimal that is shown as it is. Larger ones come from divisions.
 const declaredDigits = 4
 
-// Choose returns the format of a column: the one in formats, or else one that fits its name and values. The result has a number of digits.
+// Choose returns the format of a column: the one in formats, or else one that fits its name and values. The result always has an explicit number of
+// digits.
 func Choose(formats map[string]Format, c Column) Format {
 	name := strings.ToLower(c.Name)
 	f, named := formats[name]
@@ -47,7 +48,7 @@ func Choose(formats map[string]Format, c Column) Format {
 	return f.Widened(c.Values)
 }
 
-// Widened returns f with enough digits that no value is shown as 0, 1 or 100 unless it is that, apart from the errors of floating point.
+// Widened returns f with enough digits that no value is shown as 0, 1 or 100 unless it has that value, apart from floating-point error.
 func (f Format) Widened(values []float64) Format {
 	const noise = 1e-12
 	sizes, factor := sizesOf(values), 1.0
@@ -118,7 +119,7 @@ const (
 	notIDs = " paid unpaid prepaid valid invalid bid grid "
 )
 
-// isLabel reports whether the whole numbers of a column name something, as years, IDs and status codes do.
+// isLabel reports whether the integers in a column are labels rather than quantities, such as years, IDs and status codes.
 func isLabel(name string) bool {
 	words := strings.FieldsFunc(name, func(c rune) bool { return strings.ContainsRune("_ .-", c) })
 	if len(words) == 0 || slices.Contains(words, "per") {

@@ -1,4 +1,4 @@
-// Package numformat formats numbers for readers: as text in mails, and as the number formats of spreadsheet cells. It parses the property formats,
+// Package numformat formats numbers for readers: as text in emails, and as the number formats of spreadsheet cells. It parses the property formats,
 // and chooses a format for the columns that the property does not name. It never changes a stored value.
 //
 // Read Format first.
@@ -27,10 +27,10 @@ type Format struct {
 	Digits int // after the point, or Auto
 }
 
-// Auto as Format.Digits leaves the digits to Choose.
+// Auto is the value of Format.Digits that lets Choose pick the number of digits.
 const Auto = -1
 
-// maxDigits is the most digits that are shown after the point.
+// maxDigits is the maximum number of digits shown after the decimal point.
 const maxDigits = 20
 
 // Parse parses a list such as "error_rate: percent, p95: 0.0" into formats by lower-case column name.
@@ -111,7 +111,7 @@ func Replaceable(code string) bool {
 	return code == "" || code == "General" || code == "0" || whole == "#,##0" && strings.Trim(digits, "0") == ""
 }
 
-// tooLong is the size from which a number is not written out.
+// tooLong is the magnitude from which a number is not written out in full.
 const tooLong = 1e40
 
 // Text formats a number that is given in decimal digits, with or without an exponent. It rounds halves away from zero, as spreadsheets do. Other
@@ -148,7 +148,7 @@ func (f Format) Text(number string) string {
 	return text + unit
 }
 
-// Length returns at least the number of characters that a spreadsheet needs for v in this format. It does not allocate.
+// Length returns an upper bound on the number of characters that a spreadsheet needs for v in this format. It does not allocate.
 func (f Format) Length(v float64) int {
 	size, others := math.Abs(v), len("-.")+f.Digits
 	switch f.Kind {

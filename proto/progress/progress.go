@@ -1,4 +1,4 @@
-// Package progress counts the work of a statement that no task does: listing folders, and changing the partitions of a catalog elsewhere. The
+// Package progress counts the work that a statement does outside of tasks: listing folders, and changing the partitions of an external catalog. The
 // counters travel in the statement's context.
 //
 // Read Counters first.
@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 )
 
-// Counters are those of one statement. Several goroutines may use them. A nil *Counters counts nothing.
+// Counters holds the progress counters of one statement. Several goroutines may use them. A nil *Counters counts nothing.
 type Counters struct{ listed, sent atomic.Int64 }
 
 // Counts are the values of Counters at one moment.
@@ -38,12 +38,12 @@ func (c *Counters) Listed(n int) {
 	}
 }
 
-// PartitionsSent counts n partitions that a metastore has been asked to add or drop, and has answered for.
+// PartitionsSent counts n partitions that were sent to a metastore to be added or dropped, and for which it has responded.
 func (c *Counters) PartitionsSent(n int) {
 	if c != nil {
 		c.sent.Add(int64(n))
 	}
 }
 
-// Counts returns the present values.
+// Counts returns the current values.
 func (c *Counters) Counts() Counts { return Counts{c.listed.Load(), c.sent.Load()} }

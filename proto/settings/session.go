@@ -17,7 +17,7 @@ const (
 	ReadRestored = "read_restored_glacier_objects"
 )
 
-// The values of Encryption: by a key of KMS, by that in two layers, or by a key of S3.
+// The values of Encryption: with a KMS key, with a KMS key in two layers, or with an S3-managed key.
 const (
 	EncryptKMS      = "sse-kms"
 	EncryptKMSTwice = "dsse-kms"
@@ -51,7 +51,7 @@ var (
 	NullsLast            = Bool("hive.default.nulls.last", "true", "sort NULLs last; false: first")
 	PartitionsSeparately = Bool("hive.display.partition.cols.separately", "true", "DESCRIBE shows partition columns in a part of their own")
 	CompressOutput       = Bool("hive.exec.compress.output", "false", "compress the files that INSERT writes")
-	// Hive takes every other word for nonstrict, so scripts have these spellings of it.
+	// Hive treats any other word as nonstrict, so existing scripts contain these spellings.
 	DynamicPartitionMode = Enum("hive.exec.dynamic.partition.mode", "nonstrict", []string{"strict", "nonstrict|nostrict|non-strict|nonstrick|unstrict"},
 		"strict: an INSERT needs at least one static partition column")
 	DynamicPartitions = Int("hive.exec.max.dynamic.partitions", 10000, 1, Unbounded,
@@ -75,7 +75,7 @@ var (
 	RecordDelimiter = Text("textinputformat.record.delimiter", "", "#", "the text at which records end, in tables without this property")
 )
 
-// The settings of winnow's own.
+// The settings that are specific to winnow.
 var (
 	Cache   = Bool("winnow.cache", "true", "use and fill the caches of file statistics, columns, outputs of tasks and results; also a table property")
 	Dialect = Enum("winnow.dialect", "hive", []string{"hive", "athena"}, "the SQL dialect: its rules for quotes, NULLs, functions and casts")

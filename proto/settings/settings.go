@@ -70,7 +70,7 @@ func (d *Declaration) Text(values map[string]string) (string, bool) {
 	return text, ok
 }
 
-// find returns the value of key in any letter case. Of several spellings the one in lower case counts, or else the last by bytes.
+// find returns the value of key in any letter case. If there are several spellings, the lower-case one wins, or else the last in byte order.
 func find(values map[string]string, key string) (text string, ok bool) {
 	if text, ok = values[key]; ok {
 		return text, true
@@ -84,7 +84,7 @@ func find(values map[string]string, key string) (text string, ok bool) {
 	return text, ok
 }
 
-// Check returns an error if d does not allow a value. The message calls d by name. An empty value takes back a setting without a default.
+// Check returns an error if d does not allow a value. The message refers to d as name. An empty value unsets a setting that has no default.
 func (d *Declaration) Check(name, value string) *diag.Error {
 	if value == "" && d.Default == "" || d.allows(value) {
 		return nil
@@ -92,7 +92,7 @@ func (d *Declaration) Check(name, value string) *diag.Error {
 	return diag.Errorf(diag.Config, "%s must be %s, not %q", name, d.Wanted, value)
 }
 
-// CheckProperty is Check for a property. An empty value takes back any property.
+// CheckProperty is like Check, but for a property. An empty value unsets any property.
 func (d *Declaration) CheckProperty(key, value string) *diag.Error {
 	if strings.TrimSpace(value) == "" || d.allows(value) {
 		return nil
@@ -100,8 +100,8 @@ func (d *Declaration) CheckProperty(key, value string) *diag.Error {
 	return diag.Errorf(diag.Config, "property %q is %q, want %s", key, value, d.Wanted)
 }
 
-// Get returns the value, or the default. The default also stands for a value that is not allowed, which an older release or another program
-// may have stored. Get parses text, so it is called once for a statement, a task or a batch, and never for each row.
+// Get returns the value, or the default. The default also replaces an invalid value, which an older release or another program may have stored. Get
+// parses text, so it is called once for a statement, a task or a batch, and never for each row.
 func (s Setting[T]) Get(values map[string]string) T {
 	v, ok := s.Lookup(values)
 	if !ok && s.Default != "" {
@@ -121,7 +121,7 @@ func (s Setting[T]) Lookup(values map[string]string) (T, bool) {
 	return zero, false
 }
 
-// Read is Get for a property whose reader must not guess: it returns an error for a value that is not allowed.
+// Read is like Get, but for a property whose reader must not guess: it returns an error for a value that is not allowed.
 func (s Setting[T]) Read(values map[string]string) (T, error) {
 	text, _ := s.Text(values)
 	if err := s.CheckProperty(s.Key, text); err != nil {
@@ -138,7 +138,7 @@ func WithOlderKey[T any](s Setting[T], older string) Setting[T] {
 	return s
 }
 
-// For returns s with a name in the place of the * of its key.
+// For returns s with name substituted for the * in its key.
 func (s Setting[T]) For(name string) Setting[T] {
 	return Setting[T]{named(s.Declaration, name), s.parse}
 }
@@ -149,8 +149,8 @@ func named(pattern *Declaration, name string) *Declaration {
 	return &d
 }
 
-// Checked returns a text that the format or the projection of a table checks when the table is defined, because this takes a parser of theirs
-// or the rest of the table. wanted says what they allow, and wrong is a value that they refuse.
+// Checked marks s as a string that the table's format or projection validates when the table is defined, because validation needs their parser or the
+// rest of the table definition. wanted describes the allowed values, and wrong is an example of a rejected value.
 func Checked[T any](s Setting[T], wanted, wrong string) Setting[T] {
 	d := *s.Declaration
 	d.Wanted, d.Wrong, s.Declaration = wanted, wrong, &d
@@ -192,7 +192,7 @@ func Own(key string) bool { return strings.HasPrefix(strings.ToLower(key), "winn
 // Find returns the declaration of a setting of sessions, or nil if the key has no effect.
 func Find(key string) *Declaration {
 	if rest, ok := strings.CutPrefix(strings.ToLower(key), bucketPrefix); ok {
-		for _, d := range All { // the name of a bucket may have points
+		for _, d := range All { // a bucket name may contain dots
 			for _, k := range d.Keys() {
 				if option, ok := strings.CutPrefix(k, s3Prefix); ok && strings.HasSuffix(rest, "."+option) {
 					return d
@@ -203,7 +203,7 @@ func Find(key string) *Declaration {
 	return All.Find(key)
 }
 
-// Check returns an error for an unknown setting of winnow, and for a wrong value.
+// Check returns an error for an unknown setting of winnow, and for an invalid value.
 func Check(key, value string) *diag.Error {
 	if d := Find(key); d != nil {
 		return d.Check(key, value)
@@ -216,7 +216,7 @@ func Check(key, value string) *diag.Error {
 	return err
 }
 
-// Spellings returns the keys under which a session keeps the value of key: key in lower case, and the other key of the same setting.
+// Spellings returns the keys under which a session stores the value of key: key in lower case, and the other key of the same setting.
 func Spellings(key string) []string {
 	if d := All.Find(key); d != nil {
 		return d.Keys()
@@ -246,14 +246,15 @@ const (
 	bucketPrefix = s3Prefix + "bucket."
 )
 
-// OfBucket returns a setting of S3 as it holds for one bucket.
+// OfBucket returns the variant of an S3 setting that applies to one bucket.
 func OfBucket[T any](s Setting[T], name string) Setting[T] {
 	s = WithOlderKey(s, s.Key)
 	s.Key = bucketKey(name, s.Key)
 	return s
 }
 
-// ReadOfBucket is Read of a setting of S3 that may have an older key, as it holds for one bucket. own: the value is set for that bucket only.
+// ReadOfBucket is like Read, but returns the value for one bucket of an S3 setting, which may have an older key. own reports whether the value is set
+// specifically for that bucket.
 func ReadOfBucket[T any](s Setting[T], name string, values map[string]string) (v T, own bool, err error) {
 	for _, key := range s.Keys() {
 		if text, _ := find(values, bucketKey(name, key)); text != "" {
@@ -272,7 +273,7 @@ func bucketKey(bucket, key string) string {
 
 type contextKey struct{}
 
-// NewContext returns a context whose calls of stores follow the settings of a session.
+// NewContext returns a context that carries a session's settings to storage calls.
 func NewContext(ctx context.Context, values map[string]string) context.Context {
 	return context.WithValue(ctx, contextKey{}, values)
 }

@@ -35,10 +35,10 @@ const ZoneProperty = "time_zone_id"
 // scanProperty is Trino's name for MaxScanBytes. Its values have a unit.
 const scanProperty = "query_max_scan_physical_bytes"
 
-// catalogs are the names of winnow's catalog, which stand before the properties of Trino's Hive connector.
+// catalogs are the names of winnow's catalog, which prefix the properties of Trino's Hive connector.
 var catalogs = []string{"winnow", "hive", "awsdatacatalog"}
 
-// Session properties that mean what a setting of another name means: those of Trino itself, and those of its Hive connector.
+// Session properties that are synonyms of settings with other names, both from Trino itself and from its Hive connector.
 var (
 	sameInSystem    = map[string]string{ZoneProperty: TimeZone.Key, "max_recursion_depth": MaxRecursion.Key, scanProperty: MaxScanBytes.Key}
 	sameInConnector = map[string]string{
@@ -82,7 +82,7 @@ const (
 		target_max_file_size temporary_staging_directory_* timestamp_precision validate_bucketing`
 )
 
-// Property is what the name of a session property stands for, in SET SESSION and in the headers of Trino's clients.
+// Property is the resolved meaning of a session property name, as used in SET SESSION and in the headers of Trino clients.
 type Property struct {
 	Name string // in lower case
 	Key  string // under which a session keeps the value
@@ -141,7 +141,7 @@ func (p Property) Warning() string {
 	return p.Name + " has no effect in winnow"
 }
 
-// Value returns a value of p as its setting takes it.
+// Value converts a value of p to the form that its setting accepts.
 func (p Property) Value(text string) (string, *diag.Error) {
 	if p.Name != scanProperty {
 		return text, nil

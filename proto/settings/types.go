@@ -12,12 +12,12 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// New declares a setting whose values parse reads. It gets them without blanks around them.
+// New declares a setting whose values are parsed by parse, which receives them with surrounding whitespace trimmed.
 func New[T any](d Declaration, parse func(text string) (T, bool)) Setting[T] {
 	return exact(d, func(text string) (T, bool) { return parse(strings.TrimSpace(text)) })
 }
 
-// exact is New for values in which blanks count.
+// exact is like New, but for values in which whitespace is significant.
 func exact[T any](d Declaration, parse func(text string) (T, bool)) Setting[T] {
 	d.Type = cmp.Or(d.Type, "varchar")
 	d.allows = func(text string) bool {
@@ -39,7 +39,7 @@ func Bool(key, def, doc string) Setting[bool] {
 // Unbounded is the upper limit of an Int that has none.
 const Unbounded = math.MaxInt64
 
-// Int declares a setting that is a whole number from least to most.
+// Int declares an integer setting with the range least to most.
 func Int(key string, def, least, most int64, doc string) Setting[int64] {
 	d := Declaration{Key: key, Default: strconv.FormatInt(def, 10), Doc: doc, Type: "bigint", Example: strconv.FormatInt(least, 10), Wrong: "many"}
 	if def == least {
@@ -54,8 +54,8 @@ func Int(key string, def, least, most int64, doc string) Setting[int64] {
 	})
 }
 
-// Enum declares a setting that is one of names, which are in lower case, as the values that are read are. A name may be followed by other
-// spellings of it, each after a "|".
+// Enum declares a setting whose value is one of names. The names are in lower case, and values are read in lower case. A name may be followed by
+// alternative spellings, each after a "|".
 func Enum(key, def string, names []string, doc string) Setting[string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Wrong: "whichever"}
 	var main []string
@@ -78,13 +78,13 @@ func Enum(key, def string, names []string, doc string) Setting[string] {
 	})
 }
 
-// Text declares a setting that is any text. It is read as it was given.
+// Text declares a setting that accepts any string. It is read as it was given.
 func Text(key, def, example, doc string) Setting[string] {
 	return exact(Declaration{Key: key, Default: def, Doc: doc, Example: example}, func(text string) (string, bool) { return text, true })
 }
 
-// Names declares a setting that is a list of names, separated by commas or blanks. They are read in lower case. If allowed is not nil, each must
-// be in it.
+// Names declares a setting that is a list of names, separated by commas or spaces. They are read in lower case. If allowed is not nil, each must be in
+// it.
 func Names(key, def, example string, allowed []string, doc string) Setting[[]string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example}
 	if allowed != nil {
@@ -118,7 +118,7 @@ func Duration(key, def, doc string) Setting[time.Duration] {
 	return New(Declaration{Key: key, Default: def, Doc: doc, Wanted: wanted, Example: "30d", Wrong: "long"}, ParseDuration)
 }
 
-// Seconds is Duration for a setting of Hive, in which a number without a unit is seconds.
+// Seconds is like Duration, but for a setting of Hive, in which a number without a unit is seconds.
 func Seconds(key, def, doc string) Setting[time.Duration] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Wanted: "seconds, or a length of time such as 10m", Example: "600", Wrong: "long"}
 	return New(d, func(text string) (time.Duration, bool) {
@@ -129,7 +129,7 @@ func Seconds(key, def, doc string) Setting[time.Duration] {
 	})
 }
 
-// ParseDuration reads a length of time as a Duration setting takes it.
+// ParseDuration parses a duration in the syntax that Duration settings accept.
 func ParseDuration(text string) (time.Duration, bool) {
 	const most = 3660 * 24 * time.Hour
 	text = strings.ToLower(text)
@@ -152,7 +152,7 @@ func ParseDuration(text string) (time.Duration, bool) {
 	return time.Duration(n) * unit, err == nil && unit > 0 && n <= int64(most/unit)
 }
 
-// Local is the name of the zone with which the sessions of a process begin.
+// Local is the name for the initial time zone of a process's sessions.
 const Local = "LOCAL"
 
 // Zone declares a setting that is a time zone. If its default is Local it allows that name, which is read as nil.
@@ -167,11 +167,11 @@ func Zone(key, def, doc string) Setting[*time.Location] {
 	})
 }
 
-// codecs are the compressions that Hadoop, Hive, Athena or winnow know.
+// codecs are the compression codecs that Hadoop, Hive, Athena or winnow know.
 var codecs = strings.Fields("none uncompressed passthrough gzip gz zstd zst zstandard deflate default zlib snappy lz4 lz4_raw lzo lzop bzip2 bzip bz2 brotli xz lzma")
 
-// Codec declares a setting that names a compression, also by its Java class. It need not be one that winnow writes: scripts name others and then
-// write Parquet, and tables with others are only read. Any class outside Hadoop's own package may be a codec.
+// Codec declares a setting that names a compression codec, optionally by its Java class. It need not be one that winnow writes: scripts name others and
+// then write Parquet, and tables with others are only read. Any class outside Hadoop's own package may be a codec.
 func Codec(key, def, example, doc string) Setting[string] {
 	d := Declaration{Key: key, Default: def, Doc: doc, Example: example, Wanted: "a codec such as gzip or zstd, or the Java class of one", Wrong: "squeeze"}
 	return New(d, func(text string) (string, bool) {

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// engines has the prefixes of the settings of Hive, Hadoop and similar engines. Other keys are variables of a script.
+// engines lists the prefixes of the settings of Hive, Hadoop and similar engines. Other keys are variables of a script.
 var engines = []string{"hive.", "mapred.", "mapreduce.", "tez.", "yarn.", "spark.", "fs.", "dfs.", "io.", "hadoop.", "javax.jdo.", "datanucleus.",
 	"orc.", "parquet.", "avro.", "llap.", "athena.", "presto.", "trino."}
 
-// instead has prefixes of settings that have no effect here, each with the way to get the same effect.
+// instead lists prefixes of settings that have no effect here, each with the way to get the same effect.
 var instead = []struct{ key, write string }{
 	{"hive.metastore.", "start winnow with --metastore thrift://HOST:PORT to have the tables of a metastore as hive.db.table"},
 	{"javax.jdo.", "winnow keeps tables in a catalog of its own, in the folder of --warehouse"},

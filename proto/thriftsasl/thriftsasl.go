@@ -1,7 +1,7 @@
-// Package thriftsasl has the messages by which Thrift's clients and servers agree on a login by SASL, before their first call, and the form of what
-// they send after it.
+// Package thriftsasl implements the SASL negotiation by which Thrift clients and servers authenticate before their first call, and the framing of the
+// data that they send afterwards.
 //
-// Read Read first.
+// Start with the function Read.
 package thriftsasl
 
 import (
@@ -13,10 +13,10 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Step is what a message is for.
+// Step is the type of a negotiation message.
 type Step byte
 
-// The steps of a negotiation. Start has the name of a mechanism.
+// The steps of a negotiation. Start carries the name of a mechanism.
 const (
 	Start    Step = 1
 	OK       Step = 2
@@ -25,7 +25,7 @@ const (
 	Complete Step = 5
 )
 
-// maxText is the most bytes of a message.
+// maxText is the maximum size of a message in bytes.
 const maxText = 64 << 10
 
 // Read reads a message: its step, the length of its text in four bytes, and the text.
@@ -50,22 +50,22 @@ func Write(out io.Writer, step Step, text string) error {
 	return err
 }
 
-// Mechanism is a way to log in, and to protect what is sent after that.
+// Mechanism is a SASL mechanism: a way to authenticate, and to protect the data sent afterwards.
 type Mechanism interface {
 	Name() string
-	// Step answers a challenge of the server. The first one is nil. done says that the login is complete, if the server agrees.
+	// Step responds to a server challenge. The first challenge is nil. done reports that authentication is complete, provided that the server agrees.
 	Step(challenge []byte) (response []byte, done bool, err error)
 	Wrap(text []byte) ([]byte, error)
 	Unwrap(message []byte) ([]byte, error)
 }
 
-// Login logs in by the mechanism PLAIN. refused is what a server says that does not take the login. An answer that is none to a login is an error
-// of kind Protocol.
+// Login authenticates with the PLAIN mechanism. refused is the server's message if it rejects the credentials. A response that is not part of a SASL
+// negotiation is an error with the code Protocol.
 func Login(in io.Reader, out io.Writer, user, password string) (refused string, err error) {
 	return Negotiate(in, out, Plain(user, password))
 }
 
-// Negotiate is Login by any mechanism.
+// Negotiate is like Login, but works with any mechanism.
 func Negotiate(in io.Reader, out io.Writer, m Mechanism) (refused string, err error) {
 	if err := Write(out, Start, m.Name()); err != nil {
 		return "", err
@@ -110,12 +110,12 @@ func (p plain) Wrap(text []byte) ([]byte, error)   { return text, nil }
 func (p plain) Unwrap(text []byte) ([]byte, error) { return text, nil }
 
 const (
-	// maxWrapped is the most text in a message that is sent after the login. Servers in Java take 64 KiB with its protection.
+	// maxWrapped is the maximum payload of a message sent after authentication. Java servers accept 64 KiB, including the protection overhead.
 	maxWrapped = 32 << 10
 	maxFrame   = 1 << 30
 )
 
-// Conn is a connection after the login: messages that begin with their length.
+// Conn is an authenticated connection that exchanges length-prefixed messages.
 type Conn struct {
 	Conn      io.ReadWriter
 	Mechanism Mechanism
@@ -133,7 +133,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 		if n > maxFrame {
 			return 0, diag.Errorf(diag.Protocol, "a message of %d bytes; at most %d are taken", n, maxFrame)
 		}
-		var b bytes.Buffer // grows with what comes, not with what is announced
+		var b bytes.Buffer // grows with the data received, not with the announced length
 		if _, err := io.CopyN(&b, c.Conn, int64(n)); err != nil {
 			return 0, cmp.Or(err, io.ErrUnexpectedEOF)
 		}

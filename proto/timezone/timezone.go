@@ -22,7 +22,7 @@ var oldZones = map[string]string{
 // oldOffsets are Java's short names of fixed offsets, in hours.
 var oldOffsets = map[string]int{"EST": -5, "MST": -7, "HST": -10}
 
-// Load returns the time zone for a name: what time.LoadLocation knows (America/New_York), an offset (+01:00, GMT+3, UTC-03:30, Z) or an old short
+// Load returns the time zone for a name: a name that time.LoadLocation knows (America/New_York), an offset (+01:00, GMT+3, UTC-03:30, Z) or an old short
 // name of Java (PST, EST). An offset is called +01:00 however it was written, and Load finds each zone again by its name. Callers should keep the
 // result, because loading a region is slow.
 func Load(name string) (*time.Location, error) {
@@ -53,7 +53,7 @@ func Load(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// ofOffset returns the zone that is some seconds east of UTC.
+// ofOffset returns the zone that is the given number of seconds east of UTC.
 func ofOffset(seconds int) *time.Location {
 	if seconds == 0 {
 		return time.UTC
@@ -69,7 +69,7 @@ func ofOffset(seconds int) *time.Location {
 	return time.FixedZone(name, seconds)
 }
 
-// ScanOffset reads +h, +hh, +hh:mm, +hhmm, +hh:mm:ss or with - and returns its length.
+// ScanOffset parses a UTC offset of the form +h, +hh, +hh:mm, +hhmm or +hh:mm:ss, or the same with -. It returns the offset and its length in bytes.
 func ScanOffset(text []byte) (seconds, n int, ok bool) {
 	if len(text) < 2 || text[0] != '+' && text[0] != '-' || !isDigit(text[1]) {
 		return 0, 0, false

@@ -7,13 +7,13 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// span is a secret in a text, from its first byte to the one after its last.
+// span is a secret in a string, from its first byte to the one after its last.
 type span struct {
 	from, to int
 	bare     bool // a value of SET without quotes
 }
 
-// finder collects the secrets of a text.
+// finder collects the secrets in a string.
 type finder struct {
 	text  string
 	depth int // how many times the text has been decoded
@@ -23,7 +23,7 @@ type finder struct {
 // maxDepth is how many layers of encoding are searched.
 const maxDepth = 4
 
-// find returns the secrets of a text in order. They do not overlap. sql says that the text consists of statements, whose values are quoted.
+// find returns the secrets in text in order. They do not overlap. sql says that the text consists of statements, whose values are quoted.
 func find(text string, sql bool) []span { return findAt(text, sql, 0) }
 
 func findAt(text string, sql bool, depth int) []span {
@@ -178,7 +178,7 @@ func (f *finder) set(i int) int {
 	return end
 }
 
-// key reads the name of a setting from i on, and returns where the text goes on after it and its comments.
+// key reads the name of a setting from i on, and returns the offset after it and its comments.
 func (f *finder) key(i int) (name string, next int) {
 	t, from := f.text, f.comments(i)
 	to := from
@@ -202,8 +202,8 @@ func (f *finder) comments(i int) int {
 	}
 }
 
-// afterKey returns the end of the first name of a secret in a text, or -1. Many columns have names that end with "key", so those count only
-// among the first words of a statement, where SET has its key.
+// afterKey returns the end of the first name of a secret in t, or -1. Many columns have names that end with "key", so those count only among the first
+// words of a statement, where SET has its key.
 func afterKey(t string) int {
 	const firstWords = 4 // SET SESSION hiveconf:key
 	for i, words := 0, 0; i < len(t); i++ {
@@ -225,7 +225,7 @@ func afterKey(t string) int {
 	return -1
 }
 
-// names finds the values after the names of secrets. bare: this includes values without quotes.
+// names finds the values after the names of secrets. If bare is set, unquoted values are included.
 func (f *finder) names(bare bool) {
 	t := f.text
 	for i := 0; i < len(t); {
@@ -247,7 +247,7 @@ var operators = words("in like ilike rlike regexp is by not between and using")
 // keyed are functions that take a key.
 var keyed = words("aes_encrypt aes_decrypt encrypt decrypt hmac hmac_md5 hmac_sha1 hmac_sha256 hmac_sha512")
 
-// value finds the value of the name that ends at i, and returns where to go on.
+// value finds the value of the name that ends at i, and returns the offset at which to continue.
 func (f *finder) value(name string, i int, bare bool) int {
 	t := f.text
 	at := i
@@ -389,7 +389,7 @@ func (f *finder) bare(name string, v int, plain bool) int {
 	return end
 }
 
-// plainWord reports whether a text is letters only, of which at most the first is a capital.
+// plainWord reports whether s consists only of letters, of which at most the first is a capital.
 func plainWord(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; (c < 'a' || c > 'z') && (i > 0 || c < 'A' || c > 'Z') && c != '.' {

@@ -19,8 +19,8 @@ var (
 	harmlessEnd = words("bypass compass overpass underpass trespass surpass")
 )
 
-// hints are substrings of every name that secretName knows, and of the functions and authentication schemes that take keys. Most texts contain none
-// of them and need no search for names.
+// hints are substrings of every name that secretName knows, and of the functions and authentication schemes that take keys. Most strings contain none of
+// them and need no search for names.
 var hints = strings.Fields("pass pwd pw secret cred key auth token jwt otp psk privat sig cookie sas identified pin kennwort bearer basic crypt hmac connection")
 
 func hinted(text string) bool {
@@ -33,7 +33,7 @@ func hinted(text string) bool {
 	return false
 }
 
-// about are the last words of names that only describe a secret, such as token_type or password.file.
+// about lists the last words of names that only describe a secret, such as token_type or password.file.
 var about = words("type types count counts length len size file files path paths location expiry expires expiration ttl enabled provider class " +
 	"format method algorithm policy required max min at date time age endpoint mode level scope issuer audience column columns field rows interval hint")
 
@@ -174,7 +174,8 @@ func secretProperty(name, value string) bool {
 	return false
 }
 
-// ofColumn reports whether a property describes how a column is written. It ends with the name of the column, which says nothing about its value.
+// ofColumn reports whether a property describes how a column is written. Such a key ends with the name of the column, which says nothing about its
+// value.
 func ofColumn(name string) bool {
 	return slices.ContainsFunc([]string{"timestamp.formats.", "winnow.currency.", "mapping."}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }

@@ -1,4 +1,4 @@
-// Package redact finds the secrets in a text and replaces them with ***. It recognizes passwords, keys and tokens by the name before them or by their
+// Package redact finds the secrets in text and replaces them with ***. It recognizes passwords, keys and tokens by the name before them or by their
 // form, also inside other values such as JSON and encoded strings. All text that is shown to people or written to logs goes through it. A secret that
 // follows no name and looks like an ordinary word is not found, except by Known.
 //

@@ -52,7 +52,7 @@ func (f *finder) url(mark, from, end int) {
 	}
 }
 
-// port reports whether what follows the : of a host can be its port.
+// port reports whether s, the text after the : that follows a host, can be a port.
 func port(s string) bool {
 	return strings.Trim(s, "0123456789") == "" || strings.ContainsAny(s, "]$%*{")
 }
@@ -209,7 +209,7 @@ func (f *finder) code(from, to int) {
 	}
 }
 
-// holds reports whether a word is the Base64 or hexadecimal form of a text with secrets.
+// holds reports whether a word is the Base64 or hexadecimal form of a string that contains secrets.
 func (f *finder) holds(word string) bool {
 	if len(word) < minEncoded {
 		return false

@@ -1,6 +1,6 @@
-// Package property declares the properties of tables, SerDes and scheduled queries that winnow reads, as package settings does for sessions. A
-// statement that sets one is checked against its declaration. A table that is stored already, or comes from a metastore, is not: a value that
-// is not allowed counts as the default there.
+// Package property declares the properties of tables, SerDes and scheduled queries that winnow reads, as package settings does for sessions. A statement
+// that sets a property is checked against the declaration. Tables that are already stored, or that come from a metastore, are not checked: for them, an
+// invalid value is treated as the default.
 //
 // Read Tables first.
 package property
@@ -19,22 +19,22 @@ var Tables = slices.Concat(OfLayout, OfFiles, OfText, OfSerDes, OfParquet, OfShe
 
 // The groups of Tables.
 var (
-	// OfLayout say which files a table has. They are table properties only.
+	// OfLayout lists the properties that determine which files belong to a table. They cannot be SerDe properties.
 	OfLayout = settings.ListOf(Recursive, Partitions, PartitionFilter,
 		Projection, Template, ProjectionType, ProjectionValues, ProjectionRange, ProjectionFormat, ProjectionInterval, ProjectionUnit, ProjectionDigits,
 		TimeColumn, TimePattern, TimeZone, TimeSlack, TimeExample, DefaultedFormat, DroppedColumns, RenamedColumns)
-	// OfFiles hold for files of all formats. They and the following groups may be SerDe properties too.
+	// OfFiles lists the properties that apply to files of all formats. They and the following groups may be SerDe properties too.
 	OfFiles = settings.ListOf(Cache, OnBadFile, ReadRestored, Compression, WriteCompression, Export)
-	// OfText hold for all formats of text.
+	// OfText lists the properties that apply to all text formats.
 	OfText = settings.ListOf(Strict, BadRows, NullFormat, DecimalSeparator, TimestampFormats, Header, Footer, RecordStart, CommentPrefix, SkipBlank,
 		MaxLine, Encoding, LineDelimiter, RecordDelimiter, SerializationFormat, ColumnFormats, Currency, Exact, Stated, Detect)
-	// OfSerDes hold for the formats of text that list them.
+	// OfSerDes lists the properties that apply only to the text formats that declare them.
 	OfSerDes = settings.ListOf(FieldDelimiter, ItemDelimiter, MapKeyDelimiter, Escape, TakesRest, ExtendNesting, ExtendNestingMore, ExtendedBooleans,
 		SeparatorChar, QuoteChar, EscapeChar, Multiline, Padded, Typed, NullForInvalid, Regex, RegexAnyCase, RegexGroups, RegexFurther, LogFields,
 		Mapping, AnyCase, DotsInKeys, JSONRecords, JSONRest, JSONStrings, Grok, GrokPatterns, XPath, XMLStart, XMLEnd)
-	// OfParquet hold for Parquet files.
+	// OfParquet lists the properties that apply to Parquet files.
 	OfParquet = settings.ListOf(ParquetCompression, ParquetTimestamp, ParquetByPosition)
-	// OfSheets hold for the tables of the handlers that OfHandler names.
+	// OfSheets lists the properties that apply to the tables of the handlers that OfHandler names.
 	OfSheets = settings.ListOf(Headers, Formats, Period, XLSXSheet, XLSXHeaders, XLSXStart, XLSXTotals, Chart, CSVDelimiter, CSVMark,
 		SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 )
@@ -52,7 +52,7 @@ func OfHandler(name string) settings.List {
 	return settings.ListOf(Headers, Formats, Period, SpreadsheetID, SpreadsheetName, Worksheet, SheetHeaders, Credentials)
 }
 
-// StatedName returns the name of a column as Stated lists it, where blanks and commas separate names.
+// StatedName returns the name of a column as Stated lists it, where spaces and commas separate names.
 func StatedName(column string) string {
 	return strings.NewReplacer(" ", "%20", ",", "%2c").Replace(column)
 }
@@ -60,7 +60,7 @@ func StatedName(column string) string {
 // PathName returns the name of a column or field as a part of a path in JSONStrings, where dots separate names.
 func PathName(name string) string { return strings.ReplaceAll(StatedName(name), ".", "%2e") }
 
-// TimePrefix begins the keys of the properties of a time column.
+// TimePrefix is the key prefix of the time column properties.
 const TimePrefix = "winnow.time."
 
 // PathPartitions is the value of Partitions with which the partitions are the folders in the table's location.
@@ -79,7 +79,7 @@ const (
 	RecordsAreValues = "values"
 )
 
-// Which files a table has.
+// The properties that determine which files belong to a table.
 var (
 	Recursive  = settings.Bool("recursive", "false", "read the folders below the table's folder")
 	Partitions = settings.Enum("winnow.partitions", "", []string{PathPartitions, "list"},
@@ -108,8 +108,8 @@ var (
 	RenamedColumns  = settings.Text("winnow.renamed.columns", "", "note", "set by winnow: the names for which RENAME COLUMN has set mapping.NAME, with commas between them")
 )
 
-// How files of all formats are read and written. A codec is checked by the INSERT that needs it, because tables of other engines name codecs that
-// winnow only reads.
+// The properties that control how files of all formats are read and written. A codec is checked by the INSERT that needs it, because tables of other
+// engines name codecs that winnow only reads.
 var (
 	Cache     = settings.Bool(settings.Cache.Key, "true", "keep statistics, columns and results of the table's rows for later queries")
 	OnBadFile = settings.Enum("on_bad_file", "error", []string{"error", "skip", "salvage"},
@@ -120,10 +120,10 @@ var (
 	Export           = settings.Bool("winnow.export", "false", "the files are for other programs: a row that would not be read back as one row is only a warning")
 )
 
-// maxSkip is the most lines that are left out at an end of a file.
+// maxSkip is the maximum number of lines that can be skipped at the start or end of a file.
 const maxSkip = 1_000_000
 
-// How text becomes records and values.
+// The properties that control how text is parsed into records and values.
 var (
 	Strict           = settings.Bool("strict", "false", "end a query at the first value or record that cannot be read")
 	BadRows          = settings.Enum("bad.rows", "null", []string{"null", "error"}, "a record without the table's format is a row of NULLs, or ends the query")
@@ -148,7 +148,7 @@ var (
 	SerializationFormat = settings.Text("serialization.format", "", ",", "the field delimiter of old tables")
 )
 
-// The properties of single SerDes.
+// The properties of individual SerDes.
 var (
 	FieldDelimiter    = settings.Text("field.delim", "", ",", "FIELDS TERMINATED BY")
 	ItemDelimiter     = settings.WithOlderKey(settings.Text("collection.delim", "", ",", "COLLECTION ITEMS TERMINATED BY"), "colelction.delim") // as Hive before 3 spelled it
