@@ -160,6 +160,10 @@ func (s *Statement) truncate(ctx context.Context, st *ast.Truncate) error {
 	if t.Kind == catalog.External || t.Catalog != "" {
 		return diag.At(st.Name.Span(), diag.Denied, "cannot truncate %s: it is external, so its data is never moved or deleted", t.FullName())
 	}
+	if st.Partition != nil && !t.IsPartitioned() {
+		return diag.At(st.Partition.Span(), diag.Type, "table %s is not partitioned", t.FullName()).
+			WithHint("to remove all of its rows, omit the PARTITION clause")
+	}
 	folders := []string{t.Location}
 	if t.IsPartitioned() {
 		var specs []ast.PartSpec
