@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// ctas sets the columns of t to those of the query. PARTITIONED BY names the trailing columns.
+// ctas sets the columns of t to those of the query. PARTITIONED BY names the trailing columns. A declared type overrides that of the query.
 func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 	names := st.Columns
 	if len(names) > 0 && len(names)+len(st.PartitionedBy) != len(as) && len(names) != len(as) {
@@ -28,6 +28,12 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 		c := catalog.Column{Name: f.Name, Type: columnType(f.T)}
 		if i < len(names) {
 			c.Name, c.Comment = strings.ToLower(names[i].Name.Name), names[i].Comment
+		}
+		if declared := declaredType(st, i, c.Name); declared != nil {
+			var err error
+			if c.Type, err = Type(declared); err != nil {
+				return err
+			}
 		}
 		if datatype.HasTimeOfDay(c.Type) {
 			return diag.At(st.Name.Span(), diag.Unsupported, "column %s is of type %s, which a table cannot store", c.Name, datatype.Name(c.Type)).
@@ -43,6 +49,17 @@ func ctas(t *catalog.Table, st *ast.CreateTable, as []logical.Field) error {
 		return diag.At(st.PartitionedBy[0].Span(), diag.Unknown, "a partition column is not among the query's columns")
 	}
 	sortby.StableFunc(t.Partition, func(a, b catalog.Column) int { return rank(st.PartitionedBy, a.Name) - rank(st.PartitionedBy, b.Name) })
+	return nil
+}
+
+// declaredType returns the type that st declares for column i of its query, or nil.
+func declaredType(st *ast.CreateTable, i int, name string) *ast.Type {
+	if key := rank(st.PartitionedBy, name); key >= 0 && st.PartitionedBy[key].Type != nil {
+		return st.PartitionedBy[key].Type
+	}
+	if i < len(st.Columns) {
+		return st.Columns[i].Type
+	}
 	return nil
 }
 
