@@ -28,6 +28,7 @@ const listings = 16
 type Found struct {
 	Partitions []catalog.PartitionSpec // sorted by value
 	Warnings   []string                // messages about folders that are not partitions
+	Mismatch   string                  // a warning if a level has folders, but none is named after its partition column; else ""
 }
 
 // maxWarnings is the most warnings about folders.
@@ -65,15 +66,17 @@ func Walk(ctx context.Context, set *connectors.Set, t *catalog.Table, prune cata
 }
 
 type walker struct {
-	t      *catalog.Table
-	lister connectors.DirLister
-	mu     sync.Mutex
-	found  *Found
+	t       *catalog.Table
+	lister  connectors.DirLister
+	mu      sync.Mutex
+	found   *Found
+	skipped string // a folder of the current level that is not a partition, preferably one named key=value
 }
 
 // down lists the folders of one level.
 func (w *walker) down(ctx context.Context, level []catalog.PartitionSpec, depth int) ([]catalog.PartitionSpec, error) {
 	below := make([][]catalog.PartitionSpec, len(level))
+	w.skipped = ""
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(listings)
 	for i, p := range level {
@@ -90,6 +93,9 @@ func (w *walker) down(ctx context.Context, level []catalog.PartitionSpec, depth 
 	for _, b := range below {
 		out = append(out, b...)
 	}
+	if len(out) == 0 && w.skipped != "" {
+		w.found.Mismatch = mismatch(w.t, w.t.Partition[depth].Name, w.skipped)
+	}
 	return out, nil
 }
 
@@ -105,6 +111,7 @@ func (w *walker) children(ctx context.Context, p catalog.PartitionSpec, depth in
 		}
 		key, value, ok := strings.Cut(name, "=")
 		if !ok || !strings.EqualFold(catalog.UnescapeValue(key).Text, w.t.Partition[depth].Name) {
+			w.skip(name)
 			w.warn("%s is skipped: the name of a partition folder must have the form %s=…", o.Path, w.t.Partition[depth].Name)
 			continue
 		}
@@ -112,6 +119,25 @@ func (w *walker) children(ctx context.Context, p catalog.PartitionSpec, depth in
 		out = append(out, catalog.PartitionSpec{Values: values, Location: strings.TrimSuffix(o.Path, "/")})
 	}
 	return out, nil
+}
+
+func (w *walker) skip(name string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if keyed := strings.Contains(name, "="); keyed == strings.Contains(w.skipped, "=") {
+		w.skipped = max(w.skipped, name) // the same choice in any order of listing
+	} else if keyed {
+		w.skipped = name
+	}
+}
+
+// mismatch explains why a folder is not a partition of column. It omits the folder's value, which the user may not be allowed to see.
+func mismatch(t *catalog.Table, column, folder string) string {
+	if key, _, ok := strings.Cut(folder, "="); ok {
+		return fmt.Sprintf("no partitions of %s were found: its partition column is %s, but its folders are named %s=…", t.FullName(), column, key)
+	}
+	return fmt.Sprintf("no partitions of %s were found: its folders are not named %s=…; register them with ALTER TABLE … ADD PARTITION, or use partition projection",
+		t.FullName(), column)
 }
 
 func (w *walker) warn(format string, args ...any) {
@@ -125,8 +151,9 @@ func (w *walker) warn(format string, args ...any) {
 // Source adds the partitions of tables whose partitions are their folders to another Source. It lists the folders.
 type Source struct {
 	catalog.Warehouse
-	Set *connectors.Set
-	Now func() time.Time // the current time, for the ranges of projected partitions
+	Set  *connectors.Set
+	Now  func() time.Time // the current time, for the ranges of projected partitions
+	Warn func(string)     // receives Found.Mismatch; may be nil
 }
 
 // Partitions lists the folders of such a table that prune keeps; the total is then not known. If properties of the table describe the
@@ -146,6 +173,9 @@ func (s Source) Partitions(ctx context.Context, t *catalog.Table, prune catalog.
 	found, err := Walk(ctx, s.Set, t, prune)
 	if err != nil {
 		return nil, 0, err
+	}
+	if found.Mismatch != "" && s.Warn != nil {
+		s.Warn(found.Mismatch)
 	}
 	return record(t, found.Partitions, nil)
 }

@@ -58,6 +58,7 @@ func (t *transaction) commit(ctx context.Context) (err error) {
 	if err := t.s.Source.Apply(ctx, t.write, t.changes...); err != nil {
 		return err
 	}
+	t.warnDiscoveryOff()
 	t.finish(context.WithoutCancel(ctx))
 	return nil
 }

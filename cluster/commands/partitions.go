@@ -109,6 +109,16 @@ func listed(t *catalog.Table) []catalog.Change {
 	return []catalog.Change{catalog.ReplaceTable{Old: t, New: registered(t)}}
 }
 
+// warnDiscoveryOff warns about each table that the transaction has switched from partition discovery to registered partitions.
+func (t *transaction) warnDiscoveryOff() {
+	for _, c := range t.changes {
+		if r, ok := c.(catalog.ReplaceTable); ok && r.Old.Found && !r.New.PathPartitioned() {
+			t.s.Warn(fmt.Sprintf("partition discovery is now off for %[1]s, so new folders are ignored until you register them; "+
+				"to turn it on again, run ALTER TABLE %[1]s SET TBLPROPERTIES ('winnow.partitions'='path')", r.New.FullName()))
+		}
+	}
+}
+
 // warnUnlisted warns about folders of t that are no longer read, because add registers the first partitions of t.
 func (s *Statement) warnUnlisted(ctx context.Context, t *catalog.Table, add catalog.AddPartitions) {
 	added := map[catalog.Value]bool{}

@@ -3,6 +3,7 @@ package execution
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -47,7 +48,7 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	s.files = scans.New(s.stores, s.Splits)
 	slots := s.slots()
 	cfg := planner.Config{
-		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now},
+		Source: discover.Source{Warehouse: cmp.Or[catalog.Warehouse](s.pinned, s.Source), Set: s.stores, Now: s.executor.Machine.Now, Warn: s.warnOnce},
 		Size:   s.files.Size, Sizes: s.files.PartitionSizes, Slots: slots, Partitions: partitions(slots),
 		Workers: len(s.executor.Members.Workers()), BroadcastBytes: s.executor.BroadcastBytes, Statistics: s.files.Statistics,
 		RulesOff: settings.RulesOff.Get(s.Session.Settings), EachRule: each,
@@ -70,6 +71,13 @@ func (s *Statement) planWith(ctx context.Context, n logical.Node, each func(opti
 	}
 	p.Plan.Session = worker.SessionProto(s.Session)
 	return p, nil
+}
+
+// warnOnce adds a warning unless the statement already has it. A table can be scanned, and a query planned, more than once.
+func (s *Statement) warnOnce(text string) {
+	if !slices.Contains(s.Warnings, text) {
+		s.Warn(text)
+	}
 }
 
 // leastPartitions is the minimum number of partitions of a hash exchange. With more partitions a task groups, joins or sorts fewer rows at a time, which
