@@ -78,7 +78,7 @@ func SendersFromEnv(dial func(ctx context.Context, network, addr string) (net.Co
 	if server != "" {
 		s.SMTP, err = url.Parse(server)
 		if err != nil || s.SMTP.Scheme != "smtp" && s.SMTP.Scheme != "smtps" || s.SMTP.Hostname() == "" {
-			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP is not a valid SMTP URL").WithHint("write smtp://user@host:587?from=reports@example.org")
+			return nil, diag.Errorf(diag.Config, "WINNOW_SMTP is not a valid SMTP URL").WithHint("write smtp://host:587?from=reports@example.org")
 		}
 		if _, err := mailServerAt(s.SMTP); err != nil {
 			return nil, err
@@ -124,7 +124,7 @@ func (s *Senders) CheckReceiver(to string) error {
 		return diag.Errorf(diag.BadValue, "notify: %q is neither an email address nor a URL", to).WithHint("write ann@example.org, https://… or slack:https://…")
 	}
 	if s.SMTP == nil {
-		return diag.Errorf(diag.Config, "notify: cannot send email to %s, because no mail server is configured", to).WithHint("start winnow with WINNOW_SMTP=smtp://user@host:587?from=reports@example.org")
+		return diag.Errorf(diag.Config, "notify: cannot send email to %s, because no mail server is configured", to).WithHint("start winnow with WINNOW_SMTP=smtp://host:587?from=reports@example.org")
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/big"
 	"os"
 	"strings"
@@ -77,8 +78,11 @@ func (k *Key) read() error {
 		return nil
 	}
 	stamp, changed, err := k.stamp.Next(k.path)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
 		return diag.Errorf(diag.Config, "--cluster-key-file: %w", err).WithHint("create the file with winnow key new %s, and copy it to every node", k.path)
+	}
+	if err != nil {
+		return diag.Errorf(diag.Config, "--cluster-key-file: %w", err).WithHint("the path must be a file that the user who runs winnow can read")
 	}
 	if !changed {
 		return nil

@@ -73,7 +73,10 @@ func reportShowCommand(use, short string, args int, query string) *cobra.Command
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: reportNames(args),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return reportShell(&f, nil, func(_ *instance.Engine, _ client.Embedded, sh *shell.Shell, _ *sqlFlags) error {
+			return reportShell(&f, nil, func(e *instance.Engine, _ client.Embedded, sh *shell.Shell, _ *sqlFlags) error {
+				if len(args) == 1 && args[0] != "" {
+					noteUnknownReport(cmd, e, args[0])
+				}
 				if strings.Contains(query, "%s") {
 					query = fmt.Sprintf(query, ast.Quote(strings.ToLower(strings.Join(args, ""))))
 				}
@@ -83,6 +86,17 @@ func reportShowCommand(use, short string, args int, query string) *cobra.Command
 	}
 	f.Register(cmd.Flags())
 	return cmd
+}
+
+// noteUnknownReport prints a note if no scheduled query has this name. That is not an error, because a dropped query can still have a history.
+func noteUnknownReport(cmd *cobra.Command, e *instance.Engine, name string) {
+	err := e.Reports.Schedules.Schedules(cmd.Context(), func(s schedule.State) error {
+		_, err := schedule.Find(s, name)
+		return err
+	})
+	if diag.KindOf(err) == diag.Unknown { // the query that follows reports other errors
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: there is no scheduled query named %q; winnow report list shows the names\n", name)
+	}
 }
 
 func reportRunCommand() *cobra.Command {

@@ -2,14 +2,18 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/winnowdb/winnow/catalog/store"
 	"github.com/winnowdb/winnow/cluster/instance"
 	"github.com/winnowdb/winnow/cluster/trash"
 	"github.com/winnowdb/winnow/cmd/internal/engineflags"
@@ -30,7 +34,7 @@ func vacuumCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return vacuum(cmd, e, yes, older)
+			return vacuum(cmd, e, f.WithDefaults().Warehouse, yes, older)
 		},
 	}
 	f.Register(cmd.Flags())
@@ -39,7 +43,7 @@ func vacuumCommand() *cobra.Command {
 	return cmd
 }
 
-func vacuum(cmd *cobra.Command, e *instance.Engine, yes bool, older time.Duration) error {
+func vacuum(cmd *cobra.Command, e *instance.Engine, warehouse string, yes bool, older time.Duration) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	all, err := e.Coord.Trash().List(ctx)
 	if err != nil {
@@ -48,6 +52,11 @@ func vacuum(cmd *cobra.Command, e *instance.Engine, yes bool, older time.Duratio
 	var old []trash.Entry
 	var bytes int64
 	empty := "the trash is empty"
+	if len(all) > 0 {
+		empty = fmt.Sprintf("nothing in the trash is older than %s", older)
+	} else if _, err := os.Stat(filepath.Join(warehouse, store.File)); errors.Is(err, fs.ErrNotExist) {
+		empty = "there is no warehouse at " + warehouse
+	}
 	for _, t := range all {
 		if e.Machine.Now().Sub(t.When) < older {
 			continue

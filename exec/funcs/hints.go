@@ -21,7 +21,9 @@ func NoFunction(what, name string, known []string) *diag.Error {
 			return err
 		}
 	}
-	err.Hint = diag.DidYouMean(name, known)
+	if len(name) > 1 { // a single letter is one edit away from every operator
+		err.Hint = diag.DidYouMean(name, known)
+	}
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -72,8 +73,11 @@ func Open(path string) (*Users, error) {
 // read loads the file if it has changed. If the file cannot be read, the users stay the same. The caller holds u.mu.
 func (u *Users) read() error {
 	stamp, changed, err := u.stamp.Next(u.path)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
 		return diag.Errorf(diag.Config, "--users-file: %w", err).WithHint("create the file with winnow user add NAME --users-file %s", u.path)
+	}
+	if err != nil {
+		return diag.Errorf(diag.Config, "--users-file: %w", err).WithHint("the path must be a file that the user who runs winnow can read")
 	}
 	if !changed {
 		return nil

@@ -14,14 +14,26 @@ import (
 
 // badData is how a table treats bad data. By default bad values become NULL and are counted, and damaged files are errors.
 type badData struct {
-	strict     bool   // table property strict: any bad value is an error
+	strict     bool   // table property strict or setting winnow.strict: any bad value is an error
+	byProperty bool   // the table property strict is set
 	badRecords bool   // table property bad.rows=error: a record without the table's format is an error
 	onBadFile  string // table property on_bad_file: "salvage" keeps the records before the damage, "skip" none of the file
 }
 
 // newBadData reads the properties of a table.
 func newBadData(strict bool, props map[string]string) badData {
-	return badData{strict, property.BadRows.Get(props) == "error", property.OnBadFile.Get(props)}
+	return badData{strict, property.Strict.Get(props), property.BadRows.Get(props) == "error", property.OnBadFile.Get(props)}
+}
+
+// cause names the property or setting that makes bad data an error.
+func (b badData) cause() string {
+	switch {
+	case b.byProperty:
+		return "the table property 'strict'"
+	case b.strict:
+		return "the setting winnow.strict"
+	}
+	return "the table property 'bad.rows'"
 }
 
 // isError reports whether a bad record or value is an error.
@@ -92,5 +104,5 @@ func (s *scan) checkStrict(c textfile.Chunk) error {
 
 func (s *scan) strictError(off int64, rec []byte, what string) error {
 	return diag.Errorf(diag.BadValue, "%s at byte %d: %s: %q", s.file.rng.Path, off, what, rec[:min(len(rec), 80)]).
-		WithHint("without the table properties 'strict' and 'bad.rows' such values are NULL and counted")
+		WithHint("without %s such values are NULL and counted", s.bad.cause())
 }

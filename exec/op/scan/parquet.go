@@ -367,7 +367,7 @@ func (s slowSource) OpenRange(off, n int64) (io.ReadCloser, error) {
 // unfit reports a value of a file that the type of its column cannot hold.
 func (p *parquetScan) unfit(message string) error {
 	if p.bad.strict {
-		return diag.Errorf(diag.BadValue, "%s", message).WithHint("without the setting winnow.strict such values are NULL")
+		return diag.Errorf(diag.BadValue, "%s", message).WithHint("without %s such values are NULL", p.bad.cause())
 	}
 	p.env.Counters.Add(&winnowpb.Stats{Warnings: []string{message + "; such values are NULL"}})
 	return nil

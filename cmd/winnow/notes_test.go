@@ -1,0 +1,35 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestNotesAndHints checks what commands print when there is nothing to show, or when a file or server is missing.
+func TestNotesAndHints(t *testing.T) {
+	t.Setenv("WINNOW_SMTP", "")
+	t.Setenv("WINNOW_WAREHOUSE", "w")
+	const (
+		create = `winnow sql -e "create table t (a int); create scheduled query r cron '0 6 * * *' as insert into t select 1"; `
+		serve  = "winnow serve --flight 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --rpc 127.0.0.1:0 "
+	)
+	for _, c := range []struct{ commands, want, not string }{
+		{"winnow vacuum; echo $?", "there is no warehouse at w\n0\n", "empty"},
+		{create + "winnow vacuum", "the trash is empty", "no warehouse"},
+		{"winnow sql -e 'create table t as select 1 a; drop table t'; winnow vacuum --older-than 1h; echo $?", "is older than 1h0m0s\n0\n", "empty"},
+		{create + "winnow report history x >/dev/null; echo $?", "named \"x\"; winnow report list shows the names\n0\n", "winnow:"},
+		{create + "winnow report logs x >/dev/null", `no scheduled query named "x"`, "winnow:"},
+		{create + "winnow report history R", "planned_time", "note:"},
+		{create + "winnow report run r; winnow sql -e 'drop scheduled query r'; winnow report history r 2>/dev/null", "FINISHED", "note:"},
+		{`winnow sql -e "create scheduled query r cron '0 6 * * *' properties ('notify'='a@example.org') as select 1"`, "WINNOW_SMTP=smtp://host:587", "***"},
+		{serve + "--users-file missing", "create the file", "can read"},
+		{serve + "--cluster-key-file missing", "create the file", "can read"},
+		// Root may read every file, so a path below a file replaces one without permission.
+		{"touch f; " + serve + "--users-file f/users", "can read", "create the file"},
+		{"touch f; " + serve + "--cluster-key-file f/key", "can read", "create the file"},
+	} {
+		if got := runShell(t, t.TempDir(), c.commands); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+			t.Errorf("%s\ngot %q, want %q without %q", c.commands, got, c.want, c.not)
+		}
+	}
+}
