@@ -28,7 +28,7 @@ func Build(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	return build(env, n, &selfTimer{}, 0, false)
 }
 
-// build is Build for a node at some depth. selections: its batches may be of type vec.Selection.
+// build is Build for a node at the given depth. If selections is true, the operator may return batches of type vec.Selection.
 func build(env *op.Env, n *winnowpb.Node, m *selfTimer, depth int, selections bool) (op.Operator, error) {
 	if depth > maxDepth {
 		return nil, diag.Errorf(diag.Limit, "the plan nests deeper than %d operators", maxDepth)

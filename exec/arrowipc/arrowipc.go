@@ -16,14 +16,14 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// ReadRecord reads a stream of a schema and one batch. Whatever bytes b has, the values of the record can be read without a panic. The caller
-// releases it.
+// ReadRecord reads a stream of a schema and one batch. Whatever b contains, the values of the record can be read without a panic. The caller releases
+// it.
 func ReadRecord(b []byte) (rec arrow.Record, err error) {
 	if err := checkStream(b); err != nil {
 		return nil, err
 	}
 	defer func() {
-		if r := recover(); r != nil { // what the lengths do not show, such as types that do not fit the buffers
+		if r := recover(); r != nil { // damage that the length checks miss, such as types that do not fit the buffers
 			rec, err = nil, fmt.Errorf("an Arrow stream that cannot be read: %v", r)
 		}
 	}()

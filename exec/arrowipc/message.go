@@ -12,12 +12,12 @@ type Checker struct {
 	dicts  map[int64]*shape // of the dictionaries that the schema names, by their IDs
 }
 
-// shape has the numbers of arrays, buffers and columns of views in a batch. A column of views has further buffers, whose number is in the batch.
+// shape holds the numbers of arrays, buffers and view columns in a batch. A view column has additional buffers, whose number is stated in the batch.
 type shape struct{ nodes, buffers, views int }
 
 // Message walks the flatbuffer header of an Arrow IPC message and refuses it unless every offset,
-// vector and string lies inside the header, every buffer inside the body, and a batch has as many arrays
-// and buffers as the schema before it asks for. Bodies may not be compressed, since a compressed length
+// vector and string is inside the header, every buffer inside the body, and a batch has as many arrays
+// and buffers as the schema before it requires. Bodies may not be compressed, since a compressed length
 // cannot be checked without inflating it.
 //
 // The layout is that of Message.fbs and Schema.fbs of the Arrow format: a Message has version (field
@@ -108,7 +108,7 @@ func firstOf(errs ...error) error {
 	return nil
 }
 
-// checker is one message: its header, the length of its body, and how many fields of a schema it has seen.
+// checker holds the state for checking one message: its header, the length of its body, and the number of schema fields seen so far.
 type checker struct {
 	b      []byte
 	body   int64
@@ -312,7 +312,7 @@ func (c *checker) field(t fbTable, depth int, k *Checker, in *shape) error {
 	return firstOf(err, c.metadata(t, 6))
 }
 
-// typeTimestamp is the number of the one type whose own table is looked at: it has text, the zone.
+// typeTimestamp is the type number of Timestamp, the only type whose own table is checked, because it contains a string (the time zone).
 const typeTimestamp = 10
 
 // kind is a type of Schema.fbs.

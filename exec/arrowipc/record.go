@@ -9,8 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 )
 
-// CheckRecord refuses a record unless every value of it lies inside its buffers. Types that winnow does not send
-// are refused.
+// CheckRecord returns an error if a value of rec points outside its buffers, or if rec has a type that winnow does not send.
 func CheckRecord(rec arrow.Record) error {
 	for i, c := range rec.Columns() {
 		if int64(c.Len()) != rec.NumRows() {
@@ -88,7 +87,7 @@ func checkFixed(d arrow.ArrayData, t arrow.FixedWidthDataType) error {
 	return nil
 }
 
-// checkViews checks that each text of d lies in its buffer.
+// checkViews checks that each string of d is within its buffer.
 func checkViews(d arrow.ArrayData) error {
 	n := d.Offset() + d.Len()
 	if have := length(d, 1); have < n*arrow.ViewHeaderSizeBytes {
@@ -135,7 +134,7 @@ func checkPlaces(d arrow.ArrayData, t *arrow.DictionaryType) error {
 	return nil
 }
 
-// checkOffsets checks that the offsets of d, which cast reads, rise and end within the bytes or values they point into.
+// checkOffsets checks that the offsets of d, as decoded by cast, are ascending and end within the bytes or values that they point into.
 func checkOffsets[T int32 | int64](d arrow.ArrayData, cast func([]byte) []T, within int) error {
 	n := d.Offset() + d.Len()
 	if n == 0 {

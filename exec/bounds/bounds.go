@@ -1,5 +1,5 @@
 // Package bounds decides from summaries of zones, such as partitions and files, whether a condition can hold for their rows. It reads no rows and
-// stores no summaries. It is never wrong: what it cannot prove is not known.
+// stores no summaries. It is conservative: anything that it cannot prove is reported as unknown.
 //
 // Read Test first, then Column.
 package bounds
@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/funcs"
 )
 
-// Verdict says for which rows of a zone something is true.
+// Verdict says for which rows of a zone a condition is true.
 type Verdict uint8
 
 // The verdicts.
@@ -21,7 +21,7 @@ const (
 	All                 // it is true for every row
 )
 
-// Column is what is known about one column. Its arrays and slices have one entry for each zone.
+// Column holds the known statistics of one column. Its arrays and slices have one entry for each zone.
 type Column struct {
 	// Value, if set, says that every row of zone i has Value[i], which may be NULL. The other fields are then not used.
 	Value arrow.Array
@@ -34,14 +34,14 @@ type Column struct {
 	Has func(zone int, values arrow.Array) bool
 	// HasWords returns false if no row of the zone has all of the words. It may be nil.
 	HasWords func(zone int, words []string) bool
-	// ISOTime promises that the values and the bounds are times in ISO 8601 of one layout: all have the same character between date and time, and
-	// either all or none have an offset. Both the clock that a value shows and the point in time that it means lie between those of the bounds.
-	// Functions that parse times then keep the order.
+	// ISOTime promises that the values and the bounds are times in ISO 8601 of one layout: all have the same character between date and time, and either
+	// all or none have an offset. Both the wall-clock time of a value and the instant that it denotes are between those of the bounds. Functions that
+	// parse times then preserve the order.
 	ISOTime bool
 }
 
-// Test returns for each of the zones for which rows cond is true. column returns nil for a column of which nothing is known. cond must not be
-// prepared (see expr.Prepare). A part of cond whose evaluation fails is not known.
+// Test returns a Verdict for each zone, which says for which of its rows cond is true. The column callback returns nil for a column without statistics.
+// cond must not be prepared (see expr.Prepare). A part of cond whose evaluation fails is treated as unknown.
 func Test(c *funcs.Ctx, cond expr.Expr, zones int, column func(*expr.Column) *Column) []Verdict {
 	verdicts := make([]Verdict, zones)
 	if zones == 0 {

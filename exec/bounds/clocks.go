@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/javatime"
 )
 
-// day is in seconds.
+// day is the length of a day in seconds.
 const day = 86400
 
 // clocks are the time zones that a function uses. Where one of them changes its offset, a later time can get an earlier result, but only if the
@@ -21,7 +21,7 @@ type clocks struct {
 	any   bool // each row may have another zone
 }
 
-// play returns the seconds by which a bound near sec must be moved.
+// play returns the number of seconds by which a bound near sec must be widened to allow for changes of the zone offset.
 func (c clocks) play(sec int64) (play int64) {
 	if c.any {
 		play = 36 * 3600 // offsets are between -18 and +18 hours
@@ -48,7 +48,7 @@ func isTimestamp(t arrow.DataType) bool {
 
 func isTime(t arrow.DataType) bool { return isDate(t) || isTimestamp(t) }
 
-// secondsAt returns the seconds since 1970 of a timestamp, or with numbers also of a number. ok is false for other values.
+// secondsAt returns the seconds since 1970 of a timestamp, or, if numbers is true, also of a number. ok is false for other values.
 func secondsAt(a arrow.Array, i int, numbers bool) (sec int64, ok bool) {
 	switch t := a.DataType(); {
 	case a.IsNull(i):
@@ -64,8 +64,8 @@ func secondsAt(a arrow.Array, i int, numbers bool) (sec int64, ok bool) {
 	return 0, false
 }
 
-// moved returns bounds that are earlier (sign -1) or later (sign +1) by margin seconds and the play of the clocks. It moves timestamps, and with
-// numbers also seconds since 1970. Other values stay. A bound that would leave the calendar becomes NULL.
+// moved returns the bounds shifted earlier (sign -1) or later (sign +1) by margin seconds plus c.play. It shifts timestamps and, if numbers is true,
+// also seconds since 1970. Other values are unchanged. A bound that would leave the calendar's range becomes NULL.
 func (t *tester) moved(a arrow.Array, numbers bool, sign int64, c clocks, margin int64) arrow.Array {
 	typ := a.DataType()
 	if len(c.zones) == 0 && !c.any && margin == 0 || !isTimestamp(typ) && !(numbers && (typ.ID() == arrow.INT64 || typ.ID() == arrow.FLOAT64)) {

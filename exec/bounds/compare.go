@@ -76,7 +76,8 @@ func hidesErrors(value, other expr.Expr) bool {
 	return ok && !isColumn && vec.IsNull(literal.Value, 0)
 }
 
-// isNoTime reports whether e is a text that cannot be a time, such as '-'. Who asks for it looks for the rows that break the promise of ISOTime.
+// isNoTime reports whether e is a string that cannot be a time, such as '-'. A query that compares with such a string is looking for the rows that break
+// the promise of ISOTime.
 func isNoTime(e expr.Expr) bool {
 	s, ok := textOf(e)
 	rest := strings.TrimLeft(s, "0123456789")
@@ -84,7 +85,8 @@ func isNoTime(e expr.Expr) bool {
 	return ok && (year != len("2006") || rest != "" && rest[0] != '-' && rest[0] != '%')
 }
 
-// lookup returns a function that is false for the zones whose filters show that x has none of the values, or not all of the words. values may be nil.
+// lookup returns a function that reports false for a zone whose filters show that x contains none of the values, or not all of the words. values may be
+// nil.
 func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zone int) bool {
 	var c *Column
 	col := plainColumn(x)
@@ -102,7 +104,8 @@ func (t *tester) lookup(x expr.Expr, values arrow.Array, words []string) func(zo
 	}
 }
 
-// narrowed returns values in the type of a column, or nil. A value that does not fit becomes another one, which does no harm: no row equals it.
+// narrowed converts values to the type of a column, or returns nil. A value that does not fit turns into a different value, which is harmless because no
+// row equals the original.
 func (t *tester) narrowed(values arrow.Array, to arrow.DataType) arrow.Array {
 	cast, err := expr.NewCast(&expr.Column{T: values.DataType()}, to, diag.Span{})
 	if err != nil {

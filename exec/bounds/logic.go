@@ -42,7 +42,7 @@ func (o outcome) strict(nulls Verdict) outcome {
 	return when(nulls != All, o) | when(nulls != None, isNull)
 }
 
-// each returns f for each zone.
+// each returns the result of f for each zone.
 func (t *tester) each(f func(i int) outcome) []outcome {
 	out := make([]outcome, t.zones)
 	for i := range out {

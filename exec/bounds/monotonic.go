@@ -17,7 +17,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// This file computes the bounds of a call from those of its argument. order.go says for which calls that is right.
+// This file computes the bounds of a call from those of its argument. order.go defines the calls for which that is valid.
 
 // varying returns the index of the only argument that is not constant, or -1.
 func varying(e *expr.Call) int {
@@ -47,7 +47,7 @@ func orderedColumn(e expr.Expr) *expr.Column {
 	}
 }
 
-// through returns what is known about a call, if it keeps the order of its argument.
+// through returns the summary of a call that preserves the order of its argument.
 func (t *tester) through(e *expr.Call) summary {
 	at := varying(e)
 	if at < 0 {
@@ -96,7 +96,7 @@ func (t *tester) through(e *expr.Call) summary {
 			rows[i], out.nulls[i] = int32(i), in.null(i)
 		}
 	}
-	if slices.Contains(rows, int32(t.zones)) { // the bounds of all texts that begin with a plus sign
+	if slices.Contains(rows, int32(t.zones)) { // the bounds of all strings that begin with a plus sign
 		least = t.keep(vec.Concat(t.c.Mem, []arrow.Array{least, expr.String("+").Value}))
 		largest = t.keep(vec.Concat(t.c.Mem, []arrow.Array{largest, expr.String(",").Value}))
 	}
@@ -105,7 +105,7 @@ func (t *tester) through(e *expr.Call) summary {
 	return out
 }
 
-// afterCalendar reports whether all numbers between two bounds count to a time well after the year 9999, as milliseconds do if they are taken for
+// afterCalendar reports whether all numbers between two bounds denote times well after the year 9999, as happens when milliseconds are interpreted as
 // seconds.
 func afterCalendar(least, largest arrow.Array, i int, perSecond float64) bool {
 	return numberAt(least, i)/perSecond > 1.1*datatype.MaxSecond && !math.IsNaN(numberAt(largest, i))
@@ -117,7 +117,7 @@ func hasLongYear(bound arrow.Array, i int) bool {
 	return ok && strings.HasPrefix(texts.Value(i), "+")
 }
 
-// isOrdinary reports whether an ISO time is far from the ends of the calendar. Only its layout can then be the reason why it is not parsed.
+// isOrdinary reports whether an ISO time is far from the ends of the calendar. If such a time fails to parse, the cause can only be its layout.
 func isOrdinary(bound arrow.Array, i int) bool {
 	day, ok := datatype.ParseDate([]byte(bound.(*array.String).Value(i)))
 	return ok && day > datatype.MinDay+1 && day < datatype.MaxDay-1
@@ -139,7 +139,8 @@ func (t *tester) apply(call *expr.Call, bounds arrow.Array) arrow.Array {
 		}
 		return err != nil
 	}
-	// Finding the zones that fail is slow. If both ends of many do, as with numbers that are taken in a wrong unit, the others are not tried.
+	// Finding the zones that fail is slow. If the call fails for both bounds of many zones, as with numbers interpreted in the wrong unit, the remaining
+	// zones are not tried.
 	const many = 64
 	if t.zones > many && fails(0) && fails(int64(t.zones-1)) {
 		return t.keep(datatype.Nulls(t.c.Mem, call.T, t.zones))
@@ -203,7 +204,7 @@ func numberAt(a arrow.Array, i int) float64 {
 	return math.NaN()
 }
 
-// fitting returns a test that a bound is finite, and that f of it is safely inside the range of the type to.
+// fitting returns a function that reports whether a bound is finite and f(bound) is safely inside the range of the type to.
 func fitting(to arrow.DataType, f func(float64) float64) func(arrow.Array, int) bool {
 	limit := float64(math.MaxFloat32)
 	if datatype.IsInteger(to) {
@@ -212,8 +213,8 @@ func fitting(to arrow.DataType, f func(float64) float64) func(arrow.Array, int) 
 	return func(a arrow.Array, i int) bool { return math.Abs(f(numberAt(a, i))) < limit }
 }
 
-// asciiHead returns a test that a text begins with more than n characters of ASCII, or has no others. Cutting it after n characters then cuts
-// no character, also if the bound itself was cut.
+// asciiHead returns a function that reports whether a string begins with more than n ASCII characters or is entirely ASCII. Truncating such a string
+// after n characters never splits a character, even if the bound itself was truncated.
 func asciiHead(n int) func(arrow.Array, int) bool {
 	return func(a arrow.Array, i int) bool {
 		text := a.(*array.String).Value(i)

@@ -10,11 +10,11 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// order says on which terms a call keeps the order of its one argument that is not constant. All such calls are NULL for NULL.
+// order describes the conditions under which a call preserves the order of its only non-constant argument. All such calls return NULL for NULL.
 type order struct {
-	// within reports whether a bound is in the range in which the order is kept; nil: all are.
+	// within reports whether a bound is in the range in which the order is preserved. If it is nil, every bound is.
 	within func(bound arrow.Array, i int) bool
-	// margin is the seconds by which a result may lie outside those of the bounds.
+	// margin is the number of seconds by which a result may fall outside the results for the bounds.
 	margin int64
 
 	session  bool      // it uses the clock of the session
@@ -22,7 +22,7 @@ type order struct {
 	zoneArg  expr.Expr // it uses the clock of the zone that this argument names
 
 	takesSeconds, givesSeconds bool // the argument, or the result, is in seconds since 1970
-	// perSecond is set if the argument counts from 1970: how many of its units are a second.
+	// perSecond is the number of units per second if the argument is a time counted from 1970, and 0 otherwise.
 	perSecond float64
 
 	parses    bool // the argument must be an ISO time
@@ -30,7 +30,7 @@ type order struct {
 	writesISO bool // the result is an ISO time
 }
 
-// orderOf returns the terms on which e keeps the order of argument at. ok is false if it is not known to keep it.
+// orderOf returns the conditions under which e preserves the order of the argument at index at. ok is false if e is not known to preserve it.
 func orderOf(e *expr.Call, at int) (o order, ok bool) {
 	from, last := e.Args[at].Type(), at == len(e.Args)-1
 	text := datatype.IsText(from)
@@ -161,7 +161,7 @@ func prefixOrder(e *expr.Call, at int) (order, bool) {
 	return order{within: asciiHead(int(n)), keepsISO: n == int64(len("2006-01-02")) || n == int64(len("2006-01-02 15:04:05"))}, start == 1 && n > 0
 }
 
-// unixOrder is orderOf for from_unixtime, which returns a text in Hive's dialect and a timestamp with time zone in Athena's.
+// unixOrder is orderOf for from_unixtime, which returns a string in Hive's dialect and a timestamp with time zone in Athena's.
 func unixOrder(e *expr.Call, at int) (o order, ok bool) {
 	switch {
 	case len(e.Args) == 1:
@@ -177,8 +177,8 @@ func unixOrder(e *expr.Call, at int) (o order, ok bool) {
 	return o, ok && at == 0
 }
 
-// formatOrder is the order of writing times by a pattern, which is one of Java or has percent signs. It is kept if the pattern has the parts of a
-// time from the year down, each with a fixed width.
+// formatOrder is orderOf for formatting times with a Java pattern or a pattern with percent signs. The order is preserved if the pattern lists the parts
+// of a time from the year down, each with a fixed width.
 func formatOrder(e expr.Expr, percent bool) (order, bool) {
 	pattern, _ := textOf(e)
 	parts, synonyms := []string{"yyyy", "MM", "dd", "HH", "mm", "ss"}, []string{"uuuu", "yyyy", "'T'", " "}

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/words"
 )
 
-// pattern is what the texts that match a call of LIKE, starts_with or search have in common.
+// pattern describes the common properties of all strings that match a call of LIKE, starts_with or search.
 type pattern struct {
 	prefix string
 	enough bool // every text with the prefix matches
@@ -55,7 +55,7 @@ func likePattern(text string) pattern {
 	}
 }
 
-// wholeWords returns the words of a piece of text, without those that may go on at an open end.
+// wholeWords returns the words of a piece of text, except for words that may continue past an open start or end.
 func wholeWords(piece string, openStart, openEnd bool) []string {
 	inWord := func(r rune) bool { return len(words.Of(string(r))) > 0 }
 	if openStart {
@@ -67,7 +67,7 @@ func wholeWords(piece string, openStart, openEnd bool) []string {
 	return words.Of(piece)
 }
 
-// wordsOfValue returns the words of a text literal.
+// wordsOfValue returns the words of a string literal.
 func wordsOfValue(e expr.Expr) []string {
 	text, _ := textOf(e)
 	return words.Of(text)

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// tester is one call of Test.
+// tester holds the state of one call of Test.
 type tester struct {
 	c      *funcs.Ctx
 	zones  int
@@ -25,25 +25,25 @@ type tester struct {
 
 func newTester(c *funcs.Ctx, zones int, column func(*expr.Column) *Column) *tester {
 	quiet := *c
-	quiet.Warn = func(string) {} // a bound is no row
+	quiet.Warn = func(string) {} // a bound is not a row
 	return &tester{c: &quiet, zones: zones, column: column}
 }
 
 func (t *tester) release() { vec.ReleaseAll(t.made) }
 
-// keep returns a, which is released with t.
+// keep registers a to be released together with t, and returns a.
 func (t *tester) keep(a arrow.Array) arrow.Array {
 	t.made = append(t.made, a)
 	return a
 }
 
-// summary is what is known about the values of an expression in each zone. The zero value knows nothing.
+// summary holds the known facts about the values of an expression in each zone. The zero value means that nothing is known.
 type summary struct {
 	least, largest funcs.Vec
 	exact          bool // every row has the value in least, which may be NULL
 	nulls          []Verdict
 	iso            bool           // as Column.ISOTime
-	promised       bool           // the values are the texts of a column with ISOTime, or their beginnings
+	promised       bool           // the values are the strings of a column with ISOTime, or their prefixes
 	zone           *time.Location // the zone of all values, if they are timestamps with time zone; nil if it may differ
 }
 
@@ -63,7 +63,7 @@ func (s *summary) null(i int) Verdict {
 // has reports whether zone i has a value in v.
 func has(v funcs.Vec, i int) bool { return v.Array != nil && !vec.IsNull(v.Array, v.At(i)) }
 
-// summarize returns what is known about e.
+// summarize returns the summary of e.
 func (t *tester) summarize(e expr.Expr) summary {
 	if v, ok := t.evaluate(e); ok {
 		return summary{least: v, largest: v, exact: true}
@@ -141,7 +141,7 @@ func allConstant(es []expr.Expr) bool {
 	return !slices.ContainsFunc(es, func(e expr.Expr) bool { return !isConstant(e) })
 }
 
-// textOf returns the value of a text literal that is not NULL.
+// textOf returns the value of a string literal that is not NULL.
 func textOf(e expr.Expr) (string, bool) {
 	if l, ok := e.(*expr.Literal); ok {
 		if a, ok := l.Value.(*array.String); ok && a.IsValid(0) {
@@ -151,7 +151,7 @@ func textOf(e expr.Expr) (string, bool) {
 	return "", false
 }
 
-// plainColumn returns the column that e is, also below a cast that changes no value; nil if e is something else.
+// plainColumn returns e as a column reference, looking through a cast that changes no value. It returns nil for any other expression.
 func plainColumn(e expr.Expr) *expr.Column {
 	if call, ok := e.(*expr.Call); ok && call.Name == expr.CastName {
 		from := call.Args[0].Type()

@@ -12,7 +12,7 @@ func bit(b []byte, i int) byte { return b[i>>3] >> (i & 7) & 1 }
 // putBit sets bit i of b to v, which is 0 or 1.
 func putBit(b []byte, i int, v byte) { b[i>>3] = b[i>>3]&^(1<<(i&7)) | v<<(i&7) }
 
-// copyBits copies n bits of src, from bit from on, to the bits of dst from at on. Unlike Arrow's function it does not allocate.
+// copyBits copies n bits from src, starting at bit from, to dst, starting at bit at. Unlike Arrow's function it does not allocate.
 func copyBits(dst []byte, at int, src []byte, from, n int) {
 	for ; n > 0 && at&7 != 0; at, from, n = at+1, from+1, n-1 {
 		putBit(dst, at, bit(src, from))
@@ -30,7 +30,7 @@ func copyBits(dst []byte, at int, src []byte, from, n int) {
 	}
 }
 
-// gatherBits copies the bits of src at rows, which are relative to from, to the bits of dst from at on. dst may be src if at is from.
+// gatherBits copies the bits of src selected by rows, which are relative to from, to dst, starting at bit at. dst may be src if at equals from.
 func gatherBits(dst []byte, at int, src []byte, from int, rows []uint32) {
 	for ; len(rows) > 0 && at&7 != 0; at, rows = at+1, rows[1:] {
 		putBit(dst, at, bit(src, from+int(rows[0])))
@@ -47,7 +47,7 @@ func gatherBits(dst []byte, at int, src []byte, from int, rows []uint32) {
 	}
 }
 
-// appendBits appends the bits [from, to) of src to dst, filled up to whole bytes with zeros.
+// appendBits appends the bits [from, to) of src to dst, padded to whole bytes with zeros.
 func appendBits(dst, src []byte, from, to int) []byte {
 	at := len(dst)
 	dst = extend(dst, (to-from+7)/8)
@@ -56,10 +56,10 @@ func appendBits(dst, src []byte, from, to int) []byte {
 	return dst
 }
 
-// countBits returns how many of the n bits of b from from on are set.
+// countBits returns the number of set bits in the range [from, from+n) of b.
 func countBits(b []byte, from, n int) int { return bitutil.CountSetBits(b, from, n) }
 
-// fillNulls sets those values of v to x whose bit in valid is not set. The bit of v[0] is bit from.
+// fillNulls sets each value of v whose bit in valid is clear to x. The bit of v[0] has the index from.
 func fillNulls[T any](v []T, x T, valid []byte, from int) {
 	for i := -(from & 7); i < len(v); i += 8 {
 		for nulls := ^valid[(from+i)>>3]; nulls != 0; nulls &= nulls - 1 {

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 )
 
-// A block is some values of a column as bytes, for the column cache. Only the build that wrote a block reads it, on the same machine, so
+// A block is a serialized range of a column's values, for the column cache. Only the build that wrote a block reads it, on the same machine, so
 // the format has no version and numbers have the byte order of the processor.
 //
 // A block is the number of values and a part. A part is the kind of its column, a byte that says whether a bitmap of the values that are not
@@ -24,7 +24,7 @@ import (
 //
 // The part of an absent field is only its kind.
 
-// Encoder writes blocks. It keeps memory from block to block and is used by one goroutine, for any columns. The zero value is ready.
+// Encoder writes blocks. It reuses its memory between blocks, works for any column, and is not safe for concurrent use. The zero value is ready.
 type Encoder struct {
 	wide       []int64
 	lengths    []int32
@@ -77,7 +77,7 @@ func (e *Encoder) appendPart(dst []byte, c *Column, from, to int) []byte {
 	return dst
 }
 
-// Block reads a block. It keeps memory from block to block and is used by one goroutine. The zero value is ready for Open.
+// Block reads a block. It reuses its memory between blocks and is not safe for concurrent use. The zero value is ready for Open.
 type Block struct {
 	kind     Kind
 	n        int
@@ -143,7 +143,7 @@ func (b *Block) open(in *input, like *Column, n int) {
 // Len returns the number of values.
 func (b *Block) Len() int { return b.n }
 
-// AppendRange appends n values, from index from on, to c.
+// AppendRange appends n values, starting at index from, to c.
 func (b *Block) AppendRange(c *Column, from, n int) { b.appendTo(c, selection{from: from, n: n}) }
 
 // AppendRows appends the values at rows to c. rows are ascending and relative to from.
@@ -155,13 +155,13 @@ func (b *Block) AppendRows(c *Column, from int, rows []uint32) {
 	b.appendTo(c, s)
 }
 
-// selection is n values of a block: those at rows, which are relative to from, or if rows is nil those from from on.
+// selection identifies n values of a block: the values at rows, which are relative to from, or, if rows is nil, consecutive values starting at from.
 type selection struct {
 	from, n int
 	rows    []uint32
 }
 
-// copyBits copies the selected bits of src to the bits of dst from at on.
+// copyBits copies the selected bits of src to dst, starting at bit at.
 func (s selection) copyBits(dst []byte, at int, src []byte) {
 	if s.rows == nil {
 		copyBits(dst, at, src, s.from, s.n)
@@ -257,7 +257,7 @@ func shiftOffsets(dst, src []int32, by int32) {
 	}
 }
 
-// appendRaw appends the selected values of raw, which has them as they are in memory, to dst, a slice of c.
+// appendRaw appends the selected values of raw, which holds them in their in-memory layout, to dst, a slice of c.
 func appendRaw[T any](c *Column, dst []T, raw []byte, s selection) []T {
 	src := inBytes[T](raw)[s.from:]
 	if dst = Grow(c, dst, s.n); s.rows == nil {
@@ -275,7 +275,7 @@ type input struct {
 	failed bool
 }
 
-// check fails unless ok, and reports whether nothing has failed so far.
+// check marks the input as failed if ok is false, and reports whether nothing has failed so far.
 func (in *input) check(ok bool) bool {
 	if !ok {
 		in.rest, in.failed = nil, true
@@ -320,13 +320,13 @@ func (in *input) count() int {
 // extend returns s with n more values, which the caller sets.
 func extend[T any](s []T, n int) []T { return slices.Grow(s, n)[:len(s)+n] }
 
-// resize returns n values in the memory of s if they fit, which the caller sets.
+// resize returns a slice of n values, reusing the memory of s if it is large enough. The caller sets the values.
 func resize[T any](s []T, n int) []T { return extend(s[:0], n) }
 
 // lengthen is extend for a slice of c.
 func lengthen[T any](c *Column, s []T, n int) []T { return Grow(c, s, n)[:len(s)+n] }
 
-// bytesOf returns the memory of v.
+// bytesOf returns the memory of v as a byte slice.
 func bytesOf[T any](v []T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(v))), len(v)*int(unsafe.Sizeof(*new(T))))
 }

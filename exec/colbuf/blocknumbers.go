@@ -15,7 +15,7 @@ type (
 	}
 )
 
-// numbers is whole numbers in a block. Each is base + factor × step, and the steps have 0, 1, 2, 4 or 8 bytes. The block has the width, the
+// numbers is the encoding of integers in a block. Each is base + factor × step, and the steps have 0, 1, 2, 4 or 8 bytes. The block has the width, the
 // base, the factor and the steps. A NULL has the step of some other value, so that it does not widen the range.
 type numbers struct {
 	width        int
@@ -23,7 +23,7 @@ type numbers struct {
 	steps        []byte
 }
 
-// mostConstant is the largest number of steps of no bytes. With it, a few malformed bytes cannot make Open allocate much memory.
+// mostConstant is the maximum number of zero-width steps. The limit prevents a few malformed bytes from making Open allocate a lot of memory.
 const mostConstant = 1 << 16
 
 // Decimals and times begin with one of these bytes.

@@ -9,9 +9,9 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// texts is texts or binary values in a block. The block has the size of the dictionary, which is 0 if there is none; the lengths of the
-// entries; the number of their bytes if these are compressed, else 0; the bytes; and with a dictionary the index of an entry for each value.
-// Without a dictionary the entries are the values. A NULL is an empty text.
+// texts is the encoding of strings or binary values in a block. The block contains the size of the dictionary (0 if there is none), the lengths of the
+// entries, the number of their bytes if they are compressed (otherwise 0), the bytes, and, with a dictionary, the index of an entry for each value.
+// Without a dictionary the entries are the values. A NULL is stored as an empty string.
 type texts struct {
 	offsets []int32 // of the entries
 	data    []byte
@@ -23,7 +23,7 @@ type texts struct {
 	meets  []byte   // memory for keepCoded
 }
 
-// textHistory has the encodings that did not suit the last blocks of a column.
+// textHistory tracks the encodings that did not suit the last blocks of a column.
 type textHistory struct{ dictionary, compression backoff }
 
 // backoff makes attempts rarer as long as they fail.
@@ -50,7 +50,7 @@ func (b *backoff) note(ok bool) bool {
 	return ok
 }
 
-// Compressing a byte costs more than storing it, so it is only for long texts that shrink very much.
+// Compressing a byte costs more than storing it, so only long strings that compress very well are compressed.
 const (
 	leastCompressed = 24       // bytes for each value of the block
 	mostCompressed  = 64 << 20 // bytes in all; Open allocates no more for them
@@ -165,11 +165,11 @@ func (t *texts) appendTo(c *Column, s selection) {
 	}
 }
 
-// gatherTexts appends the bytes and offsets of some entries to c. which has their indexes in offsets, a part of t.offsets.
+// gatherTexts appends the bytes and offsets of selected entries to c. The parameter which lists their indexes in offsets, a part of t.offsets.
 func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 	ends, _ := c.moreOffsets(len(which))
 	data, mean := t.data[:cap(t.data)], len(t.data)/(len(t.offsets)-1)
-	// Most texts fit in a piece. Copying a whole one is faster than a branch on the length, which would be mispredicted.
+	// Most strings fit in a piece. Copying a whole piece is faster than a branch on the length, which would be mispredicted.
 	piece := 32 << bits.Len(uint(mean/25))
 	for i := 0; i < len(which); i++ {
 		if dst := c.Data[:cap(c.Data)]; mean < 14 {
@@ -191,8 +191,8 @@ func (t *texts) gatherTexts(c *Column, offsets []int32, which []uint32) {
 // textSlack is the size of the largest piece.
 const textSlack = 256
 
-// copyPieces copies texts of src to dst, from index at on, and sets their ends. It stops at a text that is longer than a piece or too close
-// to the end of dst or src, and returns how many it has copied.
+// copyPieces copies strings from src to dst, starting at index at, and sets their end offsets. It stops at a string that is longer than a piece or too
+// close to the end of dst or src, and returns the number of strings copied.
 func copyPieces(dst []byte, at int, ends []int32, src []byte, offsets []int32, which []uint32, piece int) int {
 	for i, k := range which[:len(ends)] {
 		from := int(offsets[k])

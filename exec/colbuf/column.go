@@ -49,12 +49,12 @@ type Column struct {
 	Mem  memory.Allocator // allocates the slices that become Arrow buffers
 	Kind Kind
 	N    int // number of values
-	// Number is the position of the column in its table, from 1; 0 for the columns below it.
+	// Number is the position of the column in its table, starting at 1. It is 0 for nested child columns.
 	Number int
 	valid  []byte // bitmap; nil while no value is NULL
 	nulls  int
 	valueCounts
-	unread []string // some of the texts that did not parse, for messages
+	unread []string // sample strings that did not parse, for messages
 	log    *oddLog  // nil: odd values are only counted
 
 	bits        []byte // boolean
@@ -77,7 +77,7 @@ type Column struct {
 	IsUnion     bool // a uniontype: the first child is the tag
 
 	keptItems []uint32    // of a list or map: memory for Compact
-	history   textHistory // of text: what an Encoder has tried in vain
+	history   textHistory // for strings: the encodings that an Encoder has tried without success
 }
 
 // NewColumn returns an empty column of type t. mem allocates the memory of its batches.
@@ -234,7 +234,7 @@ func (c *Column) AppendBad() {
 	c.noteBad(nil)
 }
 
-// AppendBadText appends NULL for a text that does not parse, and counts it.
+// AppendBadText appends NULL for a string that does not parse, and counts it.
 func (c *Column) AppendBadText(b []byte) {
 	c.AppendNull()
 	c.noteBad(b)
@@ -287,7 +287,7 @@ func (c *Column) AppendDecimal(v decimal128.Num) {
 	c.Added()
 }
 
-// AppendUnparsed adds NULL for a text that does not parse. It counts the text unless it is empty or "-", which logs write for a missing value.
+// AppendUnparsed adds NULL for a string that does not parse. It counts the string unless it is empty or "-", which logs write for a missing value.
 func (c *Column) AppendUnparsed(b []byte) {
 	c.AppendNull()
 	if len(b) > 0 && string(b) != "-" {
@@ -295,7 +295,7 @@ func (c *Column) AppendUnparsed(b []byte) {
 	}
 }
 
-// appendWidth adds text to a varchar or char column, cut to the column's length in characters. A char loses its trailing blanks.
+// appendWidth adds text to a varchar or char column, cut to the column's length in characters. A char loses its trailing spaces.
 func (c *Column) appendWidth(b []byte) {
 	if len(b) > c.width {
 		b = firstRunes(b, c.width)

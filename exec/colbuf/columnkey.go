@@ -9,7 +9,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// badUTF8 returns the number of text values from row on that are not UTF-8.
+// badUTF8 returns the number of strings, starting at row, that are not valid UTF-8.
 func (c *Column) badUTF8(row int) (n int64) {
 	if c.N <= row || textscan.ValidUTF8(c.Data[c.Offsets[row]:]) && c.startsWhole(row) {
 		return 0
@@ -23,7 +23,7 @@ func (c *Column) badUTF8(row int) (n int64) {
 	return n
 }
 
-// startsWhole reports whether no value from row on begins within a character. If the values joined together are UTF-8, each of them is
+// startsWhole reports whether no value at or after row begins in the middle of a character. If the values joined together are UTF-8, each of them is
 // then UTF-8 too.
 func (c *Column) startsWhole(row int) bool {
 	for _, o := range c.Offsets[row:] {

@@ -36,7 +36,7 @@ type Counts struct {
 	UnknownKeys  int64 // keys of records that are read whole, for which the table has no column or field
 	Recoded      int64 // records that are not UTF-8, and were read as Windows-1252
 	LeftOut      int64 // records that the filters reject
-	// InValues is the part of BadUTF8 and Unclosed that depends on which values were decoded, and that no column logs.
+	// InValues is the part of BadUTF8 and Unclosed that depends on which values were decoded and is not recorded in any column's log of oddities.
 	InValues int64
 
 	// Unread is the start of the first record that BadRows counts, if the format keeps it. UnreadAt is the number of records before it
@@ -85,7 +85,7 @@ func (c *Columns) LeaveOut() {
 	c.Counts.LeftOut++
 }
 
-// AddBadRow adds a row of NULLs for a record that does not have the format, and counts it.
+// AddBadRow adds a row of NULLs for a record that does not match the format, and counts it.
 func (c *Columns) AddBadRow() {
 	c.AddNullRow()
 	c.Counts.BadRows++
@@ -117,7 +117,7 @@ func (c *Columns) CountBadUTF8(row int) {
 // BadValues returns how many values of column i did not parse since the last ResetCounts.
 func (c *Columns) BadValues(i int) int64 { return c.Cols[i].badValues() }
 
-// Unread returns some texts of column i that did not parse since the last ResetCounts, and the type they should have.
+// Unread returns sample strings of column i that did not parse since the last ResetCounts, and the type they should have.
 func (c *Columns) Unread(i int) (arrow.DataType, []string) { return c.Cols[i].firstUnread() }
 
 // ResetCounts sets all counts to zero.

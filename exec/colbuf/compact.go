@@ -1,6 +1,6 @@
 package colbuf
 
-// Compact removes values, and their items. Of the values from start on, only those at the indexes in keep stay. The indexes are relative to
+// Compact removes values and their nested items. Of the values at or after start, only those at the indexes in keep remain. The indexes are relative to
 // start and ascending.
 func (c *Column) Compact(start int, keep []uint32) {
 	if c.Kind == kindAbsent || len(keep) == c.N-start {
@@ -53,8 +53,8 @@ func compactSlice[T any](v []T, keep []uint32) {
 	}
 }
 
-// itemsOf appends to items the indexes of the items of the lists in rows, relative to offsets[0]. It writes to ends where each of these lists
-// ends if the first begins at end.
+// itemsOf appends to items the indexes of the items of the lists in rows, relative to offsets[0]. It stores the end offset of each list in ends,
+// assuming that the first list begins at end.
 func itemsOf(items []uint32, offsets []int32, rows []uint32, ends []int32, end int32) []uint32 {
 	first := offsets[0]
 	for i, r := range rows {

@@ -30,13 +30,13 @@ type Test struct {
 	Idle    bool             // of InKeySet: it rejects too few values and is no longer checked
 }
 
-// After askedFirst values a decoder stops checking a key set, unless the set has rejected at least one value in spared.
+// After askedFirst values, a decoder stops checking a key set unless the set has rejected at least one of every spared values.
 const (
 	askedFirst = 4096
 	spared     = 4
 )
 
-// Note counts the result of checking n values, of which kept were found.
+// Note records that n values were checked and that kept of them were found.
 func (t *Test) Note(n, kept int) {
 	if t.Op != InKeySet || t.asked >= askedFirst {
 		return
@@ -185,10 +185,10 @@ func (t *Test) keepDecimals(v []decimal128.Num, sel []uint32) []uint32 {
 	return sel[:n]
 }
 
-// sparseRows is how many values there may be for each selected one if a search is to run over all of them.
+// sparseRows is the maximum ratio of all values to selected values at which a search still runs over all values.
 const sparseRows = 8
 
-// keepTexts returns the entries of sel, indexes in offsets, whose texts meet the test.
+// keepTexts returns the entries of sel, indexes in offsets, whose strings meet the test.
 func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	if n := len(sel); t.Op == Contains && n > 1 && int(sel[n-1]-sel[0]) < sparseRows*n {
 		return t.keepContaining(data[:offsets[sel[n-1]+1]], offsets, sel)
@@ -202,7 +202,7 @@ func (t *Test) keepTexts(data []byte, offsets []int32, sel []uint32) []uint32 {
 	return out
 }
 
-// keepContaining is keepTexts for Contains. It searches all texts at once, since most have no hit.
+// keepContaining is keepTexts for Contains. It searches all strings in one pass, since most do not match.
 func (t *Test) keepContaining(data []byte, offsets []int32, sel []uint32) []uint32 {
 	n, size := 0, len(t.Texts[0])
 	for at := 0; at < len(sel); {
@@ -210,7 +210,8 @@ func (t *Test) keepContaining(data []byte, offsets []int32, sel []uint32) []uint
 		if hit < 0 {
 			break
 		}
-		// The last text ends with data, so this stops. A hit that begins before the text lies across texts, or in one that is not selected.
+		// The last string ends where data ends, so this loop terminates. A match that begins before the string spans several strings or is in an
+		// unselected string.
 		for int(offsets[sel[at]+1]) < hit+size {
 			at++
 		}
@@ -234,12 +235,12 @@ func (c *Column) keyAt(i int) int64 {
 	return keyOfNum(c.Decimals[i])
 }
 
-// manyRows is the number of rows from which on it pays to look for NULLs in whole words of their bitmap.
+// manyRows is the minimum number of rows at which it is faster to look for NULLs a whole bitmap word at a time.
 const manyRows = 64
 
 func allSet(bitmap []byte, from, n int) bool { return bitutil.CountSetBits(bitmap, from, n) == n }
 
-// keepNull returns the entries of sel whose values are NULL, or are not NULL.
+// keepNull returns the entries of sel whose values are NULL if null is true, and those whose values are not NULL otherwise.
 func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 	if c.Kind == KindNull {
 		if null {
@@ -262,7 +263,8 @@ func (c *Column) keepNull(null bool, start int, sel []uint32) []uint32 {
 	return out
 }
 
-// keepInts writes every index and then moves on only if the value meets the test: a branch would be mispredicted too often.
+// keepInts returns the entries of sel whose values meet the test. It writes every index and advances only on a match, because a branch would be
+// mispredicted too often.
 func keepInts[T int8 | int16 | int32 | int64](t *Test, v []T, sel []uint32) []uint32 {
 	n := 0
 	if t.Op == InKeySet {

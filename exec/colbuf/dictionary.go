@@ -8,8 +8,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// dictionary finds the distinct texts of a block for an Encoder. It guesses the entry of a text from a few of its bytes, and hashes the
-// whole text only if the guess is wrong.
+// dictionary finds the distinct strings of a block for an Encoder. It guesses the entry of a string from a few of its bytes, and hashes the whole string
+// only if the guess is wrong.
 type dictionary struct {
 	data    []byte    // of the entries
 	offsets []int32   // of the entries
@@ -20,11 +20,11 @@ type dictionary struct {
 	guesses *[1 << guessBits]uint16 // the last entry for the hash of a key; it may be from another block
 }
 
-// textKey is a short text and its length. Of a longer text it has some of the bytes, and never equals the key of a short one.
+// textKey holds a short string and its length. For a longer string it holds only some of the bytes, and never equals the key of a short string.
 type textKey struct{ a, b uint64 }
 
 const (
-	shortText   = 15 // bytes of a text that fit in a textKey
+	shortText   = 15 // bytes of a string that fit in a textKey
 	guessBits   = 12
 	leastCoded  = 8  // fewer values get no dictionary
 	leastSample = 64 // values after which the search may be given up
@@ -32,8 +32,8 @@ const (
 	mostEntries = math.MaxUint16 / 2
 )
 
-// build makes the dictionary of the texts, and reports whether it pays. It gives up if more than an eighth of short texts or half of long
-// ones are distinct, or more than three quarters of a sample.
+// build creates the dictionary of the strings and reports whether it is worth using. It gives up if more than an eighth of short strings or half of long
+// strings are distinct, or more than three quarters of a sample.
 func (d *dictionary) build(data []byte, offsets []int32) bool {
 	n := len(offsets) - 1
 	most := min(n/8, mostEntries)
@@ -50,7 +50,7 @@ func (d *dictionary) build(data []byte, offsets []int32) bool {
 	return d.encode(d.codes[:sample], data, offsets, min(most, sample*3/4)) && d.encode(d.codes[sample:], data, offsets[sample:], most)
 }
 
-// encode sets codes to the entries of the first texts, and adds those that are new. It fails if there would be more than most entries.
+// encode sets codes to the entries of the first strings, adding entries for new strings. It fails if the number of entries would exceed most.
 func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most int) bool {
 	for i := 0; i < len(codes); {
 		if offsets[i+1]-offsets[i] > shortText {
@@ -74,7 +74,7 @@ func (d *dictionary) encode(codes []int32, data []byte, offsets []int32, most in
 	return true
 }
 
-// guessShort sets codes as long as the texts are short and the guesses right, and returns how many it has set. Its loop has no calls.
+// guessShort sets codes as long as the strings are short and the guesses are right, and returns how many it has set. Its loop has no calls.
 func (d *dictionary) guessShort(codes []int32, data []byte, offsets []int32) int {
 	keys, guesses, from := d.keys, d.guesses, int(offsets[0])
 	for i, end := range offsets[1:][:len(codes)] {
@@ -92,7 +92,7 @@ func (d *dictionary) guessShort(codes []int32, data []byte, offsets []int32) int
 	return len(codes)
 }
 
-// guessLong is guessShort for longer texts.
+// guessLong is guessShort for longer strings.
 func (d *dictionary) guessLong(codes []int32, data []byte, offsets []int32) int {
 	for i := range codes {
 		text := data[offsets[i]:offsets[i+1]]
@@ -108,7 +108,7 @@ func (d *dictionary) guessLong(codes []int32, data []byte, offsets []int32) int 
 	return len(codes)
 }
 
-// find returns the entry of text. It adds a new one unless there are most entries; then it returns -1.
+// find returns the entry of text, adding it if it is new. It returns -1 if the number of entries has already reached most.
 func (d *dictionary) find(text []byte, most int) int {
 	mask := uint64(len(d.slots) - 1)
 	at := xxh3.Hash(text) & mask

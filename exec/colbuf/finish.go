@@ -107,7 +107,7 @@ func Grow[T any](c *Column, s []T, n int) []T {
 	return inBytes[T](c.Mem.Reallocate(max(2*cap(s), len(s)+n)*size, had))[:len(s)]
 }
 
-// spare returns the capacity of a new slice after a batch of n values. It is larger than n, since otherwise every second batch would not fit.
+// spare returns the capacity of a new slice after a batch of n values. It is larger than n, since otherwise every other batch would not fit.
 func spare(n int) int { return n + n/8 }
 
 // values returns the bytes of a fixed-width column and gives it a new slice.

@@ -12,28 +12,27 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// KeySet is a set of the join keys of one side, by which a scan of the other side leaves out rows without a partner. It is exact for whole
-// numbers that are close together. For other values it is a Bloom filter and may also report a few values that are not in the set. It does
-// not change once made, so tasks can share it.
+// KeySet is the set of join keys of one side of a join. A scan of the other side uses it to skip rows without a match. It is exact for integers that are
+// close together. For other values it is a Bloom filter and may report a few false positives. It is immutable, so tasks can share it.
 type KeySet struct {
 	Type   arrow.DataType
 	lo     int64  // of whole numbers: the least
 	width  uint64 // of whole numbers: the largest minus lo
-	exact  bool   // words has one bit per number from lo on; else it is a Bloom filter
+	exact  bool   // words has one bit per number, starting at lo; else it is a Bloom filter
 	words  []uint64
 	shift  uint // a hash shifted right by it is the index of its word
 	isText bool
 }
 
-// The Bloom filter uses 16 to 32 bits per value and sets four of them, all in one word. At most one in 100 other values is reported.
+// The Bloom filter uses 16 to 32 bits per value and sets four of them, all in one word. The false positive rate is at most 1%.
 const (
 	valuesPerWord = 4
 	leastWordBits = 9 // a small set is wrong almost never
 	mostKeys      = 1 << 22
 )
 
-// mostExact returns the widest range of n whole numbers that gets a bit for each. That is faster than hashing as long as the bits stay in the
-// cache, and the time to clear them is in proportion to n.
+// mostExact returns the widest range of n integers for which the set uses one bit per possible value. That is faster than hashing as long as the bits
+// stay in the cache and the time to clear them is proportional to n.
 func mostExact(n int) uint64 { return uint64(max(1<<17, min(n<<12, 1<<23), n<<6)) }
 
 // NewKeySet returns the set of the values of a without NULL. It is nil if there are too many values, or if their type is not a whole
@@ -225,7 +224,7 @@ func positionsAmong[T ~int8 | ~int16 | ~int32 | ~int64](s *KeySet, v []T, out []
 	return out[:n]
 }
 
-// bitAt returns bit at of an exact set, whose range ends before end. It has no branch, which would be mispredicted too often.
+// bitAt returns the bit with index at of an exact set whose range ends before end. It avoids a branch, which would be mispredicted too often.
 func bitAt(words []uint64, at, end uint64) int {
 	over, within := bits.Sub64(at, end, 0)
 	at = end + over&-within

@@ -97,10 +97,10 @@ func (c *Column) finishAbsent() *array.Data {
 	return d.(*array.Data)
 }
 
-// ManyKeys is the number of keys of a map from which on duplicates are found by a hash table.
+// ManyKeys is the number of map keys at or above which duplicates are found with a hash table.
 const ManyKeys = 16
 
-// KeepLast removes entries of the current map whose key occurs again later: in JSON the last one counts. first is the index of the map's first
+// KeepLast removes entries of the current map whose key occurs again later: in JSON the last occurrence wins. first is the index of the map's first
 // entry.
 func KeepLast(c *Column, first int) {
 	keys, values := c.Children[0], c.Children[1]
@@ -128,7 +128,7 @@ func KeepLast(c *Column, first int) {
 	}
 }
 
-// lastOfKeys reports for each key from first on whether no later key equals it, and whether any key is dropped.
+// lastOfKeys reports for each key at or after index first whether no later key equals it, and whether any key is dropped.
 func lastOfKeys(keys *Column, first int) (keep []bool, dropped bool) {
 	n := keys.N - first
 	if n < ManyKeys {

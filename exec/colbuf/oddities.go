@@ -13,18 +13,18 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// This file counts the values that are not what their texts say. Which of them a scan reports depends on its predicates, so a scan that
-// decodes for later queries also logs them with their rows.
+// This file counts oddities: values that differ from their source text. Which oddities a scan reports depends on its predicates, so a scan that decodes
+// for later queries also logs them with their rows.
 
 // valueCounts counts the odd values of a vector.
 type valueCounts struct {
-	bad       uint32 // texts that did not parse and became NULL
+	bad       uint32 // strings that did not parse and became NULL
 	fractions uint32 // numbers that have lost their fraction
 	zoned     uint32 // timestamps with a time zone, converted to UTC
 	examples  uint32 // length of Column.unread
 }
 
-// Oddity is a logged value.
+// Oddity is a log entry for a value that differs from its source text.
 type Oddity struct {
 	Row    int32
 	vector uint32 // the column is 0; the vectors below it follow, each before its own children
@@ -38,10 +38,10 @@ const (
 	oddBad oddKind = iota
 	oddFraction
 	oddZoned
-	oddBytes // a text that is not UTF-8
+	oddBytes // a string that is not UTF-8
 )
 
-// oddLog is the log of one vector.
+// oddLog is the log of oddities of one vector.
 type oddLog struct {
 	list    *Column  // the outermost list or map above the vector, whose next value is the current row; nil: the vector has one value per row
 	values  []Oddity // one for each count in valueCounts
@@ -63,7 +63,7 @@ func (c *Column) note(kind oddKind, i int, text []byte) {
 	*to = append(*to, Oddity{Row: int32(i), kind: kind, text: string(text[:min(len(text), maxShown)])})
 }
 
-// NoteFraction counts b, the text of the next value of a column of whole numbers, if it has a fraction. Hive cuts that off.
+// NoteFraction counts b, the text of the next value of a column of integers, if it has a fraction. Hive truncates the fraction.
 func (c *Column) NoteFraction(b []byte) {
 	if v, ok := datatype.ParseDouble(b); ok && v != math.Trunc(v) {
 		c.fractions++
@@ -83,7 +83,7 @@ func (c *Column) noteBad(b []byte) {
 	c.note(oddBad, c.N-1, b)
 }
 
-// MostUnread is the number of unparsed texts of a column that are kept for messages.
+// MostUnread is the number of unparsed strings of a column that are retained for messages.
 const MostUnread = 8
 
 func (c *Column) countBad(text string) {
@@ -112,7 +112,7 @@ func (c *Column) Zoned() bool {
 	return c.zoned > 0 || slices.ContainsFunc(c.Children, (*Column).Zoned)
 }
 
-// firstUnread returns the kept texts of c, or else of the first vector below it that has some, with their type.
+// firstUnread returns the retained unparsed strings of c, or else of the first nested vector that has any, with their type.
 func (c *Column) firstUnread() (arrow.DataType, []string) {
 	if len(c.unread) > 0 {
 		return c.typ, c.unread
@@ -188,7 +188,7 @@ func (c *Column) logOddities(on bool, list *Column) {
 	}
 }
 
-// TakeOddities appends the log of column i to dst, ordered by rows, which are counted from start. It takes back all that the log has counted.
+// TakeOddities appends the log of column i to dst, ordered by rows, which are counted from start. It reverts the counts of everything in the log.
 func (c *Columns) TakeOddities(dst []Oddity, i, start int) []Oddity {
 	col, first := c.Cols[i], len(dst)
 	c.Counts.BadUTF8 -= int64(len(col.log.notUTF8))
@@ -243,7 +243,7 @@ func (c *Columns) CountValues(i int, oddities []Oddity, start int, rows []uint32
 	})
 }
 
-// CountTexts is CountValues for the texts that are not UTF-8, which a decoder only meets in the rows that it adds.
+// CountTexts is CountValues for strings that are not valid UTF-8, which a decoder encounters only in the rows that it adds.
 func (c *Columns) CountTexts(oddities []Oddity, start int, rows []uint32) {
 	eachAmong(oddities, start, rows, func(o *Oddity) {
 		if o.kind == oddBytes {

@@ -44,7 +44,7 @@ const (
 	IsNotNull
 )
 
-// Condition is the predicates of one column.
+// Condition holds the predicates of one column.
 type Condition struct {
 	Column int // index in the table
 	Output int // index among the needed columns
@@ -115,7 +115,7 @@ func (cond *Condition) Keep(c *Column, start int, sel []uint32) []uint32 {
 	return sel
 }
 
-// SavedCounts holds the counts from before a record, to restore them if the record is no row.
+// SavedCounts holds the counts from before a record, to restore them if the record does not become a row.
 type SavedCounts struct {
 	bad     []valueCounts
 	badUTF8 int64
@@ -129,7 +129,7 @@ func (s *SavedCounts) Save(out *Columns) {
 	}
 }
 
-// Restore undoes what was counted since save, except for the columns that conditions decoded.
+// Restore reverts the counts to the last Save, except for the columns that conditions decoded.
 func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 	saved := s.bad
 	for place, c := range out.Cols {
@@ -144,7 +144,7 @@ func (s *SavedCounts) Restore(out *Columns, looked []Condition) {
 	}
 }
 
-// Meets reports whether the last row, whose values were all added since save, meets the conditions. If not, meets removes it.
+// Meets reports whether the last row, whose values were all added since Save, meets the conditions. If not, Meets removes it.
 func (s *SavedCounts) Meets(where []Condition, out *Columns) bool {
 	for i := range where {
 		if !where[i].Holds(out.Cols[where[i].Output]) {

@@ -11,16 +11,17 @@ import (
 	"github.com/winnowdb/winnow/exec/textfile"
 )
 
-// Dialect says how records are cut into fields. A quote counts only at the start of a field, and stands for itself within quotes if it is doubled.
+// Dialect describes how records are split into fields. A quote is special only at the start of a field. Within quotes, a doubled quote is a literal
+// quote.
 type Dialect struct {
 	Sep    byte
 	Quote  byte // 0: fields have none
 	Escape byte // within quotes, the quote or escape after it is data; 0: none
-	// Padded: blanks around fields do not belong to them. If Sep is the blank, a run of blanks is one separator.
+	// Padded means that spaces around fields are not part of them. If Sep is a space, a run of spaces is one separator.
 	Padded bool
 }
 
-// Cutter returns the fields of records. It allocates nothing per record.
+// Cutter splits records into fields. It allocates nothing per record.
 type Cutter struct {
 	Dialect
 	// Counts of fields since Reset: in quotes, with quotes that RFC 4180 does not allow, and with an opening quote that nothing closes.
@@ -31,7 +32,7 @@ type Cutter struct {
 	buf  []byte
 }
 
-// Reset begins a record, which is without its end.
+// Reset starts reading the record rec, which must not include its terminator.
 func (c *Cutter) Reset(rec []byte) {
 	if c.Padded && c.Sep == ' ' {
 		rec = bytes.TrimRight(rec, " \t")
@@ -86,7 +87,7 @@ func (d Dialect) blanks(b []byte, i int) int {
 	return i
 }
 
-// unquote returns the value of the text between a field's quotes. Its line ends become newlines.
+// unquote returns the value of the text between a field's quotes. Line breaks in it are normalized to newlines.
 func (c *Cutter) unquote(b []byte) []byte {
 	if bytes.IndexByte(b, c.Quote) < 0 && bytes.IndexByte(b, '\r') < 0 && (c.Escape == 0 || bytes.IndexByte(b, c.Escape) < 0) {
 		return b
@@ -106,7 +107,7 @@ func (c *Cutter) unquote(b []byte) []byte {
 	return c.buf
 }
 
-// ending says what the quote at the start of a field turns out to be.
+// ending classifies how a field that starts with a quote ends.
 type ending uint8
 
 const (
@@ -137,7 +138,7 @@ func (d Dialect) closing(b []byte) (at int, how ending) {
 	}
 }
 
-// escaped reports whether an odd number of escapes stands before b[i].
+// escaped reports whether an odd number of escapes precedes b[i].
 func (d Dialect) escaped(b []byte, i int) bool {
 	n := 0
 	for d.Escape != 0 && i-n > 1 && b[i-n-1] == d.Escape {
@@ -146,7 +147,7 @@ func (d Dialect) escaped(b []byte, i int) bool {
 	return n%2 == 1
 }
 
-// endsField reports whether only blanks stand between b[i] and the next separator or line end.
+// endsField reports whether there are only spaces between b[i] and the next separator or line break.
 func (d Dialect) endsField(b []byte, i int) bool {
 	for i < len(b) && (b[i] == ' ' || b[i] == '\t') && b[i] != d.Sep {
 		i++
@@ -183,7 +184,7 @@ func (d Dialect) afterStray(b []byte, stray int) (at int, how ending) {
 	return stray, literal
 }
 
-// Lines is the framing of a dialect whose fields can have line ends within quotes.
+// Lines is the framing of a dialect whose fields can contain line breaks within quotes.
 type Lines struct{ Dialect }
 
 // Next implements textfile.Framing.
@@ -241,7 +242,7 @@ func (f Lines) Last(b []byte) int {
 // Count implements textfile.Framing.
 func (f Lines) Count(b []byte) int { return textfile.CountRecords(f, b) }
 
-// Overlap implements textfile.Framing: all quotes before a line end decide whether it is data.
+// Overlap implements textfile.Framing: all quotes before a line break decide whether it is data.
 func (f Lines) Overlap() int { return -1 }
 
 // End implements textfile.Framing.

@@ -15,11 +15,11 @@ type Form struct {
 	Width     int  // fields of most rows, or of the header
 	Empty     bool // no row follows the header
 	Trailing  bool // a separator follows the last field of the rows
-	Multiline bool // fields have line ends
+	Multiline bool // fields contain line breaks
 	Point     byte // the decimal mark, as in textvalue.Parser
 }
 
-// Detector finds the forms of the files of one table. It takes the table's own form for a file that fits it, which is quick to see.
+// Detector finds the forms of the files of one table. It uses the table's own form for any file that fits it, which is cheap to check.
 type Detector struct {
 	Dialect   Dialect
 	Skip      int // rows above the data
@@ -154,7 +154,7 @@ func (d *Detector) layout(rows []Row, tabular bool) Layout {
 	return l
 }
 
-// complete returns f with the layout l, and what follows from rows.
+// complete returns f with the layout l and the properties derived from rows.
 func (d *Detector) complete(f Form, l Layout, rows []Row) Form {
 	data := rows[min(l.Skip(), len(rows)):]
 	f.Layout, f.Width, f.Empty = l, UsualWidth(data), len(data) == 0

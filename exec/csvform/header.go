@@ -9,7 +9,7 @@ import (
 // judgedRows is the number of rows that a possible header is compared with.
 const judgedRows = 100
 
-// evidence counts the fields of a first row by what they say about it.
+// evidence counts the fields of a first row that indicate, for or against, that the row is a header.
 type evidence struct {
 	names   int // words above numbers, times or booleans
 	unlike  int // other fields that differ from their column
@@ -17,11 +17,11 @@ type evidence struct {
 	alike   int // words that occur below, or have the shape of their column
 	codes   int // words with the length and the capitals of all below
 	numbers []float64
-	years   int // above numbers that are no years
+	years   int // above numbers that are not years
 }
 
-// isHeader reports whether first has the names of the columns of data, and whether that is certain. Without evidence, the first row of a file that
-// is named as a table is a header.
+// isHeader reports whether first has the names of the columns of data, and whether that is certain. Without evidence, the first row is a header if the
+// file name indicates a table (tabular).
 func isHeader(first Row, data []Row, tabular bool) (header, sure bool) {
 	if data = data[:min(len(data), judgedRows)]; !first.hasOnlyValues() { // a header can be repeated
 		data = slices.DeleteFunc(slices.Clone(data), func(r Row) bool { return slices.Equal(r.Fields, first.Fields) })
@@ -148,8 +148,8 @@ func isUnit(f string) bool {
 		slices.ContainsFunc(strings.Fields(strings.ToLower(f)), func(w string) bool { return strings.Contains(unitWords, " "+w+" ") || w == "in" })
 }
 
-// isUnits reports whether r, the row below a header, has units or dashes. It has no value and no word above a column of words, unless that is in
-// brackets, and it has a unit above a column of values.
+// isUnits reports whether r, the row below a header, contains units or dashes. Such a row has no value, no word above a column of words unless the word
+// is in brackets, and a unit above a column of values.
 func isUnits(r Row, data []Row) bool {
 	if slices.ContainsFunc(r.Fields, isValue) || len(data) < 2 {
 		return false

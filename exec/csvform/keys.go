@@ -9,8 +9,8 @@ import (
 
 // This file matches the fields of a header with the columns of a table.
 
-// Key returns what two spellings of one name in a header have in common: its letters and digits in lower case, and signs such as % and €, which
-// tell "Sales %" from "Sales".
+// Key returns the normalized form of a header name, which all its spellings share: its letters and digits in lower case, and symbols such as % and €,
+// which distinguish "Sales %" from "Sales".
 func Key(header string) string {
 	signs := strings.Map(func(r rune) rune {
 		if unicode.IsSymbol(r) && r != unicode.ReplacementChar || r == '%' || r == '#' {
@@ -37,11 +37,11 @@ func newIndex(columns []string) index {
 	return x
 }
 
-// repeatMark stands between a name that a header repeats and the number of the repetition. Its signs keep the Key from being that of another name.
+// repeatMark separates a repeated header name from the number of the repetition. Its symbols keep the Key from colliding with that of another name.
 const repeatMark = " ##"
 
-// Match returns the name of each field of a header, and the number of those that are columns. Such a name is spelt as in Columns. Of names with
-// the same Key, one that is spelt as in the header goes first.
+// Match returns the name of each field of a header, and the number of names that are columns. Those names are spelled as in Columns. Among names with
+// the same Key, the one spelled as in the header is preferred.
 func (d *Detector) Match(header []string) (names []string, known int) {
 	if len(d.index.spelt) != len(d.Columns) {
 		d.index = newIndex(d.Columns)
@@ -64,7 +64,7 @@ func (d *Detector) Match(header []string) (names []string, known int) {
 	return names, known
 }
 
-// distinctNames returns the fields of a header without the blanks around them. Empty and repeated ones get a number.
+// distinctNames returns the fields of a header without surrounding spaces. Empty and repeated ones get a number.
 func distinctNames(header []string) []string {
 	names, seen := make([]string, len(header)), make(map[string]int, len(header))
 	for i, h := range header {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// kind is what a field looks like. It is evidence for headers and delimiters; the types of columns are chosen by stricter rules.
+// kind classifies a field by its appearance. It is evidence for headers and delimiters; the types of columns are chosen by stricter rules.
 type kind uint8
 
 const (
@@ -89,11 +89,11 @@ func isClock(s string) bool {
 	return numbers >= 3 || numbers == 2 && (months > 0 || strings.Contains(s, ":"))
 }
 
-// oneTime is a day, a time of day with its zone, or both. A comma stands only after a part of the day, or before the fraction of a second.
+// oneTime matches a date, a time of day with its zone, or both. A comma is allowed only after a part of the date or before the fraction of a second.
 var oneTime = lazyregexp.New(`^([A-Za-z]{3,9},? )?(\w{1,4}[-/.]\w{1,3}[-/.]\d{1,4}|[A-Za-z]{3,9} +\d\d?(,? \d{4})?|\d\d? [A-Za-z]{3,9},? \d{4})?` +
 	`((^|,? |[T:])\d\d?:\d\d(:\d\d([.,]\d{3,9}|\.\d\d?)?)?( ?([A-Za-z]{1,3}|[+-]\d\d:?\d\d))*( \d{4})?)?$`)
 
-// isOneTime is a stricter isClock: s cannot be several values with commas or blanks between them.
+// isOneTime is a stricter isClock: s cannot be several values with commas or spaces between them.
 func isOneTime(s string) bool { return isClock(s) && oneTime().MatchString(s) }
 
 // shapeOf returns the punctuation of a field, and whether it has digits. Identifiers, addresses and paths of one column have the same shape.
@@ -123,7 +123,7 @@ type column struct {
 	mask    string         // of nearly all words; "" if they differ
 	counts  map[string]int // of each text
 	present int            // fields that are not missing
-	values  int            // fields that are no words
+	values  int            // fields that are not words
 	clocks  int            // dates and times
 	years   bool
 }
@@ -170,7 +170,7 @@ func columnOf(rows []Row, i int) column {
 	return c
 }
 
-// maskOf returns a short code with A for each capital or digit and a for each small letter, or "" for a long text.
+// maskOf returns a short code with A for each upper-case letter or digit and a for each lower-case letter, or "" for a long string.
 func maskOf(s string) string {
 	const longestCode = 10
 	if len(s) > longestCode {

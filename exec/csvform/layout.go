@@ -29,7 +29,7 @@ func (l Layout) Skip() int {
 // mostTitles is the largest number of titles above a table, besides comments.
 const mostTitles = 40
 
-// FindLayout returns the layout of rows, of which none is blank. tabular says that the file is named as a table.
+// FindLayout returns the layout of rows, of which none is blank. tabular says that the file name indicates a table.
 func FindLayout(rows []Row, tabular bool) Layout {
 	if len(rows) == 0 {
 		return Layout{}
@@ -62,7 +62,7 @@ func FindLayout(rows []Row, tabular bool) Layout {
 	return first
 }
 
-// firstAfterComments returns the index of the first row that is no comment. The last comment is that row if it names the columns: # id,name.
+// firstAfterComments returns the index of the first row that is not a comment. The last comment counts as that row if it names the columns: # id,name.
 func firstAfterComments(rows []Row, width int) int {
 	at := slices.IndexFunc(rows, func(r Row) bool { return !r.isComment() })
 	if at <= 0 {
@@ -79,12 +79,12 @@ func firstAfterComments(rows []Row, width int) int {
 	return at
 }
 
-// isLabelAbove reports whether r has a text only in its first field, and no row below it lacks one.
+// isLabelAbove reports whether the first field of r is a word and r is followed by more than two rows, none of which has an empty field.
 func isLabelAbove(r Row, below []Row) bool {
 	return kindOf(r.Fields[0]) == word && len(below) > 2 && !slices.ContainsFunc(below, func(r Row) bool { return r.filled() < len(r.Fields) })
 }
 
-// namesSeparator reports whether r is the line sep=, by which programs tell the separator to Excel.
+// namesSeparator reports whether r is the line sep=, which programs write to declare the separator to Excel.
 func (r Row) namesSeparator() bool { return r.Line == 1 && r.Fields[0] == "sep=" && r.filled() == 1 }
 
 // fills reports whether a row has as many fields with text as the header of a table has.
@@ -103,7 +103,7 @@ func isData(r Row, width int) bool {
 	return len(r.Fields) >= width && values*2 >= width || len(r.Fields) == values && values > 0 && width < 3
 }
 
-// isEven reports whether nine of ten rows have width fields.
+// isEven reports whether nine out of ten rows have width fields.
 func isEven(rows []Row, width int) bool {
 	n := 0
 	for _, r := range rows {

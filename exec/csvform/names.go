@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// longestName is the most bytes of a name, without the number that a repeated one gets.
+// longestName is the maximum length of a name in bytes, not counting the number appended to a repeated name.
 const longestName = 120
 
 // Names makes column names from a header. Empty and repeated names get a number.
@@ -29,7 +29,7 @@ func Names(header []string) []string {
 // Unnamed returns the name of field i, from 0, if no header gives it one.
 func Unnamed(i int) string { return fmt.Sprintf("column%d", i+1) }
 
-// Name returns s in lower case, with an underscore for each run of characters that are no letters or digits. It cuts a long name.
+// Name returns s in lower case, with an underscore for each run of characters that are not letters or digits. It truncates a long name.
 func Name(s string) string {
 	var b strings.Builder
 	gap := false

@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textvalue"
 )
 
-// notation says by which decimal marks a text, or all texts of a column, are numbers.
+// notation records under which decimal marks a string, or all strings of a column, parse as numbers.
 type notation struct {
 	point, comma bool
 	written      bool // not in Java's notation
@@ -32,11 +32,11 @@ func notationOf(p *textvalue.Parser, s string) notation {
 	return n
 }
 
-// marks is what the columns of numbers in some rows say about their decimal mark.
+// marks holds the evidence about the decimal mark from the numeric columns of some rows.
 type marks struct {
 	written, marked      bool // as in notation, of any column
 	onlyPoint, onlyComma bool // a column has numbers only by this mark
-	// A number such as 1.234 and one such as 1,234, each from a column that has numbers by both marks; "": there is none.
+	// Examples such as 1.234 and 1,234, each from a column that parses as numbers under both marks. They are "" if there is no such example.
 	withPoint, withComma string
 	pointed              string // a number such as 48.137 from a column in which all have one point and no comma
 	mixed                string // a number such as 2.670 from a column that also has one such as 917
@@ -86,8 +86,8 @@ func marksOf(rows []Row) (m marks) {
 	return m
 }
 
-// DecimalMark returns the decimal mark of rows that have numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing says
-// whether 1,234 is more than a thousand. sep separates the fields: where that is the comma, people write a decimal point.
+// DecimalMark returns the decimal mark of rows that have numbers such as 1.234,50 or $1,234.50. It is 0 if there are none, or if nothing shows whether
+// 1,234 is more than a thousand. sep is the field separator; comma-separated files normally use a decimal point.
 func DecimalMark(rows []Row, sep byte) byte {
 	switch m := marksOf(rows); {
 	case !m.written || m.onlyPoint && m.onlyComma:
@@ -100,8 +100,8 @@ func DecimalMark(rows []Row, sep byte) byte {
 	return 0
 }
 
-// Doubtful returns a number of rows that the decimal mark of f reads, though the other mark could be meant: 1.234 or 1,234 in a file that does not
-// show its mark. It is "" if there is none. Between commas, a point is in doubt only beside whole hundreds.
+// Doubtful returns an ambiguous number from rows, which parses with the decimal mark of f although the other mark could be meant: 1.234 or 1,234 in a
+// file that does not reveal its mark. It returns "" if there is none. In a comma-separated file, a point is ambiguous only next to whole hundreds.
 func (f Form) Doubtful(rows []Row) string {
 	m := marksOf(rows)
 	switch {

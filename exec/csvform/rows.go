@@ -22,10 +22,10 @@ type Row struct {
 type Text struct {
 	Bytes   []byte
 	Whole   bool   // the last record is complete
-	Comment string // lines that begin with it are no rows; "": none
+	Comment string // lines that begin with it are not rows; "": none
 }
 
-// Rows returns at most most records of t, without the blank ones, of which blank is the number that has separators.
+// Rows returns up to most records of t, skipping blank records. blank is the number of skipped records that contain separators.
 func (d Dialect) Rows(t Text, most int) (rows []Row, blank int) {
 	ignored, cutter := textfile.Ignored{Blank: true, Separator: d.Sep, Comment: []byte(t.Comment)}, Cutter{Dialect: d}
 	var values []byte
@@ -78,7 +78,7 @@ func (r Row) hasOnlyValues() bool {
 	return !slices.ContainsFunc(r.Fields, func(f string) bool { return kindOf(f) == word })
 }
 
-// isComment reports whether a row begins as comments do in files of data.
+// isComment reports whether a row begins with a comment marker that is usual in data files.
 func (r Row) isComment() bool {
 	if len(r.Fields) == 0 {
 		return false
@@ -87,8 +87,8 @@ func (r Row) isComment() bool {
 	return f != "" && (f[0] == '#' && f != "#N/A" || f[0] == '%' && len(r.Fields) == 1 || strings.HasPrefix(f, "//"))
 }
 
-// UsualWidth returns the number of fields that most rows have, the greater of two. Comments count only if there is nothing else, and titles do not
-// if an even table follows them.
+// UsualWidth returns the most common number of fields per row, the greater number in a tie. Comments count only if there are no other rows, and titles
+// do not count if a table of uniform width follows them.
 func UsualWidth(rows []Row) (width int) {
 	if slices.ContainsFunc(rows, func(r Row) bool { return !r.isComment() }) && slices.ContainsFunc(rows, Row.isComment) {
 		rows = slices.DeleteFunc(slices.Clone(rows), Row.isComment)

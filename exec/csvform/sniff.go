@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Hints are what is known about a file before its text is looked at.
+// Hints holds the information about a file that is available before its content is read.
 type Hints struct {
 	Tabular bool  // its name says that it is a table
 	Likely  byte  // the separator that its name or its neighbours suggest; 0: none
@@ -16,7 +16,7 @@ type Hints struct {
 	Escape  *byte
 }
 
-// HintsOf returns what the name of a file says about it.
+// HintsOf derives hints from the name of a file.
 func HintsOf(file string) Hints {
 	parts := strings.Split(strings.ToLower(path.Base(file)), ".")
 	for i := len(parts) - 1; i > 0; i-- {
@@ -42,8 +42,8 @@ const (
 	sniffedBytes = 64 << 10
 )
 
-// Sniff returns the dialect that reads the start of a file most consistently. RFC 4180 wins where nothing speaks against it. Width is 1 if no
-// separator divides the text.
+// Sniff returns the dialect that reads the start of a file most consistently. RFC 4180 is preferred unless there is evidence against it. Width is 1 if
+// no separator divides the text.
 func Sniff(t Text, h Hints) Found {
 	if len(t.Bytes) > sniffedBytes {
 		if end := bytes.IndexAny(t.Bytes[sniffedBytes:], "\r\n"); end >= 0 {
@@ -120,7 +120,7 @@ func hasClock(text []byte) bool {
 	return false
 }
 
-// hasValues reports whether that share of the fields of the last rows are no words.
+// hasValues reports whether the given share of the fields in the last rows are values rather than words.
 func (f Found) hasValues(share float64) bool {
 	values, fields := 0, 0
 	for _, r := range f.rows[max(0, len(f.rows)-20):] {
@@ -143,7 +143,7 @@ func (f Found) isOneColumn() bool {
 	return (f.Width == 2 || f.Even < 0.9) && (l.Header == nil || !l.Sure || l.Titles == 0) && !slices.ContainsFunc(f.rows[1:], func(r Row) bool { return r.Quoted > 0 && len(r.Fields) > 1 })
 }
 
-// cutsTimes reports whether each row is one time that has the separator, such as May 4, 2024. A name can stand above them.
+// cutsTimes reports whether each row is a single time that contains the separator, such as May 4, 2024. A column name may precede the rows.
 func (f Found) cutsTimes(h Hints) bool {
 	named := len(f.rows[0].Fields) == 1
 	if f.Sep != ',' && (f.Sep != ' ' || !named && !h.Tabular) {
@@ -218,7 +218,7 @@ func (h Hints) quoting(t Text, sep byte) Found {
 	return best
 }
 
-// isPadded reports whether a blank follows nearly each separator, or several follow each other if that is the blank.
+// isPadded reports whether a space follows nearly every separator or, if the separator is a space, whether spaces occur in runs.
 func isPadded(text []byte, sep byte) bool {
 	if sep == ' ' {
 		return bytes.Contains(text, []byte("  ")) || bytes.Contains(text, []byte("\n ")) || bytes.Contains(text, []byte(" \n")) || bytes.Contains(text, []byte(" \r"))

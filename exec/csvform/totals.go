@@ -11,7 +11,7 @@ import (
 
 var totalsLabel = lazyregexp.New(`(?i)^\s*(grand )?(totals?|totale|totaal|sum|summe|somme|suma|gesamt\w*)\s*:?\s*$`)
 
-// EndsWithTotals reports whether the last of rows is called a total, and has the sum of a column of the others.
+// EndsWithTotals reports whether the last of rows is labeled as a total and contains the sum of a column of the other rows.
 func EndsWithTotals(rows []Row) bool {
 	if len(rows) < 3 {
 		return false

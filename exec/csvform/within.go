@@ -72,7 +72,7 @@ func Revised(d Dialect, parts [][]byte, h Hints) Dialect {
 	return d
 }
 
-// needsQuotes reports whether parts have fields in double quotes, which d does not know, and no quotes that speak against them.
+// needsQuotes reports whether parts contain fields in double quotes, which d does not recognize, and no quotes that contradict this.
 func (d Dialect) needsQuotes(parts [][]byte) (needs bool) {
 	quoting := Dialect{d.Sep, '"', 0, d.Padded}
 	for _, text := range parts {

@@ -11,7 +11,7 @@ const (
 const secondsPerDay = 86400
 
 // DaysOf returns the days from 1970-01-01 to a date of the proleptic Gregorian calendar; month is 1–12. day may
-// lie outside the month.
+// be outside the month.
 func DaysOf(year, month, day int) int32 {
 	// Years begin in March, so that the leap day is the last of its year (H. Hinnant, "chrono-compatible
 	// low-level date algorithms").
@@ -90,7 +90,8 @@ func SplitSecond(sec int64) (days int32, second int) {
 	return int32(d), int(s)
 }
 
-// FromJulian returns the day whose Gregorian date has the same name as day d had in its time: before 1582-10-15 that is the Julian date.
+// FromJulian returns the day whose proleptic Gregorian date equals the historical date of day d. Before 1582-10-15, the historical date is the Julian
+// date.
 func FromJulian(d int32) int32 {
 	const firstGregorian = -141427 // 1582-10-15
 	if d >= firstGregorian {

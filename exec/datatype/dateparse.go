@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// ParseDate reads yyyy-M-d with blanks before and any tail that does not begin with a digit, as both
-// CAST and LazySimple do: 2020-1-1, 2020-01-01T10:00:00 and 2020-01-01abc are the first of January.
+// ParseDate reads yyyy-M-d with leading spaces and any tail that does not begin with a digit, as both CAST and LazySimple do: 2020-1-1,
+// 2020-01-01T10:00:00 and 2020-01-01abc are the first of January.
 func ParseDate(b []byte) (days int32, ok bool) {
 	days, _, ok = scanDate(b)
 	return days, ok
@@ -33,7 +33,7 @@ func scanDate(b []byte) (days int32, rest []byte, ok bool) {
 	return DaysOf(y, m, d), b, true
 }
 
-// scanDigits reads 1 to most digits.
+// scanDigits reads at least one digit and no more than most digits.
 func scanDigits(b []byte, most int) (v int, rest []byte, ok bool) {
 	i := 0
 	for i < len(b) && i < most && b[i] >= '0' && b[i] <= '9' {
@@ -48,7 +48,7 @@ type clock struct {
 	second int
 	nano   int32
 	digits int    // of the fraction
-	zone   []byte // what follows, blanks cut: "", "Z", "+01:00", "UTC"
+	zone   []byte // the rest, with spaces trimmed: "", "Z", "+01:00", "UTC"
 	brief  bool   // no seconds
 }
 
@@ -90,10 +90,10 @@ func scanClock(b []byte) (c clock, ok bool) {
 	return c, true
 }
 
-// ParseTimestamp parses a timestamp by the rules of CAST. A date alone is midnight. Otherwise a blank or T and H:m[:s[.f]] follow. Fraction digits
-// after the ninth are dropped. For an invalid time such as 25:00:00, and for the forms 01:02 and 01:02:03Z, Hive returns midnight of the day. Here,
-// an invalid time is not ok, and the two forms are parsed. After a time with a blank, a zone is dropped, as in Hive. After one with T, an offset is
-// applied, and the result is in UTC.
+// ParseTimestamp parses a timestamp by the rules of CAST. A date alone is midnight. Otherwise a space or T and H:m[:s[.f]] follow. Fraction digits after
+// the ninth are dropped. For an invalid time such as 25:00:00, and for the forms 01:02 and 01:02:03Z, Hive returns midnight of the day. Here, an invalid
+// time fails, and the two forms are parsed. If the separator is a space, a zone is dropped, as in Hive. If it is T, an offset is applied, and the result
+// is in UTC.
 func ParseTimestamp(b []byte) (ts decimal128.Num, ok bool) {
 	b = TrimBlanks(b)
 	days, rest, ok := scanDate(b)
@@ -124,9 +124,8 @@ func ParseTimestamp(b []byte) (ts decimal128.Num, ok bool) {
 	return TimestampOf(sec, c.nano), sec >= MinSecond && sec <= MaxSecond
 }
 
-// ParseTimestampLazy parses a timestamp as LazySimple does: yyyy-M-d, a blank or T, H:m:s and up to nine fractional digits. Hive accepts no zone.
-// Here Z and offsets are converted to UTC, and zoned is set so that the reader can count them. As in ISO 8601, and unlike in Hive, the seconds may
-// be missing.
+// ParseTimestampLazy parses a timestamp as LazySimple does: yyyy-M-d, a space or T, H:m:s and up to nine fractional digits. Hive accepts no zone. Here Z
+// and offsets are converted to UTC, and zoned is set so that the reader can count them. As in ISO 8601, and unlike in Hive, the seconds may be missing.
 func ParseTimestampLazy(b []byte) (ts decimal128.Num, zoned, ok bool) {
 	days, rest, ok := scanDate(b)
 	if !ok || len(rest) < 2 || (rest[0] != ' ' && rest[0] != 'T') {
@@ -170,7 +169,7 @@ func ParseAnyZone(b []byte) (ts decimal128.Num, zone []byte, ok bool) {
 	return TimestampOf(sec, nano), zone, ok && sec >= MinSecond && sec <= MaxSecond
 }
 
-// zoneWord reports whether b may be the name of a zone. AM and PM are none.
+// zoneWord reports whether b may be the name of a zone. AM and PM are not zones.
 func zoneWord(b []byte) bool {
 	letter := func(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
 	for _, c := range b {

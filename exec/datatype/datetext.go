@@ -63,8 +63,8 @@ func appendClock(dst []byte, sec int64, nano int32) []byte {
 	return dst
 }
 
-// AppendTimestampLTZ appends a stored point in time as the clock of zone shows it, and the zone's name, as Hive
-// does: 2016-01-03 20:26:34.0 America/Los_Angeles.
+// AppendTimestampLTZ appends a stored point in time as the local time in zone, followed by the zone's name, as Hive does: 2016-01-03 20:26:34.0
+// America/Los_Angeles.
 func AppendTimestampLTZ(dst []byte, ts decimal128.Num, zone *time.Location) []byte {
 	sec, nano := SplitTimestamp(ts)
 	_, offset := time.Unix(sec, 0).In(zone).Zone()

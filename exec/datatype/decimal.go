@@ -9,7 +9,7 @@ import (
 // ten19 is the largest power of ten in 64 bits.
 const ten19 = 10_000_000_000_000_000_000
 
-// pow10of has the powers 10^0 to 10^38.
+// pow10of holds the powers 10^0 to 10^38.
 var pow10of = func() (p [MaxPrecision + 1]decimal128.Num) {
 	p[0] = decimal128.FromU64(1)
 	for i := 1; i < len(p); i++ {
@@ -80,9 +80,8 @@ func AppendDecimalTrimmed(dst []byte, n decimal128.Num, scale int) []byte {
 	return dst
 }
 
-// ParseDecimal reads a number such as -12.5e3 as decimal(p,s): blanks around are dropped, digits beyond the scale
-// are rounded half up. It is not ok if the text is not a number, has too many digits before the point, or, as in Hive, an
-// exponent of three digits.
+// ParseDecimal reads a number such as -12.5e3 as decimal(p,s): surrounding spaces are dropped, digits beyond the scale are rounded half up. It is not ok
+// if the text is not a number, has too many digits before the point, or, as in Hive, an exponent of three digits.
 func ParseDecimal(b []byte, p, s int) (decimal128.Num, bool) {
 	b = TrimBlanks(b)
 	neg := false
@@ -228,7 +227,7 @@ func RescaleDecimal(n decimal128.Num, from, p, to int) (decimal128.Num, bool) {
 	return n, true
 }
 
-// QuoRem returns a/b cut toward zero, and the rest, which has a's sign. b is not 0.
+// QuoRem returns a/b truncated toward zero, and the remainder, which has a's sign. b is not 0.
 func QuoRem(a, b decimal128.Num) (q, r decimal128.Num) {
 	negA, negB := a.Sign() < 0, b.Sign() < 0
 	if negA {

@@ -7,17 +7,17 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// This file has the digits of a second that a type declares, as timestamp(6) does. Values of such a type are rounded to these digits and are written
-// with exactly as many. A timestamp that declares none, as in every table, has up to nine.
+// This file handles the fractional-second precision that a type declares, as in timestamp(6). Values of such a type are rounded to that precision and
+// written with exactly that many digits. A timestamp without a declared precision, as in every table, has up to nine digits.
 
 const (
-	// StoredDigits is how many digits of a second a value has at most.
+	// StoredDigits is the maximum number of fractional-second digits that a value stores.
 	StoredDigits = 9
-	// MaxDigits is how many digits a type can declare, as in Trino. Those after StoredDigits are 0.
+	// MaxDigits is the maximum precision that a type can declare, as in Trino. Digits after StoredDigits are 0.
 	MaxDigits = 12
 )
 
-// secondDigits is the part of a type that declares digits. The zero value declares none.
+// secondDigits is the part of a type that declares its fractional-second precision. The zero value declares none.
 type secondDigits struct {
 	digits   int
 	declared bool
@@ -33,7 +33,7 @@ func (f secondDigits) name(first, rest string) string {
 	return first + "(" + strconv.Itoa(f.digits) + ")" + rest
 }
 
-// Digits returns the digits of a second that t declares. ok is false if it declares none.
+// Digits returns the fractional-second precision that t declares. ok is false if it declares none.
 func Digits(t arrow.DataType) (n int, ok bool) {
 	if f, ok := t.(interface{ declaredDigits() (int, bool) }); ok {
 		return f.declaredDigits()
@@ -41,7 +41,8 @@ func Digits(t arrow.DataType) (n int, ok bool) {
 	return 0, false
 }
 
-// WithDigits returns a timestamp or time, with or without a zone of its own, with n digits of a second. Other types stay.
+// WithDigits returns t with n fractional-second digits if t is a timestamp or time, with or without a zone of its own. Other types are returned
+// unchanged.
 func WithDigits(t arrow.DataType, n int) arrow.DataType {
 	f := secondDigits{n, true}
 	switch t.(type) {
@@ -57,7 +58,7 @@ func WithDigits(t arrow.DataType, n int) arrow.DataType {
 	return t
 }
 
-// WithoutDigits returns Timestamp for timestamp(p), and TimestampTZ for timestamp(p) with time zone. Other types stay.
+// WithoutDigits returns Timestamp for timestamp(p), and TimestampTZ for timestamp(p) with time zone. Other types are returned unchanged.
 func WithoutDigits(t arrow.DataType) arrow.DataType {
 	switch t.(type) {
 	case *TimestampType:
@@ -68,18 +69,18 @@ func WithoutDigits(t arrow.DataType) arrow.DataType {
 	return t
 }
 
-// IsTimestamp reports whether t is a timestamp without a zone, with any digits.
+// IsTimestamp reports whether t is a timestamp without a zone, of any precision.
 func IsTimestamp(t arrow.DataType) bool { _, ok := t.(*TimestampType); return ok }
 
-// IsTimestampTZ reports whether t is a timestamp with a zone of its own, with any digits.
+// IsTimestampTZ reports whether t is a timestamp with a zone of its own, of any precision.
 func IsTimestampTZ(t arrow.DataType) bool { _, ok := t.(*TimestampTZType); return ok }
 
-// DigitUnit returns the nanoseconds that the last of so many digits of a second stands for.
+// DigitUnit returns the value, in nanoseconds, of the last fractional-second digit at the given precision.
 func DigitUnit(digits int) int32 {
 	return [...]int32{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1}[min(digits, StoredDigits)]
 }
 
-// RoundDigits rounds nanoseconds to so many digits of a second. A half is rounded up.
+// RoundDigits rounds nanoseconds to the given number of fractional-second digits. Halves are rounded up.
 func RoundDigits(v decimal128.Num, digits int) decimal128.Num {
 	sec, nano := SplitTimestamp(v)
 	unit := DigitUnit(digits)
@@ -112,7 +113,7 @@ func AppendTimestampAs(dst []byte, ts decimal128.Num, t arrow.DataType) []byte {
 	return appendDigits(appendClock(dst, sec, 0), nano, digits)
 }
 
-// WrittenDigits returns how many digits of a second the text of a timestamp or time has.
+// WrittenDigits returns the number of fractional-second digits in the text of a timestamp or time.
 func WrittenDigits(text string) (n int) {
 	for i := range len(text) {
 		if text[i] != '.' {

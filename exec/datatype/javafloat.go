@@ -111,7 +111,7 @@ func largeWhole(abs float64, bits int) (digits uint64, pow int, ok bool) {
 	return digits, pow, true
 }
 
-// appendSmallest appends the smallest value there is, which Java writes with one digit more than needed.
+// appendSmallest appends the smallest representable magnitude, which Java writes with one digit more than needed.
 func appendSmallest(dst []byte, v float64, bits int) []byte {
 	if v < 0 {
 		dst = append(dst, '-')
@@ -122,11 +122,11 @@ func appendSmallest(dst []byte, v float64, bits int) []byte {
 	return append(dst, "4.9E-324"...)
 }
 
-// pow10 has the powers of ten that float64 represents exactly.
+// pow10 holds the powers of ten that float64 represents exactly.
 var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
 
-// ParseDouble reads a double as Java's Double.parseDouble does: blanks around are dropped, a suffix d or
-// f is allowed, so are NaN, Infinity and hexadecimal with a p exponent; 1e400 is Infinity. CAST and LazySimple agree.
+// ParseDouble reads a double as Java's Double.parseDouble does: surrounding spaces are dropped, a suffix d or f is allowed, so are NaN, Infinity and
+// hexadecimal with a p exponent; 1e400 is Infinity. CAST and LazySimple agree.
 func ParseDouble(b []byte) (float64, bool) {
 	b = TrimBlanks(b)
 	if v, ok := ParseShortDouble(b); ok {
@@ -181,7 +181,7 @@ func ParseFloat(b []byte) (float32, bool) {
 	return f, true
 }
 
-// ParseShortDouble reads [-]digits[.digits] of up to 15 digits, which one division makes exact.
+// ParseShortDouble reads [-]digits[.digits] of up to 15 digits, which can be converted exactly with one division.
 func ParseShortDouble(b []byte) (float64, bool) {
 	i, neg := 0, false
 	if len(b) > 0 && b[0] == '-' {
@@ -217,8 +217,8 @@ func ParseShortDouble(b []byte) (float64, bool) {
 	return v, true
 }
 
-// javaFloatSyntax reports whether b, without its sign, is a number in Java's grammar: Go's own also
-// takes underscores, "inf" and hexadecimal without exponent.
+// javaFloatSyntax reports whether b, without its sign, is a number in Java's grammar: Go's own also accepts underscores, "inf" and hexadecimal without
+// exponent.
 func javaFloatSyntax(b []byte) bool {
 	if len(b) > 0 {
 		switch b[len(b)-1] {
@@ -280,8 +280,7 @@ func hasByte(b []byte, c, d byte) bool {
 	return false
 }
 
-// FloatKey returns an integer by which numbers are equal and ordered as in Hive: NaN is largest and equal to itself,
-// -0 is 0.
+// FloatKey returns an integer key that compares as Hive compares floats: NaN is largest and equal to itself, and -0 equals 0.
 func FloatKey(v float64) int64 {
 	switch {
 	case v == 0:

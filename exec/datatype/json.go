@@ -17,8 +17,8 @@ type JSONStyle struct {
 	Trimmed bool           // decimals have no zeros at the end of their fraction
 }
 
-// Append appends value i of a. Keys of maps are strings, and a union is an object whose key is the tag. Binary is written in base64. Other values
-// that JSON does not have, such as times, NaN and infinities, are strings with their text. Bytes of a text that are not UTF-8 become U+FFFD.
+// Append appends value i of a. Keys of maps are strings, and a union is an object whose key is the tag. Binary is written in base64. Other values that
+// JSON does not have, such as times, NaN and infinities, are strings with their text. Bytes of a string that are not UTF-8 become U+FFFD.
 func (s JSONStyle) Append(dst []byte, a arrow.Array, i int) []byte {
 	return AppendNested(dst, a, i, s)
 }
@@ -63,7 +63,7 @@ func (s JSONStyle) appendQuoted(dst []byte, a arrow.Array, i int) []byte {
 	return append(s.appendText(append(dst, '"'), a, i), '"')
 }
 
-// appendText appends a value that is neither nested nor a text. None of its characters needs an escape.
+// appendText appends a value that is neither nested nor a string. None of its characters needs an escape.
 func (s JSONStyle) appendText(dst []byte, a arrow.Array, i int) []byte {
 	switch t := a.DataType().(type) {
 	case *arrow.BinaryType:

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// typeName has the names of one type. The lists are names other than Hive's own.
+// typeName holds the names of one type. The lists contain its aliases, that is, names other than Hive's own.
 type typeName struct {
 	hive  string
 	typ   arrow.DataType // nil if the type needs a length or element types
@@ -17,7 +17,7 @@ type typeName struct {
 	synonyms []string // accepted by Parse and in statements
 	metadata []string // accepted only by Parse
 	keywords []string // accepted only in statements: the names that other databases and tools use
-	athena   []string // accepted only in queries of Athena's dialect; if hive is among them, it is no keyword elsewhere
+	athena   []string // accepted only in queries of Athena's dialect; if hive is among them, it is not a keyword elsewhere
 }
 
 // typeNames lists the names of all types.
@@ -74,13 +74,14 @@ func indexTypeNames() (names, keywords, athena map[string]*typeName) {
 	return names, keywords, athena
 }
 
-// Keyword returns Hive's name of the type that a lower-case word begins in a statement, such as bigint for int8, or "" if it begins none.
+// Keyword returns Hive's name for the type whose name starts with the lower-case keyword word, such as bigint for int8. It returns "" if no type name
+// starts with word.
 func Keyword(word string) string { return hiveName(byKeyword, word) }
 
 // AthenaKeyword is Keyword for the words that begin a type only in queries of Athena's dialect.
 func AthenaKeyword(word string) string { return hiveName(byAthenaKeyword, word) }
 
-// hiveName returns Hive's name of the type that an index has under name, or "".
+// hiveName returns Hive's name of the type stored in index under name, or "".
 func hiveName(index map[string]*typeName, name string) string {
 	if t := index[name]; t != nil {
 		return t.hive

@@ -5,7 +5,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// NestedStyle has what differs between the notations that write nested values with the brackets of JSON: JSON itself, Hive's text and Trino's
+// NestedStyle captures the differences between the notations that write nested values with the brackets of JSON: JSON itself, Hive's text and Trino's
 // protocol.
 type NestedStyle interface {
 	// AppendScalar appends value i of a, which is neither NULL nor nested.

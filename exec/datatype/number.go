@@ -13,9 +13,9 @@ func TrimBlanks(b []byte) []byte {
 	return b
 }
 
-// ParseInt parses a whole number as Hive does: an optional sign, digits, and a fraction that is checked and dropped ("1.9" is 1, ".5" is 0). With
-// lazy set, blanks around it are not allowed, as in LazySimple; CAST ignores them. A number outside bigint is not ok. The caller checks narrower
-// ranges with FitsInt.
+// ParseInt parses a whole number as Hive does: an optional sign, digits, and a fraction that is checked and dropped ("1.9" is 1, ".5" is 0). With lazy
+// set, spaces around it are not allowed, as in LazySimple; CAST ignores them. A number outside bigint is not ok. The caller checks narrower ranges with
+// FitsInt.
 func ParseInt(b []byte, lazy bool) (int64, bool) {
 	if !lazy {
 		b = TrimBlanks(b)
@@ -113,7 +113,7 @@ func ParseBool(b []byte, extended bool) (v, ok bool) {
 	return false, false
 }
 
-// foldEqual compares b with lower, which is in lower-case ASCII letters, whatever b's case.
+// foldEqual reports whether b equals lower, ignoring the case of b. lower must consist of lower-case ASCII letters.
 func foldEqual(b []byte, lower string) bool {
 	if len(b) != len(lower) {
 		return false

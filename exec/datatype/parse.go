@@ -12,8 +12,8 @@ import (
 // MaxDepth is how deep types may nest.
 const MaxDepth = 64
 
-// Parse reads a Hive type name, such as "map<string,struct<a:int,b:decimal(10,2)>>". It accepts
-// everything that Name returns, any case, and blanks between parts. Its error is a *diag.Error of kind Type.
+// Parse reads a Hive type name, such as "map<string,struct<a:int,b:decimal(10,2)>>". It accepts everything that Name returns, any case, and spaces
+// between parts. Its error is a *diag.Error with the code Type.
 func Parse(s string) (arrow.DataType, error) {
 	p := &typeParser{s: s}
 	t, err := p.parse(0)
@@ -64,7 +64,7 @@ func (p *typeParser) until(stops string) string {
 	return strings.TrimSpace(p.s[start:p.i])
 }
 
-// fieldName returns the name of a struct's field: text up to the colon, or in backticks any text, a backtick in it doubled.
+// fieldName returns the name of a struct's field: the text up to the colon, or any text in backticks, where a doubled backtick is a literal one.
 func (p *typeParser) fieldName() string {
 	if !p.accept('`') {
 		return p.until(":<>,")
@@ -208,7 +208,8 @@ func (p *typeParser) params(name string) (arrow.DataType, error) {
 	return Params(name, n)
 }
 
-// Params returns the type called name with parameters n: decimal(p[,s]), varchar(n), char(n), or a timestamp or time with its digits of a second.
+// Params returns the type called name with parameters n: decimal(p[,s]), varchar(n), char(n), or a timestamp or time with its fractional-second
+// precision.
 func Params(name string, n []int) (arrow.DataType, error) {
 	switch hiveName(byName, name) {
 	case "decimal":

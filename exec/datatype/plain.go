@@ -22,7 +22,7 @@ func plainLeaf(t arrow.DataType) arrow.DataType {
 	return t
 }
 
-// MapLeaves returns t with f applied to each type in it that has no parts.
+// MapLeaves returns t with f applied to each non-nested type in it.
 func MapLeaves(t arrow.DataType, f func(arrow.DataType) arrow.DataType) arrow.DataType {
 	switch t := t.(type) {
 	case *arrow.MapType:
@@ -110,8 +110,8 @@ func Nulls(mem memory.Allocator, t arrow.DataType, n int) arrow.Array {
 	return Finish(b, t)
 }
 
-// RelabelRecord returns rec with the types of schema, which have the same representation. If schema is nil, the types stay. The caller releases the
-// result.
+// RelabelRecord returns rec with the types of schema, which have the same representation. If schema is nil, the types are unchanged. The caller releases
+// the result.
 func RelabelRecord(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	if schema == nil || rec.Schema().Equal(schema) {
 		rec.Retain()

@@ -50,7 +50,7 @@ func TextAppender(a arrow.Array, zone *time.Location) func(dst []byte, i int) []
 	return func(dst []byte, i int) []byte { return AppendTextIn(dst, a, i, zone) }
 }
 
-// Padded returns value i of a, padded with blanks if it is a char.
+// Padded returns value i of a, padded with spaces if it is a char.
 func Padded(a *array.String, i int) string {
 	v := a.Value(i)
 	if t, ok := a.DataType().(*Char); ok {

@@ -19,7 +19,7 @@ type TimeTZType struct {
 	secondDigits
 }
 
-// Time and TimeTZ have three digits of a second. They are types of queries and views; no table has them.
+// Time and TimeTZ have three fractional-second digits. They occur only in queries and views, never in tables.
 var (
 	Time   arrow.DataType = &TimeType{nanos, secondDigits{3, true}}
 	TimeTZ arrow.DataType = &TimeTZType{nanos, secondDigits{3, true}}

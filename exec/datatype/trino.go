@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// TrinoName returns the name of t in Trino and Athena: row(a integer, b varchar). sent: the name is for clients, which get intervals and untyped
-// NULLs as text.
+// TrinoName returns the name of t in Trino and Athena: row(a integer, b varchar). If sent is true, the name is for clients, which receive intervals and
+// untyped NULLs as strings.
 func TrinoName(t arrow.DataType, sent bool) string {
 	scalar := func(t arrow.DataType) string {
 		name := Name(t)
@@ -22,7 +22,7 @@ func TrinoName(t arrow.DataType, sent bool) string {
 	return TrinoNameFunc(t, scalar, func(field string) string { return field })
 }
 
-// TrinoNameFunc is TrinoName with the caller's names for the types that are not nested, and for the fields of rows. It returns "" if scalar does
+// TrinoNameFunc is TrinoName with the caller's names for the types that are not nested, and for the fields of rows. It returns "" if scalar returns ""
 // for any part of t.
 func TrinoNameFunc(t arrow.DataType, scalar func(arrow.DataType) string, field func(name string) string) string {
 	var parts []string

@@ -9,7 +9,7 @@
 //	float, double                  Float32, Float64
 //	decimal(p,s)                   *arrow.Decimal128Type
 //	string                         String
-//	varchar(n), char(n)            *Varchar, *Char                    String (char: trailing blanks cut)
+//	varchar(n), char(n)            *Varchar, *Char                    String (char: trailing spaces cut)
 //	json                           *JSONType                         String: JSON text, of Athena's dialect only
 //	binary                         Binary
 //	date                           Date32                             days since 1970-01-01
@@ -24,7 +24,7 @@
 //	array, map, struct             List, Map, Struct
 //	uniontype                      Struct                             the tag and the members: see Union
 //
-// Timestamps take 128 bits since Hive's run over the years 1 to 9999 with nine fraction digits, which
+// Timestamps take 128 bits because in Hive they span the years 1 to 9999 with nine fraction digits, which
 // 64 bits cannot hold. Times before 1582 are proleptic Gregorian, as in Hive 4.
 package datatype
 
@@ -76,13 +76,13 @@ type Varchar struct {
 	N int
 }
 
-// Char is char(N): compared and stored without trailing blanks, shown padded to N code points.
+// Char is char(N): compared and stored without trailing spaces, shown padded to N code points.
 type Char struct {
 	arrow.StringType
 	N int
 }
 
-// JSONType is Trino's json: a text whose casts read and write JSON. Use JSON.
+// JSONType is Trino's json: a string whose casts read and write JSON. Use JSON.
 type JSONType struct{ arrow.StringType }
 
 // Name, String and Fingerprint of the wrappers: the Hive name.
@@ -127,7 +127,7 @@ func Struct(fields ...arrow.Field) arrow.DataType {
 	return arrow.StructOf(fields...)
 }
 
-// Equal reports whether a and b are the same SQL type. Names of struct fields count, their case does not.
+// Equal reports whether a and b are the same SQL type. Names of struct fields are compared case-insensitively.
 func Equal(a, b arrow.DataType) bool { return Name(a) == Name(b) }
 
 // IsDecimal reports whether t is decimal(p,s), and not a timestamp or interval stored as one.

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// TimestampTZType is Trino's timestamp with time zone: a point in time, and the zone whose clock shows it. Use TimestampTZ.
+// TimestampTZType is Trino's timestamp with time zone: a point in time, and the zone in which it is displayed. Use TimestampTZ.
 type TimestampTZType struct {
 	arrow.BinaryType
 	secondDigits
@@ -37,7 +37,7 @@ type Zoned struct {
 // zonedHead is the length of the data before the name of the zone.
 const zonedHead = 16
 
-// AppendZoned appends the stored form of the point in time ts, as the clock of zone shows it. Bytes are ordered as the points in time are.
+// AppendZoned appends the stored form of the point in time ts in the given zone. The byte order of stored values matches their chronological order.
 func AppendZoned(dst []byte, ts decimal128.Num, zone *time.Location) []byte {
 	sec, nano := SplitTimestamp(ts)
 	_, offset := time.Unix(sec, 0).In(zone).Zone()

@@ -1,4 +1,4 @@
-// Package dialect has the differences between the SQL dialects of winnow. Parser, binder and scans use it. The operators do not, because a plan
+// Package dialect describes the differences between the SQL dialects of winnow. Parser, binder and scans use it. The operators do not, because a plan
 // contains the functions that the binder has chosen.
 //
 // Read Dialect first.
@@ -15,17 +15,17 @@ import (
 type Dialect struct {
 	Name string // as the setting winnow.dialect has it
 
-	// How a query is read.
-	QuotedNames    bool // "a" is a name, as `a` is; else it is a text
-	PlainTexts     bool // in a text two single quotes are one and \ is a character; else \ escapes, and they end one text and begin the next
+	// These fields control how a query is parsed.
+	QuotedNames    bool // "a" is a name, as `a` is; otherwise it is a string
+	PlainTexts     bool // in a string, two single quotes mean one and \ is literal; otherwise \ escapes, and two quotes end one string and begin the next
 	Literals       bool // .5 is a number, x'6162' bytes and json '[1]' JSON
 	IntersectFirst bool // INTERSECT binds tighter than UNION and EXCEPT; else all bind alike, from the left
 	TrinoWords     bool // only the words that Trino reserves need quotes; else those that Hive reserves
-	// TrinoForms decides three forms that have two meanings. A unit at the end of a select item is its alias, not part of an interval. A row in
-	// VALUES has a column for each field. UNNEST with one name keeps a row whole even if it has one field.
+	// TrinoForms selects Trino's interpretation of three ambiguous forms. A unit at the end of a select item is its alias, not part of an interval. A
+	// row in VALUES has a column for each field. UNNEST with one name keeps a row whole even if it has one field.
 	TrinoForms bool
 
-	// The meaning of queries.
+	// These fields control the semantics of queries.
 	Functions     string // prefix of the functions, operators and casts that are the dialect's own; "" if it has none
 	ExactDecimals bool   // 1.50 is a decimal(3,2); else a decimal(2,1)
 	NullsLast     bool   // NULL comes last whichever way is sorted; else it is the largest value
@@ -33,19 +33,19 @@ type Dialect struct {
 	Unnamed       string // begins the names of columns without one
 	NamesAsTyped  bool   // the columns of a result are named as they were typed, also where two have one name
 
-	// The meaning of tables.
+	// These fields control the semantics of tables.
 	Folders bool // a table without partitions has the files of all folders below its own
 
-	// Where a table is. These are of the session or the view, and empty in the dialects below.
+	// These fields control how table names are resolved. They come from the session or the view, and are empty in the dialects below.
 	Catalog  string // name of a catalog that is attached, as in hive.db.table; "": there is none
 	Alias    string // another name of that catalog, or ""
 	Database string // the current database; names of databases are looked up in its catalog first
 }
 
-// Hive is the dialect without a setting.
+// Hive is the default dialect.
 var Hive = Dialect{Name: "hive", Unnamed: "_c"}
 
-// standard is Hive's in sessions that ask for the standard's quotes, and of the views made there.
+// standard is the Hive dialect with standard SQL quoting. It applies to sessions that enable such quoting and to views created in them.
 var standard = Dialect{Name: "hive standard", QuotedNames: true, Unnamed: "_c"}
 
 // Athena reads queries as Trino does.
@@ -65,7 +65,7 @@ func Named(name string) (Dialect, bool) {
 	return Hive, name == ""
 }
 
-// Of returns the dialect that the settings of a session ask for.
+// Of returns the dialect that the settings of a session select.
 func Of(values map[string]string) Dialect {
 	d, _ := Named(settings.Dialect.Get(values))
 	if d == Hive && settings.QuotedIdentifiers.Get(values) == "standard" {

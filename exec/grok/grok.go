@@ -15,28 +15,28 @@ import (
 	"github.com/winnowdb/winnow/proto/lazyregexp"
 )
 
-// Limits of an expression after its patterns are inserted. Custom patterns can refer to each other in a circle.
+// Limits of an expression after its patterns are inserted. Custom patterns can refer to each other cyclically.
 const (
 	maxDepth = 30
 	maxBytes = 256 << 10
 )
 
-// Group is a part of an expression that a column can take: %{PATTERN:name}, %{PATTERN} or (?<name>…).
+// Group is a part of an expression that a column can capture: %{PATTERN:name}, %{PATTERN} or (?<name>…).
 type Group struct {
 	Index   int    // of the capturing group in the regular expression
 	Name    string // as written; "" if the part has none
 	Pattern string // "" for (?<name>…)
-	Nested  bool   // it stands in a pattern, not in the expression itself
+	Nested  bool   // it appears in a pattern, not in the expression itself
 }
 
-// Expression is a compiled grok expression. It may be used by several goroutines at once.
+// Expression is a compiled grok expression. It is safe for concurrent use.
 type Expression struct {
 	Regexp *javaregex.Regexp
 	Groups []Group
 }
 
-// Compile compiles text. custom defines further patterns, one per line as "NAME regex"; lines that begin with # are comments. The
-// error is a *diag.Error of kind SYNTAX, UNKNOWN or LIMIT, or one of javaregex.Compile.
+// Compile compiles text. custom defines further patterns, one per line as "NAME regex"; lines that begin with # are comments. The error is a *diag.Error
+// with the code SYNTAX, UNKNOWN or LIMIT, or an error from javaregex.Compile.
 func Compile(text, custom string, flags javaregex.Flags) (*Expression, error) {
 	c := &compiler{patterns: map[string]string{}}
 	for line := range strings.Lines(patterns + custom) {

@@ -1,7 +1,7 @@
 package grok
 
-// patterns are the patterns that every expression may use, one per line: the name, a blank, the regular expression. They match what
-// Logstash's core patterns of the same names match, in forms that take time linear in the text.
+// patterns are the patterns that every expression may use, one per line: the name, a space, the regular expression. They match what Logstash's core
+// patterns of the same names match, in forms that take time linear in the text.
 const patterns = `USERNAME [a-zA-Z0-9._-]+
 USER %{USERNAME}
 EMAILLOCALPART [a-zA-Z0-9!#$%&'*+\-/=?^_{|}~.]+

@@ -7,8 +7,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// column has one column of the keys of a table, by the numbers of the keys. A string is a pair: one of up to maxInline bytes has its bytes
-// and then its length, and a longer one has its position in the table's arena and then longString plus its length.
+// column stores one key column of a table, indexed by key number. A string is stored as a pair. For a string of up to maxInline bytes, the pair holds
+// its bytes and then its length. For a longer string, it holds its position in the table's arena and then longString plus its length.
 type column struct {
 	width int // as in keyColumn
 	data  []byte
@@ -21,7 +21,7 @@ const (
 	longString  = 1 << 63
 )
 
-// inlineMasks has pairBytes bytes with all bits and as many without: the mask for n bytes begins n bytes before the middle.
+// inlineMasks consists of pairBytes bytes of all ones followed by as many zero bytes. The mask for n bytes begins n bytes before the middle.
 const inlineMasks = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 
 // inline returns the pair for the first n bytes of b. It has no branches, since the lengths of strings are hard to predict.
@@ -58,7 +58,7 @@ func extend(b []byte, n, room int) []byte {
 	return grown[:copy(grown, b)+n]
 }
 
-// add appends the given rows of from. The column has count values so far and expects room in all.
+// add appends the given rows of from. count is the number of values in the column so far, and room is the expected total.
 func (c *column) add(from *keyColumn, rows []int32, count, room int, long *arena) {
 	width := from.width
 	if width == stringWidth {
@@ -97,7 +97,7 @@ func gatherBytes[I int32 | uint32](to, from []byte, width int, rows []I) {
 	}
 }
 
-// gather sets the first values of to to the given rows of from.
+// gather copies the given rows of from to the start of the slice to.
 func gather[T any, I int32 | uint32](to, from []T, rows []I) {
 	to = to[:len(rows)]
 	for j, i := range rows {
@@ -120,7 +120,7 @@ func addStrings(to []pair, from *keyColumn, rows []int32, long *arena) {
 	}
 }
 
-// compare marks the matched rows of s whose value in from is not that of the key with their number.
+// compare marks the matched rows of s whose value in from differs from the stored key that they were matched with.
 func (c *column) compare(s *step, from *keyColumn, long *arena) {
 	switch from.width {
 	case stringWidth:
@@ -196,6 +196,6 @@ func compareStrings(s *step, keys []pair, from *keyColumn, long *arena) {
 	}
 }
 
-// cachedBytes is the most memory that is likely in the processor's cache. If there are more long strings, a loop without branches fetches
-// those of a step before they are compared.
+// cachedBytes is the largest amount of memory that is likely to be in the CPU cache. If the long strings take more, a branch-free loop prefetches the
+// strings of a step before they are compared.
 const cachedBytes = 256 << 10

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// denseIndex finds the number of an integer key by its distance from the least one. It needs no hashes and no comparisons, and keys that come
-// in order read its memory in order.
+// denseIndex finds the number of an integer key by its distance from the smallest key. It needs no hashes and no comparisons, and keys that come in
+// order read its memory in order.
 type denseIndex struct {
 	// numbers has the number of each key plus one, or 0. The last two entries are for keys outside of the range, always 0, and for NULL.
 	numbers []uint32
@@ -17,7 +17,7 @@ type denseIndex struct {
 }
 
 const (
-	// The range of the keys may be minDense, or densePerKey for each key, but not over maxDense.
+	// The range of the keys may be up to minDense, or densePerKey per key, but never more than maxDense.
 	minDense    = 1 << 12
 	densePerKey = 16
 	maxDense    = 1 << 28
@@ -86,7 +86,7 @@ func (t *Table) reindex(c *keyColumn, rows int) bool {
 	return true
 }
 
-// hashStored puts the table's keys, whose only column is c, into the slots.
+// hashStored inserts the table's keys, whose only column is c, into the slots.
 func (t *Table) hashStored(c *keyColumn) {
 	entries := make([]uint64, t.count)
 	c.hash(entries)
@@ -97,7 +97,7 @@ func (t *Table) hashStored(c *keyColumn) {
 	t.place(entries)
 }
 
-// find is Table.Find.
+// find implements Table.Find for the dense index.
 func (d *denseIndex) find(c *keyColumn, ids []int32) {
 	entries := arrow.GetData[uint32](arrow.GetBytes(ids))
 	d.locate(c, entries)

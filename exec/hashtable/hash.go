@@ -13,7 +13,7 @@ func wordsHash(h, a, b uint64) uint64 {
 	return mix(mix(h^a^oddWord, b^otherWord)^0x8ebc6af09c88c6e3, 0x589965cc75374cc3)
 }
 
-// hashNumbers continues the hash of each row with its value.
+// hashNumbers mixes each row's value into the row's hash.
 func hashNumbers[T integer](hashes []uint64, values []T) {
 	for i, v := range values[:len(hashes)] {
 		hashes[i] = wordsHash(hashes[i], uint64(v), 0)
@@ -48,9 +48,9 @@ const (
 	otherWord = 0xe7037ed1a0b428db
 )
 
-// bytesHash hashes 16 bytes at a time by a multiplication to 128 bits, as wyhash does (Wang Yi, version 4). It is inlined, and takes half
-// the time of xxh3 on keys as long as a URL. The last block may overlap the one before: keys of similar length then take the same branches,
-// which the processor predicts well. A loop over the blocks would end at a different turn for each key.
+// bytesHash hashes 16 bytes at a time by a multiplication to 128 bits, as wyhash does (Wang Yi, version 4). It is inlined, and takes half the time of
+// xxh3 on keys as long as a URL. The last block may overlap the one before: keys of similar length then take the same branches, which the processor
+// predicts well. A loop over the blocks would end after a different number of iterations for each key.
 func bytesHash(b []byte) uint64 {
 	n, h := uint64(len(b)), uint64(oddWord)
 	var first, last uint64

@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Keys has the keys of a batch of rows and their hashes. The hashes are the same on all machines, because nodes exchange rows by them.
-// Keys uses the memory of the columns, so they must not be released before the last Insert or Find.
+// Keys holds the keys of a batch of rows and their hashes. The hashes are the same on all machines, because nodes exchange rows by them. Keys uses the
+// memory of the columns, so they must not be released before the last Insert or Find.
 type Keys struct {
 	rows    int
 	columns []keyColumn
@@ -43,13 +43,13 @@ type pair struct{ a, b uint64 }
 
 const pairBytes = 16
 
-// as returns the memory of b as values of type T.
+// as reinterprets the memory of b as values of type T.
 func as[T integer | pair](b []byte) []T {
 	var v T
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(v)))
 }
 
-// Set makes the n rows of cols the keys. They are hashed only if a table needs that.
+// Set replaces the keys with the n rows of cols. They are hashed only if a table needs the hashes.
 func (k *Keys) Set(cols []arrow.Array, n int) {
 	k.rows, k.hashed, k.columns = n, false, vec.Sized(k.columns, len(cols))
 	if n == 0 {
@@ -60,7 +60,7 @@ func (k *Keys) Set(cols []arrow.Array, n int) {
 	}
 }
 
-// Hash makes the n rows of cols the keys and returns their hashes.
+// Hash replaces the keys with the n rows of cols and returns their hashes.
 func (k *Keys) Hash(cols []arrow.Array, n int) []uint64 {
 	k.Set(cols, n)
 	return k.Hashes()
@@ -78,7 +78,7 @@ func (k *Keys) Hashes() []uint64 {
 	return k.hashes
 }
 
-// hash continues the hash of each row with its value.
+// hash mixes each row's value into the row's hash.
 func (c *keyColumn) hash(hashes []uint64) {
 	switch c.width {
 	case stringWidth:
@@ -138,7 +138,7 @@ func (c *keyColumn) set(col arrow.Array, n int) {
 	}
 }
 
-// own makes memory of c the n values, and returns it.
+// own switches c to a buffer of its own for n values, and returns that buffer.
 func (c *keyColumn) own(width, n int) []byte {
 	c.ownData = vec.Sized(c.ownData, (n*width+pairBytes)&^(pairBytes-1)) // the allocator aligns such sizes
 	c.width, c.data = width, c.ownData[:n*width]
@@ -201,7 +201,7 @@ func (c *keyColumn) setStrings(d arrow.ArrayData, n int) {
 	c.data, c.offsets = c.ownData, c.ownOffsets
 }
 
-// setNested makes a string of each array, map or struct. That of a NULL is different from all others.
+// setNested encodes each array, map or struct as a string. The encoding of NULL differs from all others.
 func (c *keyColumn) setNested(col arrow.Array, n int) {
 	vec.AppendKeyBytes([]arrow.Array{col}, n, &c.nested)
 	if len(c.nested.Data) > math.MaxInt32 {

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// Set numbers distinct rows like a Table, and can return them as columns. The zero value has no rows.
+// Set assigns numbers to distinct rows like a Table, and can return them as columns. The zero value has no rows.
 type Set struct {
 	table Table
 	keys  Keys
@@ -19,8 +19,8 @@ type Set struct {
 	pairs []pair        // buffer of Column
 }
 
-// firstValues has the first value of each key of a column, if equal values can be different: NaNs, 0 and -0, and maps in another order. It
-// is on the Go heap, so that a Set needs no release.
+// firstValues holds the first value seen for each key of a column in which equal values can differ in representation: NaNs, 0 and -0, and maps in a
+// different order. It is on the Go heap, so that a Set needs no release.
 type firstValues struct {
 	chunks []arrow.Array
 	refs   []vec.Ref
@@ -30,7 +30,7 @@ type firstValues struct {
 // smallChunk is the size in bytes below which a chunk of firstValues is joined with the next.
 const smallChunk = 16 << 10
 
-// Add is Table.Insert for the rows of cols, of which there are as many as ids.
+// Add is Table.Insert for the rows of cols. The number of rows is len(ids).
 func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 {
 	s.keys.Set(cols, len(ids))
 	fresh := s.table.Insert(&s.keys, ids)
@@ -48,7 +48,7 @@ func (s *Set) Add(cols []arrow.Array, ids []uint32) []int32 {
 	return fresh
 }
 
-// isExact reports whether a table has all there is to know about a value of type t.
+// isExact reports whether a value of type t can be restored exactly from the key that a table stores.
 func isExact(t arrow.DataType) bool {
 	_, nested := t.(arrow.NestedType)
 	return !nested && !arrow.IsFloating(t.ID())

@@ -14,12 +14,12 @@ import (
 )
 
 // Table is a hash table from keys to their numbers, with open addressing. A slot holds the upper half of the key's hash, its tag, and below
-// that the key's number plus one. The keys are stored column by column. If they are single integers that lie close together, a denseIndex
+// that the key's number plus one. The keys are stored column by column. If they are single integers that are close together, a denseIndex
 // takes the place of the slots.
 //
 // Insert and Find take many rows through each loop before the next loop, without branches that depend on keys: they find slots by tags
 // alone, and then compare one column after the other. While one row waits for memory, others are worked on. Several goroutines may call Find
-// once nothing is inserted any more.
+// after the last Insert.
 type Table struct {
 	slots    []uint64 // empty while dense is used
 	shift    uint     // 32 minus the number of bits of a slot's index
@@ -37,17 +37,17 @@ const (
 	minSlots = 1 << 10
 	// Up to sparseSlots a table uses at most a quarter of its slots, so that few keys collide. A larger one uses half.
 	sparseSlots = 1 << 15
-	// stepRows is how many rows are looked up together. Their indexes are bytes, which need no check of bounds.
+	// stepRows is how many rows are looked up together. Their indexes are bytes, which need no bounds checks.
 	stepRows = 256
 )
 
 // New returns a table without keys.
 func New() *Table { return &Table{} }
 
-// NewSized returns a table without keys that has room for about n.
+// NewSized returns an empty table with room for about n keys.
 func NewSized(n int) *Table { return &Table{expected: n} }
 
-// AlwaysHash turns the dense index of a table without keys off, so that tests can compare both ways.
+// AlwaysHash disables the dense index of an empty table, so that tests can compare both methods.
 func (t *Table) AlwaysHash(always bool) { t.hashes = always }
 
 // Len returns the number of keys.
@@ -77,14 +77,14 @@ func (t *Table) Size() int64 {
 // their hashes.
 func slotOf(h uint64, shift uint) uint32 { return uint32(h>>32) * 0x9e3779b1 >> (shift & 31) }
 
-// step has the state of the rows that are looked up together.
+// step holds the state of the rows that are looked up together.
 type step struct {
 	from     int // the first row
 	hashes   []uint64
 	at       [stepRows]uint32 // the slot that each row has reached
 	slots    [stepRows]uint64 // its contents
 	numbers  [stepRows]int32  // the number in it, or -1 if it is free
-	pending  rowList          // rows whose search goes on
+	pending  rowList          // rows whose search continues
 	matched  rowList          // rows at a slot with their tag
 	rejected [stepRows]bool   // matched rows whose key is another
 	anyOther bool
@@ -92,7 +92,7 @@ type step struct {
 	touched  byte           // keeps the compiler from dropping loads that only fetch memory
 }
 
-// rowList has some rows of a step.
+// rowList is a subset of the rows of a step.
 type rowList struct {
 	rows [stepRows]uint8
 	n    int
@@ -177,7 +177,7 @@ func (t *Table) begin(s *step) {
 	s.pending.n = len(s.hashes)
 }
 
-// resume makes the rejected rows search on after their slots.
+// resume continues the probing of the rejected rows after their current slots.
 func (t *Table) resume(s *step) {
 	for i := range s.hashes {
 		if s.rejected[i] {
@@ -198,7 +198,7 @@ func (t *Table) advance(s *step) {
 	}
 }
 
-// search moves the pending rows on to a slot that has their tag or is free. It returns how many are at a free one.
+// search moves the pending rows on to a slot that has their tag or is free. It returns the number of rows at a free slot.
 func (t *Table) search(s *step) (free int) {
 	rows, matched, hashes := s.pending.n, 0, s.hashes
 	for s.pending.n > 0 {
@@ -263,7 +263,7 @@ func (t *Table) verify(s *step, k *Keys) bool {
 	return !s.anyOther
 }
 
-// room returns how many keys fit a number of slots.
+// room returns the number of keys that fit into the given number of slots.
 func room(slots int) int {
 	if slots <= sparseSlots {
 		return slots / 4

@@ -13,7 +13,7 @@ type bitReader struct {
 	pos    int
 	end    int
 	base   int64  // offset in the file of in
-	acc    uint64 // bits to come, the next one lowest; what is above the bits it has is zero or right
+	acc    uint64 // bits to come, the next one lowest; any bits above the counted ones are zero or correct
 	have   uint   // how many bits acc has
 }
 
@@ -32,7 +32,7 @@ func (b *bitReader) sourceError(atEnd error) error {
 	return atEnd
 }
 
-// want reads until acc has n bytes or the source ends. n is small.
+// want reads input until acc has n bytes or the source ends. n is small.
 func (b *bitReader) want(n int) {
 	for b.end-b.pos < n && b.srcErr == nil {
 		// Bytes in acc can be returned to the source, so they are kept.
@@ -45,7 +45,7 @@ func (b *bitReader) want(n int) {
 	}
 }
 
-// fill reads once.
+// fill performs a single read from the source.
 func (b *bitReader) fill() {
 	for range 100 {
 		n, err := b.src.Read(b.in[b.end:])
@@ -92,7 +92,7 @@ func (b *bitReader) align() {
 	b.acc, b.have = 0, 0
 }
 
-// The methods below are for when acc is empty.
+// The methods below require acc to be empty.
 
 // buffered returns the input that has been read but not used.
 func (b *bitReader) buffered() []byte { return b.in[b.pos:b.end] }

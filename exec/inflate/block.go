@@ -1,6 +1,6 @@
 package inflate
 
-// tables are the codes of a block.
+// tables holds the Huffman decoding tables of a block.
 type tables struct {
 	lit     [litSize]uint32
 	dist    [distSize]uint32
@@ -10,7 +10,7 @@ type tables struct {
 	symbols symbolEntries
 }
 
-// preBits is the longest code that code lengths are written in.
+// preBits is the maximum length of the codes that encode the code lengths.
 const preBits = 7
 
 // preOrder is the order in which the file lists the lengths of those codes.

@@ -2,13 +2,13 @@ package inflate
 
 import "encoding/binary"
 
-// The free space that a turn of decodeTwin needs: input that has been read ahead, and room for its output.
+// The margins that one iteration of decodeTwin needs: input that has been read ahead, and room for its output.
 const (
 	inMargin  = 16
 	outMargin = 8 + 258 + 32
 )
 
-// stop is why decoding has stopped.
+// stop is the reason why decoding stopped.
 type stop int
 
 const (
@@ -18,8 +18,7 @@ const (
 	stopCorrupt             // a code that is not assigned, or a distance beyond the start
 )
 
-// decodeTwin decodes symbols of a block while input and output have their margins: turn by turn, each of a
-// few literals and a match, or of one of them.
+// decodeTwin decodes symbols of a block as long as input and output have their margins. Each iteration decodes a few literals, a match, or both.
 func (z *Reader) decodeTwin() stop {
 	in, out := z.in[:z.end], z.out[:]
 	pos, w := z.pos, z.w
@@ -117,7 +116,7 @@ func (z *Reader) decodeTwin() stop {
 
 // repeat copies bytes to out[w:end] from less than 16 bytes before.
 func repeat(out []byte, w, from, end int) {
-	// Each copy is right for as many bytes as the distance, which then is twice as long.
+	// Each copy produces as many correct bytes as the distance, which then doubles.
 	for w < end && w-from < 16 {
 		*(*[16]byte)(out[w:]) = *(*[16]byte)(out[from:])
 		w += w - from
@@ -127,12 +126,12 @@ func repeat(out []byte, w, from, end int) {
 	}
 }
 
-// decodeOne decodes one symbol where input is short.
+// decodeOne decodes one symbol when little input is left.
 func (z *Reader) decodeOne() stop {
 	z.refill()
 	e, bits := lookUp(z.lit[:], litBits, z.acc)
 	if e&flagCopy == 0 || e>>countShift&3 > 0 {
-		// Of a pair the first is taken.
+		// If the entry holds two literals, take only the first.
 		c := byte(e >> 16)
 		n := uint(z.lengths[c])
 		if n > z.have {

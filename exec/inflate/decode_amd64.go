@@ -4,7 +4,7 @@ package inflate
 
 import "golang.org/x/sys/cpu"
 
-// turns has the arguments and results of decodeTurns.
+// turns holds the arguments and results of decodeTurns.
 type turns struct {
 	in      *byte
 	pos     int // in in
@@ -24,7 +24,7 @@ type turns struct {
 //go:noescape
 func decodeTurns(t *turns) stop
 
-// fastest returns the form of decodeTwin that this machine runs best.
+// fastest returns the fastest implementation of decodeTwin for this machine.
 func fastest() func(*Reader) stop {
 	if cpu.X86.HasBMI2 {
 		return (*Reader).decodeTurns

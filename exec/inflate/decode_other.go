@@ -2,5 +2,5 @@
 
 package inflate
 
-// fastest returns the form of decodeTwin that this machine runs best.
+// fastest returns the fastest implementation of decodeTwin for this machine.
 func fastest() func(*Reader) stop { return (*Reader).decodeTwin }

@@ -21,8 +21,8 @@ var (
 	ErrLength    = errors.New("gzip has a wrong length")
 )
 
-// Sizes of the buffers. The window has the data that matches can refer to. Until it is full, it also has decompressed data that has not been
-// returned yet. It fits into the second-level cache.
+// Sizes of the buffers. The window holds the data that matches can refer to. Until it is full, it also holds decompressed data that has not been
+// returned yet. It fits into the L2 cache.
 const (
 	history  = 32 << 10
 	bodySize = 128 << 10
@@ -35,11 +35,11 @@ type Reader struct {
 	tables
 
 	fast  func(*Reader) stop
-	out   []byte // history, then what is decompressed
+	out   []byte // history, then newly decompressed data
 	w     int    // where the next byte goes
 	start int    // where the member begins, or 0 once more than the history is behind
-	given int    // in out: what is before has been given
-	sum   int    // in out: what is before is in crc
+	given int    // index in out: earlier bytes have been returned
+	sum   int    // index in out: earlier bytes are included in crc
 
 	state  state
 	stored int // bytes left of a stored block
@@ -83,8 +83,7 @@ func (z *Reader) Reset(r io.Reader) {
 	z.trailing, z.nuls = 0, true
 }
 
-// Offset returns the offset in the file of the first byte that has not been used; after an error, of where it
-// was met.
+// Offset returns the file offset of the first unused byte or, after an error, the offset at which the error occurred.
 func (z *Reader) Offset() int64 { return z.offset() }
 
 // Trailing returns how many bytes follow the last member, and whether all of them are NUL; it is known once

@@ -22,7 +22,7 @@ const (
 //	bits 8-11   position of the extra bits; in a link: number of bits for the lookup in the second table
 //	bit 12      it is a link to a second table
 //	bit 13      it is the end of the block
-//	bit 14      one of the two, or an unassigned code
+//	bit 14      bit 12 or bit 13 is set, or it is an unassigned code
 //	bit 15      it has more than literals: a length, a distance, or one of the cases of bit 14
 //	bits 16-31  the literals; or the first literal or 0, and the length less 3; or the distance; or the index of the second table
 //
@@ -72,7 +72,7 @@ func distEntry(symbol int) uint32 {
 // withCode adds n bits of code to an entry.
 func withCode(e uint32, n int) uint32 { return e + uint32(n)<<extraShift + uint32(n) }
 
-// symbolEntries are the entries of all symbols, made once for each Reader.
+// symbolEntries are the entries of all symbols, computed once for each Reader.
 type symbolEntries struct {
 	lit  [maxLit + 2]uint32
 	dist [maxDist + 2]uint32
@@ -135,7 +135,7 @@ func build(table []uint32, width int, lengths []uint8, entries []uint32) bool {
 	return true
 }
 
-// builder fills one table. code is the next code, its first bit lowest.
+// builder fills one table. code is the next code, with its first bit in the lowest position.
 type builder struct {
 	table   []uint32
 	width   int
@@ -177,7 +177,7 @@ func (b *builder) advance(n int) {
 	if rest == 0 {
 		return // that was the last one
 	}
-	// One more, with the bits turned round: the highest zero becomes one, the ones above it zero.
+	// Increment the bit-reversed code: the highest zero becomes one, and the ones above it become zero.
 	top := 1 << (bits.Len(uint(rest)) - 1)
 	b.code = b.code&(top-1) | top
 }
@@ -208,7 +208,7 @@ func (b *builder) long(longest int) {
 
 // pair joins each literal with the next code if both fit into width bits.
 func pair(table []uint32, width int) {
-	// From the end, because the entry for the following bits has a lower index and must not be joined yet.
+	// Iterate from the end, because the entry for the following bits has a lower index and must not be joined yet.
 	for i := len(table) - 1; i >= 0; i-- {
 		e := table[i]
 		if e&flagCopy != 0 {

@@ -5,10 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// noRune stands for the character before the start of a text or after its end.
+// noRune stands for the character before the start of a string or after its end.
 const noRune rune = -1
 
-// boundWords are the characters that \b takes for parts of words.
+// boundWords are the characters that \b treats as word characters.
 var boundWords = sync.OnceValue(boundWord)
 
 func isBoundWord(r rune) bool {
@@ -18,8 +18,8 @@ func isBoundWord(r rune) bool {
 	return boundWords().has(r)
 }
 
-// holds reports whether assertion n is true between two characters. For $ without the flag m the answer is that for the end of a line: the caller
-// must check that it is the last line.
+// holds reports whether assertion n is true between two characters. For $ without the flag m it reports the end of any line, so the caller must check
+// that it is the last line.
 func (n *node) holds(before, after rune) bool {
 	endsLine := func(r rune) bool { return r == '\n' || !n.unix && terminators.has(r) }
 	insideCRLF := !n.unix && before == '\r' && after == '\n'
@@ -79,7 +79,7 @@ func nextRune(text []byte, p int) int {
 	return p + size
 }
 
-// anchored reports whether n can match only at the start of a text.
+// anchored reports whether n can match only at the start of a string.
 func anchored(n *node) bool {
 	switch n.op {
 	case opAssert:

@@ -8,10 +8,10 @@ const (
 	maxBehind = 1000 // bytes that a look-behind may match
 )
 
-// byteSet has, for each byte, whether it is in a set.
+// byteSet records for each byte whether it is in a set.
 type byteSet [256]bool
 
-// bytesOf returns the ASCII members of s, and all bytes from 0x80 on if s has any other member (high). all reports whether s then has all
+// bytesOf returns the ASCII members of s, and all bytes of 0x80 and above if s has a non-ASCII member (high). all reports whether s then contains all
 // characters outside ASCII.
 func bytesOf(s set) (out *byteSet, high, all bool) {
 	out = &byteSet{}
@@ -40,7 +40,7 @@ const (
 	codeJump                  // to first
 	codeSave                  // the position in slot
 	codeAssert                // node
-	codeInner                 // node, a look-around or an atomic group; its body follows, and the pattern goes on at first
+	codeInner                 // node, a look-around or an atomic group; its body follows, and the pattern continues at first
 	codeReturn                // the end of the body of node
 	codeBackref               // the text of the group in slot
 	codeMatch
@@ -53,12 +53,12 @@ type instruction struct {
 	slot          int
 	node          *node
 
-	// Of a run:
+	// These fields describe a run.
 	set      *byteSet
 	class    int // of set, for blocks; -1: none
 	stop     int // the only byte that is not in set, or -1
 	all      bool
-	high     bool // set has the bytes from 0x80 on
+	high     bool // set contains the non-ASCII bytes
 	min, max int  // max -1: no limit; of a look-behind, the bytes that its body can match
 	greed    greed
 	sure     bool     // it ends where the set does: nothing that follows begins with a byte of set
@@ -67,7 +67,7 @@ type instruction struct {
 	endsHere bool     // the text may end after the run
 }
 
-// program is a pattern as instructions of a Matcher.
+// program is a pattern compiled to instructions for a Matcher.
 type program struct {
 	code  []instruction
 	full  bool     // a match must reach the end of the text
@@ -83,7 +83,7 @@ type compiler struct {
 	ok   bool
 }
 
-// compile returns the program for whole texts (full) or for parts of texts, which finds the groups that want selects. It is nil if the pattern has
+// compile returns the program that matches whole strings (full) or substrings, and captures the groups that want selects. It is nil if the pattern has
 // parts that a Matcher does not support, such as \G, \X and repetitions of a part that can be empty.
 func (re *Regexp) compile(full bool, want func(group int) bool) *program {
 	if re.looping {
@@ -155,7 +155,7 @@ func (c *compiler) node(n *node) {
 	}
 }
 
-// sequence combines consecutive characters to one text.
+// sequence combines consecutive characters into one literal.
 func (c *compiler) sequence(subs []*node) {
 	text := ""
 	for _, s := range subs {

@@ -108,7 +108,7 @@ func (p *parser) classRange() (set, error) {
 	return p.char(lo), nil
 }
 
-// classChar reads one character, or a predefined class: then the rune is -1.
+// classChar reads one character or a predefined class. For a class, the returned rune is -1.
 func (p *parser) classChar() (rune, set, error) {
 	c := p.peek()
 	p.i++
@@ -352,7 +352,7 @@ func (p *parser) braced(start int) (rune, error) {
 	return n, nil
 }
 
-// utf16 reads XXXX of \uXXXX; a surrogate pair written so is one character.
+// utf16 reads XXXX of \uXXXX; a surrogate pair written this way is one character.
 func (p *parser) utf16(start int) (rune, error) {
 	n, err := p.hex(start, 4)
 	if err != nil || !utf16.IsSurrogate(n) || p.look(0) != '\\' || p.look(1) != 'u' {

@@ -16,12 +16,12 @@ const (
 	rejected                   // no match can follow
 )
 
-// dfa runs an NFA with one table lookup for each character. A state stands for a set of NFA states, and is built when a text first reaches it. When
+// dfa runs an NFA with one table lookup for each character. A state stands for a set of NFA states, and is built when the input first reaches it. When
 // the states fill their memory, all are dropped. So a character costs at most one step of the NFA, however many states the pattern has.
 type dfa struct {
 	*nfa
-	// table has a row for each state, which is known by the offset of its row. The columns are the classes, the end of the text, and a column that
-	// is always unknown, for bytes outside ASCII. The first rows are the idle states, in which no match has begun: one for each context.
+	// table has a row for each state, and a state is identified by the offset of its row. The columns are the classes, the end of the text, and a column
+	// that is always unknown, for bytes outside ASCII. The first rows are the idle states, in which no match has begun: one for each context.
 	table   []int32
 	stride  int32
 	columns [256]int32
@@ -72,7 +72,7 @@ func (d *dfa) state(key []byte) int32 {
 	return state
 }
 
-// search reports whether a match begins at or after from. If so, none begins before earliest.
+// search reports whether a match begins at or after from. If so, no match begins before earliest.
 func (d *dfa) search(text []byte, from int) (earliest int, found bool) {
 	state := d.contextOf(runeBefore(text, from)) * d.stride
 	earliest = from
@@ -96,7 +96,7 @@ func (d *dfa) search(text []byte, from int) (earliest int, found bool) {
 	}
 }
 
-// run follows the table from position p on, as long as its entries are states. earliest moves to the last position with an idle state.
+// run follows the table from position p for as long as its entries are states. earliest moves to the last position with an idle state.
 func (d *dfa) run(text []byte, state int32, p, earliest int) (int32, int, int) {
 	table, columns, idle := d.table, &d.columns, int32(len(contexts))*d.stride
 	for ; ; p++ {

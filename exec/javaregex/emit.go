@@ -5,7 +5,7 @@ import (
 	"unicode/utf16"
 )
 
-// subjects says for which texts a linear program has the same matches as the Java pattern.
+// subjects describes the input strings for which a linear program has the same matches as the Java pattern.
 type subjects struct {
 	noFinalTerminator bool // the text must not end with a line terminator, nor be empty if lines is set
 	plainLines        bool // … must have no line terminator but \n
@@ -220,7 +220,7 @@ func (e *emitter) exactAssertion(n *node) {
 	}
 }
 
-// set writes a class, or the character if it is only one.
+// set writes a class, or the character if the set has only one.
 func (e *emitter) set(s set) {
 	if r, ok := s.single(); ok {
 		e.char(r)

@@ -7,9 +7,9 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try the ways that fail at once.
+// This file finds the bytes that can come next at each choice of a program, so that a Matcher does not try branches that would fail immediately.
 
-// analyse completes a program whose code is written.
+// analyse completes a program after its code has been generated.
 func (p *program) analyse(backrefs bool) {
 	for i := range p.code {
 		switch in := &p.code[i]; in.op {
@@ -41,7 +41,7 @@ func (s *byteSet) overlaps(t *byteSet) bool {
 	return false
 }
 
-// follow returns the bytes at which the code from start on may match, and whether it may match at the end of the text.
+// follow returns the bytes at which the code beginning at start may match, and whether it may match at the end of the text.
 func (p *program) follow(start int) (next *byteSet, atEnd bool) {
 	const maxVisited = 200 // keeps the time for all instructions linear
 	next = &byteSet{}

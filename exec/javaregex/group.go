@@ -65,7 +65,7 @@ func (p *parser) groupKind(start int) (n *node, onlyFlags bool, err error) {
 	return nil, onlyFlags, err
 }
 
-// groupName reads name> .
+// groupName reads a group name and the closing ">".
 func (p *parser) groupName() (string, error) {
 	start := p.i
 	for isLetter(p.look(0)) || p.i > start && isDigit(p.look(0)) {
@@ -82,7 +82,7 @@ func (p *parser) groupName() (string, error) {
 	return name, nil
 }
 
-// inlineFlags reads flags) or flags: .
+// inlineFlags reads inline flags and the ")" or ":" that ends them.
 func (p *parser) inlineFlags(start int) (onlyFlags bool, err error) {
 	on := true
 	for {

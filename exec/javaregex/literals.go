@@ -14,7 +14,7 @@ const (
 	maxSpellings = 4    // of one character; more make too many literals that are too short
 )
 
-// beginnings are literals of which every match of a part of a pattern begins with one.
+// beginnings is a set of literals such that every match of a subpattern begins with one of them.
 type beginnings struct {
 	literals []textsearch.Literal // one of them is empty if nothing is known
 	complete bool                 // every match is one of the literals
@@ -34,12 +34,12 @@ func shortest(literals []textsearch.Literal) int {
 	return len(slices.MinFunc(literals, func(a, b textsearch.Literal) int { return len(a.Text) - len(b.Text) }).Text)
 }
 
-// rarity is higher for literals that fewer texts have, and zero for those that all have.
+// rarity scores literals: the fewer strings contain them, the higher the score. It is zero if every string contains them.
 func rarity(literals []textsearch.Literal) int {
 	return max(min(shortest(literals), 8)*textsearch.MaxLiterals*2-len(literals), 0)
 }
 
-// literalFinder finds the literals of a pattern. It keeps the beginnings of each part.
+// literalFinder finds the literals of a pattern. It caches the beginnings of each subpattern.
 type literalFinder map[*node]beginnings
 
 func (f literalFinder) beginnings(n *node) beginnings {
@@ -103,7 +103,8 @@ func (f literalFinder) sequence(parts []*node) beginnings {
 	return b
 }
 
-// spellings returns the characters of a small set. Two that differ in one bit, as most cases of a letter do, are one literal.
+// spellings returns the characters of a small set. Two characters that differ in one bit, as the upper and lower case of most letters do, become one
+// literal.
 func spellings(s set) beginnings {
 	var out []textsearch.Literal
 	for i := 0; i < len(s); i += 2 {
@@ -132,7 +133,7 @@ func oneBitApart(a, b textsearch.Literal) bool {
 	return a.Ignore == b.Ignore && a.Text[:last] == b.Text[:last] && bits.OnesCount8(a.Text[last]^b.Text[last]) == 1
 }
 
-// required returns the rarest literals of which a text with a match of n has one, at or after the start of the match.
+// required returns the rarest set of literals such that a string that matches n contains one of them, at or after the start of the match.
 func (f literalFinder) required(n *node) []textsearch.Literal {
 	best := f.beginnings(n).literals
 	consider := func(literals []textsearch.Literal) {
@@ -190,7 +191,8 @@ func (re *Regexp) findLiterals() {
 	}
 }
 
-// Required returns literals of which every text with a match has one, or nil. If sufficient is true, every text that has one has a match.
+// Required returns a set of literals such that every matching string contains one of them, or nil. If sufficient is true, every string that contains one
+// of them matches.
 func (re *Regexp) Required() (literals *textsearch.Set, sufficient bool) {
 	return re.required, re.onlyLiterals
 }

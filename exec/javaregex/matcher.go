@@ -8,21 +8,21 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// Matcher follows a pattern as Java does, with backtracking. In most patterns for logs, a repetition ends where its set ends, so there is little
-// of it. After too many steps it gives no answer, and another engine must match the text. It is used by one goroutine.
+// Matcher matches a pattern as Java does, with backtracking. In most patterns for logs, a repetition ends where its set ends, so little backtracking is
+// needed. After too many steps it gives up, and another engine must match the string. It is not safe for concurrent use.
 type Matcher struct {
 	*program
 	classes  *textscan.Classes
 	blocks   []textscan.Block
 	b        []byte
 	from, to int // the text at hand
-	budget   int // what the text may still cost, in bytes read
+	budget   int // remaining budget for the string, in bytes read
 	behind   int // where the body of the look-behind at hand must end
 	retries  []retry
 }
 
-// Matcher returns a matcher for whole texts (full, like FullMatch) or for their beginnings, or nil if it cannot run the pattern. It finds the
-// groups that want selects. It matches many texts that are parts of one byte slice, and finds the ends of repetitions with bitmaps of that slice.
+// Matcher returns a matcher for whole strings (full, like FullMatch) or for their prefixes, or nil if it cannot run the pattern. The matcher captures
+// the groups that want selects. It matches many strings that are parts of one byte slice, and finds the ends of repetitions with bitmaps of that slice.
 func (re *Regexp) Matcher(full bool, want func(group int) bool) *Matcher {
 	m := re.compile(full, want).matcher()
 	if m != nil {
@@ -39,7 +39,7 @@ func (p *program) matcher() *Matcher {
 	return &Matcher{program: p}
 }
 
-// retry is a point to which a match can go back: another end of a run, the other branch of a split, or an earlier value of a slot.
+// retry is a backtracking point: another end of a run, the other branch of a split, or an earlier value of a slot.
 type retry struct {
 	pc     int
 	pos    int // of a split; of a run the first end to try; of a slot its value
@@ -54,26 +54,26 @@ type Verdict uint8
 const (
 	Matched Verdict = iota
 	NotMatched
-	Unsure // ask a Searcher
+	Unsure // undecided: use a Searcher
 )
 
-// The limits of a Matcher. Its costs count bytes that a repetition reads.
+// The limits of a Matcher. Costs are measured in bytes read by a repetition.
 const (
 	retryCost     = 8       // of an attempt, a branch, or going back
 	budgetPerByte = 96      // Go's regexp takes about as long
 	spareBudget   = 1 << 22 // for patterns that Go's regexp cannot run, because regexp2 is no faster than a Matcher
-	maxRetries    = 1 << 16 // that are kept at one time
+	maxRetries    = 1 << 16 // backtracking points stored at one time
 )
 
-// Reset prepares the matcher for parts of b. It keeps b.
+// Reset prepares the matcher for parts of b. It retains b.
 func (m *Matcher) Reset(b []byte) {
 	m.b = b
 	m.blocks = m.classes.Classify(m.blocks, b)
 }
 
-// Match matches the text from byte from to byte to. It sets the two offsets in group for each group that it finds, like FullMatch does for the
-// whole text, and leaves those of other groups unchanged. If the text does not match here, that says nothing about a match further on; Match then
-// returns Unsure, unless the Matcher is for whole texts.
+// Match matches the text from byte from to byte to. It sets the two offsets in group for each group that it finds, like FullMatch does for the whole
+// text, and leaves those of other groups unchanged. If the text does not match here, that says nothing about a match further on; Match then returns
+// Unsure, unless the Matcher is for whole strings.
 func (m *Matcher) Match(group []int, from, to int) Verdict {
 	m.begin(from, to)
 	v := m.attempt(group, from)
@@ -116,8 +116,8 @@ func (m *Matcher) afterFailure(at int) int {
 	return nextRune(m.b[:m.to], at)
 }
 
-// run follows the code from pc and position p on, up to the end of the pattern or of an inner body, and returns the position there. It only goes
-// back to retries that it has added itself.
+// run executes the code from pc at position p, up to the end of the pattern or of an inner body, and returns the position reached. It backtracks only to
+// retries that it added itself.
 func (m *Matcher) run(group []int, pc, p int) (int, Verdict) {
 	code, to, base := m.code, m.to, len(m.retries)
 	b := m.b[:to]
@@ -248,7 +248,7 @@ func (m *Matcher) inner(group []int, pc, p int) (int, Verdict) {
 	return p, NotMatched
 }
 
-// runOfRunes matches the run of characters at pc from position p on, and returns its preferred end.
+// runOfRunes matches the run of characters at pc starting at position p, and returns its preferred end.
 func (m *Matcher) runOfRunes(pc, p int) (int, bool) {
 	in := &m.code[pc]
 	lo, count := m.runes(in, p, in.min)
@@ -282,7 +282,7 @@ func (m *Matcher) runes(in *instruction, p, limit int) (end, count int) {
 	return p, count
 }
 
-// end returns where a run from p on ends at the latest.
+// end returns the furthest position at which a run that starts at p can end.
 func (m *Matcher) end(in *instruction, p, to int) int {
 	if in.max >= 0 {
 		to = min(to, p+in.max)

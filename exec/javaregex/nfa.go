@@ -8,7 +8,7 @@ import (
 // maxNFA is the number of states of the largest NFA.
 const maxNFA = 100_000
 
-// nfa decides whether a text has a match, but not where, so the order of alternatives does not matter. Parts of a pattern that it cannot express
+// nfa decides whether a string contains a match, but not where, so the order of alternatives does not matter. Parts of a pattern that it cannot express
 // are replaced by parts that match more.
 type nfa struct {
 	states   []nfaState // state 0 accepts
@@ -24,7 +24,7 @@ type nfa struct {
 	samples []rune  // a character of each class
 }
 
-// nfaState reads a character of a set, checks an assertion, or (node is nil) goes on at both next and other.
+// nfaState reads a character of a set, checks an assertion, or (node is nil) continues at both next and other.
 type nfaState struct {
 	node        *node
 	next, other int32
@@ -46,7 +46,7 @@ func (a *nfa) add(s nfaState) int32 {
 	return int32(len(a.states) - 1)
 }
 
-// compile returns a state that matches n and goes on at next.
+// compile returns a state that matches n and continues at next.
 func (a *nfa) compile(n *node, next int32) int32 {
 	switch n.op {
 	case opEmpty:
@@ -164,7 +164,7 @@ func (a *nfa) classOf(r rune) int32 {
 	return a.classes[k]
 }
 
-// contexts has a character for each kind that assertions tell apart when they look to the left.
+// contexts holds a sample character for each category of preceding character that assertions distinguish.
 var contexts = [...]rune{' ', noRune, 'a', '\n', '\r', 0x85}
 
 // contextOf returns the index in contexts of the kind of r.

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The limits of a pattern. Compile returns a *diag.Error of kind Limit for a pattern that exceeds them.
+// The limits of a pattern. Compile returns a *diag.Error with the code Limit for a pattern that exceeds them.
 const (
 	maxPattern = 64 << 10 // bytes
 	maxDepth   = 200      // groups and classes inside each other
@@ -52,7 +52,7 @@ const (
 	searchFrom                  // \G
 )
 
-// node is a part of a pattern, its flags already worked into the sets.
+// node is a part of a pattern, with its flags already applied to the sets.
 type node struct {
 	op       op
 	set      set // opSet
@@ -147,7 +147,7 @@ func parse(pattern string, flags flagSet) (*parser, *node, error) {
 	return p, n, nil
 }
 
-// peek returns the next character, or -1 at the end. Under the flag x it skips blanks and comments.
+// peek returns the next character, or -1 at the end. Under the flag x it skips whitespace and comments.
 func (p *parser) peek() rune {
 	if p.flags.comments {
 		for p.i < len(p.in) {
@@ -172,7 +172,7 @@ func (p *parser) lineEnd(c rune) bool {
 	return c == '\n' || c == '\r' || c == 0x85 || c == 0x2028 || c == 0x2029
 }
 
-// look returns the character k places on, or -1.
+// look returns the character k positions ahead, or -1.
 func (p *parser) look(k int) rune {
 	if p.i+k < len(p.in) {
 		return p.in[p.i+k]

@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/exec/textsearch"
 )
 
-// This file runs a pattern on Go's regexp or on regexp2, for texts on which a Searcher gives up. A few constructs have Java's meaning in Go's
-// engine only for some texts: $ before a final line terminator, ^ and $ with the flag m beside \r, \b beside letters that are not ASCII. Other
-// texts go to regexp2.
+// This file runs a pattern on Go's regexp or on regexp2, for strings on which a Searcher gives up. A few constructs have Java's meaning in Go's engine
+// only for some strings: $ before a final line terminator, ^ and $ with the flag m next to \r, and \b next to non-ASCII letters. Other strings go to
+// regexp2.
 
 // Bounds of one match on the backtracking engine; beyond them a match fails with ErrTooHard.
 const (
@@ -51,7 +51,7 @@ func (re *Regexp) backtracking(before, after string) *regexp2.Regexp {
 	return slow
 }
 
-// suits reports whether the engine exists and is right for s.
+// suits reports whether the engine exists and gives correct results for s.
 func (e *linearEngine) suits(s string) bool {
 	if e == nil {
 		return false
@@ -195,7 +195,7 @@ func (re *Regexp) eachBacktracking(s string, f func(m []int) bool) error {
 	})
 }
 
-// offsets appends the byte range of each group of m. For a group that matched several times it is the last one.
+// offsets appends the byte range of each group of m. For a group that matched several times it is the last match.
 func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
 	for i, g := range m.Groups() {
 		if i > re.groups {
@@ -211,7 +211,7 @@ func (re *Regexp) offsets(dst []int, m *regexp2.Match) []int {
 	return dst
 }
 
-// bounded runs a search on the backtracking engine, and returns ErrTooHard if it runs out of its bounds twice. Time also passes while the process is
+// bounded runs a search on the backtracking engine, and returns ErrTooHard if it exceeds its limits twice. Time also passes while the process is
 // stopped, so one failure says nothing about the text.
 func bounded(search func() error) error {
 	for range 2 {

@@ -13,7 +13,7 @@ func upperLetters() set { return table(unicode.Lu, unicode.Other_Uppercase) }
 func lowerLetters() set { return table(unicode.Ll, unicode.Other_Lowercase) }
 func asciiPunct() set   { return set{'!', '/', ':', '@', '[', '`', '{', '~'} }
 
-// boundWord returns the characters that are part of a word for \b: letters, digits and their marks, of any script.
+// boundWord returns the characters that \b treats as word characters: letters, digits and their marks, of any script.
 func boundWord() set { return table(unicode.L, unicode.Nd, unicode.Mn).union(one('_')) }
 
 // uniWord returns the set \w with the flag U.
@@ -188,7 +188,7 @@ func javaMethod(name string) (set, bool) {
 	return nil, false
 }
 
-// script returns the characters of a Unicode script, whatever the case of its name.
+// script returns the characters of a Unicode script, whose name is case-insensitive.
 func script(name string) (set, bool) {
 	for n, t := range unicode.Scripts {
 		if strings.EqualFold(n, name) {

@@ -1,5 +1,5 @@
 // Package javaregex runs regular expressions of java.util.regex (by the rules of Java 17), because patterns of Hive users have that syntax. It
-// parses a pattern into sets and operators. A search then uses the cheapest of these steps that gives the answer:
+// parses a pattern into sets and operators. A search then uses the cheapest of these steps that gives a result:
 //
 //   - A search for literals that every match needs, or begins with, skips most text (literals.go).
 //   - A DFA that is built on demand decides whether there is a match (nfa.go, dfa.go).
@@ -33,11 +33,11 @@ const (
 	UnicodeCase                       // CaseInsensitive counts for all letters
 )
 
-// ErrTooHard is the error of a match that ran out of the bound of the backtracking engine.
+// ErrTooHard is the error of a match that exceeded the limits of the backtracking engine.
 var ErrTooHard = diag.Errorf(diag.Limit, "regular expression took too long on one value").
 	WithHint("look-around, back-references and possessive quantifiers run on a slow engine; rewrite the pattern without them")
 
-// Regexp is a compiled pattern. It may be used by several goroutines at once.
+// Regexp is a compiled pattern. It is safe for concurrent use.
 type Regexp struct {
 	pattern  string
 	groups   int
@@ -45,9 +45,9 @@ type Regexp struct {
 	root     *node
 	size     int
 	literal  string // the text itself, if the pattern is nothing but literal characters
-	anchored bool   // matches only at the start of a text
+	anchored bool   // matches only at the start of a string
 	nullable bool   // can match the empty string
-	leftward bool   // looks at what is left of the match: ^, \b, …
+	leftward bool   // looks at the text to the left of the match: ^, \b, …
 	looping  bool   // a repetition of something nullable: where its last round ends differs between engines
 
 	prefixes     *textsearch.Set // every match begins with one of them; nil: not known
@@ -61,8 +61,8 @@ type Regexp struct {
 	slow, slowFull            func() *regexp2.Regexp
 }
 
-// Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error of kind Syntax with the position in the pattern,
-// Unsupported, or Limit for a pattern that is too large.
+// Compile parses pattern, a regular expression in Java's syntax. The error is a *diag.Error with the code Syntax (including the position in the
+// pattern), Unsupported, or Limit for a pattern that is too large.
 func Compile(pattern string, flags Flags) (*Regexp, error) {
 	p, root, err := parse(pattern, flagSet{icase: flags&CaseInsensitive != 0, dotall: flags&DotAll != 0,
 		multi: flags&Multiline != 0, ucase: flags&UnicodeCase != 0})
@@ -90,7 +90,7 @@ func Compile(pattern string, flags Flags) (*Regexp, error) {
 	return re, nil
 }
 
-// literal returns the text that n matches, if it can match only one.
+// literal returns the string that n matches, if n can match only one string.
 func literal(n *node) (string, bool) {
 	switch n.op {
 	case opSet:
@@ -113,13 +113,13 @@ func literal(n *node) (string, bool) {
 
 func everyGroup(int) bool { return true }
 
-// Literal returns the only text that the pattern matches, or "" if it is not a sequence of literal characters.
+// Literal returns the only string that the pattern matches, or "" if it is not a sequence of literal characters.
 func (re *Regexp) Literal() string { return re.literal }
 
 // String returns the pattern.
 func (re *Regexp) String() string { return re.pattern }
 
-// Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". With a linear pattern, single texts can still need
+// Engine returns the name of the engine for the pattern: "literal", "linear" or "backtracking". With a linear pattern, individual strings can still need
 // the other engine; see plain.go.
 func (re *Regexp) Engine() string {
 	switch {
@@ -142,7 +142,7 @@ func (re *Regexp) GroupIndex(name string) int {
 	return -1
 }
 
-// GroupNames returns the name of each group from 1 on, "" for a group without one.
+// GroupNames returns the name of each group starting at group 1, with "" for an unnamed group.
 func (re *Regexp) GroupNames() []string {
 	names := make([]string, re.groups)
 	for name, g := range re.names {

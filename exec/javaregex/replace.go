@@ -18,7 +18,7 @@ type part struct {
 	group int
 }
 
-// Replacement parses text against the groups of re. Its error is a *diag.Error of kind Syntax.
+// Replacement parses text against the groups of re. Its error is a *diag.Error with the code Syntax.
 func (re *Regexp) Replacement(text string) (*Replacement, error) {
 	r := &Replacement{}
 	var lit strings.Builder

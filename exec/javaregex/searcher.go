@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// Searcher finds the matches of a pattern. It keeps what it learns about the pattern from one text to the next, so it is used by one goroutine.
-// The offsets that it returns are valid until its next call.
+// Searcher finds the matches of a pattern. It caches state about the pattern between calls, so it is not safe for concurrent use. The offsets that it
+// returns are valid until its next call.
 type Searcher struct {
 	*Regexp
 	part, whole *Matcher // built on first use, like dfa
@@ -81,7 +81,7 @@ func (s *Searcher) Match(text string) (bool, error) {
 	return s.plainMatch(text)
 }
 
-// Find returns the byte offsets of the first match in text and of its groups: two for group 0, 1, …, and -1 for a group that took no part. The
+// Find returns the byte offsets of the first match in text and of its groups: two for group 0, 1, …, and -1 for a group that did not participate. The
 // result is nil if there is no match.
 func (s *Searcher) Find(text string) ([]int, error) {
 	if s.literal != "" {
@@ -240,7 +240,7 @@ func (s *Searcher) next(text string, at int) Verdict {
 	}
 }
 
-// candidate returns the first position from at on where a match may begin, or -1.
+// candidate returns the first position at or after the index at where a match may begin, or -1.
 func (s *Searcher) candidate(b []byte, at int) int {
 	switch first := s.part.first; {
 	case s.anchored:

@@ -6,7 +6,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// clock is a time with its fields at hand.
+// clock is a time broken down into its fields.
 type clock struct {
 	days             int32 // since 1970-01-01
 	second           int   // of the day

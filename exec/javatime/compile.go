@@ -69,13 +69,13 @@ func (c *compiler) close() {
 	c.last = -1
 }
 
-// add appends an item after which numbers begin anew.
+// add appends an item that ends the current run of adjacent numbers.
 func (c *compiler) add(it item) {
 	c.items = append(c.items, it)
 	c.last = -1
 }
 
-// num appends a number. If it has a fixed width, a number of variable width before it leaves its digits: in yyyyMMdd the year ends four digits
+// num appends a number. If it has a fixed width, a number of variable width before it leaves enough digits for it: in yyyyMMdd the year ends four digits
 // before the end.
 func (c *compiler) num(it item) {
 	if c.last >= 0 && it.least == it.most && it.signs == noSign {
@@ -114,7 +114,7 @@ var nameFields = map[byte]field{
 	'M': month, 'L': month, 'Q': quarter, 'q': quarter, 'E': dayOfWeek, 'e': localDayOfWeek, 'c': localDayOfWeek, 'G': era,
 }
 
-// letters adds n times the letter b, as DateTimeFormatterBuilder.appendPattern does.
+// letters adds the item for n repetitions of the letter b, as DateTimeFormatterBuilder.appendPattern does.
 func (c *compiler) letters(b byte, n int) error {
 	tooMany := fmt.Errorf("pattern has too many letters %s", strings.Repeat(string(b), n))
 	switch b {

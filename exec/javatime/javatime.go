@@ -14,13 +14,12 @@ import (
 type Format struct {
 	items  []item
 	simple bool // SimpleDateFormat's rules
-	easy   int  // patterns with % and of Joda-Time: the year of a text without one; they read leniently. Otherwise 0
+	easy   int  // patterns with % and of Joda-Time: the default year; they parse leniently. Otherwise 0
 	spark  bool // missing fields are those of 1970-01-01, but reading is not lenient
 	zoned  bool // writing needs the zone's name or offset
 }
 
-// Append appends the time sec seconds and nano nanoseconds after 1970-01-01 00:00:00 UTC as the clock of
-// zone shows it.
+// Append appends the time sec seconds and nano nanoseconds after 1970-01-01 00:00:00 UTC as a local time in zone.
 func (f *Format) Append(dst []byte, sec int64, nano int32, zone *time.Location) []byte {
 	offset := 0
 	abbreviation := "UTC"
@@ -41,7 +40,7 @@ func (f *Format) Append(dst []byte, sec int64, nano int32, zone *time.Location) 
 	return dst
 }
 
-// AppendLocal appends a local time, sec seconds and nano nanoseconds after 1970-01-01 00:00:00. Letters for a zone write zone.
+// AppendLocal appends a local time, sec seconds and nano nanoseconds after 1970-01-01 00:00:00. Pattern letters for a time zone print zone.
 func (f *Format) AppendLocal(dst []byte, sec int64, nano int32, zone *time.Location) []byte {
 	if !f.zoned {
 		zone = time.UTC
@@ -49,9 +48,8 @@ func (f *Format) AppendLocal(dst []byte, sec int64, nano int32, zone *time.Locat
 	return f.Append(dst, ToUTC(sec, zone), nano, zone)
 }
 
-// Parse reads all of text and returns the time in seconds since 1970-01-01 00:00:00 UTC and nanoseconds.
-// The clock is that of zone unless text names another zone or offset. Without a time of day it is
-// midnight; without a full date text is not ok.
+// Parse reads all of text and returns the time in seconds since 1970-01-01 00:00:00 UTC and nanoseconds. The time is interpreted in zone unless text
+// names another zone or offset. A missing time of day means midnight. Parsing fails without a full date.
 func (f *Format) Parse(text []byte, zone *time.Location) (sec int64, nano int32, ok bool) {
 	if f.simple {
 		return f.parseSimple(text, zone)
@@ -127,7 +125,7 @@ const (
 	fieldCount
 )
 
-// limits has the least and greatest values of the fields that are checked while they are parsed.
+// limits holds the least and greatest values of the fields that are checked while they are parsed.
 var limits = [fieldCount][2]int64{
 	era: {0, 1}, yearOfEra: {1, 999_999_999}, year: {-999_999_999, 999_999_999}, weekYear: {-999_999_999, 999_999_999},
 	quarter: {1, 4}, month: {1, 12}, week: {1, 54}, weekOfMonth: {0, 6}, dayOfYear: {1, 366}, dayOfMonth: {1, 31},
@@ -143,7 +141,7 @@ type kind uint8
 const (
 	literal   kind = iota
 	number         // digits
-	reduced        // the last two digits of a year from 2000 on
+	reduced        // the last two digits of a year in or after 2000
 	fraction       // the first digits of nanoseconds
 	name           // of a month, day, quarter, era, half of a day
 	offset         // +01:00
@@ -181,11 +179,11 @@ type item struct {
 	reserved int    // digits of the fixed-width numbers that follow without a gap: they are not this number's
 	width    width  // of a name
 	text     string // of a literal; the form of an offset
-	zero     string // what stands for offset 0
+	zero     string // the text for offset 0
 	end      int    // of an optional part: the number of items in it
 	letter   byte   // of SimpleDateFormat
 
-	// These are of Joda-Time.
+	// These fields apply to Joda-Time patterns.
 	firstYear int64 // the earliest year that two digits stand for
 	packed    bool  // a fraction that a number follows without a gap
 	bare      bool  // a zone that is only an offset is written without GMT

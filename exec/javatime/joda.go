@@ -6,21 +6,22 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// jodaNumbers has Joda-Time's letters for numbers other than years, with the most digits that they read unless more letters are written.
+// jodaNumbers maps Joda-Time's pattern letters for numbers other than years to items. An item holds the maximum number of digits to read, unless the
+// pattern has more letters than that.
 var jodaNumbers = map[byte]item{
 	'C': {field: century, most: 2}, 'w': {field: isoWeek, most: 2}, 'e': {field: dayOfWeek, most: 1}, 'D': {field: dayOfYear, most: 3},
 	'M': {field: month, most: 2}, 'd': {field: dayOfMonth, most: 2}, 'K': {field: hour12, most: 2}, 'h': {field: clockHour12, most: 2},
 	'H': {field: hour, most: 2}, 'k': {field: clockHour, most: 2}, 'm': {field: minute, most: 2}, 's': {field: second, most: 2},
 }
 
-// jodaYears has Joda-Time's letters for years, and DateTimeFormatter's u.
+// jodaYears holds Joda-Time's letters for years, and DateTimeFormatter's u.
 var jodaYears = map[byte]field{'y': year, 'Y': yearOfEra, 'x': isoWeekYear, 'u': year}
 
-// jodaNames has Joda-Time's letters for names. M is one from three letters on.
+// jodaNames holds Joda-Time's letters for names. M is a name if it is repeated at least three times.
 var jodaNames = map[byte]field{'G': era, 'a': ampm, 'E': dayOfWeek, 'M': month}
 
-// NewJoda compiles a pattern of Joda-Time, for Trino's parse_datetime and format_datetime. Letters that Joda-Time does not have mean what they mean
-// to DateTimeFormatter. Numbers need no leading zeros, and missing fields are those of 1970-01-01 00:00.
+// NewJoda compiles a pattern of Joda-Time, for Trino's parse_datetime and format_datetime. Letters that Joda-Time does not have have their
+// DateTimeFormatter meaning. Numbers need no leading zeros, and missing fields are those of 1970-01-01 00:00.
 func NewJoda(pattern string) (*Format, error) {
 	c := compiler{last: -1}
 	parts := Tokens(pattern)
@@ -34,7 +35,7 @@ func NewJoda(pattern string) (*Format, error) {
 	return &Format{items: c.items, zoned: needsZone(c.items), easy: jodaYear}, nil
 }
 
-// jodaYear is the year of a text without one, for Joda-Time and the patterns of MySQL, which Trino reads with it.
+// jodaYear is the default year for input without a year. It applies to Joda-Time patterns and to MySQL patterns, which Trino parses with Joda-Time.
 const jodaYear = 1970
 
 // isJodaNumber reports whether t has the letters of a number.
@@ -44,7 +45,8 @@ func isJodaNumber(t Token) bool {
 	return year || t.Letter == 'S' || number && (t.Letter != 'M' || t.Count < 3)
 }
 
-// jodaLetters adds n times the letter b. packed: a number follows without a gap, so this one may not take more digits than it has letters.
+// jodaLetters adds the item for n repetitions of the letter b. If packed is true, a number follows without a gap, so this item may not consume more
+// digits than it has letters.
 func (c *compiler) jodaLetters(b byte, n int, packed bool) error {
 	w := short
 	if n > 3 {
@@ -85,8 +87,8 @@ func (c *compiler) jodaLetters(b byte, n int, packed bool) error {
 	return nil
 }
 
-// resolveJoda returns the local time for the fields by the rules of Joda-Time. Each field is set in turn, the largest first, so that of two that
-// disagree the smaller counts.
+// resolveJoda returns the local time for the fields by the rules of Joda-Time. Each field is set in turn, the largest first, so that the smaller field
+// wins if two disagree.
 func (p *parsed) resolveJoda() (local int64, nano int32, ok bool) {
 	if !p.inLimits() || p.vals[hour] == 24 {
 		return 0, 0, false

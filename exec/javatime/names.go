@@ -1,6 +1,6 @@
 package javatime
 
-// names has the English names of fields: [width][value - first].
+// names holds the English names of fields: [width][value - first].
 var names = [fieldCount][3][]string{
 	month: {
 		{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"},
@@ -44,7 +44,7 @@ func matchName(f field, w width, text []byte) (v int64, n int, ok bool) {
 	return v, n, ok
 }
 
-// hasPrefixFold reports whether text begins with s, ASCII letters in any case.
+// hasPrefixFold reports whether text begins with s, ignoring the case of ASCII letters.
 func hasPrefixFold(text []byte, s string) bool {
 	if len(text) < len(s) {
 		return false

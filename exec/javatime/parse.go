@@ -7,7 +7,7 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// parsed has the fields that were read from a text.
+// parsed holds the fields that were read from a string.
 type parsed struct {
 	vals      [fieldCount]int64
 	has       uint32 // bit f: vals[f] was read
@@ -19,7 +19,7 @@ type parsed struct {
 
 func (p *parsed) is(f field) bool { return p.has&(1<<f) != 0 }
 
-// set sets a field, unless it has another value already.
+// set sets a field, unless it already has a different value.
 func (p *parsed) set(f field, v int64) bool {
 	if p.is(f) {
 		return p.vals[f] == v
@@ -114,7 +114,7 @@ func (it *item) parse(text []byte, p *parsed) (rest []byte, ok bool) {
 	return text[n:], true
 }
 
-// parseNumber reads the item's number and returns it and its length; with easy one digit is enough.
+// parseNumber reads the item's number and returns it and its length. If easy is true, one digit is enough.
 func (it *item) parseNumber(text []byte, easy bool) (v int64, n int, ok bool) {
 	start, negative, positive, least := 0, false, false, it.least
 	if easy {
@@ -318,8 +318,8 @@ func (p *parsed) date() (days int32, ok bool) {
 	return 0, false
 }
 
-// time returns the time of day in seconds, 86400 for 24:00, and nanoseconds; midnight unless an hour is
-// known with every smaller field down to the smallest that was read.
+// time returns the time of day in seconds (86400 for 24:00) and nanoseconds. The result is midnight unless the hour and every smaller field, down to the
+// smallest one that was read, are known.
 func (p *parsed) time() (sec int64, nano int32, ok bool) {
 	if p.is(clockHour) && !p.set(hour, p.vals[clockHour]%24) || p.is(clockHour12) && !p.set(hour12, p.vals[clockHour12]%12) {
 		return 0, 0, false

@@ -20,7 +20,7 @@ func NewMySQL(pattern string) (*Format, error) {
 	return newPercent(pattern, mysqlLetters, mysqlShort, jodaYear)
 }
 
-// strftimeShort and mysqlShort are letters that are short for several others.
+// strftimeShort and mysqlShort hold the letters that abbreviate a sequence of other letters.
 var (
 	strftimeShort = map[byte]string{
 		'T': "%H:%M:%S", 'R': "%H:%M", 'D': "%m/%d/%y", 'F': "%Y-%m-%d", 'c': "%a %b %e %H:%M:%S %Y", 'x': "%Y-%m-%d", 'X': "%H:%M:%S", 'r': "%I:%M:%S %p",
@@ -32,7 +32,7 @@ func digits(f field, least, most int) item {
 	return item{kind: number, field: f, least: least, most: most, signs: noSign}
 }
 
-// sharedLetters mean the same to strftime and MySQL.
+// sharedLetters holds the letters that have the same meaning in strftime and MySQL.
 var sharedLetters = map[byte]item{
 	'Y': digits(year, 4, 4), 'y': {kind: reduced, field: year, least: 2, most: 2, signs: noSign},
 	'm': digits(month, 2, 2), 'd': digits(dayOfMonth, 2, 2), 'e': digits(dayOfMonth, 1, 2), 'j': digits(dayOfYear, 3, 3),
@@ -105,7 +105,7 @@ func newPercent(pattern string, letters map[byte]item, shorthand map[byte]string
 	return f, nil
 }
 
-// complete sets the fields that a text does not have, and reports whether the day exists.
+// complete sets the fields that are missing from the input, and reports whether the day exists.
 func (p *parsed) complete(defaultYear int) bool {
 	if p.is(isoWeekYear) && p.is(isoWeek) {
 		return true

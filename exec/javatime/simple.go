@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// simpleFields has the letters of SimpleDateFormat for fields. z, Z and X are zones.
+// simpleFields holds the letters of SimpleDateFormat for fields. z, Z and X are zones.
 var simpleFields = map[byte]field{
 	'G': era, 'y': yearOfEra, 'Y': weekYear, 'M': month, 'L': month, 'w': week, 'W': weekOfMonth, 'D': dayOfYear,
 	'd': dayOfMonth, 'F': alignedDay, 'E': dayOfWeek, 'u': dayOfWeek, 'a': ampm, 'H': hour, 'k': clockHour,
@@ -111,7 +111,7 @@ func (f *Format) parseSimple(text []byte, zone *time.Location) (sec int64, nano 
 		for len(text) > 0 && (text[0] == ' ' || text[0] == '\t') {
 			text = text[1:]
 		}
-		// A number that another follows without a gap has as many digits as letters.
+		// A number that is directly followed by another number has as many digits as it has pattern letters.
 		abut := i+1 < len(f.items) && f.items[i+1].kind == number
 		if text, ok = it.parseSimple(text, abut, &p); !ok {
 			return 0, 0, false

@@ -1,7 +1,7 @@
 package javatime
 
-// NewSpark compiles a pattern of Spark's to_date and to_timestamp, which has the letters of DateTimeFormatter. Unlike with New, missing fields are
-// those of 1970-01-01 00:00, a fraction may have fewer digits than letters, and a day after the end of its month does not fit.
+// NewSpark compiles a pattern of Spark's to_date and to_timestamp, which has the letters of DateTimeFormatter. Unlike with New, missing fields are those
+// of 1970-01-01 00:00, a fraction may have fewer digits than letters, and a day after the end of its month is rejected.
 func NewSpark(pattern string) (*Format, error) {
 	f, err := New(pattern)
 	if err != nil {

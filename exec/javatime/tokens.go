@@ -15,15 +15,15 @@ type Token struct {
 	Unclosed bool   // the closing quote is missing, so Text is the rest of the pattern
 }
 
-// errUnclosed is the error of the notations that refuse a Token that is Unclosed.
+// errUnclosed is the error returned by the pattern syntaxes that reject an Unclosed Token.
 var errUnclosed = errors.New("pattern has a quote without end")
 
 // Tokens divides a pattern of SimpleDateFormat or Joda-Time into its parts. Two quotes mean one, inside quotes and outside. The caller decides what
 // the letters mean.
 func Tokens(pattern string) []Token { return tokens(pattern, false) }
 
-// tokens is Tokens, or with formatter, the same for DateTimeFormatter. For that class, a quote begins quoted text even if a second one follows, so
-// that four quotes mean one and not two.
+// tokens implements Tokens. If formatter is true, it follows the rules of DateTimeFormatter, where a quote begins quoted text even if a second quote
+// follows, so that four quotes mean one and not two.
 func tokens(pattern string, formatter bool) []Token {
 	var out []Token
 	for rest := pattern; rest != ""; {

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/timezone"
 )
 
-// LoadZone is timezone.Load for functions. It calls offsets as java.util.TimeZone does, and does not know Go's names for the machine's zone.
+// LoadZone is timezone.Load for functions. It names offsets as java.util.TimeZone does, and does not accept Go's names for the machine's zone.
 func LoadZone(name string) (*time.Location, error) {
 	switch name {
 	case "GMT":
@@ -26,7 +26,7 @@ func LoadZone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// fixedZone returns the zone of an offset, called as Java calls it: GMT+03:00.
+// fixedZone returns the zone of an offset, named as in Java: GMT+03:00.
 func fixedZone(seconds int) *time.Location {
 	if seconds == 0 {
 		return time.UTC
@@ -34,9 +34,8 @@ func fixedZone(seconds int) *time.Location {
 	return time.FixedZone(string(appendGMT(nil, seconds, full)), seconds)
 }
 
-// ToUTC returns the instant, in seconds since 1970 in UTC, at which the clock of zone shows local, which is
-// counted likewise. Of a time that the clock shows twice it is the first; a time that the clock
-// skips moves forward by the gap.
+// ToUTC converts local, a wall-clock time in zone given in seconds since 1970, to seconds since 1970 in UTC. For an ambiguous time it returns the
+// earlier instant. A time that the clock skips is moved forward by the length of the gap.
 func ToUTC(local int64, zone *time.Location) int64 {
 	if zone == time.UTC {
 		return local
@@ -74,7 +73,7 @@ func offsetOfName(abbreviation string, zone *time.Location) int {
 	return offset
 }
 
-// zoneNames has names of zones in texts, short and long, with Java's region for them.
+// zoneNames lists the short and long zone names that can occur in input, with Java's region for each.
 var zoneNames = []struct{ short, long, region string }{
 	{"UTC", "Coordinated Universal Time", "UTC"}, {"GMT", "Greenwich Mean Time", "UTC"}, {"UT", "", "UTC"},
 	{"EST", "Eastern Standard Time", "America/New_York"}, {"EDT", "Eastern Daylight Time", "America/New_York"},
@@ -111,7 +110,7 @@ func longZone(abbreviation, id string) string {
 	return shortZone(abbreviation)
 }
 
-// matchZoneName returns the zone whose short or long name text begins with, the short one, and the length of the name.
+// matchZoneName matches a short or long zone name at the start of text. It returns the zone, its short name, and the length of the match.
 func matchZoneName(text []byte) (zone *time.Location, abbreviation string, n int, ok bool) {
 	end := wordLength(text)
 	region := ""
@@ -130,18 +129,18 @@ func matchZoneName(text []byte) (zone *time.Location, abbreviation string, n int
 	return zone, abbreviation, n, err == nil
 }
 
-// matchZoneID returns the zone whose id text begins with, and the length of the id.
+// matchZoneID matches a zone ID at the start of text, and returns the zone and the length of the ID.
 func matchZoneID(text []byte) (zone *time.Location, n int, ok bool) {
 	n = wordLength(text)
 	id := string(text[:n])
 	if n == 3 && strings.ToUpper(id) == id && id != "UTC" && id != "GMT" {
-		return nil, 0, false // Java's old short names are no ids
+		return nil, 0, false // Java's old short names are not IDs
 	}
 	zone, err := LoadZone(id)
 	return zone, n, err == nil
 }
 
-// wordLength returns the length of the text at the beginning that can be the id of a zone.
+// wordLength returns the length of the prefix of text that can be a zone ID.
 func wordLength(text []byte) int {
 	for i, b := range text {
 		if !isLetter(b) && !isDigit(b) && strings.IndexByte("/_+-:", b) < 0 {

@@ -25,7 +25,7 @@ func Directive(line string) []string {
 	return names
 }
 
-// LastDirective returns the last line of some whole lines that is a directive, with its end; nil if there is none.
+// LastDirective returns the last directive in lines, a sequence of whole lines, including its line break. It returns nil if there is none.
 func LastDirective(lines []byte) []byte {
 	for end := len(lines); ; {
 		if end = bytes.LastIndexByte(lines[:end], '#'); end < 0 {
@@ -40,7 +40,7 @@ func LastDirective(lines []byte) []byte {
 	}
 }
 
-// Places returns the index in known of each of names, and known with those appended that it lacked. Case and punctuation do not count.
+// Places returns the index in known of each of names, and known extended by the names that it lacked. Case and punctuation are ignored.
 func Places(known, names []string) (places []int, all []string) {
 	all = slices.Clip(known)
 	plain := make([]string, len(known))
@@ -63,14 +63,14 @@ func Places(known, names []string) (places []int, all []string) {
 type Order struct {
 	Fields    []string
 	Separator byte
-	Null      string // stands for a field that a record does not have
+	Null      string // placeholder for a field that a record does not have
 	MaxLine   int
 }
 
 // Reorderer reads the files of one table, one after the other, with the same buffers.
 type Reorderer struct{ r reordered }
 
-// NewReorderer returns a Reorderer to the order o.
+// NewReorderer returns a Reorderer that puts fields into the order o.
 func NewReorderer(o Order) *Reorderer {
 	return &Reorderer{reordered{Order: o, in: bufio.NewReaderSize(nil, 64<<10)}}
 }
@@ -130,7 +130,7 @@ func (r *reordered) inOrder(most int) []byte {
 	return b[:bytes.LastIndexByte(b, '\n')+1]
 }
 
-// line returns the next line with its end.
+// line returns the next line including its line break.
 func (r *reordered) line() ([]byte, error) {
 	line, err := r.in.ReadSlice('\n')
 	if !errors.Is(err, bufio.ErrBufferFull) {
@@ -175,7 +175,7 @@ func (r *reordered) add(line []byte) {
 	r.out.Write(end)
 }
 
-// directive follows a comment if it names the fields.
+// directive applies the field order of a comment line, if the line names the fields.
 func (r *reordered) directive(line string) {
 	if line == r.usual { // as in most files
 		r.places = nil

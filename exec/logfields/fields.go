@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// field is a pair or a text without a key, by its positions in a line.
+// field is a key=value pair or a value without a key, given by its positions in a line.
 type field struct {
 	start, end int  // of all of it
 	keyEnd     int  // start if there is no key
@@ -18,7 +18,7 @@ type field struct {
 	escaped    bool // the value has backslashes that escape
 }
 
-// next returns the first field of b from position at on; its start is len(b) if there is none. If grouped is true, a text in quotes, brackets or
+// next returns the first field of b at or after position at; its start is len(b) if there is none. If grouped is true, a string in quotes, brackets or
 // braces is one field.
 func next(b []byte, at int, grouped bool) field {
 	for at < len(b) && b[at] <= ' ' {
@@ -78,7 +78,7 @@ func endOfQuotes(b []byte, at int) (end int, escaped bool) {
 	return end, escaped
 }
 
-// appendUnescaped appends a value in quotes. A backslash that begins no known escape stays, as in C:\dir.
+// appendUnescaped appends a quoted value with its escapes resolved. A backslash that begins no known escape is preserved, as in C:\dir.
 func appendUnescaped(dst, b []byte) []byte {
 	const letters, meanings = `"'\nrt`, "\"'\\\n\r\t"
 	for i := 0; i < len(b); i++ {

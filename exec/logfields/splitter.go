@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Style says what becomes of the fields without a key. A key that is repeated in a line is such a field, too.
+// Style determines how fields without a key are handled. A key that is repeated in a line also counts as such a field.
 type Style uint8
 
 // The styles.
@@ -24,14 +24,14 @@ const (
 	maxNumbered = 32
 )
 
-// Splitter gives the fields of a line to columns. A column has the value of the first key with its name; case and punctuation do not count. It is
-// used by one goroutine.
+// Splitter assigns the fields of a line to columns. A column gets the value of the first key with its name, ignoring case and punctuation. It is not
+// safe for concurrent use.
 type Splitter struct {
 	Names []string // of the columns
 	Grow  bool     // a field without a column adds one to Names
 
 	// The result of Split.
-	Text    []byte // the line, then values that are no part of it
+	Text    []byte // the line, then values that are not part of it
 	Spans   []int  // the start and the end in Text of each column's value; -1 if it has none
 	Pairs   int    // the number of fields with a key
 	Paired  int    // their bytes
@@ -99,7 +99,7 @@ func (s *Splitter) Split(line []byte, from, to int) {
 	}
 }
 
-// pair gives the value of f to the column of its key. It returns false if f has to count as a field without a key.
+// pair assigns the value of f to the column of its key. It returns false if f has to count as a field without a key.
 func (s *Splitter) pair(line []byte, f field) bool {
 	key := line[f.start:f.keyEnd]
 	i, ok := s.byName[string(key)]
@@ -122,7 +122,7 @@ func (s *Splitter) pair(line []byte, f field) bool {
 	return s.set(i, from, len(s.Text))
 }
 
-// join gives the loose fields to the column Unnamed, after the value that a key of this name has given it.
+// join appends the fields without a key to the column Unnamed, after any value that a key of that name has assigned to it.
 func (s *Splitter) join(line []byte) {
 	s.name = append(s.name[:0], Unnamed...)
 	i := s.column(s.name)
@@ -159,7 +159,7 @@ func (s *Splitter) column(name []byte) int {
 	return i
 }
 
-// untaken returns name, with a number if one of the other columns has it.
+// untaken returns name, with a numeric suffix if another column already has that name.
 func (s *Splitter) untaken(name string) string {
 	for n, base := 2, name; slices.Contains(s.taken, name); n++ {
 		name = base + "_" + strconv.Itoa(n)
@@ -167,7 +167,7 @@ func (s *Splitter) untaken(name string) string {
 	return name
 }
 
-// set gives a column its value, unless it has one.
+// set assigns a value to column i, unless it already has one.
 func (s *Splitter) set(i, from, to int) bool {
 	if s.Spans[2*i] >= 0 {
 		return false

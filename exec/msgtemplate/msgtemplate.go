@@ -6,12 +6,13 @@ package msgtemplate
 
 import "bytes"
 
-// Mask stands for a variable part. There is only one, because an id that happens to have no letter must not make another template than its
-// neighbours.
+// Mask is the placeholder for a variable part. There is only one placeholder, because an ID that happens to contain no letter must not produce a
+// different template than similar IDs.
 const Mask = "<*>"
 
-// Append appends the template of message to dst. It masks words with a digit, ids without one, mail addresses, host names, units of sizes, the values of a query string,
-// and the names of months and weekdays within a time. Masks with only punctuation between them become one. It allocates nothing.
+// Append appends the template of message to dst. It masks words with a digit, IDs without digits, email addresses, host names, units of sizes, the
+// values of a query string, and the names of months and weekdays within a time. Masks with only punctuation between them become one. It allocates
+// nothing.
 func Append(dst, message []byte) []byte {
 	maskEnd := -1 // in dst, of the last mask
 	for at := 0; at < len(message); {
@@ -50,7 +51,7 @@ func joins(between []byte) bool {
 // next returns the end of the part that begins with the word at start, and whether the part is variable.
 func next(text []byte, start int) (end int, variable bool) {
 	if text[start] >= 0x80 {
-		return skip(text, start, foreign), false // some scripts have no blank before a number
+		return skip(text, start, foreign), false // some scripts have no space before a number
 	}
 	if start == 0 || classes[text[start-1]]&inAddress == 0 {
 		if end := addressEnd(text, start); end > 0 {
@@ -71,7 +72,7 @@ func next(text []byte, start int) (end int, variable bool) {
 	return end, len(word) >= 6 && skip(word, 0, hex) == len(word) || isRandom(word) || isTimeName(word) && digitFollows(text[end:])
 }
 
-// addressEnd returns the end of the mail address or host name at start, or 0.
+// addressEnd returns the end of the email address or host name at start, or 0.
 func addressEnd(text []byte, start int) int {
 	end := skip(text, start, letter|digit|inAddress)
 	if end < len(text) && text[end] == '@' {
@@ -153,7 +154,7 @@ func isClassName(word []byte) bool {
 	return true
 }
 
-// isRandom reports whether a word of letters changes their case as often as only a random one does.
+// isRandom reports whether a word of letters changes case so often that it must be random.
 func isRandom(word []byte) bool {
 	if len(word) < 10 {
 		return false
@@ -178,7 +179,7 @@ func isTimeName(word []byte) bool {
 	return false
 }
 
-// digitFollows reports whether text goes on with a number, also after the name of a month.
+// digitFollows reports whether text continues with a number, also after the name of a month.
 func digitFollows(text []byte) bool {
 	text = bytes.TrimLeft(text, " ,/-")
 	if len(text) > 3 && isTimeName(text[:3]) {
@@ -194,7 +195,7 @@ const (
 	hex
 	vowel
 	foreign   // part of a character that is not ASCII
-	inAddress // may be in a mail address, besides letters and digits
+	inAddress // may be in an email address, besides letters and digits
 	inValue   // may be in the value of a query string, besides these
 )
 
@@ -213,7 +214,7 @@ var classes = func() (t [256]uint8) {
 	return t
 }()
 
-// skip returns the position of the first byte from at on that has none of the classes.
+// skip returns the position of the first byte at or after the index at that is in none of the classes.
 func skip(text []byte, at int, class uint8) int {
 	for at < len(text) && classes[text[at]]&class != 0 {
 		at++

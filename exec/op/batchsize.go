@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// The results of expressions over one batch may use these parts of a query's memory, within limits. If the results of several rows are too large,
+// The results of expressions over one batch may use these fractions of a query's memory, within limits. If the results of several rows are too large,
 // fewer rows are tried. One row may use rowPart.
 const (
 	batchPart     = 32
@@ -31,7 +31,7 @@ func (b *Budget) BatchBytes() int64 {
 	return min(max(b.limit/batchPart, minBatchBytes), maxBatchBytes)
 }
 
-// While a row is sent to another task, memory holds about six copies of it. So it may have only this part of a query's memory.
+// While a row is sent to another task, memory holds about six copies of it. A row may therefore use only this fraction of a query's memory.
 const (
 	sentRowPart = 4
 	minSentRow  = 16 << 20
@@ -66,7 +66,7 @@ func (b *Budget) Quota(mem memory.Allocator) *vec.Quota {
 	return vec.NewQuota(mem, b.BatchBytes(), max(b.limit/rowPart, minRowBytes))
 }
 
-// RowsPerBatch returns how many rows a batch should have, given that rows take that many bytes.
+// RowsPerBatch returns how many rows a batch should have, given a sample with the stated numbers of rows and bytes.
 func (e *Env) RowsPerBatch(rows, bytes int64) int {
 	if rows == 0 || bytes == 0 {
 		return e.BatchRows
@@ -74,7 +74,7 @@ func (e *Env) RowsPerBatch(rows, bytes int64) int {
 	return max(1, int(min(float64(e.BatchRows), float64(e.Budget.BatchBytes())*float64(rows)/float64(bytes))))
 }
 
-// BatchSize adapts how many input rows are processed at once, so that their results are about one batch.
+// BatchSize adapts how many input rows are processed at a time, so that their results fill about one batch.
 type BatchSize struct {
 	Rows     int64
 	maxRows  int64 // aimed at, as is maxBytes
@@ -116,7 +116,7 @@ func (p *BatchSize) Shrink(rows int64, err error) bool {
 	return true
 }
 
-// Adapt changes the number of rows after in rows have made out rows of that many bytes.
+// Adapt adjusts the number of rows, given the last step's number of input rows (in), output rows (out) and output bytes.
 func (p *BatchSize) Adapt(in, out, bytes int64) {
 	switch {
 	case out > 2*p.maxRows || bytes > 2*p.maxBytes:
@@ -126,8 +126,8 @@ func (p *BatchSize) Adapt(in, out, bytes int64) {
 	}
 }
 
-// Each calls f with the rows of rec in parts of the right size, and then after each part. f returns the size of its results in bytes. If f
-// fails, it must not have kept anything.
+// Each calls f with the rows of rec in suitably sized parts, and calls the function then after each part. f returns the size of its results in bytes. If
+// f fails, it must not have retained anything.
 func (p *BatchSize) Each(rec arrow.Record, f func(arrow.Record) (int64, error), then func() error) error {
 	for at, n := int64(0), rec.NumRows(); at < n; {
 		to := min(at+p.Rows, n)

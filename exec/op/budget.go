@@ -13,11 +13,11 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// Budget is the memory in bytes that the tasks of one query may use in one process. Blocking operators take from it as they grow. They
-// spill when the budget of the query or of the whole process is used up.
+// Budget is the memory in bytes that the tasks of one query may use in one process. Blocking operators reserve from it as they grow. They spill when the
+// budget of the query or of the whole process is used up.
 type Budget struct {
 	limit int64   // 0: no limit
-	of    *Budget // what this is a part of: the query's budget of an operator, that of all queries of a query; nil: none
+	of    *Budget // parent budget: the query's for an operator, the process's for a query; nil: none
 	used  atomic.Int64
 	peak  atomic.Int64
 }
@@ -49,10 +49,10 @@ func (b *Budget) Grow(n int64) bool {
 	return ok && (b.limit == 0 || used <= b.limit)
 }
 
-// Used returns the bytes taken.
+// Used returns the number of bytes reserved.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// Peak returns the most bytes that were taken at once.
+// Peak returns the highest number of bytes reserved at any one time.
 func (b *Budget) Peak() int64 {
 	if b == nil {
 		return 0
@@ -63,7 +63,7 @@ func (b *Budget) Peak() int64 {
 // Limit returns the limit in bytes; 0 means no limit.
 func (b *Budget) Limit() int64 { return b.limit }
 
-// Shared has the data that the tasks of a query share within a process.
+// Shared holds the data that the tasks of a query share within a process.
 type Shared struct {
 	mu    sync.Mutex
 	m     map[any]*entry
@@ -81,7 +81,7 @@ type entry struct {
 // NewShared returns an empty Shared.
 func NewShared() *Shared { return &Shared{m: map[any]*entry{}, pools: map[any]*sync.Pool{}} }
 
-// Do returns the value of key. The first caller makes it while others wait without their slots. If that fails, all of them get the error, and
+// Do returns the value of key. The first caller builds it while the others release their slots and wait. If that fails, all of them get the error, and
 // the next caller tries again.
 func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, error) {
 	s.mu.Lock()
@@ -115,14 +115,14 @@ func (s *Shared) Do(slot *slots.Slot, key any, build func() (any, error)) (any, 
 	return e.value, e.err
 }
 
-// Own makes Close close c.
+// Own registers c to be closed by Close.
 func (s *Shared) Own(c io.Closer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.owned = append(s.owned, c)
 }
 
-// Close closes what the tasks have left to the query. No task may be running.
+// Close closes the resources that tasks have registered with Own. No task may be running.
 func (s *Shared) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,7 +148,7 @@ func (s *Shared) Allocator(mem memory.Allocator) memory.Allocator {
 	return s.mem
 }
 
-// Shrink frees the buffers that the allocator keeps for reuse, and keeps no more. It is for a query that will mostly wait.
+// Shrink frees the buffers that the allocator caches for reuse, and stops caching. It is for a query that will mostly wait.
 func (s *Shared) Shrink() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

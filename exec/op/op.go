@@ -1,4 +1,4 @@
-// Package op has the common parts of all operators: the interface Operator, the environment of a task, the memory budget, spilling and statistics.
+// Package op contains the common parts of all operators: the interface Operator, the environment of a task, the memory budget, spilling and statistics.
 // The operators are in the packages below it; package exec connects them.
 //
 // The operators of a task form a tree. One goroutine pulls arrow.Record batches from its root. Tasks run in parallel, operators do not.
@@ -36,9 +36,9 @@ var EOF = io.EOF
 
 // Inputs opens the outputs of earlier stages.
 type Inputs interface {
-	// Open returns the rows that the committed tasks of stage have for partition, in the types of schema. If whole is true, it waits for
-	// all tasks and returns one operator per task, so that sorted outputs can be merged. Otherwise it may return one operator at once,
-	// which returns the outputs as tasks are committed.
+	// Open returns the rows that the committed tasks of stage have for partition, in the types of schema. If whole is true, it waits for all tasks and
+	// returns one operator per task, so that sorted outputs can be merged. Otherwise it may return one operator immediately, which returns the outputs
+	// as tasks are committed.
 	Open(ctx context.Context, stage, partition uint32, schema *arrow.Schema, whole bool) ([]Operator, error)
 }
 
@@ -54,11 +54,11 @@ type Env struct {
 	Budget   *Budget
 	Memory   *Budget // of all queries in this process; nil: no limit
 	Counters *Counters
-	// Shared has the data that the tasks of the query share in this process, such as the hash table of a broadcast join.
+	// Shared holds the data that the tasks of the query share in this process, such as the hash table of a broadcast join.
 	Shared *Shared
-	// Slots is the pool of this process. With nil, tasks need no slot, and no scan decompresses ahead.
+	// Slots is the pool of this process. If it is nil, tasks need no slot, and no scan decompresses ahead.
 	Slots *slots.Pool
-	// Slot is the task's claim on Slots. Operators yield it in long loops, and wait without it.
+	// Slot is the task's claim on Slots. Operators yield it in long loops, and release it while they wait.
 	Slot *slots.Slot
 	// BatchRows is the number of rows that a batch should have.
 	BatchRows int

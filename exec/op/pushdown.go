@@ -9,8 +9,7 @@ import (
 
 // DynamicFilter holds the values of one join key on the build side. Rows of the other side with another value are not in the result.
 type DynamicFilter struct {
-	// Keys is the set of values, for tests while records are decoded. It is nil if the plan does not ask for it or the type does not allow
-	// it.
+	// Keys is the set of values, for tests while records are decoded. It is nil if the plan does not request it or the type does not allow it.
 	Keys *colbuf.KeySet
 	// Values returns the key of each build row, for columns with one value per file. It returns nil if there are too many rows. The caller
 	// releases the array.
@@ -19,13 +18,13 @@ type DynamicFilter struct {
 	MatchNull bool
 }
 
-// FilterTarget is an operator that applies dynamic filters to its output columns, or passes them on to its input. It may ignore a filter.
-// Filters come before the first call of Next.
+// FilterTarget is an operator that applies dynamic filters to its output columns, or passes them on to its input. It may ignore a filter. Filters are
+// pushed before the first call of Next.
 type FilterTarget interface {
 	PushFilter(column int, f *DynamicFilter) error
 }
 
-// PushFilter passes f, which filters the values of e, to o. Nothing happens if e is not a column or o takes no filters.
+// PushFilter passes f, which filters the values of e, to o. Nothing happens if e is not a column or o accepts no filters.
 func PushFilter(o Operator, e expr.Expr, f *DynamicFilter) error {
 	if column, ok := e.(*expr.Column); ok {
 		if t, ok := As[FilterTarget](o); ok {
@@ -53,7 +52,7 @@ type TopKeyTarget interface {
 	PushTopKey(column int, f TopKeyFilter, every bool)
 }
 
-// PushTopKey passes f, on the values of e, to o. Nothing happens if e is not a column or o takes no such filters.
+// PushTopKey passes f, on the values of e, to o. Nothing happens if e is not a column or o accepts no such filters.
 func PushTopKey(o Operator, e expr.Expr, f TopKeyFilter, every bool) {
 	if column, ok := e.(*expr.Column); ok {
 		if t, ok := As[TopKeyTarget](o); ok {
@@ -76,7 +75,7 @@ func PartitionOf(o Operator) int {
 	return -1
 }
 
-// As returns o, or the operator that it wraps, as a T. It returns false if neither is one.
+// As returns o, or the operator that it wraps, as a T. It returns false if neither is a T.
 func As[T any](o Operator) (T, bool) {
 	for {
 		if t, ok := o.(T); ok {

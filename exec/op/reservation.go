@@ -31,8 +31,8 @@ func (h *Reservation) Add(n int64) { h.Set(h.held + n) }
 // Free returns all bytes to the budget.
 func (h *Reservation) Free() { h.Set(0) }
 
-// An operator with less than minSpill bytes, or less than this part of a small budget, does not spill. Others hold the memory then, and
-// spilling would not help.
+// An operator with less than minSpill bytes, or less than this fraction of a small budget, does not spill. In that case other operators hold the memory,
+// and spilling would not help.
 const (
 	minSpill     = 1 << 20
 	minSpillPart = 8
@@ -46,7 +46,7 @@ func (h *Reservation) ShouldSpill() bool {
 	return h.held >= min(minSpill, h.budget.Limit()/minSpillPart)
 }
 
-// Hints of errors that say that a query is too large for winnow. The coordinator adds another way out to them if there is one.
+// Hints for errors that report a query as too large for winnow. The coordinator appends another remedy if one is available.
 const (
 	MoreMemory = "give queries more memory (--memory)"
 	FewerRows  = "leave out rows before the join"
@@ -55,8 +55,8 @@ const (
 // minLimit is how many bytes an operator may always hold if it cannot spill.
 const minLimit = 64 << 20
 
-// LimitError returns an error if an operator that can no longer spill holds more than the query's budget, or more than half of it while
-// the query as a whole is far beyond its budget. what names the operator.
+// LimitError returns an error if an operator that can no longer spill holds more than the query's budget, or more than half of it while the query as a
+// whole is far beyond its budget. The parameter what names the operator.
 func (h *Reservation) LimitError(what string) error {
 	if h.budget == nil || h.budget.Limit() == 0 || h.withinBudget {
 		return nil

@@ -46,7 +46,7 @@ func (s *RowStore) Add(cols []arrow.Array, n int) error {
 	return nil
 }
 
-// Column returns the rows refs of column c, in that order.
+// Column returns the values of column c at the rows refs, in that order.
 func (s *RowStore) Column(c int, refs []vec.Ref) arrow.Array {
 	arrays := make([]arrow.Array, len(s.Records))
 	for i, r := range s.Records {

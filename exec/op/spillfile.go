@@ -23,7 +23,7 @@ type SpillFile struct {
 	size   int64
 	rows   int64
 	reader *ipc.Reader
-	// borrowed: this only reads the file of another SpillFile.
+	// borrowed is true if this SpillFile only reads the file of another SpillFile.
 	borrowed bool
 }
 
@@ -50,7 +50,7 @@ func (c *counting) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// SpillError returns the user's error for err, which came up while a spill file was written or read.
+// SpillError converts err, which occurred while writing or reading a spill file, to an error for the user.
 func SpillError(err error) error {
 	return diag.Errorf(diag.Limit, "rows do not fit in memory, and spilling them failed: %w", spillFailure{err}).
 		WithHint("free space in the spill folder (--spill-dir), or " + MoreMemory)
@@ -95,7 +95,7 @@ func (r *SpillFile) Finish() error {
 	return nil
 }
 
-// Reader returns another reader of a finished file, which any task of the query may use. Closing it leaves the file.
+// Reader returns another reader of a finished file, which any task of the query may use. Closing the reader does not remove the file.
 func (r *SpillFile) Reader(env *Env) *SpillFile {
 	return &SpillFile{env: env, schema: r.schema, file: r.file, size: r.size, rows: r.rows, borrowed: true}
 }

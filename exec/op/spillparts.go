@@ -25,7 +25,7 @@ type SpilledParts struct {
 const (
 	// fanOut is the number of parts.
 	fanOut = 16
-	// MaxSpillDepth is how often rows are split at most. Rows with the same key always stay together.
+	// MaxSpillDepth is the maximum number of times that rows are split. Rows with the same key always stay together.
 	MaxSpillDepth = 4
 )
 
@@ -66,7 +66,7 @@ func (p *SpilledParts) Add(input int, keys []expr.Expr, rec arrow.Record) error 
 // Rows returns the number of rows of an input, in all parts.
 func (p *SpilledParts) Rows(input int) int64 { return p.rows[input] }
 
-// Share gives the files of an input to the query, so that all its tasks can pass them to Borrow. They are removed when the query ends.
+// Share transfers ownership of an input's files to the query, so that all its tasks can pass them to Borrow. They are removed when the query ends.
 func (p *SpilledParts) Share(input int) ([]*SpillFile, error) {
 	files := p.files[input]
 	p.files[input] = make([]*SpillFile, fanOut)

@@ -8,7 +8,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Counters holds the statistics of a task. Several goroutines may use it.
+// Counters holds the statistics of a task. It is safe for concurrent use.
 type Counters struct {
 	mu    sync.Mutex
 	stats *winnowpb.Stats
@@ -16,10 +16,11 @@ type Counters struct {
 	done  int64    // the length of the ranges that are finished
 }
 
-// Progress is how far a task is.
+// Progress describes how much work a task has done.
 type Progress struct {
 	BytesRead, RowsRead int64 // the bytes are counted as stored
-	// BytesDone is how much of the length of its ranges is behind it. Unlike BytesRead it includes what was cached or not needed.
+	// BytesDone is the number of bytes of the task's ranges that have been processed. Unlike BytesRead, it includes bytes that were cached or not
+	// needed.
 	BytesDone int64
 }
 
@@ -37,21 +38,21 @@ func (c *Counters) Add(s *winnowpb.Stats) {
 	}
 }
 
-// Reading says how far the open range has been read. Its bytes and rows count only for Progress, until bytes or rows are added.
+// Reading records how far the open range has been read. Its bytes and rows count only for Progress, until bytes or rows are added.
 func (c *Counters) Reading(p Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open = p
 }
 
-// RangeDone says that a range of this length is finished.
+// RangeDone records that a range of this length is finished.
 func (c *Counters) RangeDone(length int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.done, c.open.BytesDone = c.done+length, 0
 }
 
-// Progress returns how far the task is.
+// Progress returns the task's current progress.
 func (c *Counters) Progress() Progress {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +68,7 @@ func (c *Counters) Snapshot() *winnowpb.Stats {
 	return out
 }
 
-// maxBad is how many columns with bad values are listed. Beyond it only the total counts.
+// maxBad is the maximum number of columns with bad values that are listed. Further columns only add to the total.
 const maxBad = 100
 
 // MergeStats adds src to dst, except for its summaries of files.

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// separated returns the format CSV or TSV. It has quotes by RFC 4180, and only around values with a separator, a quote or a line end.
+// separated returns the format CSV or TSV. It quotes as in RFC 4180, and only values that contain a separator, a quote or a line break.
 func separated(sep byte) func(*bufio.Writer, *arrow.Schema, Options) Writer {
 	return func(w *bufio.Writer, schema *arrow.Schema, o Options) Writer {
 		c := o.Cells

@@ -97,7 +97,7 @@ func Write(w io.Writer, format string, schema *arrow.Schema, o Options, batches 
 	return out.Flush()
 }
 
-// Batches returns the batches of next until it returns io.EOF or fails. It releases each batch after its use.
+// Batches returns an iterator over the batches from next, until next returns io.EOF or fails. It releases each batch after use.
 func Batches(ctx context.Context, next func(context.Context) (arrow.Record, error)) iter.Seq2[arrow.Record, error] {
 	return func(yield func(arrow.Record, error) bool) {
 		for more := true; more; {
@@ -114,7 +114,7 @@ func Batches(ctx context.Context, next func(context.Context) (arrow.Record, erro
 	}
 }
 
-// IsNull reports whether value i of a is NULL. All values of an array of the type void are, although Arrow has no bitmap for them.
+// IsNull reports whether value i of a is NULL. All values of a void array are NULL, although Arrow has no bitmap for them.
 func IsNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }
 
 // Cells turns single values into text.

@@ -15,13 +15,13 @@ const (
 	minWidth   = 20 // of the narrowest terminal to which a table is fitted
 )
 
-// layout has the widths of a table's columns, and the columns that are not hidden.
+// layout holds the widths of a table's columns, and the columns that are not hidden.
 type layout struct {
 	widths, shown []int
 }
 
-// layOut fits a table with these rows to a terminal. The message is what people read, so it takes up to half of the width while other texts
-// are cut, and it is never hidden. Numbers and times are not cut, because their start says nothing.
+// layOut fits a table with the given rows to a terminal. The message column matters most to readers, so it takes up to half of the width while other
+// strings are truncated, and it is never hidden. Numbers and times are not truncated, because a prefix of them is meaningless.
 func layOut(schema *arrow.Schema, rows [][]string, cells int) layout {
 	var l layout
 	var floors []int
@@ -68,7 +68,7 @@ func (l *layout) width() int {
 	return n
 }
 
-// shrink cuts the widest columns, not below their floors, and reports whether the table fits then.
+// shrink narrows the widest columns, but not below their floors, and reports whether the table then fits.
 func (l *layout) shrink(floors []int, cells int) bool {
 	for _, j := range l.shown {
 		l.widths[j] = min(l.widths[j], cells)

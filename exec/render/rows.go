@@ -13,8 +13,7 @@ import (
 // cellFunc appends the value of row i of a column.
 type cellFunc = func(dst []byte, i int) []byte
 
-// rowWriter writes the formats that other programs read by millions of rows: CSV, TSV and JSON.
-// What depends on the type of a column is decided once for a batch.
+// rowWriter writes the formats that other programs read in bulk: CSV, TSV and JSON. Decisions that depend on a column's type are made once per batch.
 type rowWriter struct {
 	w      *bufio.Writer
 	before []string // each cell
@@ -58,8 +57,8 @@ func (r *rowWriter) Write(rec arrow.Record) error {
 
 func (r *rowWriter) Close() error { return nil }
 
-// textCells returns the cells of a. If a string has a byte of the first of classes, special appends it. Other strings are appended between two quotes, which
-// may be empty. The cells must be requested in the order of their rows.
+// textCells returns the cell function for a. A string that contains a byte of the first class in classes is appended by special. Other strings are
+// enclosed in quote, which may be empty. The cells must be requested in row order.
 func (c Cells) textCells(a arrow.Array, classes *textscan.Classes, quote string, special func(dst, text []byte) []byte) cellFunc {
 	write := func(dst, text []byte, plain bool) []byte {
 		switch {

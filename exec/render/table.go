@@ -12,10 +12,10 @@ import (
 	"github.com/winnowdb/winnow/exec/datatype"
 )
 
-// tableSample is how many rows decide the widths of the columns; rows after them stream.
+// tableSample is the number of rows that determine the column widths. Later rows are streamed.
 const tableSample = 1000
 
-// tableWriter draws aligned columns, cut to the terminal.
+// tableWriter draws aligned columns, truncated to the terminal's width.
 type tableWriter struct {
 	w      *bufio.Writer
 	schema *arrow.Schema
@@ -73,7 +73,7 @@ func (t *tableWriter) Write(rec arrow.Record) error {
 	return nil
 }
 
-// head fixes the widths, draws the names and the sample.
+// head fixes the column widths, then draws the column names and the sampled rows.
 func (t *tableWriter) head() {
 	t.drawn = true
 	t.layout = layOut(t.schema, t.sample, t.opts.Width)

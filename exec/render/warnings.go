@@ -14,7 +14,7 @@ import (
 // MaxWarnings is the number of kinds of warnings that are shown after a statement; \warnings shows the rest.
 const MaxWarnings = 5
 
-// notice is the warnings of one kind.
+// notice groups the warnings of one kind.
 type notice struct {
 	text  string // of the first, or of the column
 	file  string // of a column's bad values
@@ -82,7 +82,7 @@ func notices(stats *winnowpb.Stats) []notice {
 		case n.mild:
 			return 2
 		case n.file != "":
-			return 1 // after what may be their cause
+			return 1 // after the warnings that may be their cause
 		}
 		return 0
 	}
@@ -99,7 +99,7 @@ func Warnings(stats *winnowpb.Stats) []string {
 	return out
 }
 
-// WarningHeader is the name of the HTTP headers and gRPC trailers that have the warnings of a statement.
+// WarningHeader is the name of the HTTP headers and gRPC trailers that carry the warnings of a statement.
 const WarningHeader = "winnow-warning"
 
 // HeaderWarnings returns the first warnings as values of WarningHeader: printable ASCII, and short enough for the limits of clients and proxies.

@@ -6,7 +6,7 @@ import "time"
 // user.
 const keepIdle = 10 * time.Second
 
-// account has the slot time of a user, or of one query of a user.
+// account tracks the slot time of a user, or of one query of a user.
 type account struct {
 	used    time.Duration // on the scale of its group's floor
 	open    int           // tasks between Acquire and Release
@@ -19,11 +19,11 @@ type account struct {
 	tasks   []*Slot       // of a query: those that wait, in their order
 }
 
-// group has the accounts that compete with each other: all users, or the queries of one user.
+// group holds the accounts that compete with each other: all users, or the queries of one user.
 //
-// No account counts as having used less than the floor, and a new one begins there, so idleness earns nothing. The floor follows the account that
-// has used most at a fixed distance, so old use is forgotten. It also rises whenever any account is charged, by half of an equal share, so a steady
-// stream of new accounts cannot starve an old one.
+// No account counts as having used less than the floor, and a new account starts there, so being idle earns no credit. The floor trails the account with
+// the highest usage by a fixed distance, so old usage is forgotten. It also rises whenever any account is charged, by half of an equal share, so a
+// steady stream of new accounts cannot starve an old one.
 type group struct {
 	accounts map[string]*account
 	floor    time.Duration
@@ -57,7 +57,7 @@ func (g *group) close(a *account, now time.Duration) {
 
 func (a *account) expired(now time.Duration) bool { return a.open == 0 && now-a.closed > keepIdle }
 
-// sweep removes the expired accounts of g and below it.
+// sweep removes the expired accounts of g and of its nested groups.
 func (g *group) sweep(now time.Duration) {
 	for name, a := range g.accounts {
 		if a.expired(now) {
@@ -68,7 +68,7 @@ func (g *group) sweep(now time.Duration) {
 	}
 }
 
-// charge adds slot time to a. window is the most by which an account can be above the floor.
+// charge adds slot time to a. window is the maximum amount by which an account can be above the floor.
 func (g *group) charge(a *account, took, window time.Duration) {
 	a.used = max(a.used, g.floor) + took
 	g.floor = max(g.floor+took/time.Duration(2*g.active), a.used-window)
@@ -84,14 +84,14 @@ func (g *group) enqueue(a *account) {
 	}
 }
 
-// dequeue counts a task of a that waits no longer.
+// dequeue counts a task of a that stops waiting.
 func (g *group) dequeue(a *account) {
 	if a.waiting--; a.waiting == 0 {
 		g.queue = remove(g.queue, a)
 	}
 }
 
-// least returns the waiting account that has used least, and of equal ones the first; nil if none waits.
+// least returns the waiting account with the lowest usage (the first one in a tie), or nil if no account is waiting.
 func (g *group) least() (best *account) {
 	for _, a := range g.queue {
 		if best == nil || g.lead(best, a) > 0 {

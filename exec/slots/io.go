@@ -2,7 +2,7 @@ package slots
 
 import "io"
 
-// Open calls open without the slot, and returns a reader whose calls are made without it too. It is for stores, which may be slow or hang.
+// Open calls open without holding the slot, and returns a reader whose calls do not hold it either. It is meant for stores, which may be slow or hang.
 func (s *Slot) Open(open func() (io.ReadCloser, error)) (r io.ReadCloser, err error) {
 	if s.Without(func() { r, err = open() }); err != nil || s == nil {
 		return r, err

@@ -14,20 +14,20 @@ import (
 )
 
 const (
-	// quantum is how much more slot time a task's user or query must have had than that of a waiting task before it yields. Equals thus take
-	// long turns.
+	// quantum is the lead in slot time that a task's user or query must have over that of a waiting task before the task yields. Tasks with equal usage
+	// therefore take long turns.
 	quantum = 50 * time.Millisecond
-	// headStart is the longest that a new user or query has all slots to itself before it shares them with long ones.
+	// headStart is the longest time that a new user or query has all slots to itself before it shares them with long-running ones.
 	headStart = 500 * time.Millisecond
-	// checkEvery is how often a task compares itself with the waiting ones while no new one arrives.
+	// checkEvery is how often a task compares itself with the waiting tasks while no new task arrives.
 	checkEvery = time.Millisecond
-	// grace is how long a task that waits keeps its slot. Most reads return sooner, and should not send the task to the end of the queue.
+	// grace is how long a blocked task keeps its slot. Most reads return sooner, and should not send the task to the end of the queue.
 	grace = time.Millisecond
 	// pinnedGrace is grace for a pinned slot.
 	pinnedGrace = time.Second
 )
 
-// Pool has the slots of a process. Several goroutines may use it. A nil Pool has no limit and no spare cores.
+// Pool holds the slots of a process. It is safe for concurrent use. A nil Pool has no limit and no spare cores.
 type Pool struct {
 	size, cores int
 	start       time.Time
@@ -61,8 +61,8 @@ func (p *Pool) Load() (busy, waiting int) {
 	return min(p.size, len(p.holders)), int(p.waiting.Load())
 }
 
-// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine asks
-// Crowded after each piece of work, and ends with Return.
+// Borrow gets a core that no task needs, for a goroutine that works ahead of its task, and reports whether there was one. The goroutine calls Crowded
+// after each piece of work, and calls Return when it is done.
 func (p *Pool) Borrow() bool {
 	if p == nil || p.waiting.Load() > 0 {
 		return false
@@ -83,7 +83,7 @@ func (p *Pool) Crowded() bool {
 	return p.waiting.Load() > 0 || len(p.holders)+p.borrowed > p.cores
 }
 
-// Return ends a successful Borrow.
+// Return gives back the core obtained by a successful Borrow.
 func (p *Pool) Return() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,7 +92,8 @@ func (p *Pool) Return() {
 
 func (p *Pool) now() time.Duration { return time.Since(p.start) }
 
-// charge adds the time since its last call to the accounts of the holders. It comes before every decision and every change of the holders.
+// charge adds the time since its last call to the accounts of the holders. It must be called before every scheduling decision and every change of the
+// holders.
 func (p *Pool) charge() {
 	now := p.now()
 	took, window := now-p.charged, headStart*time.Duration(p.size)
@@ -105,7 +106,7 @@ func (p *Pool) charge() {
 	}
 }
 
-// enqueue makes s wait for a slot. Tasks that have begun come before new ones of their query, since they hold memory.
+// enqueue makes s wait for a slot. Tasks that have already started go ahead of new tasks of their query, since they hold memory.
 func (p *Pool) enqueue(s *Slot) {
 	if s.began {
 		s.query.tasks = slices.Insert(s.query.tasks, 0, s)
@@ -142,7 +143,7 @@ func (p *Pool) next() *Slot {
 	return user.queries.least().tasks[0]
 }
 
-// outranks reports whether the user of a, or within one user its query, has had much less slot time than that of b.
+// outranks reports whether the user of a has had much less slot time than the user of b. For the same user, it compares their queries.
 func (p *Pool) outranks(a, b *Slot) bool {
 	if a.user != b.user {
 		return p.users.lead(b.user, a.user) > quantum
@@ -165,8 +166,8 @@ func (p *Pool) mustYield(s *Slot) bool {
 	return query != nil && s.user.queries.lead(s.query, query) > quantum
 }
 
-// overtaker returns a waiting task that may begin before the holder whose slot it gets has come to its next Yield; nil if there is none. Some steps
-// cannot be divided, such as a sort in memory, and a short query should not wait for them. The user with the least slot time goes first.
+// overtaker returns a waiting task that may start before the holder whose slot it gets has reached its next Yield, or nil if there is none. Some steps
+// cannot be interrupted, such as a sort in memory, and a short query should not wait for them. The user with the least slot time goes first.
 func (p *Pool) overtaker() (best *Slot) {
 	for _, user := range p.users.queue {
 		if best != nil && p.users.lead(best.user, user) <= 0 {
@@ -182,7 +183,7 @@ func (p *Pool) overtaker() (best *Slot) {
 	return best
 }
 
-// mayOvertake reports whether enough long holders will yield to s and to the tasks that have overtaken them before.
+// mayOvertake reports whether enough long-running holders will yield to s and to the tasks that have overtaken them before.
 func (p *Pool) mayOvertake(s *Slot) bool {
 	losers := 0
 	for _, h := range p.holders {
@@ -217,8 +218,8 @@ func (p *Pool) grant() {
 	}
 }
 
-// takeUnused takes the slot of one holder that has waited in Without for longer than its grace, and reports whether there was one. Otherwise it
-// sets the timer for the first one whose grace will end.
+// takeUnused takes the slot of one holder that has waited in Without for longer than its grace, and reports whether there was one. Otherwise it sets the
+// timer for the first holder whose grace will end.
 func (p *Pool) takeUnused() bool {
 	for _, s := range p.holders {
 		if s.waits == 0 {

@@ -38,7 +38,7 @@ func (p *Pool) Slot(user, query string) *Slot {
 	return &Slot{pool: p, userName: user, queryID: query}
 }
 
-// Acquire waits for the task's first slot. It returns the cause if ctx ends first. Release must follow in either case.
+// Acquire waits for the task's first slot. It returns the cause of the cancellation if ctx is done first. Release must follow in either case.
 func (s *Slot) Acquire(ctx context.Context) error {
 	if s == nil {
 		return nil
@@ -60,7 +60,7 @@ func (s *Slot) Acquire(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// await returns when s holds a slot or its context has ended. The pool is locked and charged; it is unlocked meanwhile.
+// await blocks until s holds a slot or its context is done. The caller must have locked and charged the pool. The lock is released while await waits.
 func (s *Slot) await() {
 	p := s.pool
 	if s.granted == nil {
@@ -101,8 +101,8 @@ func (s *Slot) Release() time.Duration {
 	return s.held
 }
 
-// Yield lets a task run first whose user or query has had much less slot time. Every long loop calls it about once in a millisecond. It costs one
-// atomic load if no task waits.
+// Yield gives way to a task whose user or query has had much less slot time. Every long loop calls it about once per millisecond. It costs one atomic
+// load if no task is waiting.
 func (s *Slot) Yield() {
 	if s != nil && s.pool.demand.Load() > 0 {
 		s.yield()
@@ -123,7 +123,7 @@ func (s *Slot) yield() {
 	s.giveWay()
 }
 
-// giveWay gives the slot up and waits for another one, if s must. The pool is locked.
+// giveWay gives up the slot and waits for another one if s must yield. The caller must hold the pool's lock.
 func (s *Slot) giveWay() {
 	p := s.pool
 	if p.charge(); s.holds && s.waits == 0 && p.mustYield(s) {
@@ -132,7 +132,7 @@ func (s *Slot) giveWay() {
 	}
 }
 
-// short reports whether the query of s has had no more than a quantum in all.
+// short reports whether the query of s has had no more than a quantum of slot time in total.
 func (s *Slot) short() bool { return s.query.total <= quantum }
 
 // Without calls wait, which may block on a store, the network or another task. If that takes more than a moment, the slot goes to a task that
@@ -170,9 +170,9 @@ func (s *Slot) endWait() {
 	}
 }
 
-// Pin notes that a child process works in the place of the task until Unpin, so Without gives the slot up only after a second. Until then other
-// goroutines of the task may use s too. A process goes on when its task loses the slot, so Pin waits while the user has as many pinned tasks as the
-// pool has slots.
+// Pin records that a child process is working on behalf of the task until Unpin, so Without gives up the slot only after a second. Until Unpin, other
+// goroutines of the task may use s too. A process keeps running when its task loses the slot, so Pin waits while the user has as many pinned tasks as
+// the pool has slots.
 func (s *Slot) Pin() {
 	if s == nil {
 		return
@@ -196,7 +196,7 @@ func (s *Slot) Unpin() {
 	}
 }
 
-// uncount lets another task of the user be pinned, if s was.
+// uncount removes s from its user's count of pinned tasks, if it was counted, so that another task can be pinned.
 func (s *Slot) uncount() {
 	if s.counted {
 		s.counted = false

@@ -118,7 +118,7 @@ func convert(a arrow.Array) arrow.Array {
 	return a
 }
 
-// nested converts the children of a nested array. The children of a struct are sliced as it is.
+// nested converts the children of a nested array. The children of a struct are sliced like the struct.
 func nested(a arrow.Array, t arrow.DataType) *array.Data {
 	d := a.Data()
 	children := make([]arrow.ArrayData, len(d.Children()))
@@ -164,7 +164,7 @@ func timesOfDay(a *array.Decimal128, t *arrow.Time64Type) arrow.Array {
 	return b.NewArray()
 }
 
-// validText returns a with U+FFFD instead of bytes that are not UTF-8, because clients refuse a whole batch with such bytes.
+// validText returns a with U+FFFD instead of bytes that are not UTF-8, because clients reject a whole batch with such bytes.
 func validText(a *array.String) arrow.Array {
 	if isUTF8(a) {
 		a.Retain()
@@ -183,7 +183,7 @@ func validText(a *array.String) arrow.Array {
 	return b.NewArray()
 }
 
-// isUTF8 checks the text of all values at once, and that no value begins within a character.
+// isUTF8 reports whether all values are valid UTF-8. It checks their bytes in one pass, and that no value begins in the middle of a character.
 func isUTF8(a *array.String) bool {
 	text := a.ValueBytes()
 	if !utf8.Valid(text) {

@@ -95,7 +95,7 @@ func importArray(a arrow.Array) (arrow.Array, error) {
 	return nil, diag.Errorf(diag.Type, "the Arrow type %s has no counterpart in SQL", a.DataType()).WithHint("send it as text, or as a number")
 }
 
-// mapValues returns an array of type t with the values of a, converted by value.
+// mapValues returns an array of type t with the values of a, converted by the function value.
 func mapValues[V any](a arrow.Array, t arrow.DataType, value func(i int) (V, error)) (arrow.Array, error) {
 	b := datatype.NewBuilder(memory.DefaultAllocator, t)
 	defer b.Release()
@@ -153,7 +153,7 @@ func importDecimal256(a *array.Decimal256) (arrow.Array, error) {
 	})
 }
 
-// importDictionary writes out the values of a dictionary.
+// importDictionary expands a dictionary-encoded array to its values.
 func importDictionary(a *array.Dictionary) (arrow.Array, error) {
 	values, err := importArray(a.Dictionary())
 	if err != nil {
@@ -169,7 +169,7 @@ func importDictionary(a *array.Dictionary) (arrow.Array, error) {
 	return vec.Take(memory.DefaultAllocator, values, rows), nil
 }
 
-// importNested converts the elements of a. The structure of its rows stays.
+// importNested converts the elements of a. The structure of its rows is unchanged.
 func importNested(a arrow.Array) (arrow.Array, error) {
 	d := a.Data()
 	children := make([]arrow.ArrayData, len(d.Children()))

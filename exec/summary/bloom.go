@@ -10,8 +10,8 @@ const (
 	bytesPerValue = 2 // a lookup of an absent value then succeeds about once in 800 times
 )
 
-// bloom is a Bloom filter of hashes. A hash has eight bits, all in one block, so a lookup reads one line of the processor's cache. A filter
-// without blocks knows nothing.
+// bloom is a Bloom filter of hashes. A hash sets eight bits, all in one block, so a lookup reads one CPU cache line. A filter without blocks excludes
+// nothing.
 type bloom []byte
 
 // newBloom returns an empty filter for n values.

@@ -14,9 +14,9 @@ import (
 	"github.com/winnowdb/winnow/exec/words"
 )
 
-// Column returns what summaries say about a column of type t in a number of ranges. load returns one summary of a range, or nil if there is none;
-// the bytes need to be valid only until its next call. Filters are loaded when they are asked, which may happen more than once. The arrays of the
-// result need no release.
+// Column decodes the summaries of a column of type t for a number of ranges. load returns one summary of a range, or nil if there is none; the bytes
+// need to be valid only until its next call. Filters are loaded when they are queried, which may happen more than once. The arrays of the result need no
+// release.
 func Column(t arrow.DataType, ranges int, load func(need bounds.Need, i int) []byte) *bounds.Column {
 	least, largest := colbuf.NewColumn(t, memory.DefaultAllocator), colbuf.NewColumn(t, memory.DefaultAllocator)
 	c := &bounds.Column{Nulls: make([]bounds.Verdict, ranges)}

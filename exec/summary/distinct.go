@@ -12,9 +12,9 @@ import (
 
 const (
 	leastSlots   = 1 << 8
-	mostExact    = 1 << 18 // distinct hashes that are kept as they are, in 6 MB
+	mostExact    = 1 << 18 // distinct hashes that are stored exactly, in 6 MB
 	largestBloom = 1 << 23 // bytes; a power of two
-	// mostValues is where the largest filter has 8 bits for each value. With more values it would exclude too little for its size.
+	// mostValues is the number of values at which the largest filter has 8 bits per value. With more values it would exclude too little for its size.
 	mostValues = largestBloom
 )
 
@@ -91,7 +91,7 @@ func (d *distinct) grow() {
 	d.insert(all)
 }
 
-// filled returns f with the hashes of the set.
+// filled adds the hashes of the set to f and returns f.
 func (d *distinct) filled(f bloom) bloom {
 	for _, h := range d.hashes {
 		f.add(h)

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	longestBound = 64  // bytes of a text that a bound keeps
+	longestBound = 64  // bytes of a string that a bound keeps
 	stepValues   = 256 // values that are converted at a time, so that they stay in the processor's cache
 )
 
@@ -71,7 +71,7 @@ func (e *extremes) addTexts(c *colbuf.Column, from, to int) {
 	}
 }
 
-// head returns the first eight bytes of v as a number. If the heads of two texts differ, they have the order of the texts.
+// head returns the first eight bytes of v as a number. If the heads of two strings differ, they are ordered like the strings.
 func head(v []byte) uint64 {
 	if len(v) >= 8 {
 		return binary.BigEndian.Uint64(v)
@@ -126,7 +126,7 @@ func decodeNumber(b []byte) (n number, ok bool) {
 	return number{high, low}, size > 0
 }
 
-// cut returns the start of v, with at most longestBound bytes and no part of a character.
+// cut returns a prefix of v that has at most longestBound bytes and does not split a character.
 func cut(v []byte) []byte {
 	if len(v) <= longestBound {
 		return v
@@ -138,7 +138,7 @@ func cut(v []byte) []byte {
 	return v[:n]
 }
 
-// above returns v if it is short, and else a short text that is larger than all that begin like v. ok is false if there is none.
+// above returns v if it is short, and otherwise a short string that is greater than every string that begins like v. ok is false if there is none.
 func above(v []byte) (bound []byte, ok bool) {
 	if len(v) <= longestBound {
 		return v, true

@@ -12,8 +12,8 @@ const (
 	secondLength = len("2006-01-02T15:04:05")
 )
 
-// isoTimes finds out whether all texts of a range are valid dates or times of ISO 8601 with the same separator and the same offset. Their order
-// is then that of the times, except within one second.
+// isoTimes finds out whether all strings of a range are valid dates or times of ISO 8601 with the same separator and the same offset. Their order is
+// then that of the times, except within one second.
 type isoTimes struct {
 	broken bool
 	layout string // of the part up to the seconds, for time.Parse; empty before the first value
@@ -87,12 +87,12 @@ func isOffset(s string) bool {
 	return false
 }
 
-// bounds returns bounds that hold for the texts and for their times, given the least and the largest text. ok is false if there are none.
+// bounds returns bounds that hold for the strings and for their times, given the smallest and the largest string. ok is false if there are none.
 func (t *isoTimes) bounds(first, last []byte) (least, largest []byte, ok bool) {
 	if t.broken || !t.uneven || t.offset == "" {
 		return first, last, !t.broken
 	}
-	// "05Z" is a larger text than "05.1Z" and an earlier time. The seconds around them are bounds in both orders.
+	// "05Z" is a greater string than "05.1Z" but an earlier time. The seconds around them are bounds in both orders.
 	from, err1 := time.Parse(t.layout, string(first[:secondLength]))
 	to, err2 := time.Parse(t.layout, string(last[:secondLength]))
 	from, to = from.Add(-time.Second), to.Add(time.Second)

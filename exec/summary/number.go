@@ -20,7 +20,7 @@ func (a number) less(b number) bool { return a.high < b.high || a.high == b.high
 
 func wideNumber(v decimal128.Num) number { return number{v.HighBits(), v.LowBits()} }
 
-// floatNumber makes -0 equal to 0, and all NaNs equal and largest.
+// floatNumber converts v to a number. -0 equals 0, and all NaNs are equal and largest.
 func floatNumber(v float64) number {
 	switch {
 	case v == 0:
@@ -58,7 +58,7 @@ func appendNumbers(dst []number, c *colbuf.Column, from, to int) []number {
 	return dst
 }
 
-// numberAt returns value i of a; false if a has no numbers that filters hold.
+// numberAt returns value i of a, or false if filters do not support the type of a.
 func numberAt(a arrow.Array, i int) (number, bool) {
 	switch a := a.(type) {
 	case *array.Int8:

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/colbuf"
 )
 
-// Builder makes one kind of summary of one column, for one range after the other. It is used by one goroutine.
+// Builder builds one kind of summary of one column, for one range after another. It is not safe for concurrent use.
 type Builder struct {
 	fields []uint32
 	of     collector
@@ -62,7 +62,7 @@ func Possible(t arrow.DataType) bounds.Need {
 	return bounds.Range | bounds.Values
 }
 
-// Add adds the values of c from index from up to index to. All rows of the range must be added, whether or not they pass a filter.
+// Add adds the values of c in the range [from, to). All rows of the range must be added, whether or not they pass a filter.
 func (b *Builder) Add(c *colbuf.Column, from, to int) {
 	for _, i := range b.fields {
 		c = c.Children[i] // the fields of a NULL struct are NULL
@@ -78,7 +78,7 @@ func (b *Builder) Finish() []byte {
 	return b.of.encode()
 }
 
-// Reset forgets the values that were added.
+// Reset discards the values that were added.
 func (b *Builder) Reset() { b.of.reset() }
 
 func isBytes(k colbuf.Kind) bool {

@@ -5,19 +5,20 @@ import "math/bits"
 // BlockSize is how many bytes one Block describes.
 const BlockSize = 64
 
-// Block has the classes of 64 bytes: bit i of word k is set if byte i is in class k.
+// Block holds the classes of 64 bytes: bit i of word k is set if byte i is in class k.
 type Block [8]uint64
 
-// Classes are up to eight classes of bytes. A byte can be in several classes. A class has either all bytes from 0x80 on or none, because their
-// meaning depends on the bytes around them.
+// Classes are up to eight classes of bytes. A byte can be in several classes. A class contains either all non-ASCII bytes or none, because their meaning
+// depends on the bytes around them.
 type Classes struct {
 	n      int
 	of     [256]uint8   // bit k: in class k
-	invert [8]uint64    // all ones: the class has the bytes from 0x80 on
+	invert [8]uint64    // all ones: the class contains the non-ASCII bytes
 	rows   [8][32]uint8 // bit h of rows[k][l]: byte h<<4|l is in class k, or is not if inverted; two equal halves
 }
 
-// NewClasses returns the classes with the members for which each of sets returns true. There are one to eight.
+// NewClasses returns one class for each function in sets, containing the bytes for which the function returns true. There must be one to eight
+// functions.
 func NewClasses(sets ...func(byte) bool) *Classes {
 	c := &Classes{n: len(sets)}
 	for k, in := range sets {
@@ -95,7 +96,7 @@ func transpose(x uint64) uint64 {
 	return x ^ t ^ t<<28
 }
 
-// Run returns the first position from p on whose byte is not in class k, or end if that comes first.
+// Run returns the first position at or after p whose byte is not in class k, or end if that comes first.
 func Run(blocks []Block, k, p, end int) int {
 	for i := p / BlockSize; p < end; i++ {
 		if out := ^blocks[i][k&7] >> (p % BlockSize); out != 0 {
@@ -106,7 +107,7 @@ func Run(blocks []Block, k, p, end int) int {
 	return end
 }
 
-// Find returns the first position from p on whose byte is in class k, or end if that comes first.
+// Find returns the first position at or after p whose byte is in class k, or end if that comes first.
 func Find(blocks []Block, k, p, end int) int {
 	for i := p / BlockSize; p < end; i++ {
 		if in := blocks[i][k&7] >> (p % BlockSize); in != 0 {

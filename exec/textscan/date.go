@@ -9,19 +9,19 @@ type month struct {
 	days   uint8  // but for a leap day
 }
 
-// months has the months by their number. Invalid numbers have no days.
+// months holds the months, indexed by number. Invalid numbers have no days.
 var months = [128]month{
 	1: {306, 1, 31}, 2: {337, 1, 28}, 3: {0, 0, 31}, 4: {31, 0, 30}, 5: {61, 0, 31}, 6: {92, 0, 30},
 	7: {122, 0, 31}, 8: {153, 0, 31}, 9: {184, 0, 30}, 10: {214, 0, 31}, 11: {245, 0, 30}, 12: {275, 0, 31},
 }
 
-// Date parses yyyy-mm-dd, with a year from 1 on, and returns the days since 1970-01-01 in the proleptic Gregorian calendar. ok is false for other
+// Date parses yyyy-mm-dd, with a year of at least 1, and returns the days since 1970-01-01 in the proleptic Gregorian calendar. ok is false for other
 // forms and invalid days, which the caller parses with datatype.ParseDate.
 func Date(b []byte) (days int32, ok bool) {
 	if len(b) != len("yyyy-mm-dd") || b[4] != '-' || b[7] != '-' {
 		return 0, false
 	}
-	// The digits without the dashes, then pairs of them.
+	// Extract the digits without the dashes, then combine them into pairs.
 	x := binary.LittleEndian.Uint64(b)
 	x = x&0xffffffff | x>>8&(0xffff<<32) | uint64(binary.LittleEndian.Uint16(b[8:]))<<48
 	x ^= '0' * ones

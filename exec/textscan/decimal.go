@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// powers has the powers of ten that fit int64.
+// powers holds the powers of ten that fit int64.
 var powers = [...]int64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
 // Decimal parses the canonical form of a decimal number and returns it in units of 10^-scale. The form is an optional minus, digits, and optionally
@@ -77,8 +77,8 @@ func Decimals(dst []decimal128.Num, b []byte, from, to []uint32, scale int, limi
 // decimalForm is the usual form of a column's decimals: one to eight bytes, with digits and optionally a point with scale digits after it.
 type decimalForm struct {
 	scale uint64
-	// These describe the last eight bytes less '0', the first one lowest: the first bit of the point's byte, a mask for that byte, and its value
-	// for a point.
+	// These fields describe the last eight bytes, with '0' subtracted from each and the first byte lowest: the first bit of the point's byte, a mask for
+	// that byte, and its value for a point.
 	place, mask, point uint64
 	behind, before     uint64 // bits of the digits behind the point and before it
 	unit               uint64 // of numbers without a point; 0: numbers of so many digits are not read so
@@ -105,8 +105,8 @@ func newDecimalForm(scale int, limit int64) decimalForm {
 	return f
 }
 
-// shortDecimalsPortable writes the values of the fields to out, up to the first that is not of form f, is not below its limit, or
-// ends within the first 16 bytes of b or beyond it. It returns how many they are.
+// shortDecimalsPortable writes the values of the fields to out, up to the first that is not of form f, is not below its limit, or ends within the first
+// 16 bytes of b or beyond it. It returns the number of values written.
 func shortDecimalsPortable(out []decimal128.Num, b []byte, from, to []uint32, f *decimalForm) int {
 	for i, begin := range from {
 		end := to[i]
@@ -152,7 +152,7 @@ func decimalAt(b []byte, begin, end uint32, scale int) (v int64, ok bool) {
 		if behind == 0 || behind > scale || n < behind+2 {
 			return 0, false
 		}
-		// The digits before the point move to its place.
+		// Shift the digits before the point by one byte, to close the gap.
 		below := point>>7 - 1
 		last = last&^(below<<8|0xff) | last&below<<8
 		width, shift = 7, scale-behind
@@ -174,7 +174,7 @@ func decimalAt(b []byte, begin, end uint32, scale int) (v int64, ok bool) {
 	return v, true
 }
 
-// pointIn has the high bit of the first byte of x, bytes less '0', that is a point.
+// pointIn returns the high bit of the first byte of x that is a decimal point. The bytes of x have had '0' subtracted.
 func pointIn(x uint64) uint64 {
 	x ^= ('.' ^ '0') * ones
 	t := ^(x&lows + lows | x) & highs

@@ -11,14 +11,14 @@ type DelimiterMask struct {
 	w      bitmaps
 }
 
-// bitmaps has two bitmaps for each delimiter of a record and the 63 after it, with the delimiter itself as the lowest bit: those that are needed,
-// and those that end a record. The first delimiter follows the last one. bitmaps has at least 64 elements.
+// bitmaps holds two bitmaps for each delimiter of a record. They cover that delimiter (the lowest bit) and the 63 after it. One marks the needed
+// delimiters, and the other the delimiters that end a record. The first delimiter follows the last one. bitmaps has at least 64 elements.
 type bitmaps struct {
 	wanted, ends []uint64
 	check        uint64 // all ones: it matters where records end
 }
 
-// every lists all delimiters, wherever records end.
+// every selects all delimiters, wherever records end.
 var every = bitmaps{wanted: slices.Repeat([]uint64{^uint64(0)}, block), ends: make([]uint64, block)}
 
 // NewDelimiterMask returns a mask for records with a number of fields, at least one. Delimiters are numbered from 0 in each record; the last one
@@ -31,7 +31,7 @@ func NewDelimiterMask(fields int, want func(int) bool) *DelimiterMask {
 			p.each++
 		}
 	}
-	// Whole records, so that the first window follows the last one.
+	// Round up to whole records, so that the first window follows the last one.
 	n := (block + fields - 1) / fields * fields
 	p.w = bitmaps{wanted: make([]uint64, n), ends: make([]uint64, n), check: ^uint64(0)}
 	var wanted, ends uint64
@@ -59,8 +59,8 @@ func (p *DelimiterMask) Each() int { return p.each }
 // Slot returns the index of delimiter i among the needed ones of a record, or -1.
 func (p *DelimiterMask) Slot(i int) int { return p.slots[i] }
 
-// List is like the function Fields, but returns only the selected delimiters. b has whole records. ok is false if some have more or fewer fields;
-// the other results are then invalid.
+// List is like the function Fields, but returns only the selected delimiters. b must contain whole records. ok is false if some records have more or
+// fewer fields; the other results are then invalid.
 func (p *DelimiterMask) List(dst []uint32, b []byte, sep, end, extra byte) ([]uint32, Marks, bool) {
 	return fields(dst, b, needles{sep, end, extra}, p.w)
 }

@@ -37,17 +37,17 @@ type JSON struct {
 	blocks []jsonBlock
 	kinds  []Kind // of the tokens
 	state  jsonState
-	tail   [BlockSize]byte // the last bytes and blanks
+	tail   [BlockSize]byte // the last bytes and spaces
 	kernel kernel
 }
 
-// jsonBlock has the bitmaps of 64 bytes.
+// jsonBlock holds the bitmaps of 64 bytes.
 type jsonBlock struct {
 	tokens uint64 // bit i: a token begins at byte i
 	before uint64 // how many tokens begin before these bytes
 }
 
-// jsonState is the state after the bytes so far. Words with the name of one bit describe the last byte.
+// jsonState is the state after the bytes so far. Fields marked "one bit" describe the last byte.
 type jsonState struct {
 	classes   *[128]uint8
 	planes    *[blocksAtOnce * planesSize]byte // for kernels to use
@@ -123,10 +123,10 @@ func (j *JSON) scan(b []byte, first, last int) {
 	}
 }
 
-// blocksAtOnce is the number of blocks for which there is room if all bytes are events, which is very rare.
+// blocksAtOnce is the number of blocks scanned at a time. The buffers have room for that many blocks even if every byte is an event, which is very rare.
 const blocksAtOnce = 112
 
-// The words true, false and null, as the number that their bytes form. false is without its last letter.
+// The words true, false and null, as the number that their bytes form. The last letter of false is omitted.
 const (
 	jsonFals = 'f' | 'a'<<8 | 'l'<<16 | 's'<<24
 	jsonNull = 'n' | 'u'<<8 | 'l'<<16 | 'l'<<24
@@ -160,7 +160,7 @@ func besideWords() (table [256]uint8) {
 func (j *JSON) checkWords(b []byte) {
 	known := len(j.Events)
 	for _, p := range j.words {
-		// The word and the bytes before and after it are within eight.
+		// The word and the bytes before and after it fit into eight bytes.
 		var text uint64
 		if from := int(p) - 1; uint(from) < uint(max(0, len(b)-7)) {
 			text = binary.LittleEndian.Uint64(b[from:])
@@ -185,8 +185,8 @@ func shortText(b []byte, from int) uint64 {
 	return binary.LittleEndian.Uint64(text[:])
 }
 
-// isWord reports whether text, the bytes from the one before a token on, begins with true, false or null, and the bytes beside the word are allowed
-// there. Records of a log have the same words at the same positions, so its branches are predicted well.
+// isWord reports whether text, which starts one byte before a token, begins with true, false or null, and the bytes beside the word are allowed there.
+// Records of a log have the same words at the same positions, so its branches are predicted well.
 func (j *JSON) isWord(text uint64) bool {
 	after := byte(text >> 40)
 	switch uint32(text >> 8) {
@@ -224,7 +224,7 @@ func (j *JSON) Start(token, from int) int {
 	return i*BlockSize + bits.TrailingZeros64(starts)
 }
 
-// After returns the position of the first token after byte p. There is one.
+// After returns the position of the first token after byte p. Such a token must exist.
 func (j *JSON) After(p int) int {
 	i := uint(p) / BlockSize
 	starts := j.blocks[i].tokens & (^uint64(1) << (uint(p) % BlockSize))
@@ -234,17 +234,17 @@ func (j *JSON) After(p int) int {
 	return int(i*BlockSize) + bits.TrailingZeros64(starts)
 }
 
-// Kinds returns the kinds of tokens from to to.
+// Kinds returns the kinds of the tokens in the range [from, to).
 func (j *JSON) Kinds(from, to int) []Kind { return j.kinds[from:to] }
 
 // Values in classes for a byte. All bytes above 127 are like 127. If a token begins with the byte, the lowest three bits are its kind.
 const (
 	jsonBit1      = 1 << iota // bit 1 of a mark; or a quote
-	jsonBit5                  // bit 5 of a mark; or below the blank
+	jsonBit5                  // bit 5 of a mark; or below the space
 	jsonBit6                  // bit 6 of a mark
 	jsonMark                  // a bracket, comma or colon
-	jsonNumber                // what a number may have
-	jsonBetween               // a mark or blank
+	jsonNumber                // a byte that may occur in a number
+	jsonBetween               // a mark or whitespace
 	jsonEnd                   // of a record
 	jsonBackslash             // a backslash
 )
@@ -267,7 +267,7 @@ func jsonClasses(end byte) *[128]uint8 {
 	return table
 }
 
-// jsonPortable processes one byte at a time.
+// jsonPortable is the portable implementation of kernel.json. It processes one byte at a time.
 func jsonPortable(s *jsonState, b []byte, blocks []jsonBlock, events, words []uint32, kinds []Kind) (n, w int) {
 	for i := range blocks {
 		blocks[i] = jsonBlock{before: s.tokens}
@@ -294,7 +294,7 @@ func jsonPortable(s *jsonState, b []byte, blocks []jsonBlock, events, words []ui
 	return n, w
 }
 
-// What next finds at a byte.
+// The meanings that next reports for a byte.
 const (
 	isToken = 1 << iota // one begins
 	isEvent

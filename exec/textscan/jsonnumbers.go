@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// JSONNumbers finds the numbers whose syntax must be checked, because JSON takes any sequence of digits, signs, points and e for one.
+// JSONNumbers finds the numbers whose syntax must be checked, because the JSON scanner accepts any sequence of digits, signs, points and e as a number.
 type JSONNumbers struct {
 	classes *Classes
 	blocks  []Block
@@ -18,8 +18,8 @@ func NewJSONNumbers() *JSONNumbers {
 	return &JSONNumbers{classes: NewClasses(in("0123456789"), in("0"), in("+-.eE"))}
 }
 
-// Odd returns a position in each number of b that is more than digits or has a leading zero, in ascending order. Only digits of the number are
-// before that position. j has scanned b. The result is valid until the next call.
+// Odd returns a position in each number of b that contains a non-digit or has a leading zero, in ascending order. Only digits of the number precede that
+// position. j must have scanned b. The result is valid until the next call.
 func (n *JSONNumbers) Odd(j *JSON, b []byte) []uint32 {
 	n.blocks, n.odd = n.classes.Classify(n.blocks, b), n.odd[:0]
 	var carry uint64

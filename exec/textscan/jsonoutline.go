@@ -15,7 +15,7 @@ type Outline[N any] struct {
 	Notes []N     // for the caller; empty in a new outline
 }
 
-// Sizes of Outlines: the number of outlines, a power of two, and the most tokens of one.
+// Sizes of Outlines: the number of outlines, a power of two, and the maximum number of tokens in an outline.
 const (
 	maxOutlines      = 64
 	maxOutlineTokens = 4096
@@ -35,7 +35,7 @@ type Outlines[N any] struct {
 // NewOutlines returns an empty cache.
 func NewOutlines[N any]() *Outlines[N] { return &Outlines[N]{seed: maphash.MakeSeed()} }
 
-// Of returns the outline of the tokens from from to to.
+// Of returns the outline of the tokens in the range [from, to).
 func (s *Outlines[N]) Of(tokens *JSON, from, to int) *Outline[N] {
 	kinds := tokens.Kinds(from, to)
 	if len(kinds) > maxOutlineTokens {
@@ -56,7 +56,7 @@ func (s *Outlines[N]) Of(tokens *JSON, from, to int) *Outline[N] {
 	return o
 }
 
-// expectation is what can come next in a record.
+// expectation describes which tokens can come next in a record.
 type expectation uint8
 
 const (

@@ -20,13 +20,13 @@ const (
 	slack = 8  // values past the last one that fields may write
 )
 
-// needles are the bytes that fields searches for: the field separator, the end of a record, and a byte whose occurrence alone matters.
+// needles are the bytes that fields searches for: the field separator, the end of a record, and a byte for which only its presence is reported.
 type needles struct{ sep, end, extra byte }
 
 // packed returns the needles in the form for assembly.
 func (n needles) packed() uint64 { return uint64(n.sep) | uint64(n.end)<<8 | uint64(n.extra)<<16 }
 
-// progress is how far fields came.
+// progress records how far a call of fields got.
 type progress struct {
 	places int // written
 	done   int // bytes looked at
@@ -54,10 +54,10 @@ type seen int
 const (
 	seenCR    seen = 1 << iota // a carriage return
 	seenExtra                  // needles.extra
-	seenHigh                   // a byte from 0x80 on
+	seenHigh                   // a non-ASCII byte
 )
 
-// chosen is the best kernel of this processor.
+// chosen is the best kernel for this processor.
 var chosen = kernels()[0]
 
 // portable is the kernel without assembly, which the others are tested against.

@@ -22,7 +22,7 @@ func kernels() (all []kernel) {
 // fieldsWide is kernel.fields for whole blocks. k is the number of positions that it has written, and left the number of blocks that remain.
 type fieldsWide func(dst *uint32, room int, b *byte, blocks int, needles uint64, wanted, ends *uint64, n int, check uint64, at int) (k, left, next int, seen seen)
 
-// run leaves the last bytes, fewer than 64, to the portable kernel, as the other kernels do.
+// run calls f for the whole blocks and leaves the last bytes, fewer than 64, to the portable kernel, as the other kernels do.
 func (f fieldsWide) run(dst []uint32, b []byte, n needles, w bitmaps, at int) progress {
 	blocks := len(b) / block
 	k, left, next, s := f(unsafe.SliceData(dst), len(dst), unsafe.SliceData(b), blocks, n.packed(),

@@ -15,7 +15,7 @@ func kernels() []kernel {
 //go:noescape
 func masksNEON(dst *uint64, b *byte, blocks int, needles uint64) (s seen)
 
-// fieldsNEON leaves the last bytes, fewer than 64, to the portable kernel.
+// fieldsNEON is kernel.fields for NEON. It leaves the last bytes, fewer than 64, to the portable kernel.
 func fieldsNEON(dst []uint32, b []byte, n needles, w bitmaps, at int) progress {
 	p := progress{at: at}
 	var masks [32]uint64

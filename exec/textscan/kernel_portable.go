@@ -10,7 +10,7 @@ const (
 	ones  = 0x0101010101010101
 	highs = 0x8080808080808080
 	lows  = 0x7f7f7f7f7f7f7f7f
-	// gather multiplies one bit per byte (the lowest) to the top byte, the first byte's bit lowest.
+	// Multiplying by gather collects the lowest bit of each byte in the top byte, with the first byte's bit lowest.
 	gather = 0x0102040810204080
 )
 
@@ -27,8 +27,8 @@ func fieldsPortable(dst []uint32, b []byte, n needles, w bitmaps, at int) progre
 				w := binary.LittleEndian.Uint64(part[j:])
 				high |= w
 				x, y := w^ws, w^we
-				// The high bit of each byte that is zero in one of the two, and no other: unlike the shorter
-				// (x-ones)&^x&highs this is exact above a match.
+				// Set the high bit of exactly those bytes that are zero in x or y. Unlike the shorter (x-ones)&^x&highs, this is also exact above a
+				// match.
 				m := ^(((x&lows + lows) | x) & ((y&lows + lows) | y)) & highs
 				mask |= m >> 7 * gather >> 56 << j
 			}

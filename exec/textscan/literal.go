@@ -2,7 +2,7 @@ package textscan
 
 import "bytes"
 
-// Literal is a text to search for. The search looks for the two bytes of the text that are rarest in logs, at the right distance, and compares the
+// Literal is a string to search for. The search looks for the two bytes of the text that are rarest in logs, at the right distance, and compares the
 // rest only there.
 type Literal struct {
 	text []byte
@@ -10,7 +10,7 @@ type Literal struct {
 	dist int // to the second; 0 if text is one byte
 }
 
-// NewLiteral returns a searcher for text. It keeps text.
+// NewLiteral returns a searcher for text. It retains text.
 func NewLiteral(text []byte) Literal {
 	l := Literal{text: text}
 	if len(text) < 2 {

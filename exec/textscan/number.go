@@ -5,9 +5,8 @@ import (
 	"math"
 )
 
-// Ints appends to dst the values of the fields of b from from[i] to to[i]. It stops at the first field that is Missing, that Int refuses, or
-// that does not fit T. dst has room for all fields. Eight digits are parsed at once, so different lengths cause no branch
-// mispredictions.
+// Ints appends to dst the values of the fields of b from from[i] to to[i]. It stops at the first field that is Missing, that Int rejects, or that does
+// not fit T. dst must have room for all fields. Eight digits are parsed at once, so different lengths cause no branch mispredictions.
 func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
 	out := dst[len(dst) : len(dst)+len(from)]
 	to = to[:len(from)]
@@ -32,10 +31,10 @@ func Ints[T int32 | int64](dst []T, b []byte, from, to []uint32) []T {
 	return dst[:len(dst)+len(from)]
 }
 
-// notDigits reports whether x, bytes less '0', is not eight digits.
+// notDigits reports whether x, eight bytes with '0' subtracted from each, contains a non-digit.
 func notDigits(x uint64) bool { return (x|(x+(0x80-10)*ones))&highs != 0 }
 
-// ofDigits returns the number that x, eight digits less '0', is.
+// ofDigits returns the number represented by x, eight digits with '0' subtracted from each.
 func ofDigits(x uint64) uint64 {
 	// First combine digits to pairs, then two pairs, then all eight digits.
 	x = x * (10<<8 + 1) >> 8 & 0x00ff00ff00ff00ff

@@ -13,7 +13,7 @@ func CountPairs(b []byte, first, second byte) int {
 	return n
 }
 
-// LineBeginsWith reports whether a line of b, other than the first, begins with one, with other, or with a blank or a control character. Lines end
+// LineBeginsWith reports whether a line of b, other than the first, begins with one of the two given bytes, a space or a control character. Lines end
 // with LF, CRLF or CR.
 func LineBeginsWith(b []byte, one, other byte) bool {
 	found, done := lineBeginsWide(b, one, other)

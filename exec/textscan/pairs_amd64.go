@@ -4,7 +4,7 @@ package textscan
 
 import "golang.org/x/sys/cpu"
 
-// These read blocks times 32 bytes, and one more.
+// These functions read 32*blocks+1 bytes.
 
 //go:noescape
 func countPairsAVX2(b *byte, blocks int, first, second uint64) int
@@ -12,7 +12,7 @@ func countPairsAVX2(b *byte, blocks int, first, second uint64) int
 //go:noescape
 func lineBeginsAVX2(b *byte, blocks int, one, other uint64) bool
 
-// This one reads blocks times 256 bytes, and one more.
+// lineBeginsAVX512 reads 256*blocks+1 bytes.
 //
 //go:noescape
 func lineBeginsAVX512(b *byte, blocks int, one, other uint64) bool
@@ -28,7 +28,7 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return countPairsAVX2(&b[0], blocks, uint64(first), uint64(second)), blocks * pairBlock
 }
 
-// lineBeginsWide is LineBeginsWith for the line ends before done.
+// lineBeginsWide is LineBeginsWith for the line breaks before done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
 	if blocks := (len(b) - 1) / widePairBlock; blocks > 0 && cpu.X86.HasAVX512BW {
 		found, done = lineBeginsAVX512(&b[0], blocks, uint64(one), uint64(other)), blocks*widePairBlock

@@ -18,7 +18,7 @@ func countPairsWide(b []byte, first, second byte) (n, done int) {
 	return n, done
 }
 
-// lineBeginsWide is LineBeginsWith for the line ends before done.
+// lineBeginsWide is LineBeginsWith for the line breaks before done.
 func lineBeginsWide(b []byte, one, other byte) (found bool, done int) {
 	for _, end := range [...]byte{'\n', '\r'} {
 		for at := 0; ; {

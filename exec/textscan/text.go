@@ -1,9 +1,9 @@
 package textscan
 
-// Missing is the beginning of a field that a record does not have.
+// Missing is the start offset that marks a field as absent from its record.
 const Missing = ^uint32(0)
 
-// Lengths of texts that Texts copies without checking the length. After the texts it needs room for the longer one.
+// The string lengths that Texts copies without checking the actual length. Texts needs room for the longer of the two after the last string.
 const (
 	fewBytes  = 32
 	TextSlack = 96

@@ -7,7 +7,7 @@ package textscan
 
 import "bytes"
 
-// Marks describes a chunk besides its fields.
+// Marks describes properties of a chunk other than its field positions.
 type Marks struct {
 	CR    bool // whether a carriage return is among the bytes
 	Extra bool // whether the extra byte is

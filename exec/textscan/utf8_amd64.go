@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// Ways in which two neighbouring bytes are not UTF-8. Each is told by three half bytes: both of the first byte, and the upper one of the second.
-// The method is that of Keiser and Lemire.
+// Ways in which two adjacent bytes can be invalid UTF-8. Each is identified by three nibbles: both nibbles of the first byte, and the upper nibble of
+// the second. The method is that of Keiser and Lemire.
 const (
 	utf8TooShort    = 1 << iota // a first byte without a continuation
 	utf8TooLong                 // a continuation after ASCII
@@ -21,7 +21,7 @@ const (
 	utf8ThirdOrMore             // two continuations, which is right only within a character of three or four bytes
 )
 
-// utf8Faults has, for each of the three half bytes, the faults that its values allow.
+// utf8Faults holds, for each of the three nibbles, the faults that its values allow.
 var utf8Faults = func() (table [3][16]byte) {
 	const all, ascii, continuation = 0xffff, 0x00ff, 0x0f00
 	for _, f := range []struct {
@@ -46,12 +46,12 @@ var utf8Faults = func() (table [3][16]byte) {
 	return table
 }()
 
-// utf8AVX2 checks each of 64*blocks bytes from b on against the three bytes before it.
+// utf8AVX2 checks each of 64*blocks bytes starting at b against the three bytes before it.
 //
 //go:noescape
 func utf8AVX2(b *byte, blocks int, faults *[3][16]byte) bool
 
-// ValidUTF8 is utf8.Valid, but faster for long texts.
+// ValidUTF8 is utf8.Valid, but faster for long inputs.
 func ValidUTF8(b []byte) bool {
 	const before = 3
 	if !cpu.X86.HasAVX2 || len(b) < 2*block {

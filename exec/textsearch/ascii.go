@@ -26,7 +26,7 @@ func ASCIIPrefix(b []byte) int {
 	return len(b) - len(rest)
 }
 
-// RuneCount is utf8.RuneCount, but takes eight bytes at a time where characters have one or two bytes.
+// RuneCount is utf8.RuneCount, but processes eight bytes at a time where characters have one or two bytes.
 func RuneCount(b []byte) int {
 	n := 0
 	for len(b) >= 8 {
@@ -60,7 +60,7 @@ func Lower(b []byte) { flipCase(b, 'A') }
 // Upper converts the ASCII letters of b to upper case, in place.
 func Upper(b []byte) { flipCase(b, 'a') }
 
-// flipCaseGo changes the case of the 26 letters from first on.
+// flipCaseGo changes the case of the 26 letters starting at first.
 func flipCaseGo(b []byte, first byte) {
 	// Adding these to the low seven bits of a byte sets its high bit if it is at least the first letter, or after the last one.
 	fromFirst, afterLast := uint64(0x80-first)*eachByte, uint64(0x80-first-26)*eachByte

@@ -1,4 +1,4 @@
-// Package textsearch has the steps of string functions that work on whole buffers with vector instructions: it searches for several literals at
+// Package textsearch implements the steps of string functions that work on whole buffers with vector instructions: it searches for several literals at
 // once, and converts the case of ASCII letters. It knows nothing of patterns or arrays.
 //
 // Read Set first.
@@ -19,7 +19,7 @@ const (
 )
 
 const (
-	blockSize = 32 // positions that are tested at once
+	blockSize = 32 // positions that are tested together
 	probes    = 4  // bytes that are tested for each position
 	maxReach  = 15 // distance from the first probe to the last
 	buckets   = 8
@@ -28,7 +28,7 @@ const (
 // Literal is a string to search for.
 type Literal struct {
 	Text string
-	// Ignore is as long as Text. It has the bits of each byte that may have any value, such as 0x20 for a letter in either case.
+	// Ignore is as long as Text. It holds the bits of each byte that may have any value, such as 0x20 for a letter in either case.
 	Ignore string
 }
 
@@ -50,8 +50,8 @@ func (l *Literal) begins(b []byte) bool {
 	return true
 }
 
-// Set searches for the first of several literals. The literals are divided into eight buckets. For each position, four bytes are looked up in
-// tables with a bit for each bucket, and only the literals of buckets that pass all four are compared. It may be used by several goroutines at once.
+// Set searches for the first of several literals. The literals are divided into eight buckets. For each position, four bytes are looked up in tables
+// with a bit for each bucket, and only the literals of buckets that pass all four are compared. It is safe for concurrent use.
 type Set struct {
 	nibbles [probes][2][16]byte // buckets by the low and by the high half of a byte, for the vector kernel
 	offsets [probes]int         // of the probes from the start of a literal, ascending
@@ -61,7 +61,7 @@ type Set struct {
 
 // NewSet returns a set of 1 to MaxLiterals literals of 1 to MaxLength bytes.
 func NewSet(literals []Literal) *Set {
-	// Neighbours in this order are similar, so a bucket of them lets fewer positions pass.
+	// Neighbours in this order are similar, so a bucket of neighbours yields fewer false candidates.
 	literals = slices.Clone(literals)
 	sortby.Func(literals, func(a, b Literal) int { return strings.Compare(a.Text, b.Text) })
 	s := &Set{}
@@ -88,7 +88,7 @@ func NewSet(literals []Literal) *Set {
 	return s
 }
 
-// Index returns the range of a literal that begins first in b, at or after from. start is -1 if there is none.
+// Index returns the range of the earliest occurrence of any literal in b, at or after from. start is -1 if there is none.
 func (s *Set) Index(b []byte, from int) (start, end int) {
 	limit := len(b) - s.offsets[probes-1] // no literal begins here or later
 	for from < limit {

@@ -23,7 +23,7 @@ type Unread struct {
 }
 
 // Advise returns a warning for each column with values in a file that did not parse. The warning names the table property with which they parse. If
-// dates or numbers are ambiguous, all columns of the file are considered together. If that is not enough, the warning has both possibilities.
+// dates or numbers are ambiguous, all columns of the file are considered together. If that is not enough, the warning names both possibilities.
 func Advise(props map[string]string, path string, columns []Unread) (warnings []string) {
 	var times, numbers []Unread
 	for _, c := range columns {
@@ -62,7 +62,7 @@ func Advise(props map[string]string, path string, columns []Unread) (warnings []
 	return warnings
 }
 
-// In returns the warning about c in a file, without advice.
+// In returns the warning about c in the file at path, without advice.
 func (c Unread) In(path string) string {
 	if c.Count == 1 {
 		return fmt.Sprintf("1 value of %s in %s is not a valid %s: %q", c.Column, path, datatype.Name(c.Type), c.Texts[0])
@@ -115,7 +115,7 @@ func adviseFamily(have, path, key string, columns []Unread, conventions []conven
 	return warnings
 }
 
-// withoutReading returns the advice for a text that no property can parse.
+// withoutReading returns the advice for a string that no property can parse.
 func withoutReading(key, s string) string {
 	lower := strings.ToLower(s)
 	switch {
@@ -127,7 +127,7 @@ func withoutReading(key, s string) string {
 	return ""
 }
 
-// reading is one way to read texts that are not in Hive's notation.
+// reading is one way to interpret strings that are not in Hive's notation.
 type reading struct {
 	value string                                       // of the property that selects it
 	read  func(k colbuf.Kind, b []byte) (string, bool) // returns the value of b in Hive's notation
@@ -138,13 +138,13 @@ type convention []reading
 
 // understanding is the result of reading some columns by one convention.
 type understanding struct {
-	score    int        // number of texts that the convention reads
+	score    int        // number of strings that the convention reads
 	values   []string   // values of the property
-	meanings [][]string // per column: the values of its texts; nil: none was read
+	meanings [][]string // per column: the values of its strings; nil: none was read
 }
 
-// understand parses the columns by each convention and returns the one that parses most texts. If others parse as many texts but with different
-// results, they follow.
+// understand parses the columns by each convention and returns the result that parses the most strings, followed by any others that parse as many
+// strings but with different results.
 func understand(conventions []convention, columns []Unread) (best []understanding) {
 	for _, readings := range conventions {
 		u := understanding{meanings: make([][]string, len(columns))}
@@ -170,7 +170,7 @@ func understand(conventions []convention, columns []Unread) (best []understandin
 	return best
 }
 
-// all returns the values of c's texts, "" for a text that it cannot read, and the number of texts read.
+// all returns the values of c's strings, with "" for a string that r cannot read, and the number of strings read.
 func (r reading) all(c Unread) (meanings []string, n int) {
 	k := colbuf.NewColumn(c.Type, nil).Kind
 	for _, s := range c.Texts {
@@ -204,7 +204,7 @@ var timeConventions = sync.OnceValue(func() []convention {
 	}
 })
 
-// plainDates are notations of dates that can be read in only one way, and clocks are notations of times after a date.
+// plainDates are unambiguous date notations, and clocks are notations of the time after a date.
 var (
 	plainDates = []string{"yyyy-MM-dd", "yyyy/MM/dd", "yyyy.MM.dd", "yyyyMMdd", "dd.MM.yyyy", "dd.MM.yy",
 		"MMM d',' yyyy", "MMM d yyyy", "d MMM yyyy", "d. MMM yyyy", "d-MMM-yyyy", "d-MMM-yy", "d/MMM/yyyy",
@@ -228,7 +228,7 @@ func timeReadings(dates ...string) (out convention) {
 	return out
 }
 
-// timeReading returns the reading by a pattern, which accepts the years from from to 2199.
+// timeReading returns a reading that uses pattern and accepts years in the range [from, 2199].
 func timeReading(pattern string, from int) reading {
 	p, err := NewTimePattern(pattern)
 	return reading{pattern, func(k colbuf.Kind, b []byte) (string, bool) {

@@ -13,7 +13,7 @@ import (
 	"github.com/winnowdb/winnow/exec/textscan"
 )
 
-// This file reads values for Parser.Exact. A text is a value only if that value, written back, means the same.
+// This file reads values for Parser.Exact. A string is accepted only if the parsed value, when written back, has the same meaning.
 
 // Notation says how the values of one column are written.
 type Notation struct {
@@ -34,7 +34,7 @@ func (t *Parser) notation(c *colbuf.Column) (formats []TimePattern, exact bool) 
 	return formats, t.Exact && !n.Stated
 }
 
-// IsExact reports whether the values of c must keep their meaning.
+// IsExact reports whether the values of c must be parsed exactly, without a change of meaning.
 func (t *Parser) IsExact(c *colbuf.Column) bool {
 	_, exact := t.notation(c)
 	return exact
@@ -46,7 +46,7 @@ func (t *Parser) HasFormats(c *colbuf.Column) bool {
 	return len(formats) > 0
 }
 
-// IsMissing reports whether b, a text without blanks around it, is a word that people write for a missing value.
+// IsMissing reports whether b, a trimmed string, is a word that people write for a missing value.
 func IsMissing(b []byte) bool {
 	var lower [8]byte
 	if len(b) > len(lower) || len(b) > 0 && b[0]-'0' <= 9 {
@@ -64,7 +64,7 @@ func IsMissing(b []byte) bool {
 	return false
 }
 
-// appendExact adds b to a column of numbers, times or booleans. It returns false, and adds nothing, if the value would not mean what b does.
+// appendExact adds b to a column of numbers, times or booleans. It returns false, and adds nothing, if the value would not have the same meaning as b.
 func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) bool {
 	switch c.Kind {
 	case colbuf.KindBool:
@@ -99,7 +99,7 @@ func (t *Parser) appendExact(c *colbuf.Column, b []byte, formats []TimePattern) 
 	return appendExactNumber(c, b)
 }
 
-// hasOwnCurrency reports whether the number b has no currency, or that of its column.
+// hasOwnCurrency reports whether the number b has no currency, or the currency of its column.
 func (t *Parser) hasOwnCurrency(c *colbuf.Column, b []byte) bool {
 	sign := Currency(b)
 	return len(sign) == 0 || c.Number > 0 && c.Number <= len(t.Columns) && string(sign) == t.Columns[c.Number-1].Currency
@@ -152,10 +152,10 @@ type Number struct {
 	Significant int  // digits from the first to the last that is not zero
 }
 
-// phoneDigits is the length from which digits after a plus are a telephone number.
+// phoneDigits is the minimum number of digits after a plus sign that counts as a telephone number.
 const phoneDigits = 7
 
-// ScanNumber describes b. ok is false if it is no number, or if it is more likely a code: 007, 038.9, +4930123456, 2310009E13.
+// ScanNumber describes b. ok is false if it is not a number, or if it is more likely a code: 007, 038.9, +4930123456, 2310009E13.
 func ScanNumber(b []byte) (n Number, ok bool) {
 	plus := len(b) > 0 && b[0] == '+'
 	if plus || len(b) > 0 && b[0] == '-' {
@@ -197,7 +197,7 @@ func ScanNumber(b []byte) (n Number, ok bool) {
 	return n, true
 }
 
-// ExactInt parses a whole number that is no code.
+// ExactInt parses an integer, but rejects strings that are more likely codes, such as 007.
 func ExactInt(b []byte) (int64, bool) {
 	if len(b) > 0 && b[0]-'1' <= 8 {
 		return textscan.Int(b)
@@ -208,10 +208,10 @@ func ExactInt(b []byte) (int64, bool) {
 	return datatype.ParseInt(b, true)
 }
 
-// Numbers of digits: a double keeps SafeDigits whatever they are, and programs print at most printedDigits to name one.
+// A double preserves any SafeDigits decimal digits, and programs print at most printedDigits digits to identify a double.
 const SafeDigits, printedDigits = 15, 17
 
-// ExactDouble parses a number whose digits a double keeps.
+// ExactDouble parses a number whose digits a double preserves.
 func ExactDouble(b []byte) (float64, bool) {
 	if v, ok := datatype.ParseShortDouble(b); ok && !hasLeadingZero(b) {
 		return v, true
@@ -236,7 +236,7 @@ func ExactDouble(b []byte) (float64, bool) {
 	return v, sameDigits(b, strconv.AppendFloat(text[:0], v, 'e', digits-1, 64), n.Significant) || !n.Whole && IsShortest(b, v)
 }
 
-// IsShortest reports whether the number b has the digits with which v is printed.
+// IsShortest reports whether the number b has the same digits as the shortest representation of v.
 func IsShortest(b []byte, v float64) bool {
 	var text [32]byte
 	n, _ := ScanNumber(b)
@@ -279,7 +279,7 @@ func infinity(b []byte) (float64, bool) {
 	return math.Inf(sign), bytes.EqualFold(b, []byte("inf")) || bytes.EqualFold(b, []byte("infinity"))
 }
 
-// sameDigits reports whether the numbers a, which has n significant digits, and b have the same.
+// sameDigits reports whether the numbers a and b have the same significant digits. a has n of them.
 func sameDigits(a, b []byte, n int) bool {
 	if m, _ := ScanNumber(b); m.Significant != n {
 		return false
@@ -312,7 +312,7 @@ func exactPattern(b []byte, formats []TimePattern) (sec int64, nano int32, ok bo
 	return sec, nano, ok
 }
 
-// exactDate parses yyyy-MM-dd. Month and day can have one digit in recent years; otherwise such a text is more likely a code.
+// exactDate parses yyyy-MM-dd. Month and day can have one digit in recent years; otherwise such a string is more likely a code.
 func exactDate(b []byte) (int32, bool) {
 	if days, ok := textscan.Date(b); ok {
 		return days, true

@@ -47,7 +47,7 @@ func isExponent(b []byte) bool {
 	return len(b) > 2 && b[0]|0x20 == 'e' && (b[1] == '+' || b[1] == '-') && len(bytes.TrimLeft(b[2:], "0123456789")) == 0
 }
 
-// bareNumber removes blanks, signs and a currency around the digits of b. negative reports a minus or parentheses.
+// bareNumber removes spaces, signs and a currency around the digits of b. negative reports a minus or parentheses.
 func bareNumber(b []byte) (body []byte, negative bool) {
 	if n := len(b); n > 2 && b[0] == '(' && b[n-1] == ')' {
 		b, negative = b[1:n-1], true

@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/settings/property"
 )
 
-// TimePattern is a pattern of the property timestamp.formats: letters of Java for the parts of a date and a time, or a name in counts for a number of
-// seconds or parts of them.
+// TimePattern is a pattern of the property timestamp.formats: either Java pattern letters for the parts of a date and a time, or one of the names in
+// counts for a time written as a number.
 type TimePattern struct {
 	count string // one of counts; "": parts are used
 	parts []timePart
@@ -136,7 +136,7 @@ func (p TimePattern) parse(b []byte, exact bool) (sec int64, nano int32, ok bool
 	return m.value(len(b) == 0)
 }
 
-// parseCount parses a time since 1970, in units of 1/second of a second. It can have decimal places.
+// parseCount parses a time since 1970, which may have decimal places. The parameter second is the number of units per second.
 func parseCount(b []byte, second int64) (sec int64, nano int32, ok bool) {
 	whole, frac := b, []byte(nil)
 	if i := bytes.IndexByte(b, '.'); i >= 0 {
@@ -253,7 +253,7 @@ func (m *timeFields) field(p timePart, b []byte) ([]byte, bool) {
 	return b[n:], true
 }
 
-// fits reports whether a field has the digits that ParseExact wants.
+// fits reports whether a field has the digits that ParseExact requires.
 func (m *timeFields) fits(p timePart, digits int) bool {
 	switch p.letter {
 	case 'y', 'u':

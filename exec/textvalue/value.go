@@ -1,4 +1,4 @@
-// Package textvalue parses the texts of single values as Hive's LazySimpleSerDe does: numbers, dates, times, booleans and escaped text. For texts
+// Package textvalue parses single values as Hive's LazySimpleSerDe does: numbers, dates, times, booleans and escaped text. For strings
 // that do not parse it finds the table property that would make them parse.
 //
 // Read Parser first.
@@ -20,14 +20,15 @@ import (
 // Parser parses values by the properties of a table.
 type Parser struct {
 	Null string // the text of NULL
-	// NullNumber: the text of NULL is a number, so it must be checked for before numbers are parsed.
+	// NullNumber is true if the NULL marker is a number, so it must be checked for before numbers are parsed.
 	NullNumber bool
 	Escape     byte
 	Escaped    bool          // there is an escape character
 	Extended   bool          // T, F, 1 and 0 are booleans too
 	Point      byte          // decimal mark of numbers with thousands separators or currency signs; 0: only Java's notation is read
 	Formats    []TimePattern // of dates and times, besides Hive's notation
-	// Exact: a text is a number, a time or a boolean only if that keeps its meaning, and a word such as n/a stands for a missing one.
+	// If Exact is true, a string is parsed as a number, a time or a boolean only if that preserves its meaning, and a word such as n/a means a missing
+	// value.
 	Exact   bool
 	Columns []Notation // of the columns of the table; nil: they have no notations of their own
 	Counts  *colbuf.Counts
@@ -38,8 +39,8 @@ type Parser struct {
 // IsNull reports whether b is the text of NULL.
 func (t *Parser) IsNull(b []byte) bool { return len(b) == len(t.Null) && string(b) == t.Null }
 
-// Append adds b, which is not the text of NULL, to a column that is not nested. A text that does not parse becomes NULL. It is counted
-// unless it is empty, since files often write a missing number so.
+// Append adds b, which is not the text of NULL, to a column that is not nested. A string that does not parse becomes NULL. It is counted unless it is
+// empty, since files often write a missing number that way.
 func (t *Parser) Append(c *colbuf.Column, b []byte) {
 	if c.Kind == colbuf.KindString {
 		c.AppendBytes(t.Unescape(b))
@@ -223,7 +224,7 @@ func (t *Parser) appendTimestamp(c *colbuf.Column, b []byte) bool {
 	return appendISOTime(c, b) || t.Exact && appendExactTime(c, b, nil)
 }
 
-// appendISOTime adds a timestamp in Hive's or ISO's notation. It returns false if b is none.
+// appendISOTime adds a timestamp in Hive's or ISO's notation. It returns false if b is in neither notation.
 func appendISOTime(c *colbuf.Column, b []byte) bool {
 	v, zoned, ok := datatype.ParseTimestampLazy(b)
 	if !ok {
@@ -259,7 +260,7 @@ func appendBase64(c *colbuf.Column, b []byte) {
 	c.EndBytes()
 }
 
-// Unescape removes escape characters. After one, n and r mean newline and carriage return, and any other byte means itself. An escape
+// Unescape removes escape characters. After an escape character, n and r mean newline and carriage return, and any other byte means itself. An escape
 // character at the end is data. The result is b, or scratch.
 func (t *Parser) Unescape(b []byte) []byte {
 	if !t.Escaped {
@@ -292,8 +293,8 @@ func (t *Parser) Unescape(b []byte) []byte {
 	return out
 }
 
-// Values parses texts, such as partition values, as from a file and returns them as an array of type t. Blanks around values other than
-// text do not count. nil and texts that do not parse are NULL.
+// Values parses strings, such as partition values, as if they came from a file, and returns them as an array of type t. Spaces around non-string values
+// are ignored. nil and strings that do not parse become NULL.
 func Values(t arrow.DataType, list []*string) arrow.Array {
 	c, counts := colbuf.NewColumn(t, memory.DefaultAllocator), colbuf.Counts{}
 	p := Parser{Counts: &counts}

@@ -11,14 +11,14 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// The lengths of the parts that texts of ISO 8601 begin with.
+// The lengths of the leading parts of ISO 8601 strings.
 const (
 	dateBytes   = len(time.DateOnly)
 	minuteBytes = len("2006-01-02 15:04")
 	secondBytes = len(time.DateTime)
 )
 
-// isoText is a parsed text of ISO 8601. The zero value stands for any other text.
+// isoText is a parsed ISO 8601 string. The zero value represents any other string.
 type isoText struct {
 	ok      bool
 	between byte  // 0: it is a date
@@ -27,7 +27,7 @@ type isoText struct {
 	offset  int64
 }
 
-// parseISO parses a text whose parts have their full widths, so that its order is that of its clock.
+// parseISO parses a string whose parts have their full widths, so that its string order matches the order of its wall-clock time.
 func parseISO(b []byte) isoText {
 	if len(b) < dateBytes || b[4] != '-' || b[7] != '-' {
 		return isoText{}
@@ -66,7 +66,7 @@ func zoneOf(b []byte) []byte {
 	return b[i:]
 }
 
-// has reports whether the bounds of a form hold for the text.
+// has reports whether the bounds of a form hold for t.
 func (t isoText) has(form *winnowpb.TimeForm) bool {
 	switch {
 	case !t.ok || form.Between != uint32(t.between):
@@ -77,7 +77,7 @@ func (t isoText) has(form *winnowpb.TimeForm) bool {
 	return !t.zoned || form.Clock == winnowpb.TimeForm_UTC && t.offset == 0
 }
 
-// length returns the seconds that the text stands for.
+// length returns the length in seconds of the period that t denotes.
 func (t isoText) length() int64 {
 	if t.between == 0 {
 		return day
@@ -90,7 +90,7 @@ func textAt(a *array.String, i int) []byte {
 	return unsafe.Slice(unsafe.StringData(s), len(s))
 }
 
-// textWindow has the texts that begin with least to largest, and end with zone. It is empty if least is.
+// textWindow is the set of strings whose prefix is between least and largest and that end with zone. It is empty if least is empty.
 type textWindow struct{ least, largest, zone []byte }
 
 func (w *textWindow) has(b []byte) bool {
@@ -104,7 +104,7 @@ func (w *textWindow) has(b []byte) bool {
 	return b[dateBytes] == w.least[dateBytes] && hasSeconds(b) && bytes.Equal(zoneOf(b), w.zone)
 }
 
-// checkTexts checks texts.
+// checkTexts checks the rows [from, to) of a string column.
 func (c *Check) checkTexts(a *array.String, from, to int) {
 	w := &c.texts
 	w.least = w.least[:0]

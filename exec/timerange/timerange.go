@@ -1,4 +1,4 @@
-// Package timerange finds the rows whose time lies outside the range that their folder stands for, and the slack that would cover them. Such rows
+// Package timerange finds the rows whose time is outside the range that their folder represents, and the slack that would cover them. Such rows
 // break the promise of 'winnow.time.column', so pruning may lose them. The package neither reads files nor computes the ranges.
 //
 // Read Check first.
@@ -28,11 +28,11 @@ const (
 	mostSlack = 3660 * day
 )
 
-// mostShown is the number of bytes that a message shows of a value.
+// mostShown is the maximum number of bytes of a value that a message shows.
 const mostShown = 40
 
-// Check tests the values of one column. A row costs two comparisons with a window: the values that lie in the range and have the form of the last
-// row that was measured. Only the rows outside the window are measured.
+// Check tests the values of one column. A row costs two comparisons with a window: the values that are in the range and have the form of the last row
+// that was measured. Only the rows outside the window are measured.
 type Check struct {
 	column *winnowpb.TimeColumn
 
@@ -52,15 +52,15 @@ func New(column *winnowpb.TimeColumn) *Check { return &Check{column: column} }
 // Key returns the name of a column of a table in winnowpb.Stats.
 func Key(table, column string) string { return table + "." + column }
 
-// measure says where the time of a row lies.
+// measure describes where the time of a row is relative to the range.
 type measure struct {
 	second int64 // the time, as its form shows it
 	excess int64 // seconds between it and the range; 0: it is inside
 	form   *winnowpb.TimeForm
 }
 
-// Rows checks rows from to to of a data column, which are from file f. It returns the stray that needs the largest slack, and one that no slack
-// covers, as far as there are any. NULLs pass.
+// Rows checks the rows [from, to) of a data column, which come from file f. It returns the stray that needs the largest slack and a stray that no slack
+// covers, if they exist. NULLs pass.
 func (c *Check) Rows(column arrow.Array, from, to int, f *winnowpb.FileRange) (strays []*winnowpb.Stray) {
 	if c.values, c.rng = Field(column, c.column.Path), f.Time; c.values == nil || c.rng == nil {
 		return nil
@@ -110,8 +110,8 @@ func Field(a arrow.Array, path []string) arrow.Array {
 	return a
 }
 
-// Spans reports whether all values between two bounds have their time between those of the bounds. That is not so for texts, whose offsets may
-// differ, and for numbers that may have several units.
+// Spans reports whether all values between two bounds have their time between those of the bounds. That is not true for strings, whose offsets may
+// differ, or for numbers that may have several units.
 func (c *Check) Spans(least, largest arrow.Array) bool {
 	if least == nil || largest == nil || datatype.IsText(least.DataType()) {
 		return false
@@ -152,7 +152,7 @@ func (c *Check) checkDecimals(a *array.Decimal128, from, to int) {
 	}
 }
 
-// ends returns the first and the last second of the range, as a value of the form shows them.
+// ends returns the first and the last second of the range, as they appear in a value of the given form.
 func (c *Check) ends(form *winnowpb.TimeForm) (first, last int64) {
 	if form.Clock == winnowpb.TimeForm_FOLDERS {
 		return c.rng.FirstClock, c.rng.LastClock
@@ -160,7 +160,7 @@ func (c *Check) ends(form *winnowpb.TimeForm) (first, last int64) {
 	return c.rng.First, c.rng.Last
 }
 
-// row measures row i. It returns the form in which the row lies inside the range; nil if it is NULL or a stray.
+// row measures row i. It returns the form in which the row is inside the range, or nil if it is NULL or a stray.
 func (c *Check) row(i int) *winnowpb.TimeForm {
 	if c.values.IsNull(i) {
 		return nil

@@ -50,7 +50,7 @@ func ReleaseRecords(recs []arrow.Record) {
 	}
 }
 
-// IDColumn returns ids as an integer column that shares their memory: ids must not change while the column lives.
+// IDColumn returns ids as an integer column that shares their memory: ids must not change while the column is in use.
 func IDColumn(ids []uint32) arrow.Array {
 	buf := memory.NewBufferBytes(arrow.GetBytes(ids))
 	defer buf.Release()
@@ -59,7 +59,7 @@ func IDColumn(ids []uint32) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// Pick returns the elements idx of s.
+// Pick returns the elements of s at the indexes idx.
 func Pick[T any](s []T, idx []int32) []T {
 	out := make([]T, len(idx))
 	pickInto(out, s, idx)

@@ -18,15 +18,13 @@ func emptyOf(mem memory.Allocator, t arrow.DataType) arrow.Array { return dataty
 // IsNull reports whether value i of a is NULL. Unlike a.IsNull it also returns true for all values of type void.
 func IsNull(a arrow.Array, i int) bool { return a.IsNull(i) || a.DataType().ID() == arrow.NULL }
 
-// Equal reports whether value i of a and value j of b, of one type, are the same as GROUP BY sees it:
-// NULL equals NULL, NaN equals NaN, -0 equals 0.
+// Equal reports whether value i of a and value j of b, of one type, are the same by the rules of GROUP BY: NULL equals NULL, NaN equals NaN, -0 equals
+// 0.
 func Equal(a arrow.Array, i int, b arrow.Array, j int) bool { return Compare(a, i, b, j) == 0 }
 
-// Compare returns -1, 0 or 1 as value i of a is less than, equal to or greater than value j of b, which
-// has the same type. NULL is smallest and equal to NULL; NaN is largest and equal to NaN; text is ordered
-// by its bytes; arrays and structs by their first difference, element by element, then by length; maps by
-// length, then as the arrays of their entries in the order of the keys.
-// It is for a few values: columns are ordered by SortRows.
+// Compare returns -1, 0 or 1 as value i of a is less than, equal to or greater than value j of b, which has the same type. NULL is smallest and equal to
+// NULL; NaN is largest and equal to NaN; text is ordered by its bytes; arrays and structs by their first difference, element by element, then by length;
+// maps by length, then as the arrays of their entries in the order of the keys. It is meant for a few values; use SortRows to order columns.
 func Compare(a arrow.Array, i int, b arrow.Array, j int) int {
 	if an, bn := IsNull(a, i), IsNull(b, j); an || bn {
 		switch {
@@ -171,8 +169,8 @@ func Comparator(a, b arrow.Array) func(i, j int) int {
 	return func(i, j int) int { return Compare(a, i, b, j) }
 }
 
-// MarkChanges sets changed[i] for each row i from 1 on that differs from the row before it in one of cols, as Equal sees it. Rows that are
-// marked already are not compared.
+// MarkChanges sets changed[i] for each row i after the first that differs from the previous row in one of cols, according to Equal. Rows that are marked
+// already are not compared.
 func MarkChanges(cols []arrow.Array, changed []bool) {
 	for _, a := range cols {
 		null, compare := nullsOf(a.Data()), Comparator(a, a)

@@ -52,7 +52,7 @@ func Interleave(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, re
 	return interleave(mem, parts, used, refs)
 }
 
-// gather interleaves values of a fixed width, text and binary directly; nil for other types. It reads only those arrays that are used.
+// gather interleaves values of a fixed width, text and binary directly. It returns nil for other types. It reads only those arrays that are used.
 func gather(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, used []int32, refs []Ref, missing bool) *array.Data {
 	var buffers []*memory.Buffer
 	switch t.ID() {
@@ -167,7 +167,7 @@ func gatherBytes(mem memory.Allocator, t arrow.DataType, arrays []arrow.Array, u
 	return []*memory.Buffer{offsets, data}
 }
 
-// copyStep is how many strings copyTexts takes at once.
+// copyStep is how many strings copyTexts processes at a time.
 const copyStep = 128
 
 // copyTexts copies the string of refs[k] to out[offsets[k]:offsets[k+1]]. A first loop copies only the first and last bytes: without branches on
@@ -223,8 +223,7 @@ func interleave(mem memory.Allocator, parts []arrow.Array, used []int32, refs []
 	return Take(mem, whole, merge)
 }
 
-// InterleaveRecords returns the rows of recs, all of schema s, that refs name, in that order. The caller
-// releases the result.
+// InterleaveRecords returns the rows of recs, all of schema s, that refs refers to, in that order. The caller releases the result.
 func InterleaveRecords(mem memory.Allocator, s *arrow.Schema, recs []arrow.Record, refs []Ref) arrow.Record {
 	cols := make([]arrow.Array, len(s.Fields()))
 	arrays := make([]arrow.Array, len(recs))

@@ -16,8 +16,8 @@ const (
 	tagValue = 1
 )
 
-// AppendKey appends bytes that are the same for two values of one type exactly if Equal says that they
-// are. They are the same on all machines, and no value's bytes begin another's.
+// AppendKey appends an encoding of value i of a. Two values of one type have the same encoding exactly if Equal reports them as equal. The encoding is
+// the same on all machines, and no encoding is a prefix of another.
 func AppendKey(dst []byte, a arrow.Array, i int) []byte {
 	if IsNull(a, i) {
 		return append(dst, tagNull)
@@ -89,7 +89,7 @@ func FloatKey32(v float32) uint32 {
 	return math.Float32bits(v + 0)
 }
 
-// KeyBuffer has the key of each row of a batch as bytes. It is reused for further batches, also with other types.
+// KeyBuffer holds the key of each row of a batch as bytes. It is reused for further batches, also with other types.
 type KeyBuffer struct {
 	// Key i is Data[Ends[i]:Ends[i+1]].
 	Data []byte
@@ -132,7 +132,7 @@ func Sized[T any](s []T, n int) []T {
 	return s[:n]
 }
 
-// keyLengths adds the length of the bytes of each value of col to its row's.
+// keyLengths adds the encoded length of each value of col to the key length of its row.
 func (b *KeyBuffer) keyLengths(_ int, col arrow.Array) {
 	d := col.Data()
 	null, lens := nullsOf(d), b.Ends[1:]
@@ -263,7 +263,7 @@ func (b *KeyBuffer) value(i int, null nulls) bool {
 	return true
 }
 
-// put writes values of width bytes by write.
+// put writes values of width bytes using the function write.
 func put[T any](b *KeyBuffer, vals []T, null nulls, width int, write func(dst []byte, v T)) {
 	if null.none() {
 		for i, p := range b.pos {

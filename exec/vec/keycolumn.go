@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// FixedColumn returns a column of type t with n values of a fixed width, whose size bytes fill writes. null has a 1 for each NULL and a 0
-// for other rows; it may be nil. The caller releases the column.
+// FixedColumn returns a column of type t with n values of a fixed width, which take size bytes in total and are written by fill. null has a 1 for each
+// NULL and a 0 for other rows; it may be nil. The caller releases the column.
 func FixedColumn(mem memory.Allocator, t arrow.DataType, n, size int, null []int8, fill func(values []byte)) arrow.Array {
 	values := newBuffer(mem, size)
 	fill(values.Bytes())
@@ -51,7 +51,7 @@ func columnOf(mem memory.Allocator, t arrow.DataType, n int, null []int8, buffer
 	return array.MakeFromData(d)
 }
 
-// NullFlags returns a 1 for each row of a that is NULL and a 0 for the others, in the memory of to. It is empty if a has no NULL.
+// NullFlags returns a 1 for each row of a that is NULL and a 0 for the others, reusing the memory of the slice to. It is empty if a has no NULL.
 func NullFlags(a arrow.Array, to []int8) []int8 {
 	null := nullsOf(a.Data())
 	if null.none() {

@@ -8,16 +8,16 @@ import (
 )
 
 // PoolAllocator is an allocator that reuses large buffers after they have been freed. Batches have similar sizes. New memory must be cleared and
-// fetched, while memory that has just been freed is still in the cache. The returned memory is not cleared. Several goroutines may use it.
+// fetched, while memory that has just been freed is still in the cache. The returned memory is not cleared. It is safe for concurrent use.
 type PoolAllocator struct {
 	mem  memory.Allocator
 	mu   sync.Mutex
 	free [sizesRecycled][][]byte // by class of their capacity
 	held int                     // bytes in free
-	off  bool                    // nothing is kept in free
+	off  bool                    // no buffers are cached in free
 }
 
-// Size classes of PoolAllocator. Smaller and larger allocations go to the allocator below, and so do freed buffers beyond a limit. There are four
+// Size classes of PoolAllocator. Smaller and larger allocations go to the underlying allocator, and so do freed buffers beyond a limit. There are four
 // classes between a power of two and the next.
 const (
 	minRecycled   = 1 << 11
@@ -26,7 +26,7 @@ const (
 	sizesRecycled = 4 * 23
 )
 
-// NewPoolAllocator returns a recycler of memory from mem.
+// NewPoolAllocator returns an allocator that reuses memory from mem.
 func NewPoolAllocator(mem memory.Allocator) *PoolAllocator { return &PoolAllocator{mem: mem} }
 
 // class returns the number of the smallest size class for n bytes, and its size. ok is false if such buffers are not reused.
@@ -94,7 +94,7 @@ func (r *PoolAllocator) Free(b []byte) {
 	r.held += size
 }
 
-// StopReusing frees the buffers that wait for reuse, and all later ones at once.
+// StopReusing frees the buffers that are waiting for reuse. From then on, buffers are freed immediately.
 func (r *PoolAllocator) StopReusing() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// ErrOutgrown is in the chain of an error of kind Limit that computing fewer rows at a time may avoid.
+// ErrOutgrown is wrapped by Limit errors that may be avoided by computing fewer rows at a time.
 var ErrOutgrown = errors.New("the values of a batch do not fit in memory")
 
 // Quota is an allocator that limits the memory for results of one batch, in bytes. Allocators and builders cannot return errors. So if an
@@ -19,16 +19,16 @@ var ErrOutgrown = errors.New("the values of a batch do not fit in memory")
 // One goroutine allocates and calls Within; any goroutine may free. A nil Quota has no limit and cannot be used as an allocator.
 type Quota struct {
 	mem     memory.Allocator
-	rows    int64 // for what is computed of several rows: if it is not enough, fewer can be tried
-	row     int64 // for what is computed of one row, and for the results of a batch
+	rows    int64 // limit for the results of several rows: if it is not enough, fewer can be tried
+	row     int64 // limit for the results of one row, and for the results of a batch
 	bound   int64 // of used and scratch now
 	depth   int   // calls of Within that have not returned
 	used    atomic.Int64
 	scratch int64 // grown outside of mem by the kernel at hand
 }
 
-// NewQuota returns a quota for allocations from mem. rows is the limit for results of several rows, and row the limit for one row and for the
-// results of a batch; 0: no limit.
+// NewQuota returns a quota for allocations from mem. rows is the limit for results of several rows, and row the limit for one row and for the results of
+// a batch. 0 means no limit.
 func NewQuota(mem memory.Allocator, rows, row int64) *Quota {
 	const most = math.MaxInt64 / 4
 	q := &Quota{mem: mem, rows: rows, row: row, bound: most}
@@ -41,7 +41,7 @@ func NewQuota(mem memory.Allocator, rows, row int64) *Quota {
 	return q
 }
 
-// Stopped is the panic that ends a kernel when its query has ended.
+// Stopped is the panic value that stops a kernel when its query has ended.
 type Stopped struct{ Cause error }
 
 // Within runs f, which computes results for n rows. It returns an error if f was stopped by a lack of memory or the end of the query. Allocations
@@ -111,7 +111,7 @@ func (q *Quota) Check(n int64) {
 	}
 }
 
-// Buffer returns a buffer of b, which was scratch and is the buffer's now.
+// Buffer returns a buffer that takes ownership of b, which was scratch memory until now.
 func (q *Quota) Buffer(b []byte) *memory.Buffer {
 	if q == nil {
 		return memory.NewBufferBytes(b)

@@ -20,11 +20,11 @@ type Radix[T any] struct {
 }
 
 const (
-	// smallBucket is the most elements that are sorted by insertion.
+	// smallBucket is the maximum number of elements that are sorted by insertion.
 	smallBucket = 24
 	// maxDigitBits keeps the places that a pass writes to within the processor's caches.
 	maxDigitBits = 11
-	// yieldElements take less than a millisecond in a pass.
+	// yieldElements is the number of elements between calls of Yield. A pass over that many takes less than a millisecond.
 	yieldElements = 1 << 14
 )
 
@@ -89,7 +89,8 @@ func (r *Radix[T]) distribute(list []Keyed[T], ends []int32, least uint64, shift
 	copy(list, scratch)
 }
 
-// sortBuckets sorts the buckets that have the first need elements. Small buckets that follow each other are sorted in one loop.
+// sortBuckets sorts the buckets that contain the first elements of the result, up to the count need. Small buckets that follow each other are sorted in
+// one loop.
 func (r *Radix[T]) sortBuckets(list []Keyed[T], ends []int32, need int) {
 	done, from := 0, 0
 	for _, end := range ends {

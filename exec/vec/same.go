@@ -25,7 +25,7 @@ func Same(a arrow.Array) bool {
 	return false
 }
 
-// equalTexts is Same for texts in data. The offsets can begin at any value.
+// equalTexts is Same for strings in data. The offsets can begin at any value.
 func equalTexts(offsets []int32, data []byte) bool {
 	size := offsets[1] - offsets[0]
 	if !repeats(data, int(size)) {
@@ -39,7 +39,7 @@ func equalTexts(offsets []int32, data []byte) bool {
 	return true
 }
 
-// repeats reports whether data is its first n bytes over and over.
+// repeats reports whether data consists of repetitions of its first n bytes.
 func repeats(data []byte, n int) bool {
 	return len(data) <= n || n > 0 && bytes.Equal(data[n:], data[:len(data)-n])
 }

@@ -13,7 +13,7 @@ import (
 // Selection is a batch whose columns are rows of other arrays. A column is copied when it is first read, so filters and joins cost only the
 // columns that they test: the others are copied once, for the rows that remain at the end.
 //
-// One goroutine uses it, and it keeps the arrays that it selects from alive. Gather makes an ordinary batch of it.
+// One goroutine uses it, and it keeps the arrays that it selects from alive. Gather converts it to an ordinary batch.
 type Selection struct {
 	mem    memory.Allocator
 	schema *arrow.Schema
@@ -23,7 +23,7 @@ type Selection struct {
 	rows   []*memory.Buffer // per column: the rows of its array, as int32; nil: all of them. Columns share these lists.
 }
 
-// NewSelection returns a batch of n rows that does not have its columns yet. Add, AddRows and AddArray append them, until it has those of schema.
+// NewSelection returns a batch of n rows that does not have its columns yet. Add, AddRows and AddArray append them, until it has all columns of schema.
 func NewSelection(mem memory.Allocator, schema *arrow.Schema, n int) *Selection {
 	width := schema.NumFields()
 	return &Selection{mem: mem, schema: schema, n: n, refs: 1, arrays: make([]arrow.Array, 0, width), rows: make([]*memory.Buffer, 0, width)}
@@ -50,8 +50,8 @@ func Gather(rec arrow.Record) arrow.Record {
 	return s.plain()
 }
 
-// Selected returns the array and the rows of it that column i of rec has, or nil if the column has been copied. Columns that select the
-// same rows share the list. Both are valid until the column is read.
+// Selected returns the source array of column i of rec and the rows selected from it, or nil if the column has been copied. Columns that select the same
+// rows share the list. Both results are valid until the column is read.
 func Selected(rec arrow.Record, i int) (source arrow.Array, rows []int32) {
 	if s, ok := rec.(*Selection); ok && s.rows[i] != nil {
 		return s.arrays[i], rowList(s.rows[i])
@@ -106,7 +106,7 @@ func (s *Selection) AddRows(a arrow.Array, rows []int32) {
 	s.arrays, s.rows = append(s.arrays, a), append(s.rows, s.compose(nil, rows))
 }
 
-// compose returns the entries rows of list, or rows itself if list is nil.
+// compose returns the entries of list at the indexes rows, or rows itself if list is nil.
 func (s *Selection) compose(list *memory.Buffer, rows []int32) *memory.Buffer {
 	out := newBuffer(s.mem, 4*len(rows))
 	if list == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Order is how a column is sorted.
+// Order describes how a column is sorted.
 type Order struct {
 	Desc       bool
 	NullsFirst bool

@@ -20,7 +20,7 @@ const (
 	DenseRank
 )
 
-// First says which rows of an order are wanted. The zero value means all.
+// First selects the leading rows of a sort order that are wanted. The zero value means all rows.
 type First struct {
 	Count int64   // the rows with a number up to this; 0: all
 	By    Ranking // how rows are numbered
@@ -55,7 +55,7 @@ func SortRows(keys [][]arrow.Array, orders []Order, first First, yield func()) [
 	return s.out
 }
 
-// rowSorter visits the rows in order. Each of its methods gets rows that are equal in all that was compared before.
+// rowSorter visits the rows in order. Each of its methods gets rows that tie on everything compared so far.
 type rowSorter struct {
 	first   First
 	batches [][]arrow.Array
@@ -66,7 +66,7 @@ type rowSorter struct {
 	out     []Ref
 }
 
-// byKey sorts list by the keys from number k on.
+// byKey sorts list by the keys starting at key k.
 func (s *rowSorter) byKey(list []Keyed[Ref], k int) {
 	if k == s.first.Per || k < s.first.Per && len(list) == 1 {
 		s.left = s.first.Count
@@ -178,7 +178,7 @@ func (s *rowSorter) byText(list []Keyed[Ref], k, depth int) {
 	})
 }
 
-// wordColumn makes words of the values of one key. Its slices have an element for each batch.
+// wordColumn converts the values of one key to sortable words. Its slices have an element for each batch.
 type wordColumn struct {
 	Order
 	flip  uint64  // reverses the order of words if the key is descending
@@ -190,7 +190,7 @@ type wordColumn struct {
 	text     []textView
 }
 
-// textView has the values of a string or binary array.
+// textView holds the values of a string or binary array.
 type textView struct {
 	offsets []int32
 	data    []byte
@@ -298,17 +298,17 @@ func (c *wordColumn) loadHigh(list []Keyed[Ref]) {
 	}
 }
 
-// textWordBytes is how many bytes of a string a word has. Its last byte is the number of bytes that were left, or one more than this if the
-// string goes on.
+// textWordBytes is the number of string bytes that a word holds. The word's last byte is the number of bytes that were left, or textWordBytes+1 if the
+// string continues.
 const textWordBytes = 7
 
-// textAt returns the string of row r from byte depth on.
+// textAt returns the string of row r starting at the byte offset depth.
 func (c *wordColumn) textAt(r Ref, depth int) []byte {
 	t := &c.text[r.Batch]
 	return t.data[int(t.offsets[r.Row])+depth : t.offsets[r.Row+1]]
 }
 
-// loadText sets the words to the bytes of strings from depth on.
+// loadText sets the words to the bytes of strings starting at the offset depth.
 func (c *wordColumn) loadText(list []Keyed[Ref], depth int) {
 	for i, e := range list {
 		t := &c.text[e.Of.Batch]
@@ -329,7 +329,8 @@ func (c *wordColumn) loadText(list []Keyed[Ref], depth int) {
 // maxShared is how far sharedBytes looks. The comparisons are wasted if the last string differs early.
 const maxShared = 256
 
-// sharedBytes returns how many bytes from depth on all strings of list share, up to maxShared, and whether the strings are equal.
+// sharedBytes returns the length of the prefix that all strings of list share after the offset depth, up to maxShared, and whether the strings are
+// equal.
 func (c *wordColumn) sharedBytes(list []Keyed[Ref], depth int) (n int, equal bool) {
 	first := c.textAt(list[0].Of, depth)
 	shared, equal := first[:min(len(first), maxShared)], len(first) <= maxShared
@@ -346,7 +347,7 @@ func (c *wordColumn) sharedBytes(list []Keyed[Ref], depth int) (n int, equal boo
 	return len(shared), equal
 }
 
-// CommonPrefix returns how many first bytes a and b share.
+// CommonPrefix returns the length of the common prefix of a and b.
 func CommonPrefix(a, b []byte) int {
 	n, i := min(len(a), len(b)), 0
 	for ; i+8 <= n; i += 8 {

@@ -17,8 +17,8 @@ import (
 )
 
 // Take returns the values of a at the indexes idx, in that order. Index -1 gives NULL. The result has the type of a. The caller releases it. If the
-// texts or elements of the result exceed 2^31 bytes, Take panics with a *diag.Error of kind Limit, which the code that runs operators returns as an
-// error.
+// strings or elements of the result exceed 2^31 bytes, Take panics with a *diag.Error with the code Limit, which the code that runs operators returns as
+// an error.
 func Take(mem memory.Allocator, a arrow.Array, idx []int32) arrow.Array {
 	d := takeData(mem, a.Data(), idx)
 	defer d.Release()
@@ -60,7 +60,7 @@ func (n nulls) at(i int) bool {
 	return n.bits[i>>3]>>(i&7)&1 == 0
 }
 
-// bit returns at as a number, without a branch on the bits.
+// bit returns the result of the method at as 0 or 1, without branching on the bits.
 func (n nulls) bit(i int) uint64 {
 	if n.bits == nil {
 		if n.all {
@@ -114,7 +114,8 @@ func newBuffer(mem memory.Allocator, n int) *memory.Buffer {
 	return b
 }
 
-// takeValid returns the bitmap of the values at idx of an array of the given length, nil if none is NULL, and how many are.
+// takeValid returns the validity bitmap of the values at idx in an array of the given length, and the number of NULLs. The bitmap is nil if no value is
+// NULL.
 func takeValid(mem memory.Allocator, n nulls, length int, idx []int32) (*memory.Buffer, int) {
 	if n.none() && !anyNegative(idx) {
 		return nil, 0
@@ -130,7 +131,7 @@ func takeValid(mem memory.Allocator, n nulls, length int, idx []int32) (*memory.
 	return buf, count
 }
 
-// takeBitmap returns the bits at idx among the n bits of a bitmap from bit first on. A nil bitmap has all bits set. Index -1 gives 0.
+// takeBitmap returns the bits at idx among the n bits of a bitmap that start at the offset first. A nil bitmap has all bits set. Index -1 gives 0.
 func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) *memory.Buffer {
 	buf := newBuffer(mem, (len(idx)+63)/64*8)
 	words := arrow.GetData[uint64](buf.Bytes())
@@ -149,7 +150,7 @@ func takeBitmap(mem memory.Allocator, bitmap []byte, first, n int, idx []int32) 
 	return buf
 }
 
-// packFlags returns a word with the flag after each index.
+// packFlags returns a word whose bit k is flags[idx[k]+1].
 func packFlags(flags []byte, idx *[64]int32) (word uint64) {
 	for k := 60; k >= 0; k -= 4 {
 		word = word<<4 + uint64(flags[idx[k]+1]) + 2*uint64(flags[idx[k+1]+1]) + 4*uint64(flags[idx[k+2]+1]) + 8*uint64(flags[idx[k+3]+1])

@@ -65,7 +65,7 @@ func AppendHashes(dst []uint64, text []byte) []uint64 {
 			}
 			continue
 		}
-		// A word that reaches the end of the block may go on, so the next block begins with it.
+		// A word that reaches the end of the block may continue, so the next block begins with it.
 		done := blockSize - bits.LeadingZeros64(^inWords)
 		inWords &= 1<<done - 1
 		at += done

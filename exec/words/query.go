@@ -10,7 +10,8 @@ import (
 	"github.com/winnowdb/winnow/proto/sortby"
 )
 
-// Contains reports whether text has all the words of query. That is true if query has none. It allocates nothing; a Query is faster for many texts.
+// Contains reports whether text contains all the words of query. It returns true if query has no words. It allocates nothing; a Query is faster for many
+// strings.
 func Contains(text, query []byte) bool {
 	for start, end := next(query, 0); start < end; start, end = next(query, end) {
 		if !hasWord(text, query[start:end]) {
@@ -42,11 +43,11 @@ func sameWord(a, b []byte) bool {
 	return len(a) == len(b)
 }
 
-// Query is Contains for one query and many texts. It may be used by several goroutines at once.
+// Query is a prepared form of Contains for one query and many strings. It is safe for concurrent use.
 type Query struct{ terms []term }
 
-// term is a word of a query, with two literals that lead to it. Letters such as k have a form outside of ASCII, so a literal for all texts is
-// often shorter.
+// term is a word of a query, with two literals that are used to find it: one for ASCII strings and one for any string. Letters such as k have a
+// non-ASCII form, so the second literal is often shorter.
 type term struct {
 	word           []byte
 	inASCII, inAny *textsearch.Set // nil: there is no such literal
@@ -70,7 +71,7 @@ func NewQuery(query string) *Query {
 // maxLiterals is the number of words of a query that get literals. It bounds the memory for a long query.
 const maxLiterals = 32
 
-// literalOf returns the longest literal that the folded word has in every letter case, in ASCII texts or in all.
+// literalOf returns the longest literal that the folded word contains in every letter case. If asciiText is true, only ASCII spellings are considered.
 func literalOf(word string, asciiText bool) *textsearch.Set {
 	var best, run textsearch.Literal
 	for _, r := range word {
@@ -121,8 +122,8 @@ func (t *term) literal(asciiText bool) *textsearch.Set {
 	return t.inAny
 }
 
-// Rarest returns a literal that every matching part of texts has, or nil. Of the literals of the words it is the one that is rarest at the
-// start of texts. ascii tells that texts has only ASCII characters.
+// Rarest returns a literal that every matching part of texts contains, or nil. Among the literals of the words, it picks the one that is rarest at the
+// start of texts. ascii means that texts contains only ASCII characters.
 func (q *Query) Rarest(texts []byte, ascii bool) *textsearch.Set {
 	const sampleBytes = 16 << 10
 	sample := texts[:min(len(texts), sampleBytes)]
@@ -144,7 +145,7 @@ func (q *Query) Rarest(texts []byte, ascii bool) *textsearch.Set {
 	return rarest
 }
 
-// Matches reports whether text has all the words.
+// Matches reports whether text contains all the words.
 func (q *Query) Matches(text []byte) bool {
 	ascii := textsearch.ASCIIPrefix(text) == len(text)
 	for i := range q.terms {

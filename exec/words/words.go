@@ -1,4 +1,4 @@
-// Package words divides text into words, for the function search and for the filters that tell which files have a word. A word is a run of
+// Package words divides text into words, for the function search and for the filters that record which files contain a word. A word is a run of
 // Unicode letters, digits and _. All else separates words, also bytes that are not UTF-8. Words are compared in their folded form, which is the
 // same for every letter case. The package knows nothing of arrays or files.
 //
@@ -30,7 +30,7 @@ func next(text []byte, from int) (start, end int) {
 	return start, skip(text, start, true)
 }
 
-// skip returns the end of the run of characters from at on that belong to words, or that do not.
+// skip returns the end of the run of word characters (if word is true) or non-word characters that starts at position at.
 func skip(text []byte, at int, word bool) int {
 	for at < len(text) {
 		if c := text[at]; c < utf8.RuneSelf {

@@ -20,9 +20,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// aggregate groups the rows of its input. When its table outgrows the memory budget, there are two ways. If another task merges the output
-// in any case, aggregate returns the table as it is and starts an empty one. Otherwise it spills the partial states, split by the hash of
-// their keys, and merges them part by part at the end.
+// aggregate groups the rows of its input. When its table outgrows the memory budget, it has two options. If another task merges the output anyway,
+// aggregate returns the table as it is and starts an empty one. Otherwise it spills the partial states, split by the hash of their keys, and merges them
+// part by part at the end.
 type aggregate struct {
 	op.Unary
 	aggSpec
@@ -37,7 +37,7 @@ type aggregate struct {
 	topKey       *topKeyFilter      // the groups that a sort above still wants; nil: all
 	rec          arrow.Record       // the input's current batch; nil: none
 	at           int64              // its next row
-	keyBatch     op.BatchSize       // of the rows whose keys are computed at once
+	keyBatch     op.BatchSize       // of the rows whose keys are computed together
 	tableRows    int                // rows that were added to the table
 	passRows     int                // rows that are still to become a group each
 	ended        bool               // the input is at its end
@@ -63,7 +63,7 @@ type boundCall struct {
 	args        []expr.Expr
 	filter      expr.Expr
 	distinct    bool
-	batch       op.BatchSize // of the rows whose arguments are computed at once
+	batch       op.BatchSize // of the rows whose arguments are computed together
 	sharedState int          // the first call with the same state; its own index if it has a state
 }
 
@@ -99,7 +99,7 @@ func newSpec(env *op.Env, pb *winnowpb.Aggregate, schema *arrow.Schema) (spec ag
 			return spec, err
 		}
 		call.sharedState, call.batch = i, op.NewBatchSize(env, call.args)
-		if call.batch.Rows < int64(env.BatchRows) { // states keep what is computed before it is measured: the first row tells how long it is
+		if call.batch.Rows < int64(env.BatchRows) { // states retain arguments before they are measured, so the first row is used to estimate their size
 			call.batch.Rows = 1
 		}
 		if call.bound.Core != "" && !call.distinct && !expr.IsVolatile(call.args[0]) {
@@ -264,9 +264,9 @@ func (a *aggregate) read(ctx context.Context) error {
 	return nil
 }
 
-// A partial aggregation gives up if at least trialRows rows, or a full batch, have made more than uselessPercent as many groups. It then passes
-// on passFactor times as many rows as groups of their own, and tries again. States of wideState bytes or more cost much more to send than their
-// keys cost to hash, so their trial is wideTrials times as long, and finds keys that repeat only after many rows.
+// A partial aggregation gives up if the number of groups exceeds uselessPercent percent of the rows after at least trialRows rows or a full batch. It
+// then passes passFactor times as many rows through, each as its own group, and tries again. States of wideState bytes or more cost much more to send
+// than their keys cost to hash, so their trial is wideTrials times as long, which finds keys that repeat only after many rows.
 const (
 	trialRows      = 8 << 10
 	uselessPercent = 95
@@ -275,7 +275,7 @@ const (
 	wideTrials     = 16
 )
 
-// givesUp reports whether the table should be returned now because grouping does not pay. rows were added.
+// givesUp reports whether the table should be returned now because grouping does not reduce the rows enough. rows is the number of rows just added.
 func (a *aggregate) givesUp(rows int) bool {
 	if a.table.passes {
 		a.passRows -= rows
@@ -293,7 +293,7 @@ func (a *aggregate) givesUp(rows int) bool {
 	return true
 }
 
-// nextRows returns the next rows of the input. Their keys and arguments are about one batch, since memory is checked only after them.
+// nextRows returns the next rows of the input. Their keys and arguments take about the memory of one batch, since memory is checked only after them.
 func (a *aggregate) nextRows(ctx context.Context) (arrow.Record, error) {
 	if a.rec != nil && a.at == a.rec.NumRows() {
 		a.drop()
@@ -326,7 +326,7 @@ func (a *aggregate) drop() {
 	}
 }
 
-// checkMemory spills or returns the table if it has outgrown the budget. rows were added.
+// checkMemory spills or returns the table if it has outgrown the budget. rows is the number of rows just added.
 func (a *aggregate) checkMemory(rows int) error {
 	if a.unmeasured += rows; 2*a.unmeasured < a.Env.BatchRows && a.table.unmeasured < a.Env.Budget.BatchBytes() {
 		return nil

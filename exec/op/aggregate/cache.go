@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// groupCache maps short keys to their groups: one or two columns of short texts or whole numbers, such as flags and codes. Few such keys
-// occur in most tables. A cached key is two words, and its bytes are not hashed. Each slot has the last key that was stored there.
+// groupCache maps short keys to their groups. A short key is one or two columns of short strings or integers, such as flags and codes. Most tables have
+// few distinct keys of this kind. A cached key is two words, and its bytes are not hashed. Each slot holds the last key stored in it.
 type groupCache struct {
 	keys   [cacheSlots][2]uint64
 	groups [cacheSlots]uint32
@@ -77,8 +77,8 @@ func encodeNumbers[T ~int8 | ~int16 | ~int32 | ~int64](words []uint64, values []
 	return above == 0
 }
 
-// encodeTexts sets the word of each row. It has the bytes of the text, and above them its length plus one. It returns false if a text is
-// too long.
+// encodeTexts sets the word of each row. A word holds the bytes of the string, and above them its length plus one. It returns false if a string is too
+// long.
 func encodeTexts(words []uint64, col *array.String) bool {
 	offsets, data := col.ValueOffsets(), col.ValueBytes()
 	if len(data) > maxCachedText*len(words) {

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// dictionary numbers the values of the string keys that come from one side of a join, or from the dictionary of a file. The group table has
-// this code in their place. Batches repeat such rows without copying them, so their strings are read once, however often they occur.
+// dictionary assigns codes to the values of string keys that come from one side of a join or from the dictionary of a file. The group table stores the
+// code instead of the strings. Batches repeat such rows without copying them, so their strings are read once, however often they occur.
 type dictionary struct {
 	keys    []int // positions among the keys of the aggregation
 	columns []int // the same as columns of the input
@@ -26,7 +26,7 @@ type dictionary struct {
 	codes   []uint32
 }
 
-// maxSourceRows limits the side of a join whose codes are remembered, since each task has its own.
+// maxSourceRows limits the size of a join side whose codes are cached, since each task has its own cache.
 const maxSourceRows = 1 << 18
 
 // newDictionaries returns a dictionary for each side of a join that has string keys of rec, and whose rows are likely to repeat.
@@ -97,7 +97,7 @@ func (d *dictionary) encode(env *op.Env, rec arrow.Record) arrow.Array {
 	return vec.IDColumn(codes)
 }
 
-// selectedRows makes sources the arrays that the columns of rec select from, and returns the rows. It returns nil unless all columns select
+// selectedRows sets sources to the arrays that the columns of rec select from, and returns the selected rows. It returns nil unless all columns select
 // the same rows.
 func (d *dictionary) selectedRows(rec arrow.Record) []int32 {
 	first, rows := vec.Selected(rec, d.columns[0])
@@ -115,7 +115,7 @@ func (d *dictionary) selectedRows(rec arrow.Record) []int32 {
 	return rows
 }
 
-// add sets codes to those of the rows of cols.
+// add sets codes to the codes of the rows of cols.
 func (d *dictionary) add(cols []arrow.Array) {
 	d.codes = vec.Sized(d.codes, cols[0].Len())
 	for _, row := range d.values.Add(cols, d.codes) {
@@ -150,7 +150,7 @@ func (g *groupTable) isEncoded(key int) bool {
 	return slices.ContainsFunc(g.dictionaries, func(d *dictionary) bool { return slices.Contains(d.keys, key) })
 }
 
-// storedKeys is keysOf for the keys in the hash table. It has the plain keys first, and then the code of each dictionary.
+// storedKeys is keysOf for the keys in the hash table. It returns the plain keys first, and then the code of each dictionary.
 func (g *groupTable) storedKeys(numbers []uint32) []arrow.Array {
 	out, c := make([]arrow.Array, len(g.types)), 0
 	for k, t := range g.types {
@@ -169,7 +169,7 @@ func (g *groupTable) storedKeys(numbers []uint32) []arrow.Array {
 	return out
 }
 
-// decodedSize returns at most how many bytes the strings of the dictionaries take once they are copied for each group.
+// decodedSize returns an upper bound on the bytes that the strings of the dictionaries take once they are copied for each group.
 func (g *groupTable) decodedSize() (n int64) {
 	for _, d := range g.dictionaries {
 		n += d.widest * int64(g.n)

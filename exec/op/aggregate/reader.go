@@ -38,7 +38,7 @@ type groupReader struct {
 	partition     int   // partition of the last batch
 }
 
-// read returns a reader of g, which takes over g. f returns the column of a call.
+// read returns a reader that takes ownership of g. f returns the column of a call.
 func (g *groupTable) read(schema *arrow.Schema, f stateColumn) (*groupReader, error) {
 	o := &groupReader{table: g, schema: schema, batch: g.env.RowsPerBatch(int64(g.n), g.size()+g.decodedSize()), partitions: g.partitions()}
 	g.order = g.order[:0]
@@ -97,7 +97,7 @@ func (o *groupReader) nextPartitions() {
 	o.partition, o.cutAt = 0, o.at
 }
 
-// inSequence returns the n numbers from, from+1, … in the memory of to.
+// inSequence returns the n numbers from, from+1, … in the slice to, reusing its memory.
 func inSequence(to []uint32, from, n int) []uint32 {
 	to = vec.Sized(to, n)
 	for i := range to {

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// rollup computes the partial states of grouping sets from those of all keys. Each set merges the groups of a parent, a set with more keys,
-// so that most sets see few rows. A table that outgrows the budget is returned early, since another task merges the output in any case.
+// rollup computes the partial states of grouping sets from the partial states grouped by all keys. Each set merges the groups of a parent, a set with
+// more keys, so that most sets see few rows. A table that outgrows the budget is returned early, since another task merges the output in any case.
 type rollup struct {
 	op.Unary
 	keys    int         // how many of the first columns are keys
@@ -28,7 +28,7 @@ type rollup struct {
 	ended   bool // the input is at its end
 }
 
-// setGroups has the groups of one grouping set.
+// setGroups holds the groups of one grouping set.
 type setGroups struct {
 	set      *winnowpb.GroupingSets_Set // nil: the input, if no set has all keys
 	columns  []uint32                   // its keys as columns of the input
@@ -101,8 +101,8 @@ func (r *rollup) Next(ctx context.Context) (arrow.Record, error) {
 	return nil, context.Cause(ctx)
 }
 
-// startReading starts to return a table if it is time for that: the largest one if memory is short, and the first one after the input. Only
-// sets after those that are being read can still grow.
+// startReading starts returning a table when one is due: the largest table if memory is short, or the first table once the input has ended. Only sets
+// after the sets being read can still grow.
 func (r *rollup) startReading() error {
 	after := -1
 	if len(r.reading) > 0 {

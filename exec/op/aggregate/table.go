@@ -31,7 +31,7 @@ type groupTable struct {
 	plainKeys    []expr.Expr // the keys that are in none of them
 }
 
-// groupMemory is the memory of a group table. A task leaves it, without keys, for the next one.
+// groupMemory is the memory of a group table. A finished task empties it and leaves it for the next task to reuse.
 type groupMemory struct {
 	key   groupMemoryKey
 	keys  hashtable.Set
@@ -44,12 +44,12 @@ type groupMemory struct {
 	order       []uint32
 }
 
-// groupMemoryKey is the key of a free list of group memory in Env.Shared. Each use has its own, since their sizes differ.
+// groupMemoryKey is the key of a free list of group memory in Env.Shared. Each use has its own list, since their sizes differ.
 type groupMemoryKey struct {
 	distinctCall int // the number of a DISTINCT call, from 1; 0: the groups themselves
 }
 
-// acquireMemory returns memory without keys. If an earlier task of the query has left some, it has the right size.
+// acquireMemory returns empty group memory. It reuses memory released by an earlier task of the query, if any, which already has the right size.
 func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
 	if m, ok := env.Shared.Pool(key).Get().(*groupMemory); ok {
 		return m
@@ -59,13 +59,13 @@ func acquireMemory(env *op.Env, key groupMemoryKey) *groupMemory {
 	return m
 }
 
-// A table larger than maxKept bytes, or larger than this part of the query's memory, is not kept for the next task.
+// A table larger than maxKept bytes, or larger than this fraction of the query's memory, is not kept for the next task.
 const (
 	maxKept  = 32 << 20
 	keptPart = 64
 )
 
-// releaseMemory leaves m for the next task.
+// releaseMemory makes m available for reuse by the next task.
 func releaseMemory(env *op.Env, m *groupMemory) {
 	if n := m.keys.Size(); n > maxKept || env.Budget != nil && env.Budget.Limit() > 0 && n > env.Budget.Limit()/keptPart {
 		m.keys, m.partitionOf = hashtable.Set{}, nil

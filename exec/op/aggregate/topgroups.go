@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// topGroupsFilter drops partial states of groups that cannot be among the first by their sum, such as a count. It helps if a query asks for
+// topGroupsFilter drops partial states of groups that cannot be among the top groups by their sum, such as a count. It helps if a query needs only
 // few of many groups.
 //
 // The hashes of the keys are divided into buckets. A group's sum is at most the sum of its bucket, as in a count-min sketch (Cormode and
@@ -45,14 +45,15 @@ type bucket struct{ sum, largest int64 }
 const (
 	// maxTopGroups is the largest number of groups for which the filter is used.
 	maxTopGroups = 1 << 10
-	// With fewer rows nothing is dropped, since grouping them is cheap. No more bytes than these are buffered.
+	// With fewer rows than this, nothing is dropped, since grouping them is cheap. The byte limit caps the buffered input.
 	minFilteredRows  = 1 << 14
 	maxBufferedBytes = 64 << 20
 	// rowsPerBucket is how many rows share a bucket on average.
 	rowsPerBucket = 8
 )
 
-// newTopGroupsFilter returns the input of a without groups that cannot be among the first limit by a call. a must merge partial states.
+// newTopGroupsFilter wraps the input of the aggregation a, dropping groups that cannot be among the top groups (as many as most) by the result of a
+// call. a must merge partial states.
 func newTopGroupsFilter(a *aggregate, call, most int) *topGroupsFilter {
 	return &topGroupsFilter{
 		Unary: op.Unary{Env: a.Env, Input: a.Input, OutSchema: a.Input.Schema()}, keys: a.keys, sum: a.calls[call].args[0], limit: most, memory: op.NewReservation(a.Env.Budget),

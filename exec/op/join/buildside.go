@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// buildSide has the rows of the right input and their indexes. Tasks can share it.
+// buildSide holds the rows of the right input and their indexes. Tasks can share it.
 type buildSide struct {
 	rec     arrow.Record // all rows; nil if there are none
 	rows    int
@@ -41,7 +41,7 @@ type index struct {
 	literals *literalIndex // if it is set, the keys are its literals
 }
 
-// fewCandidates is the number of rows of a key that are tested faster than they are searched.
+// fewCandidates is the number of rows per key up to which testing each row is faster than searching.
 const fewCandidates = 8
 
 // build returns the build side of recs. It takes over recs.
@@ -156,7 +156,7 @@ func newIndex(env *op.Env, l *lookup, rec arrow.Record) (*index, error) {
 	return x, nil
 }
 
-// searchesStrings reports whether l finds its candidates by their literals. Keys are the better way, if there are any.
+// searchesStrings reports whether l finds its candidates by their literals. Equality keys are preferred if there are any.
 func (l *lookup) searchesStrings() bool { return l.substring != nil && len(l.keys.left) == 0 }
 
 // evalWhere evaluates values for the rows of rec that meet conds. rows is nil if all do, and arrays is nil if none does. The caller releases

@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// maxFilterValues is the most build rows for which columns with one value per file are filtered.
+// maxFilterValues is the maximum number of build rows for which columns with one value per file are filtered.
 const maxFilterValues = 1 << 20
 
 // pushFilters passes a dynamic filter for each key to the left input. Call it when the right input is known and before the first row of the

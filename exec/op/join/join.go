@@ -49,12 +49,12 @@ type joinSpec struct {
 	output      []int         // output columns: indexes among the left and right columns, or the left columns and the mark
 	base        lookup        // by the keys alone
 	lookups     []*lookup     // find the same matches if keys have many rows; nil: there is no better way
-	unknown     *lookup       // finds the rows for which IN is NULL; nil: a NULL in the one key decides that, or the join is no IN
+	unknown     *lookup       // finds the rows for which IN is NULL; nil: a NULL in the one key decides that, or the join is not an IN
 	filterLeft  []bool        // per key: whether the plan wants a dynamic filter on the left input
 	wholeRight  *buildSummary // of the whole right input, for a part of a spilled join; nil: the table has it all
 }
 
-// buildSummary is what IN needs to know of the right input for rows without a match.
+// buildSummary holds the facts about the right input that IN needs for rows without a match.
 type buildSummary struct{ hasRows, hasNulls bool }
 
 // New returns the operator of a Join node.
@@ -139,12 +139,12 @@ func (j *join) lefts() int { return j.left.Schema().NumFields() }
 // wantsPairs reports whether output rows are pairs of a left and a right row.
 func (s *joinSpec) wantsPairs() bool { return s.kind <= winnowpb.Join_FULL }
 
-// rightOnly reports whether the join only asks which right rows have a match.
+// rightOnly reports whether the join only needs to know which right rows have a match.
 func (s *joinSpec) rightOnly() bool {
 	return s.kind == winnowpb.Join_RIGHT_SEMI || s.kind == winnowpb.Join_RIGHT_ANTI
 }
 
-// leftOnly reports whether the join only asks which left rows have a match.
+// leftOnly reports whether the join only needs to know which left rows have a match.
 func (s *joinSpec) leftOnly() bool { return !s.wantsPairs() && !s.rightOnly() }
 
 // marksLeft reports whether the result depends on which left rows have a match.
@@ -224,7 +224,7 @@ func (j *join) rightRows() (arrow.Record, error) {
 	return j.selectPairs(j.schema, j.output, nil, nil, right), nil
 }
 
-// selectPairs returns pairs of rows: left rows of rec and right rows of the table. columns must be ascending. A nil list of rows makes NULLs.
+// selectPairs returns pairs of rows: left rows of rec and right rows of the table. columns must be ascending. A nil list of rows produces NULLs.
 func (j *join) selectPairs(schema *arrow.Schema, columns []int, rec arrow.Record, left, right []int32) arrow.Record {
 	n := max(len(left), len(right))
 	out := vec.NewSelection(j.env.Mem, schema, n)
@@ -243,7 +243,7 @@ func (j *join) selectPairs(schema *arrow.Schema, columns []int, rec arrow.Record
 	return out
 }
 
-// splitColumns returns ascending columns of pairs as columns of the left and of the right rows.
+// splitColumns splits ascending column indexes of the joined rows into indexes of the left and of the right input.
 func splitColumns(columns []int, lefts int) (left, right []int) {
 	at, _ := slices.BinarySearch(columns, lefts)
 	for _, c := range columns[at:] {

@@ -22,7 +22,7 @@ type keyIndex struct {
 	hasNulls bool // some rows are in no group, since they have NULL in a key that = compares
 }
 
-// hashRows is how many keys are encoded at once while an index is built.
+// hashRows is how many keys are encoded at a time while an index is built.
 const hashRows = 4096
 
 // newKeyIndex returns the index of n rows, at least one.
@@ -133,7 +133,7 @@ func (x *keyIndex) find(keys []arrow.Array, nullSafe []bool, hash *hashtable.Key
 	dropNulls(ids, keys, nullSafe)
 }
 
-// group returns the positions in order of the rows of key number id.
+// group returns the range of positions in x.order that holds the rows of key number id.
 func (x *keyIndex) group(id int32) (from, to int32) {
 	switch {
 	case id < 0:

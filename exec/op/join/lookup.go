@@ -14,7 +14,7 @@ import (
 // the search: the residual decides whether a candidate is a match.
 type lookup struct {
 	keys keyPairs
-	// maybe has keys that must be equal unless one of them is NULL, as NOT IN compares rows.
+	// maybe holds keys that must be equal unless one of them is NULL, as NOT IN compares rows.
 	maybe               keyPairs
 	leftOnly, rightOnly []expr.Expr // conditions on the rows of one side
 	bounds              []bound
@@ -23,30 +23,30 @@ type lookup struct {
 	sets                uint8     // the state that a match gives its left row
 }
 
-// keyPairs has expressions over the left rows, and the expressions over the right rows that they must equal.
+// keyPairs holds expressions over the left rows, and the expressions over the right rows that they must equal.
 type keyPairs struct {
 	left, right []expr.Expr
 	nullSafe    []bool
 }
 
-// with returns k and one more pair.
+// with returns k extended by one pair.
 func (k keyPairs) with(left, right expr.Expr, nullSafe bool) keyPairs {
 	return keyPairs{append(slices.Clip(k.left), left), append(slices.Clip(k.right), right), append(slices.Clip(k.nullSafe), nullSafe)}
 }
 
-// bound says that a value of the right row is above or below one of the left row.
+// bound is a condition that a value of the right row is above or below a value of the left row.
 type bound struct {
 	left, right   expr.Expr
 	lower, strict bool // lower: right is at least left
 }
 
-// maxMaybe is how many keys that can be NULL are looked up. Each set of NULL keys that occurs needs an index of its own.
+// maxMaybe is the maximum number of nullable keys that are looked up. Each set of NULL keys that occurs needs an index of its own.
 const maxMaybe = 5
 
-// analyzer makes lookups of conditions over pairs of rows.
+// analyzer derives lookups from join conditions.
 type analyzer struct {
 	lefts int // the number of left columns
-	// repeats: a pair may be found more than once, because the join only asks whether a row has a match.
+	// repeats means that a pair may be found more than once, because the join only needs to know whether a row has a match.
 	repeats bool
 }
 
@@ -70,8 +70,8 @@ func (a analyzer) lookups(base lookup) []*lookup {
 	return []*lookup{&all}
 }
 
-// branches returns a lookup for each branch of conds[at]. It returns nil if that is no OR, or if a branch narrows nothing. A pair belongs to
-// the first branch that is true for it.
+// branches returns a lookup for each branch of conds[at]. It returns nil if that condition is not an OR, or if a branch narrows nothing. A pair belongs
+// to the first branch that is true for it.
 func (a analyzer) branches(common lookup, conds []expr.Expr, at int) (out []*lookup) {
 	branches := expr.Disjuncts(conds[at])
 	if len(branches) < 2 {
@@ -130,7 +130,7 @@ func (a analyzer) narrowed(l lookup, conds []expr.Expr) lookup {
 	return l
 }
 
-// mirrored has the comparisons that an index can use, each with the one for exchanged arguments.
+// mirrored maps each comparison that an index can use to the equivalent comparison with swapped arguments.
 var mirrored = map[string]string{"=": "=", "<=>": "<=>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
 // comparison returns c as "left name right", if it compares a value of each side. right is an expression over the right rows alone.
@@ -177,7 +177,7 @@ func (a analyzer) side(e expr.Expr) (sides int) {
 // overRight returns e, which reads the right columns of pairs, as an expression over the right rows.
 func (a analyzer) overRight(e expr.Expr) expr.Expr { return shifted(e, -a.lefts) }
 
-// shifted returns e with by added to the indexes of its columns. They get IDs too, by which expr.Equal tells them apart.
+// shifted returns e with its column indexes increased by the given offset. The columns also get IDs, which expr.Equal uses to distinguish them.
 func shifted(e expr.Expr, by int) expr.Expr {
 	return expr.Rewrite(e, func(e expr.Expr) expr.Expr {
 		c, ok := e.(*expr.Column)
@@ -191,7 +191,7 @@ func shifted(e expr.Expr, by int) expr.Expr {
 	})
 }
 
-// unknown returns the lookup for pairs whose whole condition is true or NULL, which IN tells from false.
+// unknown returns the lookup for pairs whose whole condition is true or NULL, which IN distinguishes from false.
 func (a analyzer) unknown(base lookup) (*lookup, error) {
 	l := &lookup{sets: rowUnknown}
 	var m expr.Builder

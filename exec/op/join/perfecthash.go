@@ -7,14 +7,14 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// perfectHash numbers whole numbers by their distance from the smallest one. No key is hashed, stored or compared. It works if the keys are
-// close together; some numbers then have no key.
+// perfectHash maps integer keys to their distance from the smallest key. No key is hashed, stored or compared. It works if the keys are close together;
+// some numbers then have no key.
 type perfectHash struct {
 	min  int64
 	size int // how many numbers there are
 }
 
-// A perfect hash may use this many numbers per key. A small one is worth it for any keys.
+// A perfect hash may use this many numbers per key. A table of up to minSlots numbers is worthwhile for any keys.
 const (
 	slotsPerKey = 8
 	minSlots    = 1 << 14

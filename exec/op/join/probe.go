@@ -15,7 +15,7 @@ import (
 type probe struct {
 	j       *join
 	rec     arrow.Record // the current left batch
-	rest    arrow.Record // the rest of the batch, if it is too large to join at once; nil: none
+	rest    arrow.Record // the rest of the batch, if it is too large to join in one step; nil: none
 	batch   int          // how many pairs an output batch should have
 	passes  []pass       // those that rec still needs; the first is the current one
 	begun   bool         // search belongs to the current pass
@@ -48,7 +48,7 @@ func (p *probe) release() {
 	}
 }
 
-// close also drops the rest of the batch.
+// close releases the probe's resources and drops the rest of the batch.
 func (p *probe) close() {
 	p.release()
 	if p.rest != nil {
@@ -57,10 +57,10 @@ func (p *probe) close() {
 	}
 }
 
-// maxSpans bounds the literals that the strings of one batch can contain together.
+// maxSpans limits the total number of literals found in the strings of one batch.
 const maxSpans = 1 << 22
 
-// nextLeft starts with the next left rows. A batch has room for each of them with one right row.
+// nextLeft advances to the next left rows. A batch has room for each of them with one right row.
 func (p *probe) nextLeft(ctx context.Context) (err error) {
 	rec := p.rest
 	if p.rest = nil; rec == nil {
@@ -141,7 +141,7 @@ func (p *probe) addPasses(number int, l *lookup) error {
 	return err
 }
 
-// next returns the next output batch, or nil if the candidates made none.
+// next returns the next output batch, or nil if the candidates produced none.
 func (p *probe) next(ctx context.Context) (arrow.Record, error) {
 	if p.j.env.Slot.Yield(); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -282,7 +282,8 @@ func (p *probe) matchCandidates(l *lookup) (arrow.Record, error) {
 	return j.selectPairs(j.schema, j.output, p.rec, left, right), nil
 }
 
-// finishBatch returns the left rows that depend on all their candidates, such as rows without a match. nil means none. It ends the batch.
+// finishBatch returns the left rows whose result depends on all their candidates, such as rows without a match, or nil if there are none. It ends the
+// batch.
 func (p *probe) finishBatch() (arrow.Record, error) {
 	defer p.release()
 	j := p.j
@@ -306,7 +307,7 @@ func (p *probe) finishBatch() (arrow.Record, error) {
 	return p.leftRows(0), nil
 }
 
-// markUnknown marks the rows for which IN with one key is not false: all if the right side has a NULL, else those with NULL.
+// markUnknown marks the rows for which IN with one key is not false: all rows if the right side has a NULL, otherwise the rows whose key is NULL.
 func (p *probe) markUnknown() error {
 	t, whole := p.j.table, p.j.wholeRight
 	if whole == nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// rangeIndex finds the rows of a key whose values are within bounds. The rows of each key are sorted by one value, so its bounds are a binary
-// search. A bound on a second value, such as the end of an interval, is a search in a tree of maximums. Both take logarithmic time for each row
-// that they find, however the intervals overlap.
+// rangeIndex finds the rows of a key whose values are within bounds. The rows of each key are sorted by one value, so bounds on that value are found by
+// binary search. A bound on a second value, such as the end of an interval, is found by a search in a tree of maximums. Both take logarithmic time for
+// each row that they find, however the intervals overlap.
 type rangeIndex struct {
 	sorted []int64 // the first value, by position in the order of the key index
 	first  scale
@@ -23,7 +23,7 @@ type rangeIndex struct {
 	second scale
 }
 
-// splitBounds returns the bounds on the value to sort by, and one on another value; nil: there is none. It prefers a value with bounds at both
+// splitBounds returns the bounds on the value to sort by, and a bound on another value, or nil if there is none. It prefers a value with bounds at both
 // ends.
 func splitBounds(bounds []bound) (first []bound, second *bound) {
 	by := bounds[0].right
@@ -85,7 +85,7 @@ func negate(v []int64) {
 	}
 }
 
-// limits returns the number that each value of a, the left side of b, allows at least or at most. It uses the memory of to.
+// limits returns, for each value of a (the left side of b), the smallest or largest number that the bound allows. It reuses the memory of to.
 func limits(s scale, b bound, a arrow.Array, to []int64) []int64 {
 	to = s.numbers(a, to)
 	for i, v := range to {
@@ -141,10 +141,10 @@ func (r *rangeIndex) skipShort(spans []span, floors []int64) {
 	}
 }
 
-// lanes is the number of binary searches that run together. While one waits for memory, the others go on.
+// lanes is the number of binary searches that run together. While one waits for memory, the others continue.
 const lanes = 32
 
-// bisection has binary searches in ascending stretches of the same values.
+// bisection holds several binary searches over ascending ranges of the same slice.
 type bisection struct {
 	at, size [lanes]int32
 	least    [lanes]int64
@@ -155,7 +155,7 @@ func (b *bisection) set(i int, from, to int32, least int64) {
 	b.at[i], b.size[i], b.least[i] = from, to-from, least
 }
 
-// run returns the position that each of the first n searches finds, or the end of its stretch. No branch depends on the values.
+// run returns the position that each of the first n searches finds, or the end of its range. No branch depends on the values.
 func (b *bisection) run(values []int64, n int) []int32 {
 	at, sizes, least := b.at[:n], b.size[:n], b.least[:n]
 	last := int32(len(values) - 1) // an empty stretch can begin after it
@@ -189,11 +189,12 @@ func (r *rangeIndex) release() {
 // maxTree finds values that reach a floor.
 type maxTree struct {
 	values []int64
-	// nodes is a complete binary tree, whose second half has the largest of each blockValues values. Node i has the larger of nodes 2i and 2i+1.
+	// nodes is a complete binary tree whose second half holds the maximum of each block of blockValues values. Node i holds the larger of nodes 2i and
+	// 2i+1.
 	nodes []int64
 }
 
-// blockValues are about a line of the processor's cache, and are read faster than a tree of them.
+// blockValues is the number of values in a block. A block is about one CPU cache line, and scanning it is faster than searching a tree.
 const blockValues = 8
 
 func newMaxTree(values []int64) maxTree {
@@ -208,7 +209,7 @@ func newMaxTree(values []int64) maxTree {
 	return maxTree{values, nodes}
 }
 
-// next returns the first position in [p, to) whose value is at least floor. It returns at least to if there is none.
+// next returns the first position in [p, to) whose value is at least floor. If there is none, the result is ≥ to.
 func (t *maxTree) next(p, to int32, floor int64) int32 {
 	for p < to && t.values[p] < floor {
 		if p++; p%blockValues == 0 && p < to {

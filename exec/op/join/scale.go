@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// scale gives values numbers that compare with those of the right side's values as the values themselves do. Numbers and times are their own
-// numbers. Other values are ranked: the right side's value of rank i has the number 2i+1, and values between two of them have even numbers.
+// scale maps values to integers that preserve their order relative to the right side's values. Numbers and times map to themselves. Other values are
+// ranked: the right side's value of rank i maps to 2i+1, and values between two of them map to even numbers.
 type scale struct {
 	values arrow.Array // of the right side; nil: values are not ranked
 	ranked []int32     // a row of each distinct value, in ascending order

@@ -27,7 +27,7 @@ type search struct {
 	lastRow []int32
 }
 
-// span has candidates of a left row: positions in the order of a key index.
+// span is a range of candidates for a left row, given as positions in the order of a key index.
 type span struct{ row, from, to int32 }
 
 // findKeys sets ids to the key number of each row of rec.
@@ -143,12 +143,12 @@ func (s *search) findLimits(env *op.Env, numbers scale, b bound, rec arrow.Recor
 // done reports whether all candidates have been listed.
 func (s *search) done() bool { return len(s.spans) == 0 }
 
-// pairs has candidate pairs: rows of the left batch and of the build side.
+// pairs holds candidate pairs: rows of the left batch and of the build side.
 type pairs struct{ left, right []int32 }
 
 // list appends candidates to out until it has want of them, or a round ends.
 //
-// If decided is not nil, one match is enough for a left row, and rows with a state other than 0 have it. Rounds then take a few candidates of
+// If decided is not nil, one match is enough for a left row, and rows with a state other than 0 have one. Rounds then take a few candidates of
 // each row, more each time. If open is not nil, one match is enough for a right row.
 func (s *search) list(out *pairs, want int, decided []uint8, open *openRows) {
 	for s.at < len(s.spans) && len(out.left) < want {
@@ -204,13 +204,13 @@ func (s *search) take(out *pairs, sp *span, n int32, open *openRows) {
 	}
 }
 
-// openRows finds the positions of an index whose rows have no match yet. It passes each matched row about once.
+// openRows finds the positions of an index whose rows have no match yet. It skips over each matched row about once.
 type openRows struct {
 	matched []bool  // per right row
-	skip    []int32 // per position: how many positions from it on are known to be matched
+	skip    []int32 // per position: how many positions, starting there, are known to be matched
 }
 
-// next returns the first position in [from, to) whose row has no match. It returns at least to if there is none.
+// next returns the first position in [from, to) whose row has no match. If there is none, the result is ≥ to.
 func (o *openRows) next(order []int32, from, to int32) int32 {
 	at := from
 	for at < to && o.matched[order[at]] {

@@ -61,7 +61,7 @@ func openSetOp(env *op.Env, schema *arrow.Schema, left, right op.Operator, excep
 
 func (s *setOp) Schema() *arrow.Schema { return s.schema }
 
-// insert numbers the rows of rec and adds new ones. It returns the new ones.
+// insert numbers the rows of rec and adds new ones. It returns the new rows.
 func (s *setOp) insert(rec arrow.Record) ([]int32, error) {
 	n := int(rec.NumRows())
 	s.ids = vec.Zeroed(s.ids, n)

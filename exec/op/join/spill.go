@@ -87,13 +87,14 @@ func cancelled(err error) bool {
 	return err != nil && (errors.Is(err, context.Canceled) || diag.KindOf(err) == diag.Cancelled)
 }
 
-// maxFilterRows is the most right rows of a key filter. With more it would cost more than it saves.
+// maxFilterRows is the maximum number of right rows for a key filter. With more rows, the filter would cost more than it saves.
 const maxFilterRows = 1 << 21
 
-// chunkPart: a chunk has at least this part of the query's memory, whatever other operators use. The time grows with the number of chunks.
+// chunkPart sets the minimum size of a chunk as a fraction of the query's memory, regardless of what other operators use. The run time grows with the
+// number of chunks.
 const chunkPart = 4
 
-// searchBytes is about the memory for each row of an index that searches, while it is built.
+// searchBytes is the approximate memory per row needed while a search index is being built.
 const searchBytes = 80
 
 // readRight reads the right input into the table. If it does not fit, it spills all of it, or reads only the next chunk.
@@ -196,7 +197,7 @@ type chunks struct {
 	memory op.Reservation
 }
 
-// spillLeft writes the left input to a file, and reads that in its place.
+// spillLeft writes the left input to a file, and replaces the input with a reader of that file.
 func (j *join) spillLeft(ctx context.Context) (err error) {
 	if j.chunks.left, err = op.NewSpillFile(j.env, j.left.Schema()); err != nil {
 		return err
@@ -215,7 +216,7 @@ func (j *join) rewindLeft() error {
 	return nil
 }
 
-// nextChunk replaces the table by that of the next chunk.
+// nextChunk replaces the table with the table of the next chunk.
 func (j *join) nextChunk(ctx context.Context) error {
 	j.dropTable()
 	j.probe, j.probed, j.nextRight = probe{j: j}, false, 0
@@ -235,7 +236,7 @@ func (c *chunks) recall(states []uint8) {
 	}
 }
 
-// merge adds the states of the next left rows to those from earlier chunks, and the reverse. It reports whether they are final.
+// merge combines the states of the next left rows with their states from earlier chunks, updating both. It reports whether the states are final.
 func (c *chunks) merge(states []uint8) bool {
 	if c.at == len(c.states) {
 		c.states = append(c.states, states...)

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// substring is a condition that can only be true if a string of the left row contains one of the right row.
+// substring is a condition that can only be true if a string of the left row contains a string of the right row.
 type substring struct {
 	text, part expr.Expr
 	like       bool // part is a pattern of LIKE, and its longest literal is the string
@@ -62,7 +62,7 @@ func longestLiteral(pattern string) (longest string) {
 	return longest
 }
 
-// gram is the number of bytes by which literals are found. Shorter literals are candidates for all strings.
+// gram is the length in bytes of the n-grams that literals are indexed by. Shorter literals are candidates for all strings.
 const gram = 3
 
 // literalIndex finds which of many literals a string contains, in one pass over it. Each literal is filed under one of its trigrams, the one
@@ -127,7 +127,7 @@ func (l *literalIndex) slot(text string, at int) uint32 {
 
 func (l *literalIndex) hash(trigram uint32) uint32 { return trigram * 0x9e3779b1 >> (l.shift & 31) }
 
-// find appends the spans of the literals that each of texts contains. lastRow has, per literal, the last row that contained it, plus one.
+// find appends the spans of the literals that each of texts contains. lastRow holds, per literal, the last row that contained it, plus one.
 func (l *literalIndex) find(spans []span, texts *array.String, lastRow []int32) []span {
 	for row := range int32(texts.Len()) {
 		if texts.IsNull(int(row)) {

@@ -119,7 +119,7 @@ func (g *generate) expand(rec arrow.Record) (arrow.Record, error) {
 			}
 		}
 	}
-	// A selection copies outside of the quota, when it is too late to try fewer rows.
+	// A selection is copied later, outside of the quota, when it is too late to retry with fewer rows.
 	g.step = int64(len(rows))
 	if most := g.Env.Budget.BatchBytes(); mostRepeats(rows)*vec.Size(rec) > most {
 		g.step = max(1, most/longestRow(rec))
@@ -167,7 +167,7 @@ func longestRow(rec arrow.Record) int64 {
 	return size
 }
 
-// mostRepeats returns how often the most frequent of rows, which are in order, occurs.
+// mostRepeats returns the number of occurrences of the most frequent value in rows, which is sorted.
 func mostRepeats(rows []int32) int64 {
 	most := 0
 	for i, r := range rows {

@@ -1,4 +1,4 @@
-// Package row has the operators that hold no rows back: filter, project, limit, union, values, table functions, samples, external commands,
+// Package row contains the streaming operators: filter, project, limit, union, values, table functions, samples, external commands,
 // and the exchange that reads the output of another stage.
 //
 // Read NewProject first.

@@ -25,8 +25,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// transform sends rows to an external command as lines and reads rows from its output. NULL is \N. Nested values look as in Hive's
-// delimited tables.
+// transform sends rows to an external command as lines and reads rows from its output. NULL is \N. Nested values are formatted as in Hive's delimited
+// tables.
 type transform struct {
 	op.Unary
 	pb      *winnowpb.Transform
@@ -144,7 +144,7 @@ func (t *transform) start(ctx context.Context) error {
 	return nil
 }
 
-// output reads what the command writes. A task that has to yield stops reading, and so the command soon waits too.
+// output reads the command's standard output. A task that has to yield stops reading, and so the command soon waits too.
 type output struct {
 	pipe io.Reader
 	slot *slots.Slot
@@ -192,7 +192,7 @@ func (t *transform) feed(ctx context.Context, to io.Writer) error {
 	return err
 }
 
-// appendField appends value i of a without line ends. w is nil for values that are not nested.
+// appendField appends value i of a without line breaks. w is nil for values that are not nested.
 func (w *nestedWriter) appendField(line []byte, a arrow.Array, i int) ([]byte, error) {
 	if vec.IsNull(a, i) {
 		return append(line, '\\', 'N'), nil

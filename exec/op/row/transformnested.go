@@ -55,10 +55,10 @@ func (w *nestedWriter) append(line []byte, a arrow.Array, i int) ([]byte, error)
 		return nil, err
 	}
 	text := w.buf.Bytes()
-	return append(line, text[:len(text)-1]...), nil // without the line end
+	return append(line, text[:len(text)-1]...), nil // without the newline
 }
 
-// fieldReader returns a function from texts to values of type t, or nil if t is string.
+// fieldReader returns a function that converts strings to values of type t, or nil if t is string.
 func fieldReader(t arrow.DataType, props map[string]string) (funcs.Kernel, error) {
 	switch {
 	case datatype.Equal(t, datatype.String):

@@ -47,7 +47,7 @@ func NewValues(env *op.Env, n *winnowpb.Node) (op.Operator, error) {
 	return v, nil
 }
 
-// sameLiteral reports whether a and b are the same literal. proto.Equal takes -0.0 for 0.0, so the sign is compared too.
+// sameLiteral reports whether a and b are the same literal. proto.Equal treats -0.0 as equal to 0.0, so the sign is compared too.
 func sameLiteral(a, b *winnowpb.Expr) bool {
 	return a.GetLiteral() != nil && proto.Equal(a, b) && math.Signbit(a.GetLiteral().GetFloating()) == math.Signbit(b.GetLiteral().GetFloating())
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// badData is how a table treats bad data. By default bad values become NULL and are counted, and damaged files are errors.
+// badData is a table's policy for bad data. By default bad values become NULL and are counted, and damaged files are errors.
 type badData struct {
 	strict     bool   // table property strict or setting winnow.strict: any bad value is an error
 	byProperty bool   // the table property strict is set
@@ -67,8 +67,8 @@ func (b badData) fault(cols *colbuf.Columns, names []string) string {
 	return ""
 }
 
-// damaged returns err, unless it is about a damaged file that the table allows. In that case it adds a warning. kept describes the part of the file
-// that was read.
+// damaged returns err, unless err reports a damaged file and the table tolerates such files. In that case it adds a warning. kept describes the part of
+// the file that was read.
 func (b badData) damaged(err error, kept string, counters *op.Counters) error {
 	if diag.KindOf(err) != diag.BadFile || b.onBadFile != "salvage" && b.onBadFile != "skip" {
 		return err
@@ -77,7 +77,7 @@ func (b badData) damaged(err error, kept string, counters *op.Counters) error {
 	return nil
 }
 
-// checkStrict returns an error for the first bad row or value of a chunk, with its place.
+// checkStrict returns an error for the first bad row or value of a chunk, with its location.
 func (s *scan) checkStrict(c textfile.Chunk) error {
 	what := s.bad.fault(s.cols, s.columns.names)
 	if what == "" {

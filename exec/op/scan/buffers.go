@@ -13,8 +13,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// buffers are the decoder and memory of a scan. A task leaves them for the next one of the query, since creating them takes as long as reading a
-// small file.
+// buffers holds the decoder and memory of a scan. The next task of the query reuses them, since creating them takes as long as reading a small file.
 type buffers struct {
 	spec       *winnowpb.Scan
 	schema     *arrow.Schema
@@ -45,7 +44,7 @@ func (s *scan) acquireBuffers() bool {
 	return true
 }
 
-// releaseBuffers leaves the buffers for the next task. A decoder with dynamic filters is not kept.
+// releaseBuffers makes the buffers available to the next task. A decoder with dynamic filters is not reused.
 func (s *scan) releaseBuffers() {
 	joined := slices.ContainsFunc(s.columns.need.Where, func(p colbuf.Predicate) bool { return p.Op == colbuf.InKeySet })
 	if joined || s.file != nil || s.cols == nil || s.cols.Rows() > 0 {

@@ -17,7 +17,7 @@ type cachedFile struct {
 	columns []*diskcache.Blocks
 }
 
-// openCached opens f in the cache. It returns false if the cache does not have all that the scan needs.
+// openCached opens f in the cache. It returns false if the cache does not contain everything that the scan needs.
 func (s *scan) openCached(f *openFile) bool {
 	if !s.caching.GetAgain() && IsPlainLocal(f.rng) || !s.cache.has(f.rng) {
 		return false
@@ -36,7 +36,7 @@ func (s *scan) openCached(f *openFile) bool {
 	return true
 }
 
-// findings returns what is stored about the records of f, or nil if that is damaged. has(f) was called last.
+// findings returns the cached findings about the records of f, or nil if they are damaged. It must directly follow a call of has(f).
 func (c *columnCache) findings(f *winnowpb.FileRange) *winnowpb.Findings {
 	found := &winnowpb.Findings{}
 	b, err := c.entries[c.records()].Blocks(c.member(c.records(), f)).Next()
@@ -111,7 +111,7 @@ func (s *scan) endCached() error {
 	return s.limits.addBytes(int(f.found.TextBytes))
 }
 
-// readInstead goes on with the file itself after an entry has turned out to be damaged. It leaves out the rows that came from the cache.
+// readInstead falls back to reading the file itself after a cache entry has turned out to be damaged. It skips the rows already returned from the cache.
 func (s *scan) readInstead(ctx context.Context) error {
 	s.flushCounts()
 	s.summaries.reset()

@@ -15,7 +15,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// column returns output column i of a batch. Its values come from the data, from the place of the record, or from the file.
+// column returns output column i of a batch. Its values come from the data, from the position of the record, or from the file.
 func (s *scan) column(i int, c *winnowpb.ScanColumn, data []arrow.Array, rows int) (arrow.Array, error) {
 	t := s.schema.Field(i).Type
 	switch c.Source {
@@ -66,7 +66,7 @@ func (s *scan) sameValues() bool {
 	return true
 }
 
-// constantText returns a column with value r for all rows of run r. If all runs have the same text, batches share the memory.
+// constantText returns a column with value r for all rows of run r. If all runs have the same string, batches share the memory.
 func (s *scan) constantText(column int, values *array.String, rows int) arrow.Array {
 	text := values.Value(0)
 	for r := range values.Len() {

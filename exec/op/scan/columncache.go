@@ -15,14 +15,14 @@ import (
 
 // columnCache finds the decoded columns of a scan in the cache, and stores them there.
 //
-// A pack of ranges has one entry for each decoded column, and one for what was found about the records. Each range is a member of these entries. A
-// block of a column has the oddities of some rows and then their values.
+// A pack of ranges has one entry for each decoded column, and one for the findings about the records. Each range is a member of these entries. A
+// block of a column contains the oddities of some rows and then their values.
 type columnCache struct {
 	store *diskcache.Cache // nil: the scan uses none
 	table string
 	sums  [][sha256.Size]byte // of the entries: the decoded columns, and last the records
 	used  *atomic.Int64       // bytes that the query has read from the cache of this process, or written to it
-	// onlyCounts: the scan does not look into records, so it finds out less about them than one that decodes them.
+	// onlyCounts is true if the scan does not look into records, so that its findings are less complete than those of a scan that decodes them.
 	onlyCounts bool
 
 	pack    uint64 // whose entries are open
@@ -51,13 +51,13 @@ func newColumnCache(store *diskcache.Cache, spec *winnowpb.Scan, need serde.Need
 	return c
 }
 
-// noticesKeys reports whether a scan looks for keys that are no columns. It cannot use the entries of scans that do not.
+// noticesKeys reports whether a scan looks for keys that are not columns. Such a scan cannot use the cache entries of scans that do not look for them.
 func noticesKeys(spec *winnowpb.Scan) bool {
 	f, err := serde.Lookup(spec.Format)
 	return err == nil && f.Name != "csv" && f.Name != "delimited" && property.Exact.Get(spec.Properties) && readsAllColumns(spec)
 }
 
-// share makes c count what it reads and writes together with the other tasks of the query.
+// share makes c count its cache reads and writes together with those of the query's other tasks.
 func (c *columnCache) share(env *op.Env) error {
 	used, err := env.Shared.Do(env.Slot, usedKey{}, func() (any, error) { return new(atomic.Int64), nil })
 	if err == nil {
@@ -88,7 +88,7 @@ func (c *columnCache) open(pack uint64) {
 	}
 }
 
-// has opens the entries of f's pack, and reports whether all of them have f.
+// has opens the entries of f's pack, and reports whether all of them contain f.
 func (c *columnCache) has(f *winnowpb.FileRange) bool {
 	if !c.covers(f) {
 		return false
@@ -102,7 +102,7 @@ func (c *columnCache) has(f *winnowpb.FileRange) bool {
 	return true
 }
 
-// member returns the member of entry i for f. The findings of a scan that only counts are a version of their own, which only such scans accept.
+// member returns the member of entry i for f. The findings of a scan that only counts have a separate version, which only such scans accept.
 func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	m := Member(f)
 	if c.onlyCounts && !c.entries[i].Has(m) {
@@ -111,7 +111,7 @@ func (c *columnCache) member(i int, f *winnowpb.FileRange) diskcache.Member {
 	return m
 }
 
-// lost closes entry i, which is damaged, so that the following files are stored again.
+// lost closes the cache entry i, which is damaged, so that the following files are stored again.
 func (c *columnCache) lost(i int) {
 	c.entries[i].Close()
 	c.entries[i] = nil
@@ -126,8 +126,8 @@ func (c *columnCache) missing(files []*winnowpb.FileRange) []*winnowpb.FileRange
 	return slices.DeleteFunc(slices.Clone(files), c.has)
 }
 
-// hasRoom reports whether the query may store more. It uses at most half of the cache, so that one large scan does not evict everything, and so that
-// the same scan finds that half again.
+// hasRoom reports whether the query may store more. A query uses at most half of the cache, so that one large scan does not evict everything and a
+// repeat of the scan still finds that half.
 func (c *columnCache) hasRoom() bool { return c.used.Load() < c.store.Limit()/2 }
 
 // begin starts a member for f in each entry that lacks it, and returns their writers; nil for the others.

@@ -23,7 +23,7 @@ type columnSource struct {
 	mapKey  int // index among the wanted keys of a map; -1: the output column is the whole column
 }
 
-// newColumnMap lists the data columns that the scan needs. schema is that of the output.
+// newColumnMap lists the data columns that the scan needs. schema is the output schema.
 func newColumnMap(spec *winnowpb.Scan, schema *arrow.Schema) (columnMap, error) {
 	m := columnMap{need: serde.Need{Named: spec.Named}}
 	decoded := map[uint32]int{}
@@ -71,8 +71,7 @@ func isMapKey(c *winnowpb.ScanColumn, declared string, out arrow.DataType) (bool
 	return isMap && datatype.Equal(m.ItemType(), out), nil
 }
 
-// wholeColumn returns the number, in the table, of the data column that output column i is. It returns false if output column i is
-// something else.
+// wholeColumn returns the table column number of output column i. It returns false if output column i is not a whole data column.
 func (m *columnMap) wholeColumn(i int) (int, bool) {
 	if i >= len(m.from) || m.from[i].decoded < 0 || m.from[i].mapKey >= 0 {
 		return 0, false
@@ -93,7 +92,7 @@ func (m *columnMap) array(i int, decoded []arrow.Array, t arrow.DataType) arrow.
 	return a
 }
 
-// checkTypes returns an error if the table decodes other types than the plan wants.
+// checkTypes returns an error if the table decodes types that differ from those in the plan.
 func (m *columnMap) checkTypes(table *serde.Table, spec *winnowpb.Scan, schema *arrow.Schema) error {
 	for i, from := range m.from {
 		if from.decoded < 0 {

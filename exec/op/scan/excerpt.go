@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// OpenFormat returns the format with which a scan reads its text files, for those who make excerpts of them; nil if they are Parquet.
+// OpenFormat returns the format that a scan uses to read its text files, for callers that create excerpts of them. It returns nil for Parquet files.
 func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 	if serde.IsParquet(scan.Format) {
 		return nil, nil
@@ -28,8 +28,8 @@ func OpenFormat(scan *winnowpb.Scan) (*serde.Table, error) {
 	return format.Open(spec)
 }
 
-// openExcerpt is open for a range that brings its text. The start of the file is read before it, as in the file itself, because its header may
-// say what the fields mean; the records of that start are dropped.
+// openExcerpt is open for a range that carries its own text. The start of the file is read first, as for the file itself, because its header may define
+// the fields. The records in that start are dropped.
 func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 	e, name := f.rng.Excerpt, textfile.UncompressedName(f.rng.Path) // the text is not compressed any more
 	start, err := s.table.OpenInput(name, bytes.NewReader(e.Start), func(string) {})
@@ -56,7 +56,7 @@ func (s *scan) openExcerpt(ctx context.Context, f *openFile) error {
 }
 
 // ofExcerpt returns the part of a chunk that belongs to the records of an excerpt, with its offset in the file; false if there is none. A record that
-// begins in the start and goes on after it is decoded whole, and has an offset before that of the excerpt.
+// begins in the file's start and continues past it is decoded whole, and has an offset before that of the excerpt.
 func (f *openFile) ofExcerpt(c textfile.Chunk, framing textfile.Framing) (textfile.Chunk, bool) {
 	for c.Offset < f.dropped {
 		rec, n := c.Data, len(c.Data)
@@ -74,7 +74,7 @@ func (f *openFile) ofExcerpt(c textfile.Chunk, framing textfile.Framing) (textfi
 	return c, true
 }
 
-// textStore is a store with one object, which can only be read.
+// textStore is a read-only store with one object.
 type textStore struct {
 	connectors.Store
 	text []byte

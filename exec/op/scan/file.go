@@ -37,7 +37,7 @@ type openFile struct {
 	nuls        bool
 	partial     bool // it has names or keys without columns. Which warnings they cause depends on the query, so its columns are not stored.
 	unknownKeys bool
-	misread     bool // values of an exact table do not fit. Nothing is kept of it, since statistics would hide it, and its warning, from later queries.
+	misread     bool // values of an exact table do not fit. Nothing is cached, since statistics would hide the file and its warning from later queries.
 	total       bool // the last record so far is called a total
 
 	// These depend on the columns and the predicates of the scan.
@@ -130,7 +130,7 @@ func (s *scan) openStored(ctx context.Context, f *openFile) error {
 	return s.begin(f, f.text(), records)
 }
 
-// checkedAtOnce is how many bytes of text are checked for damage between two reports of progress.
+// checkedAtOnce is the number of bytes of text that are checked for damage between two progress reports.
 const checkedAtOnce = 1 << 20
 
 // openWhole opens the text of a file from its start.
@@ -153,7 +153,7 @@ func (s *scan) openWhole(f *openFile) (err error) {
 	return err
 }
 
-// minReadAhead is the size from which a compressed file gets a goroutine to decompress it.
+// minReadAhead is the minimum size at which a compressed file gets a goroutine to decompress it.
 const minReadAhead = 1 << 20
 
 // text returns a reader of the file's text. A large compressed file is decompressed ahead while a core is idle.
@@ -174,7 +174,7 @@ func (s *scan) begin(f *openFile, src io.Reader, rng textfile.Range) error {
 	return s.beginLearning()
 }
 
-// followForm replaces the reader and the decoders if the table has taken on the form of another file.
+// followForm replaces the reader and the decoders if the table has adopted the form of another file.
 func (s *scan) followForm() (err error) {
 	if s.forms == s.table.Forms {
 		return nil
@@ -236,7 +236,7 @@ func (f *openFile) close() {
 	f.raw.Close()
 }
 
-// alsoDamaged adds all other damaged files of the task to err if err is about one. The user then sees them all at once.
+// alsoDamaged adds all other damaged files of the task to err if err reports a damaged file, so that the user sees them all in one error.
 func (s *scan) alsoDamaged(ctx context.Context, err error) error {
 	var first, next *diag.Error
 	if !errors.As(err, &first) || first.Kind != diag.BadFile {
@@ -271,7 +271,7 @@ func (s *scan) readThrough() (err error) {
 	return f.located(err)
 }
 
-// located returns err with the name of the file.
+// located returns err annotated with the name of the file.
 func (f *openFile) located(err error) error {
 	var damaged *textfile.DamagedError
 	var known *diag.Error
@@ -328,7 +328,7 @@ type rangeReader struct {
 	total  atomic.Int64 // bytes read
 }
 
-// seek continues at start. The bytes up to end are requested at once.
+// seek continues reading at start. The bytes up to end are fetched in one request.
 func (r *rangeReader) seek(start, end int64) {
 	r.Close()
 	r.off, r.want = start, min(r.object.Size, end+beyondRange)

@@ -85,7 +85,7 @@ func (q *fileQueue) matches(f *winnowpb.FileRange) (bool, error) {
 	return true, nil
 }
 
-// prefetch announces to the store, once, which files will be read. mayStop: the scan may stop early.
+// prefetch announces to the store, once, which files will be read. mayStop means that the scan may stop early.
 func (q *fileQueue) prefetch(ctx context.Context, set *connectors.Set, cached *columnCache, mayStop bool) error {
 	if q.stopPrefetch != nil {
 		return nil
@@ -116,8 +116,8 @@ func (q *fileQueue) close() {
 	q.at = len(q.ranges)
 }
 
-// rangeOverlap is how many bytes before its range a scan reads at least, to see the end of the record there. Announced ranges also end that
-// much earlier, so that each byte is announced once.
+// rangeOverlap is the minimum number of bytes that a scan reads before its range, to find the end of the preceding record. Announced ranges also end
+// that much earlier, so that each byte is announced once.
 const rangeOverlap = 16
 
 // Expect announces to the store which files of a split a task in this process will read soon. n is the node of its scan. A store that supports it
@@ -134,7 +134,7 @@ func Expect(ctx context.Context, set *connectors.Set, store *diskcache.Cache, n 
 	expect(ctx, set, &cached, split.Files, false)
 }
 
-// expect announces the files that are not cached, in their order. few: the reader may stop early.
+// expect announces the files that are not cached, in their order. few means that the reader may stop early.
 func expect(ctx context.Context, set *connectors.Set, cached *columnCache, files []*winnowpb.FileRange, few bool) {
 	if len(files) == 0 {
 		return

@@ -12,8 +12,8 @@ import (
 	"github.com/winnowdb/winnow/exec/expr"
 )
 
-// pushFilters moves the filters that the decoder can check to the decoder. If bad values are errors, all filters stay: each value must be
-// looked at.
+// pushFilters moves the filters that the decoder can check to the decoder. If bad values are errors, no filter is moved, because every value must be
+// checked.
 func (s *scan) pushFilters() error {
 	if s.bad.isError() {
 		return nil
@@ -34,7 +34,7 @@ func (s *scan) pushFilters() error {
 	return nil
 }
 
-// comparisons maps comparisons to the decoder's form, and to its form with both sides exchanged.
+// comparisons maps comparisons to the decoder's form, and to its form with both sides swapped.
 var comparisons = map[string]struct{ op, flipped colbuf.PredicateOp }{
 	"=":  {colbuf.Equal, colbuf.Equal},
 	"<>": {colbuf.NotEqual, colbuf.NotEqual},
@@ -111,7 +111,7 @@ func knownValues(values []arrow.Array) (arrow.Array, bool, error) {
 	return a, err == nil, err
 }
 
-// likeAffix returns a LIKE pattern as a test for a prefix, a suffix, a part or the whole of a text. ok is false for other patterns.
+// likeAffix returns a LIKE pattern as a test for a prefix, a suffix, a substring or a whole string. ok is false for other patterns.
 func likeAffix(pattern arrow.Array) (op colbuf.PredicateOp, text arrow.Array, ok bool) {
 	p, isText := pattern.(*array.String)
 	if !isText || p.IsNull(0) {

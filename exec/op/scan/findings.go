@@ -14,7 +14,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file turns what a scan notices in a file into statistics and warnings.
+// This file turns a scan's findings about a file into statistics and warnings.
 
 // reportFile adds the statistics and warnings of a file that was read, or whose columns came from the cache.
 func (s *scan) reportFile(f *openFile) {
@@ -87,7 +87,7 @@ func (s *scan) reportFile(f *openFile) {
 // headerCheck remembers the last header, since most files have the same one.
 type headerCheck struct{ line, result string }
 
-// misplaced describes a column whose place in the header differs from its place in the table, or returns "".
+// misplaced describes a column whose position in the header differs from its position in the table, or returns "".
 func (h *headerCheck) misplaced(t *serde.Table, line []byte) string {
 	if string(line) != h.line {
 		h.line, h.result = string(line), t.Misplaced(line)
@@ -95,7 +95,7 @@ func (h *headerCheck) misplaced(t *serde.Table, line []byte) string {
 	return h.result
 }
 
-// unreadRecords returns the warning about records without the table's format. It shows the first one.
+// unreadRecords returns the warning about records that do not match the table's format. It shows the first one.
 func (s *scan) unreadRecords(f *openFile) string {
 	found := f.found
 	place := fmt.Sprintf("line %d", found.UnreadAt+1+int64(s.table.Header))
@@ -122,10 +122,10 @@ func (f *openFile) warn(text string) {
 	f.found.Warnings = append(f.found.Warnings, text)
 }
 
-// bannerLines is the number of lines that may stand before the first entry of a log without a warning.
+// bannerLines is the number of lines that may precede the first entry of a log without a warning.
 const bannerLines = 10
 
-// noteStart warns if the first chunk of a log begins with much text that is no entry, or if that text is all of the file.
+// noteStart warns if the first chunk of a log begins with a lot of text that is not a log entry, or if the file contains only such text.
 func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	entries, ok := framing.(textfile.Entries)
 	if !ok || entries.Begins(c.Data) {
@@ -145,7 +145,7 @@ func (f *openFile) noteStart(framing textfile.Framing, c textfile.Chunk) {
 	}
 }
 
-// nulRun is the number of NUL bytes in a row that mark a block which was never written.
+// nulRun is the number of consecutive NUL bytes that mark a block which was never written.
 const nulRun = 512
 
 // noteChunk warns once about a block of NUL bytes.
@@ -203,7 +203,7 @@ func (s *scan) flushCounts() {
 	s.cols.ResetCounts()
 }
 
-// noteBad counts the texts in column i that became NULL, and stores the first few as examples.
+// noteBad counts the strings in column i that became NULL, and stores the first few as examples.
 func (f *openFile) noteBad(name string, i int, cols *colbuf.Columns) {
 	at := slices.IndexFunc(f.bad, func(b textvalue.Unread) bool { return b.Column == name })
 	if at < 0 {

@@ -113,7 +113,7 @@ func (h *handlerScan) open(ctx context.Context) error {
 	return nil
 }
 
-// handlerCast returns the cast from a handler's type to a column's type. Handlers have Arrow's own timestamps.
+// handlerCast returns the cast from a handler's type to a column's type. Handlers use Arrow's own timestamps.
 func handlerCast(from, to arrow.DataType) (funcs.Kernel, error) {
 	unit, ok := from.(*arrow.TimestampType)
 	if !ok {

@@ -15,8 +15,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// Identity returns a digest of all that decides how the bytes of files become records and values. The settings that decoders obey are among the
-// properties of the scan.
+// Identity returns a digest of everything that determines how the bytes of files become records and values. The settings that affect decoders are
+// included in the properties of the scan.
 func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
 	b := strconv.AppendBool(make([]byte, 0, 4<<10), spec.Strict)
 	add := func(texts ...string) {
@@ -39,7 +39,7 @@ func Identity(spec *winnowpb.Scan) [sha256.Size]byte {
 	return sha256.Sum256(b)
 }
 
-// onlyPlans reports whether a property is known to have no effect on values, so that a change of it keeps the caches.
+// onlyPlans reports whether a property is known to have no effect on values, so that changing it does not invalidate the caches.
 func onlyPlans(key string) bool {
 	switch key {
 	case "comment", "transient_lastddltime", "last_modified_time", "last_modified_by", "numfiles", "numrows", "totalsize", "rawdatasize":

@@ -14,8 +14,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// learning is the state of a scan that reads a file for later queries too. It decodes without predicates until the batch has a block of pending
-// rows. Then it stores their columns, adds them to the summaries, and applies the predicates.
+// learning is the state of a scan that also fills the caches for later queries. The scan decodes without predicates until the batch has a block of
+// pending rows. It then stores their columns, adds them to the summaries, and applies the predicates.
 type learning struct {
 	on      bool
 	pending int                 // rows at the end of the batch
@@ -28,9 +28,9 @@ type learning struct {
 }
 
 const (
-	// A block ends with this many rows, or bytes in all columns.
+	// A block ends when it reaches this many rows, or this many bytes across all columns.
 	blockRows, blockBytes = 16384, 2 << 20
-	// The statistics of a smaller file cost too little to think about.
+	// The cost of building statistics for a smaller file is negligible.
 	tinyFile = 64 << 10
 )
 
@@ -55,7 +55,7 @@ func (s *scan) openCaches() error {
 	return s.cache.share(s.env)
 }
 
-// noteMiss is called for a file or a batch without a matching row.
+// noteMiss records that a file or a batch had no matching row.
 func (s *scan) noteMiss() {
 	if s.missed != nil {
 		s.missed.Store(true)
@@ -68,11 +68,11 @@ func IsPlainLocal(f *winnowpb.FileRange) bool {
 	return (scheme == "" || scheme == "file") && !textfile.HasCompressedName(f.Path)
 }
 
-// beginLearning decides what to keep of the file that was just opened.
+// beginLearning decides what to cache for the file that was just opened.
 //
-// Little of the time for a compressed or remote file goes to decoding, so its columns and statistics are kept at once. For a plain local file
-// decoding is most of the work, and its predicates save much of it. Its statistics are built once the query has met a file that they would have
-// excluded, and otherwise when the columns are read again. Its columns are stored when they are read again, and only if that saves enough.
+// For a compressed or remote file, decoding is a small part of the time, so its columns and statistics are cached on the first read. For a plain local
+// file, decoding is most of the work, and predicates save much of it. Its statistics are built once the query has read a file that statistics would have
+// excluded, and otherwise when the columns are read again. Its columns are cached when they are read again, and only if that saves enough.
 func (s *scan) beginLearning() error {
 	f, l := s.file, &s.learning
 	if s.caching == nil || s.required != nil {
@@ -80,7 +80,7 @@ func (s *scan) beginLearning() error {
 	}
 	costly := !IsPlainLocal(f.rng) || f.input != nil && f.input.Compression != ""
 	missed := s.missed.Load()
-	// A scan with a limit usually ends before the file does, and must not read on for the sake of a cache.
+	// A scan with a limit usually ends before the file does, and must not keep reading just to fill a cache.
 	if limited := s.spec.Limit > 0 || s.env.Task.GetStage().GetLimited(); limited && !missed && f.skip == 0 {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (s *scan) worthStoring() bool {
 	return s.format.Name != "delimited" || 2*len(s.columns.need.Columns) <= len(s.spec.DataColumns)
 }
 
-// useDecoder makes the scan decode without predicates while it learns, and otherwise with them.
+// useDecoder makes the scan decode without predicates while it fills the caches, and otherwise with them.
 func (s *scan) useDecoder() {
 	where := s.columns.need.Where
 	s.decoder = s.filtering
@@ -124,7 +124,7 @@ func (s *scan) useDecoder() {
 	s.findChunks()
 }
 
-// beforeChunk remembers the state of the batch, if the scan learns.
+// beforeChunk saves the state of the batch if the scan is filling the caches.
 func (s *scan) beforeChunk() {
 	l := &s.learning
 	if !l.on {
@@ -136,9 +136,9 @@ func (s *scan) beforeChunk() {
 	l.saved.Save(s.cols)
 }
 
-// takeBack is called if a chunk has raised counts that belong to no column and no row. A query of fewer columns or rows would not see them all, so
-// the file is not stored. If there are predicates, takeBack also restores the batch to the given rows and counts, and returns true: the chunk must
-// be decoded with them.
+// takeBack is called if a chunk has incremented counts that belong to no column and no row. A query of fewer columns or rows would not see them all, so
+// the file is not cached. If there are predicates, takeBack also restores the batch to the given rows and counts, and returns true: the chunk must be
+// decoded again with the predicates.
 func (s *scan) takeBack(rows int, counts colbuf.Counts) bool {
 	s.dropColumns()
 	if !s.learning.on || len(s.columns.need.Where) == 0 || s.file.skip > 0 {
@@ -160,7 +160,7 @@ func (s *scan) addPending(n int) {
 	}
 }
 
-// settle learns from the pending rows, and then removes those that the predicates reject.
+// settle adds the pending rows to the column cache and the summaries, and then removes the rows that the predicates reject.
 func (s *scan) settle() {
 	f, l, n := s.file, &s.learning, s.learning.pending
 	if !l.on || n == 0 {
@@ -194,7 +194,8 @@ func (s *scan) settle() {
 	}
 }
 
-// learned keeps what the scan has learned from the open file, which was read to its end without an error.
+// learned finishes the summaries of the open file and marks its cached columns as complete, where applicable. The file was read to its end without an
+// error.
 func (s *scan) learned() {
 	f, l := s.file, &s.learning
 	if f.summarize && !f.misread {
@@ -221,7 +222,7 @@ func (s *scan) storeFindings(f *openFile) {
 	l.writers = l.writers[:0]
 }
 
-// dropColumns gives up storing the open file.
+// dropColumns abandons caching the columns of the open file.
 func (s *scan) dropColumns() {
 	for _, w := range s.learning.writers {
 		w.Drop()
@@ -229,7 +230,7 @@ func (s *scan) dropColumns() {
 	s.learning.writers = s.learning.writers[:0]
 }
 
-// endLearning drops what was not kept, and returns to the decoder with predicates.
+// endLearning discards uncommitted cache data and switches back to the decoder with predicates.
 func (s *scan) endLearning() {
 	s.dropColumns()
 	if s.file.summarize {
@@ -242,7 +243,7 @@ func (s *scan) endLearning() {
 	}
 }
 
-// cachingOf returns how the scan with this ID uses the caches; nil: not at all. Its splits agree in that.
+// cachingOf returns the caching mode of the scan with this ID, or nil if it uses no caches. All splits of a scan have the same mode.
 func cachingOf(task *winnowpb.Task, scanID uint32) *winnowpb.Caching {
 	for _, split := range task.GetSplits() {
 		if split.ScanId == scanID && split.Caching != nil {

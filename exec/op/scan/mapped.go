@@ -13,8 +13,8 @@ type mappedRange struct {
 	start int64 // offset in the file
 }
 
-// beginVerbatim is begin for a file whose bytes are its text. Copying them costs more than counting their records, so a scan that only counts uses
-// a mapping if the store has one. Other decoders never get one: they rely on bytes that do not change between two passes.
+// beginVerbatim is begin for a file whose bytes are its text. Copying them costs more than counting their records, so a scan that only counts uses a
+// mapping if the store has one. Other decoders never use a mapping: they rely on bytes that do not change between two passes.
 func (s *scan) beginVerbatim(f *openFile, src io.Reader, rng textfile.Range) error {
 	store, ok := f.raw.store.(connectors.Mapper)
 	if !ok || s.records != nil || !s.table.TakesMapped(s.columns.need) {

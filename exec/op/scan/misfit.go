@@ -13,8 +13,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// This file ends the scan of a table that was inferred from a sample at the first records that another definition would read better. The
-// coordinator adds them to the sample and runs the query again. Users see these errors only if that is too late.
+// This file stops the scan of a table that was inferred from a sample as soon as it finds records that a different definition would read better. The
+// coordinator adds those records to the sample and reruns the query. Users see these errors only if it is too late for a rerun.
 
 // beginsAgain is the hint for a misfit that no option prevents.
 const beginsAgain = "write the rows with CREATE TABLE AS or COPY TO, which can begin again"
@@ -30,7 +30,8 @@ func readsAllColumns(spec *winnowpb.Scan) bool {
 	return len(read) == len(spec.DataColumns) && !spec.Named
 }
 
-// checkHeader is called with the names in the header of a file that are no columns. They matter if the scan reads all columns, or one that the file lacks.
+// checkHeader is called with the names in the header of a file that are not columns. They matter if the scan reads all columns, or one that the file
+// lacks.
 func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	if len(unknown) == 0 {
 		return nil
@@ -55,7 +56,8 @@ func (s *scan) checkHeader(f *openFile, unknown []string) error {
 	return nil
 }
 
-// checkFit returns an error if the records that were decoded last do not fit. before has the counts before them, and rows is their number.
+// checkFit returns an error if the most recently decoded records do not fit the table's definition. before holds the counts from before these records,
+// and rows is their number.
 func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error {
 	f, now := s.file, &s.cols.Counts
 	for i, name := range s.columns.names {
@@ -79,7 +81,7 @@ func (s *scan) checkFit(records []byte, before colbuf.Counts, rows int64) error 
 	return nil
 }
 
-// withOption returns a hint with the function that reads the files of the scan with an option.
+// withOption returns a hint that shows the function call for reading the scan's files with the given option.
 func (s *scan) withOption(option string) string {
 	function := "read_log"
 	if s.format.JSON {

@@ -186,7 +186,7 @@ func (p *parquetScan) filtered() (arrow.Record, error) {
 	return out, nil
 }
 
-// addColumn appends these rows of output column i to out. The strings of a dictionary are not copied.
+// addColumn appends the given rows of output column i to out. The strings of a dictionary are not copied.
 func (p *parquetScan) addColumn(out *vec.Selection, i int, rows []int32) error {
 	if _, whole := p.columns.wholeColumn(i); whole && !p.env.Plain {
 		source, positions, err := p.open.rows.Selected(p.columns.from[i].decoded, rows)
@@ -222,7 +222,7 @@ func (p *parquetScan) nextGroup() error {
 	return io.EOF
 }
 
-// arrays returns these rows of output columns. The caller releases them.
+// arrays returns the given rows of output columns. The caller releases them.
 func (p *parquetScan) arrays(columns []int, rows []int32) ([]arrow.Array, error) {
 	out := make([]arrow.Array, 0, len(columns))
 	for _, i := range columns {
@@ -290,7 +290,7 @@ func (p *parquetScan) nextRange(ctx context.Context) (bool, error) {
 	}
 }
 
-// located returns err with the name of its file.
+// located returns err annotated with the name of its file.
 func located(rng *winnowpb.FileRange, err error) error {
 	if err == nil {
 		return nil
@@ -298,10 +298,10 @@ func located(rng *winnowpb.FileRange, err error) error {
 	return (&openFile{rng: rng}).located(err)
 }
 
-// parquetKey is the key of a file's footer in Env.Shared: the ranges of a file need it too.
+// parquetKey is the key of a file's footer in Env.Shared: all ranges of the file share the footer.
 type parquetKey struct{ path, etag string }
 
-// Bytes of a column that are asked for at once: a store that is far away answers each request late.
+// Number of bytes of a column to fetch per request. Each request to a remote store has a high latency.
 const (
 	nearPiece = 1 << 20
 	farPiece  = 8 << 20
@@ -353,7 +353,7 @@ func (p *parquetScan) openRange(ctx context.Context, rng *winnowpb.FileRange) er
 	return nil
 }
 
-// slowSource is a file whose reader waits without the slot of its task.
+// slowSource is a file whose reader releases its task's slot while it waits.
 type slowSource struct {
 	parquet.Source
 	slot *slots.Slot

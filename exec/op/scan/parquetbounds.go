@@ -17,7 +17,7 @@ type groupFilter struct {
 	mayPass func(parquet.Bounds) bool
 }
 
-// addGroupFilter adds a filter on an output column, if that has statistics.
+// addGroupFilter adds a filter on an output column, if the column has statistics.
 func (p *parquetScan) addGroupFilter(column int, mayPass func(parquet.Bounds) bool) {
 	if _, whole := p.columns.wholeColumn(column); whole {
 		p.groupFilters = append(p.groupFilters, groupFilter{p.columns.from[column].decoded, mayPass})
@@ -39,7 +39,7 @@ func (p *parquetScan) addPredicates() error {
 	return nil
 }
 
-// mayHave reports whether a row group can have rows that pass all filters, by the file's statistics about its values.
+// mayHave reports whether a row group can contain rows that pass all filters, according to the file's statistics about its values.
 func (p *parquetScan) mayHave(f *parquet.File, group int) bool {
 	return !slices.ContainsFunc(p.groupFilters, func(g groupFilter) bool { return !g.mayPass(f.Bounds(group, p.want[g.column])) })
 }

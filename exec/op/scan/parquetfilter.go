@@ -20,9 +20,9 @@ import (
 // rowFilter is a filter that a Parquet scan applies before it decodes the columns that the filter does not read.
 type rowFilter struct {
 	columns []int // of the output, which it reads
-	// test returns the positions of the values that pass. It may use buf, which has room for all.
+	// test returns the positions of the values that pass. It may use buf, which has room for all positions.
 	test func(cols []arrow.Array, buf []int32) ([]int32, error)
-	// ready is nil for a condition of the query. Other filters only save work, and are left out while it returns false.
+	// ready is nil for a condition of the query. Other filters only save work, and are skipped while ready returns false.
 	ready func() bool
 	calls float64 // how much work test is for a row, in calls of simple functions
 
@@ -32,19 +32,20 @@ type rowFilter struct {
 	failed      bool    // it is no longer applied
 	rows        []int32 // memory of the rows that it keeps
 
-	// Of a filter on one column with a dictionary:
+	// These fields apply to a filter on one dictionary-encoded column.
 	coded   bool    // the last batch was tested by passes
 	passes  []uint8 // by code: 1 if the value passes; empty: the row group's dictionary has not been tested
 	passing int     // how many do
 }
 
-// A filter that only saves work rests for restBatches after a batch in which it has rejected less than one of worthwhile rows.
+// A filter that only saves work is paused for restBatches batches after a batch in which it rejected fewer than one of every worthwhile rows.
 const (
 	worthwhile  = 8
 	restBatches = 7
 )
 
-// addConditions turns the scan's conditions into row filters, one for those that read the same columns. Volatile ones stay.
+// addConditions turns the scan's conditions into row filters, one filter for each group of conditions that read the same columns. Volatile conditions
+// are not converted.
 func (p *parquetScan) addConditions() {
 	p.written, p.filters = p.filters, nil
 	var columns [][]int
@@ -100,7 +101,7 @@ func (p *parquetScan) conditionFilter(columns []int, condition expr.Expr) *rowFi
 	return f
 }
 
-// PushFilter implements op.FilterTarget. A filter on a partition column skips files, and one on a data column row groups and rows.
+// PushFilter implements op.FilterTarget. A filter on a partition column skips files, and a filter on a data column skips row groups and rows.
 func (p *parquetScan) PushFilter(column int, f *op.DynamicFilter) error {
 	t := p.schema.Field(column).Type
 	switch source := p.spec.Columns[column].Source; {
@@ -138,7 +139,8 @@ func (p *parquetScan) PushTopKey(column int, f op.TopKeyFilter, _ bool) {
 	})
 }
 
-// filterRows returns those of rows, of the reader's batch, that pass the row filters. The filter that rejects a row at the least cost is first.
+// filterRows returns the subset of rows, indexes in the reader's batch, that passes the row filters. The filter with the lowest cost per rejected row
+// runs first.
 func (p *parquetScan) filterRows(rows []int32) ([]int32, error) {
 	for _, f := range p.rowFilters {
 		f.rank = p.cost(f) * (f.asked + 2) / (f.asked - f.kept + 1)
@@ -178,7 +180,7 @@ func (p *parquetScan) cost(f *rowFilter) float64 {
 	return width + f.calls*(2+width/4)
 }
 
-// apply returns those of rows that pass f.
+// apply returns the subset of rows that passes f.
 func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
 	f.rows = vec.Sized(f.rows, len(rows))
 	if kept, ok, err := p.applyToCodes(f, rows); ok || err != nil {
@@ -200,8 +202,9 @@ func (p *parquetScan) apply(f *rowFilter, rows []int32) ([]int32, error) {
 	return kept, nil
 }
 
-// test calls f.test and reports whether it succeeded. The error of a condition may be about a value that the conditions before it would have
-// rejected, as in x <> 0 and 1 / x > y. So from then on the rows that remain are tested as the query has it, which finds the errors that count.
+// test calls f.test and reports whether it succeeded. The error of a condition may be about a value that the conditions before it would have rejected,
+// as in x <> 0 and 1 / x > y. After an error, the remaining rows are therefore tested with the conditions as written in the query, which raises only
+// real errors.
 func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int32, bool) {
 	passed, err := f.test(cols, buf)
 	if f.failed = err != nil; f.failed {
@@ -210,7 +213,8 @@ func (p *parquetScan) test(f *rowFilter, cols []arrow.Array, buf []int32) ([]int
 	return passed, !f.failed
 }
 
-// applyToCodes is apply by the dictionary of the filter's column. ok is false if there is none, or if testing it would be more work.
+// applyToCodes is like apply, but uses the dictionary of the filter's column. ok is false if there is no dictionary, or if testing it would be more
+// work.
 func (p *parquetScan) applyToCodes(f *rowFilter, rows []int32) (kept []int32, ok bool, err error) {
 	f.coded = false
 	if _, whole := p.columns.wholeColumn(f.columns[0]); !whole || len(f.columns) > 1 {

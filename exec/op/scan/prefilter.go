@@ -17,9 +17,9 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// requiredLiterals returns literals of which every record has one that passes the scan's filters on $raw, or nil. The other records are not
-// decoded, so their bad values are not counted. A scan that must count them all gets none, and so does one that tests other columns than its time
-// column: it may have to decode all rows for their statistics, and its counts must not depend on that.
+// requiredLiterals returns a set of literals such that every record that passes the scan's filters on $raw contains one of them, or nil. The other
+// records are not decoded, so their bad values are not counted. The result is nil for a scan that must count all bad values. It is also nil for a scan
+// that tests columns other than its time column: such a scan may have to decode all rows for their statistics, and its counts must not depend on that.
 func (s *scan) requiredLiterals() *textsearch.Set {
 	if s.records == nil || s.bad.isError() || s.spec.Guessed || !settings.Cache.Get(s.env.Task.GetSession().GetSettings()) {
 		return nil
@@ -61,7 +61,7 @@ func (s *scan) testsData() bool {
 	return tests
 }
 
-// literalsOf returns literals of which a text has one if a function with this second argument is true for it, or nil.
+// literalsOf returns a set of literals such that every string for which function(string, text) is true contains one of them, or nil.
 func literalsOf(function, text string) *textsearch.Set {
 	switch function {
 	case "rlike", "regexp_like":
@@ -86,8 +86,8 @@ func literalsOf(function, text string) *textsearch.Set {
 	return textsearch.NewSet([]textsearch.Literal{textsearch.Exact(text[:min(len(text), textsearch.MaxLength)])})
 }
 
-// decodeCandidates decodes the records of a chunk that have one of the required literals, and counts the others as left out. If the charset is
-// converted, a byte that is not ASCII may become a part of a literal, so it counts as one.
+// decodeCandidates decodes the records of a chunk that contain one of the required literals, and counts the others as left out. If the charset is
+// converted, a non-ASCII byte may become part of a literal, so it counts as a match.
 func (s *scan) decodeCandidates(c textfile.Chunk) error {
 	data, framing := c.Data, s.table.Framing
 	literal, foreign := -1, -1 // the next of each; len(data): there is none

@@ -2,7 +2,7 @@ package scan
 
 import "github.com/winnowdb/winnow/exec/op"
 
-// reportProgress tells how far f has been read, because one file can take minutes.
+// reportProgress reports how far f has been read, because one file can take minutes.
 func (s *scan) reportProgress(f *openFile) {
 	p := op.Progress{RowsRead: f.found.Rows}
 	if f.cached != nil {
@@ -22,7 +22,7 @@ func (s *scan) reportProgress(f *openFile) {
 	s.env.Counters.Reading(p)
 }
 
-// reportProgress tells how far the open range has been read. Its rows are the measure, because most of its bytes may belong to other columns.
+// reportProgress reports how far the open range has been read. Progress is measured in rows, because most of its bytes may belong to other columns.
 func (p *parquetScan) reportProgress() {
 	r := p.open
 	p.env.Counters.Reading(op.Progress{

@@ -6,14 +6,14 @@ import (
 	"github.com/winnowdb/winnow/exec/slots"
 )
 
-// readAhead has this many buffers of this size.
+// The number and size of the buffers of a readAhead.
 const (
 	aheadBuffers = 4
 	aheadSize    = 256 << 10
 )
 
-// readAhead reads a source in its own goroutine, a few buffers ahead of Read, as long as a core is spare. A file is then decompressed while its
-// earlier text is parsed. At other times Read reads the source itself. close ends the goroutine.
+// readAhead reads a source in its own goroutine, a few buffers ahead of Read, as long as a core is idle. A file is then decompressed while its earlier
+// text is parsed. At other times Read reads the source itself. close ends the goroutine.
 type readAhead struct {
 	src  io.Reader
 	raw  *rangeReader // below src
@@ -42,7 +42,7 @@ func newReadAhead(src io.Reader, raw *rangeReader) *readAhead {
 	return r
 }
 
-// run fills buffers until the source ends, close is called, or a task needs the core. It returns the core that its caller has borrowed.
+// run fills buffers until the source ends, close is called, or a task needs the core. It gives back the core that its caller has borrowed.
 func (r *readAhead) run(full chan<- aheadBuffer) {
 	defer close(full)
 	defer r.pool.Return()
@@ -109,7 +109,7 @@ func (r *readAhead) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// close returns when the source is no longer read.
+// close stops the read-ahead and waits until the source is no longer being read.
 func (r *readAhead) close() {
 	if close(r.quit); r.full == nil {
 		return

@@ -12,10 +12,10 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// recordColumns holds the offset and the text of each record in a batch. nil holds nothing.
+// recordColumns holds the offset and the text of each record in a batch. A nil *recordColumns stores nothing.
 type recordColumns struct {
 	offsets, lines *colbuf.Column
-	converter      *textfile.Converter // nil: the texts are UTF-8
+	converter      *textfile.Converter // nil: the records are UTF-8
 	made           [2]arrow.Array
 }
 
@@ -36,7 +36,7 @@ func (r *recordColumns) add(off int64, rec []byte) {
 	r.lines.AppendBytes(rec)
 }
 
-// bytes returns the size of the texts.
+// bytes returns the size of the records' text.
 func (r *recordColumns) bytes() int {
 	if r == nil {
 		return 0

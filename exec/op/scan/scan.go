@@ -51,7 +51,7 @@ type scan struct {
 	decoder   serde.Decoder      // in use: filtering, or that of learning
 	chunks    serde.ChunkDecoder // the decoder, if it can decode whole chunks; nil if each record is needed
 	cols      *colbuf.Columns    // the batch being filled
-	records   *recordColumns     // offsets and texts of its records; nil if no column asks for them
+	records   *recordColumns     // offsets and text of its records; nil if no column needs them
 	required  *textsearch.Set    // see requiredLiterals
 	runs      []fileRun          // the files of its rows
 	constants []arrow.Array      // per output column: repeated text from the previous batch, for reuse
@@ -69,7 +69,7 @@ type scan struct {
 	missed     *atomic.Bool // see missedKey
 }
 
-// fileRun is a number of consecutive rows from one file.
+// fileRun is a run of consecutive rows from one file.
 type fileRun struct {
 	file *winnowpb.FileRange
 	rows int
@@ -180,7 +180,7 @@ func (s *scan) openDecoder() (err error) {
 	return nil
 }
 
-// allocator returns the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not count.
+// allocator returns the pool behind Env.Mem. Columns leave their spare buffers to the garbage collector, so their allocator must not track their memory.
 func (s *scan) allocator() memory.Allocator {
 	return s.env.Shared.Allocator(vec.UninitializedAllocator{})
 }
@@ -255,7 +255,7 @@ func (s *scan) full() int {
 	return s.batchRows()
 }
 
-// batchRows is full without regard to the limit.
+// batchRows is like full, but ignores the limit.
 func (s *scan) batchRows() int {
 	switch {
 	case len(s.spec.Columns) == 0:
@@ -311,7 +311,7 @@ func (s *scan) step(ctx context.Context) error {
 	return err
 }
 
-// decodeNext decodes the next chunk. ended says why the file has none.
+// decodeNext decodes the next chunk. If the file has no more chunks, ended is the reason.
 func (s *scan) decodeNext() (ended, err error) {
 	chunk, ended := s.reader.Next()
 	if ended != nil {

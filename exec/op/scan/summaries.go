@@ -10,7 +10,7 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// summaries builds the statistics that the coordinator wants of the open file.
+// summaries builds the statistics that the coordinator requested for the open file.
 type summaries struct {
 	wanted   []*winnowpb.WantedSummary
 	builders []*summary.Builder
@@ -43,7 +43,7 @@ func (m *summaries) add(s *scan, from, to int) {
 	}
 }
 
-// buffered returns the values in the batch of an output column that is decoded, or is the text of the record.
+// buffered returns the values in the current batch for an output column that is either decoded or holds the text of the record.
 func (s *scan) buffered(column int) *colbuf.Column {
 	from := s.columns.from[column]
 	switch {
@@ -63,7 +63,7 @@ func (m *summaries) finish(scanID uint32, f *winnowpb.FileRange) (out []*winnowp
 	return out
 }
 
-// reset forgets the rows that were added.
+// reset discards the rows that were added.
 func (m *summaries) reset() {
 	for _, b := range m.builders {
 		b.Reset()

@@ -9,8 +9,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// timeCheck reports the rows whose time lies outside the range of their folder. It looks at the batches, so it finds the same rows whether their
-// columns come from a file or from the cache. The zero value checks nothing.
+// timeCheck reports the rows whose time is outside the range of their folder. It looks at the batches, so it finds the same rows whether their columns
+// come from a file or from the cache. The zero value checks nothing.
 type timeCheck struct {
 	column  *winnowpb.TimeColumn
 	decoded int // index of the column among the decoded ones
@@ -31,7 +31,7 @@ func (t *timeCheck) mustSee(column int) bool {
 	return t.column != nil && !t.column.Proposed && int(t.column.Column) == column
 }
 
-// count adds a range that was read to its statistics, if a declared time column would have saved that.
+// count records a range that was read in stats if a declared time column would have avoided reading it.
 func (t *timeCheck) count(f *winnowpb.FileRange, stats *winnowpb.Stats) {
 	if t.column != nil && f.Time.GetRuledOut() && f.Offset == 0 && stats.RowsRead > 0 {
 		stats.FilesRuledOut = map[string]int64{timerange.Key(t.column.Table, t.column.Name): 1}
@@ -57,7 +57,8 @@ func (s *scan) checkTimes(decoded []arrow.Array) {
 	}
 }
 
-// checkGroupTimes checks a row group by its least and largest time, even if it will be skipped. It returns true if these do not decide.
+// checkGroupTimes checks a row group by its minimum and maximum time, even if it will be skipped. It returns true if they are inconclusive, so that the
+// rows must be checked.
 func (p *parquetScan) checkGroupTimes(group int) (needsRows bool) {
 	r := p.open
 	if p.times.column == nil || r.rng.Time == nil {

@@ -14,7 +14,7 @@ type unfiltered struct {
 	rows       []uint32     // buffer
 }
 
-// columnPart is the next rows of one column.
+// columnPart holds the next rows of one column.
 type columnPart struct {
 	block    colbuf.Block // their values, unless they are in the batch already
 	rows     int          // of block
@@ -31,8 +31,8 @@ func (u *unfiltered) reset(s *scan) {
 	}
 }
 
-// add adds the next n rows to cols, except for the first skip and those that a predicate rejects. A column that has more values than cols has rows
-// has them already. add returns the number of rows added.
+// add adds the next n rows to cols, except for the first skip and those that a predicate rejects. A column with more values than cols has rows already
+// contains the new rows. add returns the number of rows added.
 func (u *unfiltered) add(cols *colbuf.Columns, n, skip int) int {
 	start, kept := cols.Rows(), n
 	rows := u.rows[:0]

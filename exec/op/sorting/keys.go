@@ -40,7 +40,7 @@ func (o Keys) Encode(env *op.Env, rec arrow.Record, buf *vec.KeyBuffer) error {
 	return nil
 }
 
-// appendKey appends the key that Encode makes of row i. cols are the values of the keys.
+// appendKey appends the key that Encode produces for row i. cols are the values of the keys.
 func (o Keys) appendKey(dst []byte, cols []arrow.Array, i int) []byte {
 	for k, order := range o.Orders {
 		dst = vec.AppendSortKey(dst, cols[k], i, order.Desc, order.NullsFirst)

@@ -51,8 +51,9 @@ type player struct {
 	input int
 }
 
-// The code of a key relative to an earlier key has, in its upper half, the inverted number of the first unit of four bytes in which they differ,
-// and in its lower half the key's unit. Of two keys with different codes relative to the same key, that with the lower code comes first.
+// The code of a key relative to an earlier key has two halves. The upper half is the inverted index of the first four-byte unit in which the keys
+// differ, and the lower half is that unit of the key. If two keys have different codes relative to the same key, the key with the lower code comes
+// first.
 const (
 	codeUnit  = 4
 	sameKey   = 0

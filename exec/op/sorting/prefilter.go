@@ -11,7 +11,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// prefilter drops rows that cannot be among the first of their partition, before they are sent to another task. It never spills: when it holds too
+// prefilter drops rows that cannot be among the first rows of their partition, before they are sent to another task. It never spills: when it holds too
 // many rows it returns them and starts again. If it drops too little, it passes on the remaining input.
 type prefilter struct {
 	op.Unary
@@ -23,13 +23,13 @@ type prefilter struct {
 }
 
 const (
-	// maxPrefilterBytes is the most bytes that a prefilter goes on with after a truncation.
+	// maxPrefilterBytes is the maximum number of bytes that a prefilter retains after a truncation.
 	maxPrefilterBytes = 16 << 20
-	// A prefilter stops if it drops less than one of uselessDrop rows.
+	// A prefilter stops if it drops fewer than one of every uselessDrop rows.
 	uselessDrop = 5
 )
 
-// NewPrefilter returns an operator with the first rows of in by the order o, and maybe others, in any order.
+// NewPrefilter returns an operator that produces, in any order, the first rows of in according to o, and possibly other rows.
 func NewPrefilter(env *op.Env, in op.Operator, o Keys, first vec.First) op.Operator {
 	return &prefilter{Unary: op.Unary{Env: env, Input: in, OutSchema: in.Schema()}, rows: newSorter(env, in.Schema(), o, first)}
 }

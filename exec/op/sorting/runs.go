@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// maxRuns is how many runs are merged at once. Each needs an open file and a batch of up to spillBatchRows rows.
+// maxRuns is how many runs are merged at a time. Each needs an open file and a batch of up to spillBatchRows rows.
 const (
 	maxRuns        = 64
 	spillBatchRows = 2048
@@ -49,7 +49,7 @@ func (s *Sorter) Spill(ctx context.Context) error {
 	return nil
 }
 
-// write writes the rows of from to a new run, up to the limit.
+// write writes the rows of the operator from to a new run, up to the limit.
 func (s *Sorter) write(ctx context.Context, from op.Operator) error {
 	r, err := op.NewSpillFile(s.env, s.schema)
 	if err != nil {
@@ -131,7 +131,7 @@ func (s *Sorter) Close() error {
 	return errors.Join(errs...)
 }
 
-// sortedRows returns the rows refs of recs in batches. It owns recs.
+// sortedRows is an operator that returns the rows of recs selected by refs, in batches. It owns recs.
 type sortedRows struct {
 	env    *op.Env
 	schema *arrow.Schema
@@ -161,7 +161,7 @@ func (p *sortedRows) Close() error {
 	return nil
 }
 
-// batches returns the batches of sortedRows as they are.
+// batches is an operator that returns the batches of sortedRows unchanged.
 type batches struct{ *sortedRows }
 
 func (p batches) Next(context.Context) (arrow.Record, error) {

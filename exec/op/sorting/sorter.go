@@ -18,7 +18,7 @@ type Sorter struct {
 	schema *arrow.Schema
 	keys   Keys
 	first  vec.First
-	batch  op.BatchSize // of the rows whose keys are computed at once
+	batch  op.BatchSize // of the rows whose keys are computed together
 
 	recs    []arrow.Record
 	columns [][]arrow.Array // the keys of each of recs
@@ -30,7 +30,7 @@ type Sorter struct {
 	buf     vec.KeyBuffer
 }
 
-// NewSorter returns an empty sorter that keeps the first limit rows; 0: all.
+// NewSorter returns an empty sorter that keeps the first limit rows, or all rows if limit is 0.
 func NewSorter(env *op.Env, schema *arrow.Schema, o Keys, limit int64) *Sorter {
 	return newSorter(env, schema, o, vec.First{Count: limit})
 }
@@ -45,7 +45,7 @@ func newSorter(env *op.Env, schema *arrow.Schema, o Keys, first vec.First) *Sort
 // Schema returns the schema of the rows.
 func (s *Sorter) Schema() *arrow.Schema { return s.schema }
 
-// limit returns the most rows that are wanted in all; 0 if that depends on the rows.
+// limit returns the maximum total number of rows wanted, or 0 if that depends on the rows.
 func (s *Sorter) limit() int64 {
 	if s.first.Per > 0 || s.first.By != vec.RowNumber {
 		return 0
@@ -109,8 +109,8 @@ func (s *Sorter) makeRoom(ctx context.Context) error {
 const (
 	// spareRows is how many more rows than twice its limit a sort collects before it truncates.
 	spareRows = 1024
-	// Without a limit on all rows it is not known how many a truncation leaves. The next one waits for keptGrowth times the rows that the last
-	// one left, so that rows are seldom sorted again, and for spareBatches batches.
+	// Without a limit on the total number of rows, it is not known how many rows a truncation leaves. So that rows are seldom sorted again, the next
+	// truncation waits for keptGrowth times the rows that the last one left, and for spareBatches batches.
 	keptGrowth   = 4
 	spareBatches = 4
 )
@@ -175,7 +175,7 @@ func (s *Sorter) Candidates(first arrow.Array) []int32 {
 	return rows
 }
 
-// truncate drops all rows but refs, which are the first.
+// truncate drops all rows except refs, which are the first rows in sort order.
 func (s *Sorter) truncate(ctx context.Context, refs []vec.Ref) error {
 	if s.kept = int64(len(refs)); s.kept == s.rows {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"github.com/winnowdb/winnow/proto/winnowpb"
 )
 
-// framed are the values of an aggregate function that a slider cannot compute. Neighbours with the same frame share a result. If all frames
-// together have few rows, they are computed directly. Otherwise a tree of partial states answers each frame in logarithmic time.
+// framed computes the values of an aggregate function that a slider cannot compute. Adjacent rows with the same frame share a result. If all frames
+// together have few rows, they are computed directly. Otherwise a tree of partial states computes each frame in logarithmic time.
 type framed struct {
 	p        *block
 	c        *boundCall
@@ -28,7 +28,7 @@ type framed struct {
 	which    []int32       // index in frames, for each row from p.from on
 	nodes    []arrow.Array // the levels of the tree; nil: frames are computed directly
 
-	results arrow.Array // of the frames from first on
+	results arrow.Array // of the frames starting at first
 	first   int
 	batch   op.BatchSize // of frames
 }
@@ -48,7 +48,7 @@ func (p *block) aggregate(c *boundCall, args []funcs.Vec, from, to []int32, skip
 		f.which[i] = int32(len(f.frames) - 1)
 	}
 	if p.chunk != nil && c.distinct && c.needs.partialState() {
-		f.distinct = false // skipEarlier has left out what occurred before
+		f.distinct = false // skipEarlier has removed the arguments that occurred before
 	}
 	direct := sum <= 4*int64(p.n)
 	if f.distinct && !direct && c.frame.GetExclude() == winnowpb.Frame_NO_OTHERS {
@@ -127,7 +127,7 @@ func (f *framed) rows(from, to int32) (arrow.Array, error) {
 	return vec.Concat(mem, parts), nil
 }
 
-// compute sets the results of some frames from number k on.
+// compute sets the results of a batch of frames, starting at frame k.
 func (f *framed) compute(k int) error {
 	f.drop()
 	if f.p.env.Slot.Yield(); f.p.ctx.Err() != nil {
@@ -221,7 +221,7 @@ func (f *framed) checkMemory(state funcs.State, n int64) error {
 	return f.p.memory.LimitError("a window function")
 }
 
-// directRows is about how many rows one state gets.
+// directRows is the approximate number of rows that are added to one state.
 const directRows = 1 << 16
 
 // computeDirectly computes some of the first frames from their rows.
@@ -291,7 +291,7 @@ func (p *block) update(state funcs.State, args []funcs.Vec, rows []int32, ids []
 	return state.Update(ids, taken)
 }
 
-// makeTree makes the tree of partial states. Node i of level k has the rows [i<<k, (i+1)<<k). levels is the height that the longest frame needs.
+// makeTree builds the tree of partial states. Node i of level k has the rows [i<<k, (i+1)<<k). levels is the height that the longest frame needs.
 func (f *framed) makeTree(levels int) error {
 	p := f.p
 	f.nodes = make([]arrow.Array, 0, levels)

@@ -12,7 +12,7 @@ import (
 	"github.com/winnowdb/winnow/exec/vec"
 )
 
-// block has whole partitions in order, or a chunk of one. It computes the calls for the rows [from, to).
+// block holds whole partitions in order, or a chunk of one partition. It computes the calls for the rows [from, to).
 type block struct {
 	ctx      context.Context
 	env      *op.Env
@@ -103,7 +103,7 @@ func (p *block) args(c *boundCall) (args []funcs.Vec, done func(), err error) {
 	return args, done, nil
 }
 
-// prepare makes the values of all calls. Those of a fixed size are computed at once.
+// prepare sets up the values of all calls. Values of a fixed size are computed immediately.
 func (p *block) prepare(calls []*boundCall) error {
 	for _, c := range calls {
 		v, err := p.call(c)

@@ -98,7 +98,7 @@ func (w *window) computeChunk(ctx context.Context, n int, last bool) error {
 	return nil
 }
 
-// chunkEnd returns the end of the chunk. Rows that calls look ahead at must follow it, and at least one row.
+// chunkEnd returns the end of the chunk. The chunk must be followed by the rows that calls look ahead at, and by at least one row.
 func (w *window) chunkEnd(p *block) (int32, error) {
 	ahead, ties := 1, false
 	for _, c := range w.calls {
@@ -145,8 +145,8 @@ func (p *block) picked(c *boundCall) (picks func(i int) bool, done func(), err e
 	return func(i int) bool { return c.picks(args[0], i) }, done, err
 }
 
-// startNextChunk prepares the chunk after p, which is done. The block keeps the rows after this chunk, and part.before the rows that calls look back
-// at.
+// startNextChunk prepares the chunk after p, which is done. The block keeps the rows after this chunk, and part.before keeps the rows that calls look
+// back at.
 func (w *window) startNextChunk(p *block) error {
 	part := p.chunk
 	for i := p.from; i < p.to; i++ {
@@ -238,9 +238,9 @@ func (p *block) newState(c *boundCall, n int) (funcs.State, error) {
 	return state, state.Merge(ids, carried)
 }
 
-// aggregateChunk returns the values of an aggregate over frames that begin in earlier chunks, and makes the partial state for the next chunk.
+// aggregateChunk returns the values of an aggregate over frames that begin in earlier chunks, and builds the partial state for the next chunk.
 func (p *block) aggregateChunk(c *boundCall, args []funcs.Vec, from, to []int32, skip []bool) (values, error) {
-	// The state has the rows of the partition but for the last ones before the chunk.
+	// The state covers the rows of the partition except for the last rows before the chunk.
 	first := p.from - min(int32(c.needs.back), p.chunk.rows)
 	for i := range from {
 		from[i] = first
@@ -275,7 +275,8 @@ func (p *block) aggregateChunk(c *boundCall, args []funcs.Vec, from, to []int32,
 	return p.aggregate(c, args, from, to, skip)
 }
 
-// skipEarlier returns the rows to skip for DISTINCT: skip, those whose arguments occurred before in the partition, and those from end on.
+// skipEarlier returns the rows to skip for DISTINCT: the rows in skip, the rows whose arguments occurred earlier in the partition, and the rows at or
+// after end.
 func (p *block) skipEarlier(c *boundCall, args []funcs.Vec, end int32, skip []bool) ([]bool, error) {
 	rows := rowsBut(skip, p.from, end)
 	p.added = true
@@ -319,7 +320,7 @@ func rowsBut(skip []bool, from, to int32) []int32 {
 	return rows
 }
 
-// computeTotals reads the first partition of the block to compute what calls need to know of all of its rows. Unless the partition is complete in the
+// computeTotals reads the first partition of the block to compute the partition-wide totals that the calls need. Unless the partition is complete in the
 // block, it spills the rows, and the window then reads them again.
 func (w *window) computeTotals(ctx context.Context) error {
 	t := totals{w: w, states: map[*boundCall]funcs.State{}, left: map[*boundCall]int64{}}
@@ -404,7 +405,7 @@ func (w *window) eachOfPartition(ctx context.Context, add func(arrow.Record) err
 	return nil
 }
 
-// totals computes what calls need to know of all rows of a partition.
+// totals computes the partition-wide values that the calls need.
 type totals struct {
 	w      *window
 	states map[*boundCall]funcs.State // of aggregates
@@ -429,7 +430,7 @@ func (t *totals) add(ctx context.Context, rec arrow.Record) error {
 	return nil
 }
 
-// pick keeps the value of the row of p that c picks, if it has it.
+// pick saves the value of the row that c picks, if p contains that row.
 func (t *totals) pick(p *block, c *boundCall) error {
 	args, done, err := p.args(c)
 	if err != nil {

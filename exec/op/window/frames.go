@@ -50,7 +50,7 @@ func (f frame) rows() int32 {
 	return n
 }
 
-// defaultFrame returns the frame of calls without one: RANGE BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW. Without ORDER BY it is the whole
+// defaultFrame returns the frame of calls that specify no frame: RANGE BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW. Without ORDER BY it is the whole
 // partition.
 func defaultFrame() *winnowpb.Frame {
 	return &winnowpb.Frame{

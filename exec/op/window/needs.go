@@ -17,7 +17,7 @@ type frameNeeds struct {
 	back, ahead int  // this many rows before and after
 	reach       bool // the rows of the frame, which depend on the ORDER BY values
 
-	// These many rows whose argument can be picked: the first of the partition, the last before the row, and the next after it.
+	// The numbers of rows needed whose argument can be picked: from the start of the partition, directly before the row, and directly after it.
 	first, last, next int
 }
 
@@ -27,7 +27,8 @@ func (s frameNeeds) partialState() bool { return s.prefix || s.total }
 // wholePartition are the needs of a call that cannot be computed in chunks.
 var wholePartition = frameNeeds{partition: true}
 
-// maxLookaround is how many rows before or after a call may need in chunks, since they are held in memory.
+// maxLookaround is the maximum number of preceding or following rows that a call may need when it is computed in chunks, since those rows are held in
+// memory.
 const maxLookaround = 1 << 16
 
 // findNeeds returns the needs of c. ordered is true if there is an ORDER BY.

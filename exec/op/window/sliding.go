@@ -95,16 +95,16 @@ func (s *slider) method() func() values {
 	return nil
 }
 
-// counted reports whether row i counts.
+// counted reports whether row i contributes to the aggregate.
 func (s *slider) counted(i int32) bool { return s.counts[i+1] > s.counts[i] }
 
-// size returns how many rows of frame k count.
+// size returns the number of rows of frame k that contribute to the aggregate.
 func (s *slider) size(k int) int32 { return s.counts[s.to[k]] - s.counts[s.from[k]] }
 
-// hasRows reports whether a row of frame k counts.
+// hasRows reports whether any row of frame k contributes to the aggregate.
 func (s *slider) hasRows(k int) bool { return s.size(k) > 0 }
 
-// mover returns a function that moves the frame on to frame k. It calls enter and leave with the rows that count.
+// mover returns a function that moves the frame on to frame k. It calls enter and leave with the rows that contribute to the aggregate.
 func (s *slider) mover(enter, leave func(i int32)) func(k int) {
 	var from, to int32
 	return func(k int) {
@@ -122,7 +122,7 @@ func (s *slider) mover(enter, leave func(i int32)) func(k int) {
 	}
 }
 
-// results returns the bytes of one value for each frame as values. If present is not nil, the frames that it rejects have NULL.
+// results wraps data, which holds one value per frame, as values. If present is not nil, the frames that it rejects are NULL.
 func (s *slider) results(data []byte, present func(k int) bool) values {
 	buffers, nulls := []*memory.Buffer{nil, memory.NewBufferBytes(data)}, 0
 	if present != nil {
@@ -172,7 +172,7 @@ func (s *slider) countDistinct() values {
 	return s.results(arrow.GetBytes(out), nil)
 }
 
-// sumInts returns nil if a sum overflows, which the aggregate itself then reports.
+// sumInts computes integer sums. It returns nil if a sum overflows, which the aggregate itself then reports.
 func (s *slider) sumInts(x []int64) values {
 	var sum decimal128.Num
 	move := s.mover(func(i int32) { sum = sum.Add(decimal128.FromI64(x[i])) }, func(i int32) { sum = sum.Sub(decimal128.FromI64(x[i])) })
@@ -197,9 +197,9 @@ func (s *slider) sumDecimals(x []decimal128.Num) values {
 	return s.results(arrow.GetBytes(out), s.hasRows)
 }
 
-// inTwoParts computes aggregates of doubles without subtracting: a huge value or NaN would spoil all later results. A frame is cut at the row
-// mid. The states from each earlier row up to mid are stored, and later rows are added to another state as they enter. Once the frame starts
-// beyond mid, it is cut anew at its end. result gets the two parts of frame k.
+// inTwoParts computes aggregates of doubles without subtracting: a huge value or NaN would spoil all later results. A frame is cut at the row mid. The
+// states from each earlier row up to mid are stored, and later rows are added to another state as they enter. Once the frame starts beyond mid, it is
+// cut again at its end. result gets the two parts of frame k.
 func inTwoParts[S any](s *slider, add func(state *S, i int32), result func(k int, upToMid, afterMid *S)) {
 	var mid, end int32
 	var empty, afterMid S

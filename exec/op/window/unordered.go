@@ -15,7 +15,7 @@ import (
 )
 
 // unordered computes aggregates over whole partitions without sorting: it numbers the partitions by a hash table, aggregates as GROUP BY does, and
-// returns each row with the results of its partition. If the rows do not fit in memory, it leaves them to a window that sorts.
+// returns each row with the results of its partition. If the rows do not fit in memory, it falls back to a window that sorts.
 type unordered struct {
 	w      *window
 	rows   *replay // the input of w, which begins with the batches read here
@@ -112,7 +112,7 @@ func (u *unordered) finish(states []funcs.State) error {
 	return nil
 }
 
-// addToGroups adds each row that c counts to its group of state. seen has the groups and arguments so far, for DISTINCT.
+// addToGroups adds each row that c counts to its group of state. seen holds the groups and arguments so far, for DISTINCT.
 func (p *block) addToGroups(c *boundCall, state funcs.State, seen *hashtable.Table, ids []uint32) error {
 	args, done, err := p.args(c)
 	if err != nil {

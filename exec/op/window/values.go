@@ -11,8 +11,8 @@ import (
 	"github.com/winnowdb/winnow/proto/diag"
 )
 
-// values are the values of a call for the rows of a block. They are computed batch by batch, since they can need far more memory than the rows: each
-// row of a running max may have the longest text.
+// values are the values of a call for the rows of a block. They are computed batch by batch, since they can need far more memory than the rows: each row
+// of a running max may have the longest string.
 type values interface {
 	// rows returns the values of the rows [from, to). Ranges follow each other, but the last one may be repeated.
 	rows(from, to int32) (arrow.Array, error)
@@ -25,7 +25,7 @@ func fixedSize(t arrow.DataType) bool {
 	return ok
 }
 
-// computed are values that are all at hand, from row number first on.
+// computed holds values that are already fully computed, starting at row number first.
 type computed struct {
 	arrow.Array
 	first int32
@@ -37,7 +37,7 @@ func (v computed) rows(from, to int32) (arrow.Array, error) {
 
 func (v computed) release() { v.Release() }
 
-// ownArgs are values that need the arguments of their call.
+// ownArgs wraps values that need the arguments of their call to stay alive.
 type ownArgs struct {
 	values
 	done func() // releases the arguments
@@ -48,7 +48,7 @@ func (v ownArgs) release() {
 	v.done()
 }
 
-// picked are the values of other rows.
+// picked implements values by taking each value from another row.
 type picked struct {
 	p     *block
 	array arrow.Array
@@ -105,7 +105,7 @@ func (c *boundCall) picks(x funcs.Vec, i int) bool {
 	return !c.ignoreNulls || !vec.IsNull(x.Array, x.At(i))
 }
 
-// placed are the values of a window function such as rank.
+// placed holds the values of a window function such as rank.
 type placed struct {
 	p     *block
 	args  []funcs.Vec

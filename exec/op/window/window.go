@@ -215,7 +215,7 @@ func (w *window) step(ctx context.Context) error {
 	}
 }
 
-// streamBatches is the number of batches from which a partition is computed in chunks although it fits in memory, if that costs nothing.
+// streamBatches is the size in batches at which a partition is computed in chunks even though it fits in memory, provided that this costs nothing.
 const streamBatches = 4
 
 // streams reports whether all calls need only a fixed number of rows around each row, and its peers.
@@ -308,7 +308,7 @@ func (w *window) putBack(rec arrow.Record, starts []int32) {
 	w.setMemory()
 }
 
-// setMemory counts the rows of the block, and those before the next chunk.
+// setMemory updates the memory accounting for the rows of the block and the rows before the next chunk.
 func (w *window) setMemory() {
 	held := int64(0)
 	for _, rec := range w.block {

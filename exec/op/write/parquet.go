@@ -21,7 +21,7 @@ type fileWriter interface {
 	Warnings() []string
 }
 
-// extension returns the end of file names.
+// extension returns the file name extension.
 func (w *write) extension() (string, error) {
 	if w.parquet != nil {
 		return ".parquet", nil
@@ -50,7 +50,7 @@ func (w *write) parquetFormat(columns []serde.Column) (err error) {
 	return err
 }
 
-// parquetFile is a Parquet file that is being written. Its rows wait in memory for the end of their row group.
+// parquetFile is a Parquet file that is being written. Its rows are buffered in memory until their row group is complete.
 type parquetFile struct {
 	*parquet.Writer
 	held op.Reservation
@@ -76,10 +76,10 @@ func (f *parquetFile) Close() error {
 // count updates the reservation to the memory of the buffered rows.
 func (f *parquetFile) count() { f.held.Set(f.Held()) }
 
-// mostHeld is how many bytes of rows may wait for the end of their row groups where the query has no limit, in all open files together.
+// mostHeld is the maximum number of bytes buffered for incomplete row groups, across all open files, if the query has no memory limit.
 const mostHeld = 512 << 20
 
-// makeRoom ends row groups, the largest first, until the buffered rows take a small enough part of the memory.
+// makeRoom flushes row groups, the largest first, until the buffered rows take a small enough part of the memory.
 func (w *write) makeRoom() error {
 	most := int64(mostHeld)
 	if b := w.Env.Budget; b != nil && b.Limit() > 0 {

@@ -49,8 +49,8 @@ type write struct {
 	reported         bool // the list of files has been returned
 }
 
-// MaxOpenFiles is how many files are open at once, which limits the memory of their buffers. To open another one, write ends the file that
-// has been unused for longest. If its partition gets more rows, it gets another file.
+// MaxOpenFiles is the maximum number of files open at a time, which limits the memory of their buffers. To open another file, write closes the least
+// recently used one. If that file's partition gets more rows, it gets a new file.
 const MaxOpenFiles = 64
 
 // New returns the operator of a Write node.
@@ -278,7 +278,7 @@ func (w *write) writePartition(ctx context.Context, partition string, rec arrow.
 	return w.makeRoom()
 }
 
-// createFile opens a new file for a partition. If too many files are open, it ends one first.
+// createFile opens a new file for a partition. If too many files are open, it closes one first.
 func (w *write) createFile(ctx context.Context, partition string) (*outFile, error) {
 	limit := w.spec.MaxPartitions
 	if limit <= 0 {
@@ -311,8 +311,8 @@ func (w *write) createFile(ctx context.Context, partition string) (*outFile, err
 	return f, err
 }
 
-// attempt returns the start of file names: the statement, the stage, the task and its attempt. It must not begin with _ or a dot, since
-// such files are not read.
+// attempt returns the prefix of file names: the statement, the stage, the task and its attempt. It must not begin with _ or a dot, since such files are
+// not read.
 func (w *write) attempt() string {
 	id := strings.Map(func(r rune) rune {
 		if r == '/' || r < ' ' {
